@@ -40,6 +40,7 @@ manage_sources = files(
   'http/health_steps.cpp',
   'http/http_response.cpp',
   'http/multipart.cpp',
+  'http/client_steps.cpp',
   'http/counts/object_counts.cpp',
   'http/counts/rates.cpp',
   'http/lists/page.cpp',

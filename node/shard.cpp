@@ -150,7 +150,7 @@ void Shard::collect_effects(ShardEffects& effects) {
   sessions_.collect_effects(effects);
   collect_storage_effects(effects);
   shard_sender_.flush(catalog().revision(), effects);
-  queries_.collect_results(catalog(), queues_, effects.query_results);
+  queries_.collect_results(catalog(), queues_, sessions_, effects.query_results);
   if (controller_) collect_controller_effects(effects);
   for (LogLine& line : std::exchange(pending_.log, {})) effects.log.push_back(std::move(line));
   effects.wake_at_ms = deadline();
@@ -185,7 +185,7 @@ void Shard::collect_controller_effects(ShardEffects& effects) {
 
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
-  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped()) return now;
+  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped() || queries_.is_listing()) return now;
   const DiscardedGeneration& discarded = reconciler_.discarded();
   Instant next =
       std::min({timers_.next_ms(), store_scheduler_.deadline(now), discarded.deadline(), order_barriers_.deadline(),

@@ -2,12 +2,12 @@
 
 #include <fmt/core.h>
 
-#include <boost/asio/ip/v6_only.hpp>
 #include <chrono>
 #include <stdexcept>
 #include <utility>
 
 #include "server/log.hpp"
+#include "server/transport/bind_acceptor.hpp"
 
 namespace warren::server {
 
@@ -31,31 +31,14 @@ AmqpListener::AmqpListener(asio::io_context& context, ListenerOptions options, L
 }
 
 void AmqpListener::bind() {
-  error_code error;
   const std::string& address = options_.where.address;
-  const asio::ip::address wanted = asio::ip::make_address(address, error);
-  if (error) throw std::runtime_error(fmt::format("invalid listen address '{}'", address));
   const bool claimed = !options_.choose_port || port_claim_.claim(port_);
-  tcp::endpoint endpoint(wanted, claimed ? port_.load() : std::uint16_t{0});
-  acceptor_.open(endpoint.protocol(), error);
-  if (error && wanted == asio::ip::address_v6::any()) {
-    // A machine without IPv6.
-    endpoint.address(asio::ip::address_v4::any());
-    acceptor_.open(endpoint.protocol(), error);
-  }
-  if (!error) acceptor_.set_option(tcp::acceptor::reuse_address(true), error);
-  if (!error && endpoint.address().is_v6()) acceptor_.set_option(asio::ip::v6_only(options_.only_ipv6), error);
-  if (!error) acceptor_.bind(endpoint, error);
-  if (error == asio::error::address_in_use && options_.choose_port) {
-    endpoint.port(0);
-    acceptor_.bind(endpoint, error);
-  }
-  if (error) {
-    const std::string why = error == asio::error::address_in_use ? "another process uses it" : error.message();
+  std::string why = bind_acceptor(acceptor_, {address, claimed ? port_.load() : std::uint16_t{0}, options_.only_ipv6});
+  if (!why.empty() && options_.choose_port) why = bind_acceptor(acceptor_, {address, 0, options_.only_ipv6});
+  if (!why.empty())
     throw std::runtime_error(fmt::format("cannot listen on port {} ({}): {}; choose another with {}", port_.load(),
                                          address, why,
                                          options_.where.tls ? "listeners.ssl" : "--amqp-port or listeners.tcp"));
-  }
   port_ = acceptor_.local_endpoint().port();
 }
 

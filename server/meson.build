@@ -41,6 +41,7 @@ server_sources = files(
   'peers/peers.cpp',
   'peers/frame_socket.cpp',
   'peers/handshake.cpp',
+  'transport/bind_acceptor.cpp',
   'transport/lookup.cpp',
   'transport/networks.cpp',
   'transport/proxy_header.cpp',

@@ -14,6 +14,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/base64.hpp"
 #include "base/password.hpp"
 #include "manage/local/run_directory.hpp"
 #include "server/clocks.hpp"
@@ -56,16 +57,33 @@ std::string interface_of(const std::string& address) {
   return address.find(':') != std::string::npos ? "[" + address + "]" : address;
 }
 
+// Monitoring tools tell clusters apart by this parameter.
+broker::Command cluster_id_parameter() {
+  std::random_device random;
+  std::string bytes;
+  while (bytes.size() < 16) bytes += static_cast<char>(random());
+  std::string id = encode_base64(bytes).substr(0, 22);
+  std::ranges::replace(id, '+', '-');
+  std::ranges::replace(id, '/', '_');
+  return broker::SetParameter{{}, {}, "internal_cluster_id", fmt::format("\"rabbitmq-cluster-id-{}\"", id)};
+}
+
 // The definitions of a new cluster. Throws if a definitions file is invalid.
 std::vector<broker::Command> first_definitions(const node::Settings& settings, ShardIndex shards) {
   const std::uint32_t salt = std::random_device()();
-  if (settings.definitions_file.empty())
-    return broker::default_definitions(hash_password(settings.first_user.password, salt), settings.first_user);
+  std::vector<broker::Command> first{cluster_id_parameter()};
+  if (settings.definitions_file.empty()) {
+    std::ranges::move(
+        broker::default_definitions(hash_password(settings.first_user.password, salt), settings.first_user),
+        std::back_inserter(first));
+    return first;
+  }
   const auto files = read_definitions_files(settings.definitions_file);
   if (!files) throw std::runtime_error(files.error());
   auto commands = manage::initial_definitions(*files, shards, salt);
   if (!commands) throw std::runtime_error(commands.error());
-  return *std::move(commands);
+  std::ranges::move(*commands, std::back_inserter(first));
+  return first;
 }
 
 }  // namespace

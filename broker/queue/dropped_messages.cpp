@@ -7,7 +7,7 @@ namespace warren::broker {
 void DroppedMessages::add(PriorityLevel level) {
   constexpr std::size_t kFewMessages = 256;
   constexpr std::size_t kFewBytes = 1 << 20;
-  if (level.size() > kFewMessages || level.hot_bytes() > kFewBytes) levels_.push_back(std::move(level));
+  if (level.size() > kFewMessages || level.in_memory().bytes > kFewBytes) levels_.push_back(std::move(level));
 }
 
 void DroppedMessages::free_some(WorkBudget& work) {

@@ -18,6 +18,8 @@
 
 namespace warren::broker {
 
+struct QueueConsumer;
+
 struct QueueStats {
   std::uint64_t ready = 0;
   std::uint64_t unacked = 0;
@@ -26,6 +28,14 @@ struct QueueStats {
   std::uint64_t footprint_bytes = 0;  // messages included; a message in several queues counts in each
   // Part of `unacked`: messages that no client has, and that wait until their dead letters are confirmed.
   std::uint64_t unconfirmed_dead = 0;
+};
+
+// Where the messages of a queue are, and what they are.
+struct MessageBreakdown {
+  std::uint64_t ready_in_memory = 0;
+  std::uint64_t unacked_in_memory = 0;
+  std::uint64_t unacked_body_bytes = 0;
+  std::uint64_t persistent = 0;  // includes all paged-out messages of a durable queue
 };
 
 // The caller passes the commands of a batch to step() in runs, then calls end_batch() once, and tick() when
@@ -77,8 +87,12 @@ class Queue {
   virtual QueueStats stats() const = 0;
   // Null: the queue has no ready message, or the first one is paged out.
   virtual const Message* next_message() const = 0;
-  // Body bytes of the messages that clients have. Visits each of them.
-  virtual std::uint64_t unacked_body_bytes() const = 0;
+  // Visits each unacked message.
+  virtual MessageBreakdown breakdown() const = 0;
+  // Whether a consumer can receive now.
+  virtual bool can_deliver() const = 0;
+  // The consumer that receives, if the queue has a single active consumer; otherwise null.
+  virtual const QueueConsumer* active_consumer() const = 0;
 };
 
 }  // namespace warren::broker

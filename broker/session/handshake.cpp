@@ -58,6 +58,14 @@ std::string read_name(const amqp::Table& properties) {
   return name == nullptr ? std::string() : *name;
 }
 
+// Takes far less memory than the table. Requires: the table was decoded from a frame.
+std::string encode(const amqp::Table& table) {
+  constexpr std::size_t kLengthBytes = 4;
+  ByteBuffer bytes;
+  amqp::encode_table(table, bytes);
+  return std::string(bytes.view().substr(kLengthBytes));
+}
+
 // Whether a value of tune-ok is within the server's offer. Zero means "no limit" on both sides (amqp.md 1.5).
 template <class Number>
 bool is_within_offer(Number offered, Number chosen, Number least) {
@@ -115,6 +123,7 @@ Handshake::Result Handshake::on_start_ok(const amqp::ConnectionStartOk& method, 
                                          SessionContext& context) {
   session.capabilities = read_capabilities(method.client_properties);
   session.provided_name = read_name(method.client_properties);
+  session.client_properties = encode(method.client_properties);
   session.mechanism = std::string(method.mechanism);
   if (method.mechanism == kChallengeMechanism && is_mechanism_enabled(context.settings, kChallengeMechanism)) {
     session.user = std::string(method.response);

@@ -9,7 +9,10 @@
 
 #include "base/password.hpp"
 #include "manage/http/access.hpp"
+#include "manage/http/api_fields.hpp"
+#include "manage/http/api_rows.hpp"
 #include "manage/listings/catalog_rows.hpp"
+#include "manage/listings/feature_rows.hpp"
 
 namespace warren::manage {
 namespace {
@@ -140,6 +143,10 @@ RequestStep start_vhost_step(const ApiRequest& request, const AdminContext& fact
 
 RequestStep rebalance_step(const ApiRequest&, const AdminContext& facts) {
   return first_step({"rebalance", {{"type", "all"}}}, facts);
+}
+
+RequestStep used_features_step(const ApiRequest&, const AdminContext& facts) {
+  return AdminResult(deprecated_feature_rows(facts.catalog, true, columns_of(kDeprecatedFeatureFields)));
 }
 
 RequestStep queue_action_step(const ApiRequest& request, const AdminContext& facts) {

@@ -24,6 +24,9 @@ RequestStep rebalance_step(const ApiRequest& request, const AdminContext& facts)
 // `action` in the body: sync or cancel_sync.
 RequestStep queue_action_step(const ApiRequest& request, const AdminContext& facts);
 
+// The features of RabbitMQ that this cluster uses and later releases remove.
+RequestStep used_features_step(const ApiRequest& request, const AdminContext& facts);
+
 // The list of a plugin that Warren does not have.
 RequestStep empty_list_step(const ApiRequest& request, const AdminContext& facts);
 RequestStep extensions_step(const ApiRequest& request, const AdminContext& facts);

@@ -18,4 +18,14 @@ JsonValue parsed_json(const JsonValue& text) {
 
 JsonValue protocol_name(const JsonValue&) { return "AMQP 0-9-1"; }
 
+JsonValue connection_type(const JsonValue&) { return "network"; }
+
+JsonValue provided_name(const JsonValue& client_properties) {
+  const JsonMap* const properties = client_properties.if_object();
+  const JsonValue* const name = properties == nullptr ? nullptr : properties->if_contains("connection_name");
+  return name == nullptr ? JsonValue() : *name;
+}
+
+JsonValue text_or_null(const JsonValue& text) { return text == JsonValue("") ? JsonValue() : text; }
+
 }  // namespace warren::manage

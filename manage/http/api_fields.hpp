@@ -10,6 +10,12 @@ JsonValue parsed_json(const JsonValue& text);
 JsonValue parsed_value(const JsonValue& text);
 // Commands print a tuple.
 JsonValue protocol_name(const JsonValue& version);
+// All connections come over the network.
+JsonValue connection_type(const JsonValue& name);
+// The name that the client gives its connection; null: none.
+JsonValue provided_name(const JsonValue& client_properties);
+// Null for an empty text.
+JsonValue text_or_null(const JsonValue& text);
 
 inline constexpr ApiField kVhostFields[] = {{"name", "name"},
                                             {"description", "description"},
@@ -18,6 +24,7 @@ inline constexpr ApiField kVhostFields[] = {{"name", "name"},
                                             {"metadata.description", "description"},
                                             {"metadata.tags", "tags"},
                                             {"tracing", "tracing"},
+                                            {"cluster_state", "cluster_state"},
                                             {"messages", "messages"},
                                             {"messages_ready", "messages_ready"},
                                             {"messages_unacknowledged", "messages_unacknowledged"},
@@ -78,13 +85,23 @@ inline constexpr ApiField kQueueFields[] = {{"name", "name"},
                                             {"messages_unacknowledged", "messages_unacknowledged"},
                                             {"message_bytes", "message_bytes"},
                                             {"message_bytes_unacknowledged", "message_bytes_unacknowledged"},
+                                            {"messages_persistent", "messages_persistent"},
+                                            {"messages_ram", "messages_ram"},
+                                            {"messages_ready_ram", "messages_ready_ram"},
+                                            {"messages_unacknowledged_ram", "messages_unacknowledged_ram"},
                                             {"head_message_timestamp", "head_message_timestamp"},
                                             {"message_bytes_ready", "message_bytes_ready"},
                                             {"consumers", "consumers"},
+                                            {"consumer_capacity", "consumer_capacity"},
+                                            {"consumer_utilisation", "consumer_utilisation"},
                                             {"memory", "memory"},
                                             {"message_stats", "message_stats"}};
 
 inline constexpr ApiField kConnectionFields[] = {{"name", "name"},
+                                                 {"type", "name", connection_type},
+                                                 {"user_provided_name", "client_properties", provided_name, true},
+                                                 {"client_properties", "client_properties"},
+                                                 {"user_who_performed_action", "user"},
                                                  {"node", "node"},
                                                  {"user", "user"},
                                                  {"vhost", "vhost"},
@@ -100,6 +117,13 @@ inline constexpr ApiField kConnectionFields[] = {{"name", "name"},
                                                  {"channels", "channels"},
                                                  {"auth_mechanism", "auth_mechanism"},
                                                  {"ssl", "ssl"},
+                                                 {"ssl_protocol", "ssl_protocol", text_or_null},
+                                                 {"ssl_key_exchange", "ssl_key_exchange", text_or_null},
+                                                 {"ssl_cipher", "ssl_cipher", text_or_null},
+                                                 {"ssl_hash", "ssl_hash", text_or_null},
+                                                 {"peer_cert_subject", "peer_cert_subject", text_or_null},
+                                                 {"peer_cert_issuer", "peer_cert_issuer", text_or_null},
+                                                 {"peer_cert_validity", "peer_cert_validity", text_or_null},
                                                  {"connected_at", "connected_at"},
                                                  {"recv_oct", "recv_oct"},
                                                  {"recv_cnt", "recv_cnt"},
@@ -112,7 +136,11 @@ inline constexpr ApiField kChannelFields[] = {{"name", "name"},
                                               {"node", "node"},
                                               {"user", "user"},
                                               {"vhost", "vhost"},
+                                              {"state", "state"},
+                                              {"user_who_performed_action", "user"},
                                               {"connection_details.name", "connection_name"},
+                                              {"connection_details.peer_host", "peer_host"},
+                                              {"connection_details.peer_port", "peer_port"},
                                               {"confirm", "confirm"},
                                               {"transactional", "transactional"},
                                               {"consumer_count", "consumer_count"},
@@ -131,10 +159,31 @@ inline constexpr ApiField kConsumerFields[] = {{"queue.name", "queue_name"},
                                                {"prefetch_count", "prefetch_count"},
                                                {"active", "active"},
                                                {"activity_status", "activity_status"},
+                                               {"exclusive", "exclusive"},
+                                               {"consumer_timeout", "consumer_timeout"},
                                                {"arguments", "arguments"},
                                                {"channel_details.name", "channel_name"},
+                                               {"channel_details.number", "channel_number"},
+                                               {"channel_details.peer_host", "peer_host"},
+                                               {"channel_details.peer_port", "peer_port"},
                                                {"channel_details.connection_name", "connection_name"},
                                                {"channel_details.user", "user"},
                                                {"channel_details.node", "node"}};
+
+inline constexpr ApiField kFeatureFlagFields[] = {{"name", "name"},           {"state", "state"},
+                                                  {"stability", "stability"}, {"provided_by", "provided_by"},
+                                                  {"desc", "desc"},           {"doc_url", "doc_url"}};
+
+inline constexpr ApiField kDeprecatedFeatureFields[] = {{"name", "name"},
+                                                        {"deprecation_phase", "deprecation_phase"},
+                                                        {"provided_by", "provided_by"},
+                                                        {"state", "state"},
+                                                        {"desc", "desc"},
+                                                        {"doc_url", "doc_url"}};
+
+inline constexpr ApiField kAuthAttemptFields[] = {{"protocol", "protocol"},
+                                                  {"auth_attempts", "auth_attempts"},
+                                                  {"auth_attempts_failed", "auth_attempts_failed"},
+                                                  {"auth_attempts_succeeded", "auth_attempts_succeeded"}};
 
 }  // namespace warren::manage

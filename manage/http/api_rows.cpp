@@ -33,14 +33,15 @@ bool is_visible(const ApiRequest& request, const JsonMap& object) {
   if (!request.vhost.empty() && object.contains("vhost") && vhost != request.vhost) return false;
   const ApiCaller& caller = request.caller;
   if (!caller.vhosts) return true;
-  const std::string_view operation = request.route->operation;
-  if (operation == "list_connections" || operation == "list_channels")
+  const std::string_view path = request.route->path;
+  if (path.starts_with("/api/connections") || path.starts_with("/api/channels") || path.ends_with("/connections") ||
+      path.ends_with("/channels"))
     return caller.sees_all_clients || text_of(object, "user") == caller.user;
   if (const JsonValue* user = find_at(object, "channel_details.user"))
     return caller.sees_all_clients || *user == JsonValue(caller.user);
-  if (operation == "list_vhosts")
+  if (request.route->operation == "list_vhosts")
     return caller.sees_all_clients || caller.vhosts->contains(std::string(text_of(object, "name")));
-  if (caller.sees_all_clients && request.route->path.starts_with("/api/vhost-limits")) return true;
+  if (caller.sees_all_clients && path.starts_with("/api/vhost-limits")) return true;
   return !object.contains("vhost") || caller.vhosts->contains(std::string(vhost));
 }
 
@@ -83,9 +84,18 @@ JsonMap api_object(std::span<const ApiField> fields, const JsonMap& row) {
   if (fields.empty()) return row;
   JsonMap object;
   for (const ApiField& field : fields)
-    if (const JsonValue* value = row.if_contains(field.column))
-      set_at(object, field.name, field.convert == nullptr ? *value : field.convert(*value));
+    if (const JsonValue* column = row.if_contains(field.column)) {
+      JsonValue value = field.convert == nullptr ? *column : field.convert(*column);
+      if (!field.is_optional || !value.is_null()) set_at(object, field.name, std::move(value));
+    }
   return object;
+}
+
+std::vector<std::string> columns_of(std::span<const ApiField> fields) {
+  std::vector<std::string> columns;
+  for (const ApiField& field : fields)
+    if (std::ranges::find(columns, field.column) == columns.end()) columns.emplace_back(field.column);
+  return columns;
 }
 
 const JsonValue* find_at(const JsonMap& object, std::string_view path) {

@@ -17,6 +17,8 @@ const JsonValue* find_at(const JsonMap& object, std::string_view path);
 bool is_less(const JsonValue* a, const JsonValue* b);
 // The row with the names of the API. Without fields, the row as it is.
 JsonMap api_object(std::span<const ApiField> fields, const JsonMap& row);
+// The columns that the fields need, each once.
+std::vector<std::string> columns_of(std::span<const ApiField> fields);
 // The rows that the caller may see and that have the values in the path, with the names of the route's fields.
 JsonList api_objects(const ApiRequest& request, const JsonList& rows);
 

@@ -15,6 +15,7 @@
 #include "manage/http/counts/rates.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/count_cells.hpp"
+#include "manage/listings/node_cells.hpp"
 
 namespace warren::manage {
 namespace {
@@ -57,6 +58,9 @@ AdminResult overview(const ClusterStatus& facts, const JsonMap& arguments) {
                 {"exchange_types", exchange_type_list()},
                 {"queue_totals", map_of(arguments, "queue_totals")},
                 {"object_totals", map_of(arguments, "object_totals")},
+                {"disable_stats", false},
+                {"enable_queue_totals", false},
+                {"is_op_policy_updating_enabled", true},
                 {"statistics_db_event_queue", 0}};
   if (flag_of(arguments, "monitors")) {
     found["node"] = facts.node;
@@ -106,7 +110,8 @@ JsonMap node_object(const MemberStatus& member, const JsonMap& process) {
   node["partitions"] = std::move(partitions);
   node["mem_alarm"] = has_alarm("memory");
   node["disk_free_alarm"] = has_alarm("disk");
-  for (const auto& [name, value] : process) node[name] = value;
+  for (const auto& [name, value] : process)
+    if (name != kMemoryParts) node[name] = value;
   return node;
 }
 
@@ -133,10 +138,28 @@ RequestStep add_processes(const Rows& rows, const JsonMap&, const AdminContext&)
   for (const Row& row : rows) {
     JsonValue& node = step.arguments[text_of(row.cells, "node")];
     add_cells(node, map_of(row.cells, "churn_rates"));
+    (*node.if_object())["rates_mode"] = text_of(row.cells, "rates_mode");
     for (const auto& [name, usage] : map_of(row.cells, "usage")) (*node.if_object())[name] = usage;
   }
   step.next_step = add_members;
   return step;
+}
+
+// A stopped node has no row.
+RequestStep find_memory(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
+  const auto row = std::ranges::find(rows, text_of(arguments, "name"), &Row::sort_key);
+  if (row == rows.end()) return AdminResult(JsonValue(JsonMap{{"memory", "not_available"}}));
+  JsonMap parts = map_of(row->cells, kMemoryParts);
+  if (!flag_of(arguments, "relative")) return AdminResult(JsonValue(JsonMap{{"memory", std::move(parts)}}));
+  const std::int64_t total = std::max<std::int64_t>(integer_of(map_of(parts, "total"), "rss").value_or(0), 1);
+  for (auto& [name, part] : parts)
+    if (part.is_number()) part = part.to_number<std::int64_t>() * 100 / total;
+  parts["total"] = 100;
+  return AdminResult(JsonValue(JsonMap{{"memory", std::move(parts)}}));
+}
+
+AdminError no_such_node(std::string_view name) {
+  return {fmt::format("unknown node '{}'", name), kUnavailable, "not_found", {}};
 }
 
 // ---- users ----
@@ -211,11 +234,26 @@ RequestStep nodes_step(const ApiRequest& request, const AdminContext&) {
   return step;
 }
 
+RequestStep node_memory_step(const ApiRequest& request, const AdminContext& facts) {
+  const std::string_view name = text_of(request.path, "name");
+  if (facts.catalog.find_node(name) == nullptr) return AdminResult(no_such_node(name));
+  ShardQueryStep step{{QueryKind::process, {}, {}}};
+  step.arguments = {{"name", name}, {"relative", request.route->path.ends_with("/relative")}};
+  step.next_step = find_memory;
+  return step;
+}
+
+RequestStep node_attempts_step(const ApiRequest& request, const AdminContext& facts) {
+  const std::string_view name = text_of(request.path, "node");
+  if (facts.catalog.find_node(name) == nullptr) return AdminResult(no_such_node(name));
+  return auth_attempts_step(name);
+}
+
 RequestStep reset_step(const ApiRequest& request, const AdminContext& facts) {
   ShardQueryStep step{{QueryKind::history_reset, {}, {}}};
   step.query.name = text_of(request.path, "node");
   if (!step.query.name.empty() && facts.catalog.find_node(step.query.name) == nullptr)
-    return AdminResult(AdminError{fmt::format("unknown node '{}'", step.query.name), kUnavailable, "not_found", {}});
+    return AdminResult(no_such_node(step.query.name));
   step.next_step = [](const Rows&, const JsonMap&, const AdminContext&) -> RequestStep {
     return AdminResult(JsonValue());
   };

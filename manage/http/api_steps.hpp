@@ -13,6 +13,10 @@ RequestStep overview_step(const ApiRequest& request, const AdminContext& facts);
 RequestStep cluster_name_step(const ApiRequest& request, const AdminContext& facts);
 // A row for each member of the cluster.
 RequestStep nodes_step(const ApiRequest& request, const AdminContext& facts);
+// For what a node uses memory, in bytes or as percentages.
+RequestStep node_memory_step(const ApiRequest& request, const AdminContext& facts);
+// The logins of AMQP clients at a node.
+RequestStep node_attempts_step(const ApiRequest& request, const AdminContext& facts);
 // Forgets past values of counters: of one node, or of all.
 RequestStep reset_step(const ApiRequest& request, const AdminContext& facts);
 

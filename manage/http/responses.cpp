@@ -13,8 +13,6 @@
 namespace warren::manage {
 namespace {
 
-HttpResponse json_response(const JsonValue& value) { return {200, to_json(value)}; }
-
 bool is_unsafe_in_header(char c) { return static_cast<unsigned char>(c) < ' ' || c == '"' || c == '\x7f'; }
 
 // "PRECONDITION_FAILED - inequivalent arg ..." becomes "inequivalent arg ...".
@@ -32,6 +30,8 @@ void add_to(JsonMap& map, const JsonMap& more) {
 }
 
 }  // namespace
+
+HttpResponse json_response(const JsonValue& value) { return {200, to_json(value)}; }
 
 HttpResponse failure_response(const AdminError& error) {
   const std::string_view reason = without_code(error.message);

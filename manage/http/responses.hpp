@@ -6,6 +6,8 @@
 
 namespace warren::manage {
 
+HttpResponse json_response(const JsonValue& value);
+
 // With the status that fits the error.
 HttpResponse failure_response(const AdminError& error);
 

@@ -10,6 +10,7 @@
 #include "manage/http/admin_steps.hpp"
 #include "manage/http/api_fields.hpp"
 #include "manage/http/api_steps.hpp"
+#include "manage/http/client_steps.hpp"
 #include "manage/http/counts/rates.hpp"
 #include "manage/http/existing.hpp"
 #include "manage/http/health_steps.hpp"
@@ -38,6 +39,10 @@ constexpr Route kRoutes[] = {
     {"PUT", "/api/cluster-name", "set_cluster_name"},
     {"GET", "/api/nodes", {}, respond_plain_list, {}, {}, nodes_step, kMonitors},
     {"GET", "/api/nodes/{name}", {}, respond_object, {}, {}, nodes_step, kMonitors},
+    {"GET", "/api/nodes/{name}/memory", {}, {}, {}, {}, node_memory_step, kMonitors},
+    {"GET", "/api/nodes/{name}/memory/relative", {}, {}, {}, {}, node_memory_step, kMonitors},
+    {"GET", "/api/auth/attempts/{node}", {}, respond_plain_list, kAuthAttemptFields, {}, node_attempts_step, kMonitors},
+    {"GET", "/api/auth/attempts/{node}/source", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},
 
     {"DELETE", "/api/reset", {}, {}, {}, {}, reset_step, RequiredTag::administrator},
     {"DELETE", "/api/reset/{node}", {}, {}, {}, {}, reset_step, RequiredTag::administrator},
@@ -99,7 +104,7 @@ constexpr Route kRoutes[] = {
 
     {"GET", "/api/exchanges", "list_exchanges", respond_list, kExchangeFields},
     {"GET", "/api/exchanges/{vhost}", "list_exchanges", respond_list, kExchangeFields},
-    {"GET", "/api/exchanges/{vhost}/{name}", "list_exchanges", respond_object, kExchangeFields},
+    {"GET", "/api/exchanges/{vhost}/{name}", "list_exchanges", respond_exchange, kExchangeFields},
     {"PUT", "/api/exchanges/{vhost}/{exchange}", "declare_exchange", respond_put, {}, exchange_exists},
     {"DELETE", "/api/exchanges/{vhost}/{exchange}", "delete_exchange"},
     {"POST", "/api/exchanges/{vhost}/{exchange}/publish", "publish_message", respond_row},
@@ -121,7 +126,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/api/queues", {}, respond_text, kQueueFields, {}, queues_step},
     {"GET", "/api/queues/detailed", {}, respond_text, kQueueFields, {}, queues_step},
     {"GET", "/api/queues/{vhost}", {}, respond_text, kQueueFields, {}, queues_step},
-    {"GET", "/api/queues/{vhost}/{name}", {}, respond_object, kQueueFields, {}, queue_step},
+    {"GET", "/api/queues/{vhost}/{name}", {}, respond_queue, kQueueFields, {}, queue_step},
     {"PUT", "/api/queues/{vhost}/{queue}", "declare_queue", respond_put, {}, queue_exists},
     {"DELETE", "/api/queues/{vhost}/{queue}", "delete_queue"},
     {"DELETE", "/api/queues/{vhost}/{queue}/contents", "purge_queue"},
@@ -165,7 +170,7 @@ constexpr Route kRoutes[] = {
     {"DELETE", "/api/bindings/{vhost}/e/{source}/e/{exchange}/{properties_key}", "delete_binding"},
 
     {"GET", "/api/connections", "list_connections", respond_list, kConnectionFields, {}, {}, kAllUsers},
-    {"GET", "/api/connections/{name}", "list_connections", respond_whole_object, kConnectionFields, {}, {}, kAllUsers},
+    {"GET", "/api/connections/{name}", {}, respond_whole_object, kConnectionFields, {}, connection_step},
     {"DELETE", "/api/connections/{name}", "close_connection", {}, {}, {}, {}, kAllUsers},
     {"GET",
      "/api/connections/username/{user}",
@@ -186,7 +191,7 @@ constexpr Route kRoutes[] = {
      kAllUsers},
     {"GET", "/api/vhosts/{vhost}/connections", "list_connections", respond_list, kConnectionFields, {}, {}, kAllUsers},
     {"GET", "/api/channels", "list_channels", respond_list, kChannelFields, {}, {}, kAllUsers},
-    {"GET", "/api/channels/{name}", "list_channels", respond_object, kChannelFields, {}, {}, kAllUsers},
+    {"GET", "/api/channels/{name}", {}, respond_channel, kChannelFields, {}, channel_step},
     {"GET", "/api/vhosts/{vhost}/channels", "list_channels", respond_list, kChannelFields, {}, {}, kAllUsers},
     {"GET", "/api/consumers", "list_consumers", respond_plain_list, kConsumerFields},
     {"GET", "/api/consumers/{vhost}", "list_consumers", respond_plain_list, kConsumerFields},
@@ -266,6 +271,10 @@ constexpr Route kRoutes[] = {
     {"DELETE", "/api/vhost-limits/{vhost}/{name}", {}, {}, {}, {}, vhost_limit_step, kAdministrators},
     {"GET", "/api/auth/hash_password/{password}", {}, {}, {}, {}, hash_password_step, kAdministrators},
     {"POST", "/api/rebalance/queues", {}, respond_done, {}, {}, rebalance_step, kAdministrators},
+    {"GET", "/api/feature-flags", "list_feature_flags", respond_plain_list, kFeatureFlagFields},
+    {"PUT", "/api/feature-flags/{name}/enable", "enable_feature_flag"},
+    {"GET", "/api/deprecated-features", "list_deprecated_features", respond_plain_list, kDeprecatedFeatureFields},
+    {"GET", "/api/deprecated-features/used", {}, respond_plain_list, kDeprecatedFeatureFields, {}, used_features_step},
     {"GET", "/api/shovels", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},
     {"GET", "/api/shovels/{vhost}", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},
     {"GET", "/api/federation-links", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},

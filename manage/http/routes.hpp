@@ -19,6 +19,7 @@ struct ApiField {
   std::string_view name;  // "a.b": b within the object a
   std::string_view column;
   JsonValue (*convert)(const JsonValue&) = nullptr;  // null: the value as it is
+  bool is_optional = false;                          // left out if the value is null
 };
 
 struct Route {

@@ -122,9 +122,13 @@ JsonList vhost_rows(const Catalog& catalog, const ColumnNames& columns) {
       {"default_queue_type", [](const broker::VhostDefinition& vhost) { return vhost.metadata.default_queue_type; }},
       {"tracing", [](const broker::VhostDefinition& vhost) { return vhost.metadata.tracing; }},
   };
+  JsonMap states;
+  catalog.for_each_node(
+      [&](const broker::NodeDefinition& node) { states[node.name] = node.running ? "running" : "nodedown"; });
   JsonList rows;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     rows.emplace_back(select_columns(std::span<const Column<broker::VhostDefinition>>(kCells), columns, vhost));
+    if (JsonValue* state = rows.back().if_object()->if_contains("cluster_state")) *state = states;
   });
   return rows;
 }
@@ -200,6 +204,8 @@ JsonList user_limit_rows(const Catalog& catalog) {
 
 JsonList parameter_rows(const Catalog& catalog, VhostId vhost) {
   JsonList rows;
+  if (!vhost && !catalog.cluster_name().empty())
+    rows.emplace_back(JsonMap{{"name", "cluster_name"}, {"value", to_json(JsonValue(catalog.cluster_name()))}});
   for (const auto& [key, parameter] : catalog.parameters(vhost)) {
     JsonMap row;
     if (vhost) row["component"] = parameter.component;

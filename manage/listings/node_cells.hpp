@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "manage/protocol/json.hpp"
 #include "manage/protocol/status.hpp"
@@ -10,6 +11,9 @@ namespace warren::manage {
 
 // Counts as used, because monitoring tools take 0 used sockets for a missing value.
 inline constexpr std::uint64_t kListeningSockets = 1;
+
+// The cell with the parts of the node's memory (management.md 1.7.3), which has its own path in the HTTP API.
+inline constexpr std::string_view kMemoryParts = "memory";
 
 JsonMap node_cells(const ProcessStatus& process);
 

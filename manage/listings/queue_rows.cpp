@@ -8,8 +8,10 @@
 
 #include "amqp/properties.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "broker/queue/state/consumers.hpp"
 #include "manage/listings/count_cells.hpp"
 #include "manage/listings/policy_rows.hpp"
+#include "manage/listings/session_rows.hpp"
 
 namespace warren::manage {
 namespace {
@@ -42,13 +44,34 @@ JsonValue head_timestamp(const Facts& facts) {
   return properties.timestamp;
 }
 
-JsonValue unacked_bytes(const Facts& facts) {
-  return facts.queue == nullptr ? JsonValue() : JsonValue(facts.queue->unacked_body_bytes());
+// The columns that need facts.breakdown.
+template <std::uint64_t broker::MessageBreakdown::*member>
+JsonValue breakdown(const Facts& facts) {
+  return facts.queue == nullptr ? JsonValue() : JsonValue(facts.breakdown.*member);
 }
 
 JsonValue message_bytes(const Facts& facts) {
   if (facts.queue == nullptr || facts.stats == nullptr) return {};
-  return facts.stats->ready_body_bytes + facts.queue->unacked_body_bytes();
+  return facts.stats->ready_body_bytes + facts.breakdown.unacked_body_bytes;
+}
+
+JsonValue messages_in_memory(const Facts& facts) {
+  if (facts.queue == nullptr) return {};
+  return facts.breakdown.ready_in_memory + facts.breakdown.unacked_in_memory;
+}
+
+constexpr std::string_view kOfBreakdown[] = {"message_bytes",      "message_bytes_unacknowledged",
+                                             "messages_ready_ram", "messages_unacknowledged_ram",
+                                             "messages_ram",       "messages_persistent"};
+
+// Of the time in which the queue can deliver at once, RabbitMQ shows the share. This is its value at this moment.
+JsonValue consumer_capacity(const Facts& facts) {
+  return facts.queue == nullptr ? JsonValue() : JsonValue(facts.queue->can_deliver() ? 1.0 : 0.0);
+}
+
+JsonValue active_consumer(const Facts& facts) {
+  const broker::QueueConsumer* const active = facts.queue == nullptr ? nullptr : facts.queue->active_consumer();
+  return active == nullptr ? JsonValue() : JsonValue(consumer_key(active->session, active->channel.number, active->id));
 }
 
 template <broker::MessageCounter counter>
@@ -119,13 +142,20 @@ const Column<Facts> kColumns[] = {
     {"messages_unacknowledged", depth<unacked_of>},
     {"messages", depth<messages_of>},
     {"message_bytes", message_bytes},
+    {"message_bytes_unacknowledged", breakdown<&broker::MessageBreakdown::unacked_body_bytes>},
+    {"messages_ready_ram", breakdown<&broker::MessageBreakdown::ready_in_memory>},
+    {"messages_unacknowledged_ram", breakdown<&broker::MessageBreakdown::unacked_in_memory>},
+    {"messages_ram", messages_in_memory},
+    {"messages_persistent", breakdown<&broker::MessageBreakdown::persistent>},
     {"message_bytes_ready", count<&broker::QueueStats::ready_body_bytes>},
-    {"message_bytes_unacknowledged", unacked_bytes},
     {"head_message_timestamp", head_timestamp},
     {"disk_reads", counter_of<&broker::MessageCounts::disk_reads>},
     {"disk_writes", counter_of<&broker::MessageCounts::disk_writes>},
     {"message_stats", message_stats},
     {"consumers", count<&broker::QueueStats::consumers>},
+    {"consumer_capacity", consumer_capacity},
+    {"consumer_utilisation", consumer_capacity},
+    {kActiveConsumer, active_consumer},
     {"memory", count<&broker::QueueStats::footprint_bytes>},
     {"state", state},
     {"type", [](const Facts& facts) { return JsonValue(broker::queue_type_of(facts.definition.arguments).name); }},
@@ -160,6 +190,12 @@ bool needs_stats(std::string_view column) {
                                                     "slave_pids",
                                                     "synchronised_slave_pids"};
   return std::ranges::find(kOfCatalog, column) == std::end(kOfCatalog);
+}
+
+bool needs_breakdown(const std::vector<std::string>& columns) {
+  return std::ranges::any_of(columns, [](const std::string& column) {
+    return std::ranges::find(kOfBreakdown, column) != std::end(kOfBreakdown);
+  });
 }
 
 bool matches_query(const ShardQuery& query, const QueueListing& facts) {

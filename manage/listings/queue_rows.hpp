@@ -4,6 +4,9 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/queue_traffic.hpp"
@@ -23,13 +26,17 @@ struct QueueListing {
   bool unreachable = false;
   const broker::QueueTraffic* traffic = nullptr;  // null: there was no message
   SampleRanges samples = {};
-  const broker::Queue* queue = nullptr;  // null: not on this shard
+  const broker::Queue* queue = nullptr;     // null: not on this shard
+  broker::MessageBreakdown breakdown = {};  // if needs_breakdown()
 };
 
 std::span<const Column<QueueListing>> queue_columns();
 
 // Whether only the queue's owner knows the column; the catalog has the values of other columns.
 bool needs_stats(std::string_view column);
+
+// Whether one of the columns needs a visit of all unacked messages.
+bool needs_breakdown(const std::vector<std::string>& columns);
 
 // Whether the query includes this queue.
 bool matches_query(const ShardQuery& query, const QueueListing& facts);

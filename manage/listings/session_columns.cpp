@@ -3,6 +3,7 @@
 
 #include <charconv>
 
+#include "broker/session/checks/consumer_timeout.hpp"
 #include "manage/listings/count_cells.hpp"
 #include "manage/listings/session_rows.hpp"
 
@@ -86,6 +87,11 @@ JsonValue certificate_text(const SessionListing& facts) {
   return tls == nullptr || !tls->certificate ? JsonValue("") : JsonValue((*tls->certificate).*member);
 }
 
+JsonValue client_properties(const SessionListing& facts) {
+  const auto table = amqp::decode_table(session_state(facts).client_properties);
+  return table ? value_of(*table) : JsonValue(JsonMap());
+}
+
 const Column<SessionListing> kConnectionRows[] = {
     {"pid", connection_pid<SessionListing>},
     {"name", [](const SessionListing& facts) { return session_state(facts).client.name; }},
@@ -111,6 +117,7 @@ const Column<SessionListing> kConnectionRows[] = {
     {"timeout", [](const SessionListing& facts) { return session_state(facts).heartbeat_s; }},
     {"frame_max", [](const SessionListing& facts) { return session_state(facts).frame_max; }},
     {"channel_max", [](const SessionListing& facts) { return session_state(facts).channel_max; }},
+    {"client_properties", client_properties},
     {"connected_at", [](const SessionListing& facts) { return session_state(facts).connected_at_ms; }},
     {"recv_oct", socket_counter<&broker::SocketCounts::recv_oct>},
     {"recv_cnt", [](const SessionListing& facts) { return session_state(facts).sockets.now.recv_cnt; }},
@@ -138,12 +145,25 @@ JsonValue channel_name(const Facts& facts) {
   return JsonValue(fmt::format("{} ({})", session_state(facts).client.name, facts.channel.ref.number));
 }
 
+template <class Facts>
+JsonValue peer_host(const Facts& facts) {
+  return JsonValue(address_in(session_state(facts).client.name, true).host);
+}
+
+template <class Facts>
+JsonValue peer_port(const Facts& facts) {
+  return address_in(session_state(facts).client.name, true).port;
+}
+
 const Column<ChannelListing> kChannelRows[] = {
     {"pid", channel_pid<ChannelListing>},
     {"connection", connection_pid<ChannelListing>},
     {"connection_name", connection_name<ChannelListing>},
+    {"peer_host", peer_host<ChannelListing>},
+    {"peer_port", peer_port<ChannelListing>},
     {"name", channel_name<ChannelListing>},
     {"node", node<ChannelListing>},
+    {"state", [](const ChannelListing& facts) { return facts.channel.closing ? "closing" : "running"; }},
     {"number", [](const ChannelListing& facts) { return facts.channel.ref.number; }},
     {"user", user<ChannelListing>},
     {"vhost", vhost<ChannelListing>},
@@ -169,7 +189,7 @@ const broker::QueueDefinition* queue_of(const ConsumerListing& facts) {
   return facts.catalog.queue(facts.consumer.queue.id);
 }
 
-// Only the queue knows its single active consumer, so the cell stays empty.
+// Only the queue knows its single active consumer, so the cell stays empty (see kSingleActiveQueue).
 bool has_single_active_consumer(const ConsumerListing& facts) {
   const broker::QueueDefinition* queue = queue_of(facts);
   const amqp::Value* single = queue == nullptr ? nullptr : queue->arguments.find("x-single-active-consumer");
@@ -190,8 +210,20 @@ const Column<ConsumerListing> kConsumerRows[] = {
      [](const ConsumerListing& facts) { return has_single_active_consumer(facts) ? JsonValue() : JsonValue(true); }},
     {"activity_status",
      [](const ConsumerListing& facts) { return has_single_active_consumer(facts) ? JsonValue() : JsonValue("up"); }},
+    {kSingleActiveQueue,
+     [](const ConsumerListing& facts) {
+       return has_single_active_consumer(facts) ? JsonValue(facts.consumer.queue.id.value) : JsonValue();
+     }},
+    {"exclusive", [](const ConsumerListing& facts) { return facts.consumer.exclusive; }},
+    {"consumer_timeout",
+     [](const ConsumerListing& facts) {
+       return broker::session::ack_limit_ms(facts.consumer.queue.id, facts.catalog, facts.consumer_timeout_ms);
+     }},
     {"arguments", [](const ConsumerListing& facts) { return value_of(facts.consumer.arguments); }},
     {"vhost", vhost<ConsumerListing>},
+    {"channel_number", [](const ConsumerListing& facts) { return facts.channel.ref.number; }},
+    {"peer_host", peer_host<ConsumerListing>},
+    {"peer_port", peer_port<ConsumerListing>},
     {"channel_name", channel_name<ConsumerListing>},
     {"connection_name", connection_name<ConsumerListing>},
     {"user", user<ConsumerListing>},

@@ -8,10 +8,8 @@ namespace {
 using broker::session::Channel;
 using broker::session::ChannelConsumer;
 
-// The sort key keeps the rows of a connection together and sorts connections by id.
-std::string sort_key_of(const SessionListing& facts, std::uint64_t within = 0, std::uint64_t below = 0) {
-  const SessionRef& self = facts.session.session_state().self;
-  return fmt::format("{:010}{:05}{:020}{:06}{:010}", self.node.value, self.shard, self.id.value, within, below);
+std::string sort_key_of(const SessionListing& facts, ChannelNumber channel = 0) {
+  return consumer_key(facts.session.session_state().self, channel, {});
 }
 
 void add_channel_rows(const ShardQuery& query, const SessionListing& facts, Rows& rows) {
@@ -25,14 +23,21 @@ void add_channel_rows(const ShardQuery& query, const SessionListing& facts, Rows
 void add_consumer_rows(const ShardQuery& query, const SessionListing& facts, Rows& rows) {
   facts.session.for_each_channel([&](const Channel& channel) {
     channel.consumers.for_each([&](broker::ConsumerId id, const ChannelConsumer& consumer) {
-      rows.push_back(
-          {sort_key_of(facts, channel.ref.number, id.value),
-           select_columns(consumer_columns(), query.columns, {facts.catalog, facts.session, channel, consumer})});
+      if (query.queue && consumer.queue.id != query.queue) return;
+      rows.push_back({consumer_key(facts.session.session_state().self, channel.ref.number, id),
+                      select_columns(consumer_columns(), query.columns,
+                                     {facts.catalog, facts.session, channel, consumer, facts.consumer_timeout_ms})});
     });
   });
 }
 
 }  // namespace
+
+// Keeps the rows of a connection together and sorts connections by id.
+std::string consumer_key(const SessionRef& session, ChannelNumber channel, broker::ConsumerId consumer) {
+  return fmt::format("{:010}{:05}{:020}{:06}{:010}", session.node.value, session.shard, session.id.value, channel,
+                     consumer.value);
+}
 
 bool matches_query(const ShardQuery& query, const broker::session::SessionState& session) {
   return !session.client.internal && (query.vhost.empty() || session.vhost_name == query.vhost) &&

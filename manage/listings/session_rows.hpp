@@ -1,7 +1,9 @@
 // The rows of list_connections, list_channels and list_consumers for one session.
 #pragma once
 
+#include <cstdint>
 #include <span>
+#include <string>
 
 #include "broker/session/session.hpp"
 #include "manage/listings/columns.hpp"
@@ -13,6 +15,7 @@ struct SessionListing {
   const broker::Catalog& catalog;
   const broker::session::Session& session;
   SampleRanges samples = {};
+  std::int64_t consumer_timeout_ms = 0;  // of the node; 0: none
 };
 struct ChannelListing {
   const broker::Catalog& catalog;
@@ -25,7 +28,11 @@ struct ConsumerListing {
   const broker::session::Session& session;
   const broker::session::Channel& channel;
   const broker::session::ChannelConsumer& consumer;
+  std::int64_t consumer_timeout_ms = 0;
 };
+
+// Identifies a consumer in the cluster. It is the sort key of its row.
+std::string consumer_key(const SessionRef& session, ChannelNumber channel, broker::ConsumerId consumer);
 
 // Publishes and acks of a transaction that wait for tx.commit.
 std::size_t uncommitted_publishes(const broker::session::Channel& channel);

@@ -75,13 +75,18 @@ std::vector<Operation> vhost_operations() {
        .meaning = "Deletes a virtual host with everything in it",
        .arguments = {{"name"}},
        .banner = "Deleting vhost \"{name}\" ..."},
+      {.name = "restart_vhost",
+       .meaning = "Succeeds if the virtual host exists: it always runs on every running node",
+       .takes_vhost = true,
+       .banner = "Trying to restart vhost '{vhost}' ..."},
       {.name = "list_vhosts",
        .meaning = "Lists virtual hosts",
        .arguments = {{"columns", Presence::rest}},
        .required_tag = RequiredTag::management,
        .shape = ResultShape::rows,
        .banner = "Listing vhosts ...",
-       .columns = {.all = {"name", "description", "tags", "default_queue_type", "tracing"}, .shown = {"name"}}},
+       .columns = {.all = {"name", "description", "tags", "default_queue_type", "tracing", "cluster_state"},
+                   .shown = {"name"}}},
   };
 }
 

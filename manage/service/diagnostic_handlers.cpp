@@ -101,7 +101,24 @@ RequestStep post_upgrade(const JsonMap&, const AdminContext& facts) {
   return rebalance(JsonMap{{"type", "all"}}, facts);
 }
 
+// Adds the counters of the node's shards.
+RequestStep add_attempts(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
+  std::int64_t accepted = 0;
+  std::int64_t rejected = 0;
+  for (const Row& row : rows) {
+    if (text_of(row.cells, "node") != text_of(arguments, "node")) continue;
+    accepted += integer_of(row.cells, "auth_attempts_succeeded").value_or(0);
+    rejected += integer_of(row.cells, "auth_attempts_failed").value_or(0);
+  }
+  return AdminResult(JsonList{JsonMap{{"protocol", "amqp091"},
+                                      {"auth_attempts", accepted + rejected},
+                                      {"auth_attempts_failed", rejected},
+                                      {"auth_attempts_succeeded", accepted}}});
+}
+
 constexpr Handler kDiagnosticHandlers[] = {
+    {"list_node_auth_attempt_stats",
+     [](const JsonMap&, const AdminContext& facts) { return auth_attempts_step(facts.node); }},
     {"log_tail", log_tail},
     {"rotate_logs", [](const JsonMap&, const AdminContext&) { return process_step(RotateLogs{}); }},
     {"set_log_level", set_log_level},
@@ -124,5 +141,12 @@ constexpr Handler kDiagnosticHandlers[] = {
 }  // namespace
 
 std::span<const Handler> diagnostic_handlers() { return kDiagnosticHandlers; }
+
+RequestStep auth_attempts_step(std::string_view node) {
+  ShardQueryStep step{{QueryKind::totals, {}, {}}};
+  step.arguments["node"] = node;
+  step.next_step = add_attempts;
+  return step;
+}
 
 }  // namespace warren::manage

@@ -2,6 +2,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
 
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/queue_rows.hpp"
@@ -55,7 +59,7 @@ RequestStep list_channels(const JsonMap& arguments, const AdminContext&) {
 RequestStep list_consumers(const JsonMap& arguments, const AdminContext& facts) {
   ShardQuery query{QueryKind::consumers, queried_vhost(arguments), columns_in(arguments)};
   if (!query.vhost.empty() && facts.catalog.find_vhost(query.vhost) == nullptr) return AdminResult(JsonList{});
-  return ShardQueryStep{std::move(query)};
+  return consumers_step(std::move(query));
 }
 
 // ---- closing connections ----
@@ -96,6 +100,57 @@ RequestStep close_all_user_connections(const JsonMap& arguments, const AdminCont
   return step;
 }
 
+// ---- single active consumers ----
+
+// The rows of consumers, without the column that asks for their queues, or the object that they belong to.
+AdminResult consumer_list(JsonList rows, const JsonMap& arguments) {
+  for (JsonValue& row : rows) row.if_object()->erase(kSingleActiveQueue);
+  if (!arguments.contains("object")) return AdminResult(std::move(rows));
+  JsonMap object = map_of(arguments, "object");
+  object[kConsumerDetails] = std::move(rows);
+  return AdminResult(JsonList{std::move(object)});
+}
+
+// Marks the consumers that `rows`, of their queues, name as the active ones.
+RequestStep mark_active(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
+  std::map<std::string_view, std::string_view> active;  // by the id of the queue
+  for (const Row& row : rows) active[row.sort_key] = text_of(row.cells, kActiveConsumer);
+  JsonList consumers = list_of(arguments, "consumers");
+  const JsonList& keys = list_of(arguments, "keys");
+  for (std::size_t i = 0; i < consumers.size(); ++i) {
+    JsonMap& consumer = *consumers[i].if_object();
+    const JsonValue& queue = consumer[kSingleActiveQueue];
+    const auto found = queue.is_null() ? active.end() : active.find(to_json(queue));
+    if (found == active.end()) continue;
+    const bool is_active = found->second == std::string_view(*keys[i].if_string());
+    if (JsonValue* cell = consumer.if_contains("active")) *cell = is_active;
+    if (JsonValue* cell = consumer.if_contains("activity_status")) *cell = is_active ? "single_active" : "waiting";
+  }
+  return consumer_list(std::move(consumers), arguments);
+}
+
+RequestStep ask_queues(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
+  ShardQueryStep step{{QueryKind::queues, {}, {std::string(kActiveConsumer)}}};
+  JsonList consumers;
+  JsonList keys;
+  std::set<std::int64_t> queues;
+  for (const Row& row : rows) {
+    consumers.emplace_back(row.cells);
+    keys.emplace_back(row.sort_key);
+    const std::optional<std::int64_t> queue = integer_of(row.cells, kSingleActiveQueue);
+    if (queue) queues.insert(*queue);
+  }
+  if (queues.empty()) return consumer_list(std::move(consumers), arguments);
+  for (const std::int64_t queue : queues)
+    if (step.query.only.size() < limits::kQueriedQueuesMax)
+      step.query.only.emplace_back(static_cast<std::uint64_t>(queue));
+  step.arguments = arguments;
+  step.arguments["consumers"] = std::move(consumers);
+  step.arguments["keys"] = std::move(keys);
+  step.next_step = mark_active;
+  return step;
+}
+
 constexpr Handler kListingHandlers[] = {
     {"list_queues", list_queues},
     {"list_exchanges", list_exchanges},
@@ -111,6 +166,14 @@ constexpr Handler kListingHandlers[] = {
 }  // namespace
 
 std::span<const Handler> listing_handlers() { return kListingHandlers; }
+
+ShardQueryStep consumers_step(ShardQuery query, std::optional<JsonMap> object) {
+  query.columns.emplace_back(kSingleActiveQueue);
+  ShardQueryStep step{std::move(query)};
+  if (object) step.arguments["object"] = *std::move(object);
+  step.next_step = ask_queues;
+  return step;
+}
 
 Rows down_queues(const ShardQuery& query, const AdminContext& facts) {
   const broker::Catalog& catalog = facts.catalog;

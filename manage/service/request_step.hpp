@@ -111,6 +111,12 @@ std::vector<std::string_view> unbound_operations();
 
 // ---- shared by several handlers ----
 
+// Lists consumers. Their queues say which ones are active if only one may be. With an object, the result is a list of
+// this object, which has the rows as kConsumerDetails.
+ShardQueryStep consumers_step(ShardQuery query, std::optional<JsonMap> object = std::nullopt);
+inline constexpr std::string_view kConsumerDetails = "consumer_details";
+// The logins of AMQP clients at a node.
+RequestStep auth_attempts_step(std::string_view node);
 // Queues whose node is down or unreachable, with the columns of the query.
 Rows down_queues(const ShardQuery& query, const AdminContext& facts);
 // Proposes a change of the catalog; `when_done` is the result after its commit.

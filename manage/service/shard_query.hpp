@@ -67,7 +67,7 @@ struct ShardQuery {
   std::string vhost;                 // empty: all
   std::vector<std::string> columns;  // existing columns only
   std::vector<QueueTransfer> transfers = {};
-  QueueId queue = {};            // for `verification`
+  QueueId queue = {};            // for `verification`, and for `consumers`: only those of this queue; none: all
   std::uint32_t timeout_ms = 0;  // time limit of a comparison
   std::string name = {};         // of the only queue or connection; empty: all
   std::string user = {};         // only connections of this user; empty: all
@@ -97,6 +97,11 @@ struct ShardQuery {
 inline constexpr std::string_view kTransferredQueue = "queue";
 inline constexpr std::string_view kTransferTarget = "to";
 inline constexpr std::string_view kWasTransferred = "moved";
+
+// For a consumer of a queue with a single active consumer: the queue's id. Its owner knows the consumer that is active,
+// by its consumer_key().
+inline constexpr std::string_view kSingleActiveQueue = "single_active_queue";
+inline constexpr std::string_view kActiveConsumer = "active_consumer";
 
 struct Row {
   std::string sort_key;  // sort key

@@ -329,6 +329,11 @@ constexpr Handler kTenantHandlers[] = {
            arguments, facts, [&facts](std::string_view vhost) { return permission_rows(facts.catalog, vhost); }));
      }},
     {"list_user_permissions", list_user_permissions},
+    {"restart_vhost",
+     [](const JsonMap& arguments, const AdminContext& facts) -> RequestStep {
+       if (auto unknown = unknown_vhost(arguments, facts)) return AdminResult(std::move(*unknown));
+       return AdminResult(JsonValue());
+     }},
     {"list_vhosts",
      [](const JsonMap& arguments, const AdminContext& facts) -> RequestStep {
        return AdminResult(vhost_rows(facts.catalog, columns_in(arguments)));

@@ -1,6 +1,8 @@
 // Answers queries about the queues and sessions of a shard.
 #pragma once
 
+#include <cstdint>
+#include <deque>
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
@@ -20,15 +22,33 @@ class ShardQueries {
     usage_.enter(interval, {});
     usage_.now = {usage.memory_resident_bytes, usage.disk_free_bytes, usage.connections + manage::kListeningSockets};
   }
-  // Listings are answered at once; transfers and comparisons take several steps. end_batch of the queues must follow.
+  // Long listings, transfers and comparisons take several steps. end_batch of the queues must follow.
   void start(const RunQuery& query, const broker::Catalog& catalog, QueueHost& queues, SessionHost& sessions,
              const Now& now);
-  void collect_results(const broker::Catalog& catalog, QueueHost& queues, std::vector<QueryResult>& results);
+  // Continues a listing for about 0.3 ms, and returns the results of queries that have ended.
+  void collect_results(const broker::Catalog& catalog, QueueHost& queues, const SessionHost& sessions,
+                       std::vector<QueryResult>& results);
+  // Whether collect_results() must be called soon.
+  bool is_listing() const { return !listings_.empty(); }
 
  private:
+  // The queues or sessions that a listing has not visited yet, and the rows of the others. Objects that are created
+  // meanwhile are left out.
+  struct Listing {
+    std::uint64_t query_id;
+    manage::ShardQuery query;
+    std::vector<QueueId> queues;
+    std::vector<SessionId> sessions;
+    manage::Rows rows;
+  };
+
+  void start_listing(std::uint64_t query_id, manage::ShardQuery query, const QueueHost& queues,
+                     const SessionHost& sessions);
+  void continue_listings(const broker::Catalog& catalog, const QueueHost& queues, const SessionHost& sessions);
   manage::Rows rows_of(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
                        SessionHost& sessions, const Now& now);
 
+  std::deque<Listing> listings_;
   std::vector<QueryResult> results_;
   broker::Tracked<NodeUsage> usage_;
   broker::StatsInterval history_start_ = 0;  // earlier values of counters are not shown

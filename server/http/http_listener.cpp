@@ -3,12 +3,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <boost/asio/ip/v6_only.hpp>
 #include <chrono>
 #include <utility>
 
 #include "manage/protocol/limits.hpp"
 #include "server/http/http_connection.hpp"
+#include "server/transport/bind_acceptor.hpp"
 
 namespace warren::server {
 
@@ -31,22 +31,15 @@ HttpListener::HttpListener(asio::io_context& context, std::shared_ptr<const Http
       retry_timer_(std::make_shared<asio::steady_timer>(context)) {}
 
 std::string HttpListener::open(const std::string& address, std::uint16_t port) {
+  std::string why = bind_acceptor(acceptor_, {address, port});
   error_code error;
-  const asio::ip::address where = asio::ip::make_address(address, error);
-  const tcp::endpoint endpoint(where, port);
-  if (!error) acceptor_.open(endpoint.protocol(), error);
-  if (!error) acceptor_.set_option(tcp::acceptor::reuse_address(true), error);
-  if (!error && where.is_v6()) {
-    error_code ignored;
-    acceptor_.set_option(asio::ip::v6_only{false}, ignored);
-  }
-  if (!error) acceptor_.bind(endpoint, error);
-  if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
-  if (!error) port_ = acceptor_.local_endpoint(error).port();
-  if (error) {
+  if (why.empty()) acceptor_.listen(asio::socket_base::max_listen_connections, error);
+  if (error) why = error.message();
+  if (!why.empty()) {
     close();
-    return fmt::format("cannot open port {} of {} for HTTP: {}", port, address, error.message());
+    return fmt::format("cannot open port {} of {} for HTTP: {}", port, address, why);
   }
+  port_ = acceptor_.local_endpoint().port();
   accept();
   return {};
 }

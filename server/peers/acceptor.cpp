@@ -2,9 +2,10 @@
 
 #include <fmt/core.h>
 
-#include <boost/asio/ip/v6_only.hpp>
 #include <stdexcept>
 #include <utility>
+
+#include "server/transport/bind_acceptor.hpp"
 
 namespace warren::server {
 
@@ -34,22 +35,11 @@ PeerAcceptor::PeerAcceptor(asio::io_context& context, PeerIdentity self, const s
 }
 
 void PeerAcceptor::listen(const std::string& address, std::uint16_t port) {
+  std::string why = bind_acceptor(acceptor_, {address, port});
   error_code error;
-  const asio::ip::address wanted = asio::ip::make_address(address, error);
-  if (error) throw std::runtime_error(fmt::format("invalid listen address '{}'", address));
-  tcp::endpoint endpoint(wanted, port);
-  acceptor_.open(endpoint.protocol(), error);
-  if (error && wanted == asio::ip::address_v6::any()) {
-    // This host has no IPv6.
-    endpoint.address(asio::ip::address_v4::any());
-    acceptor_.open(endpoint.protocol(), error);
-  }
-  if (!error) acceptor_.set_option(tcp::acceptor::reuse_address(true), error);
-  if (!error && endpoint.address().is_v6()) acceptor_.set_option(asio::ip::v6_only(false), error);
-  if (!error) acceptor_.bind(endpoint, error);
-  if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
-  if (!error) return;
-  const std::string why = error == asio::error::address_in_use ? "another process uses it" : error.message();
+  if (why.empty()) acceptor_.listen(asio::socket_base::max_listen_connections, error);
+  if (error) why = error.message();
+  if (why.empty()) return;
   throw std::runtime_error(
       fmt::format("cannot listen for other nodes on port {} ({}): {}; choose another with "
                   "--cluster-port",

@@ -90,7 +90,7 @@ TEST_CASE("a taken port is an error that names it") {
                     ("cannot listen on port " + port + " (127.0.0.1): another process uses it; choose another with " +
                      "--amqp-port or listeners.tcp")
                         .c_str());
-  CHECK_THROWS_WITH(OnePort("nowhere"), "invalid listen address 'nowhere'");
+  CHECK_THROWS_WITH(OnePort("nowhere"), doctest::Contains("(nowhere): it is not an IP address"));
 }
 
 }  // namespace warren::amqp_listener_test

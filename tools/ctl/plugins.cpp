@@ -8,6 +8,7 @@
 
 #include "base/emulated_release.hpp"
 #include "base/regex.hpp"
+#include "manage/protocol/plugins.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -21,15 +22,9 @@ using manage::Option;
 using manage::Presence;
 using Names = std::set<std::string, std::less<>>;
 
-// The plugins whose features Warren has.
-constexpr std::string_view kBuiltIn[] = {
-    "rabbitmq_auth_mechanism_ssl", "rabbitmq_consistent_hash_exchange", "rabbitmq_event_exchange",
-    "rabbitmq_management",         "rabbitmq_management_agent",         "rabbitmq_peer_discovery_common",
-    "rabbitmq_prometheus",         "rabbitmq_random_exchange",          "rabbitmq_recent_history_exchange",
-    "rabbitmq_web_dispatch",
-};
-
-bool is_built_in(std::string_view plugin) { return std::ranges::find(kBuiltIn, plugin) != std::end(kBuiltIn); }
+bool is_built_in(std::string_view plugin) {
+  return std::ranges::find(manage::kBuiltInPlugins, plugin) != std::end(manage::kBuiltInPlugins);
+}
 
 // ---- the file: [first,second]. ----
 
@@ -75,7 +70,7 @@ class PluginCommand {
     if (!pattern) return fail(fmt::format("'{}' is no regular expression: {}", text, pattern.error()));
     const bool minimal = flag("minimal");
     JsonList rows;
-    for (const std::string_view plugin : kBuiltIn)
+    for (const std::string_view plugin : manage::kBuiltInPlugins)
       if (pattern->matches(plugin) && (!flag("explicitly_enabled") || enabled_.contains(plugin)))
         rows.emplace_back(JsonMap{{"name", plugin},
                                   {"enabled", enabled_.contains(plugin) ? "enabled" : "implicit"},
@@ -114,7 +109,7 @@ class PluginCommand {
 
   // enable, disable and set.
   int change(std::string_view name) {
-    if (flag("all")) named_.insert(std::begin(kBuiltIn), std::end(kBuiltIn));
+    if (flag("all")) named_.insert(std::begin(manage::kBuiltInPlugins), std::end(manage::kBuiltInPlugins));
     if (const Names missing = unsupported(); !missing.empty() && name != "disable")
       return fail(fmt::format("Warren does not have the features of these plugins: {}", joined(missing, ", ")));
     if (name == "disable")

@@ -134,6 +134,16 @@ const QueueConsumer* Consumers::pause(ConsumerSlot slot, bool paused) {
   return consumer;
 }
 
+bool Consumers::can_receive() const {
+  return std::ranges::any_of(entries_, [this](const QueueConsumer& consumer) {
+    return consumer.slot && consumer.can_receive() && (!single_active_ || active_ == consumer.slot);
+  });
+}
+
+const QueueConsumer* Consumers::active() const {
+  return single_active_ && active_ ? &entries_[place_of(active_)] : nullptr;
+}
+
 QueueConsumer* Consumers::find(ConsumerSlot slot) {
   const std::size_t place = place_of(slot);
   if (!slot || place >= entries_.size() || entries_[place].slot != slot) return nullptr;

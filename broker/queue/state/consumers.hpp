@@ -64,6 +64,11 @@ class Consumers {
   // Returns the consumer, or null.
   const QueueConsumer* pause(ConsumerSlot slot, bool paused);
 
+  // Whether a consumer can receive now.
+  bool can_receive() const;
+  // With single_active: the consumer that receives, or null.
+  const QueueConsumer* active() const;
+
   template <class Visit>
   void for_each(Visit&& visit) const {
     for (const QueueConsumer& consumer : entries_)

@@ -24,9 +24,8 @@ QueuedMessage PriorityLevel::pop() {
   --size_;
   if (requeued_ == nullptr) {
     QueuedMessage queued = front_.pop_front();
-    const std::size_t bytes = queued.message->footprint_bytes();
-    front_bytes_ -= bytes;
-    hot_bytes_ -= bytes;
+    front_bytes_ -= queued.message->footprint_bytes();
+    in_memory_.remove(*queued.message);
     if (front_.empty()) advance();
     return queued;
   }
@@ -53,7 +52,8 @@ void PriorityLevel::clear() {
   cold_ = {};
   tail_ = {};
   requeued_.reset();
-  size_ = hot_bytes_ = front_bytes_ = tail_bytes_ = 0;
+  size_ = front_bytes_ = tail_bytes_ = 0;
+  in_memory_ = {};
 }
 
 bool PriorityLevel::free_some(WorkBudget& work) {
@@ -92,13 +92,13 @@ std::vector<QueuedMessage> PriorityLevel::take_coldest(std::size_t bytes_max, st
     front_bytes_ -= bytes;
     std::reverse(batch.begin(), batch.end());
   }
-  hot_bytes_ -= bytes;
+  for (const QueuedMessage& queued : batch) in_memory_.remove(*queued.message);
   return batch;
 }
 
 void PriorityLevel::insert_cold(std::vector<ColdRange> runs) {
   for (const ColdRange& run : runs)
-    for (const QueuedMessage& queued : run.messages) hot_bytes_ += queued.message->footprint_bytes();
+    for (const QueuedMessage& queued : run.messages) in_memory_.add(*queued.message);
   if (took_from_front_) {
     for (auto run = runs.rbegin(); run != runs.rend(); ++run) cold_.push_front(std::move(*run));
   } else {
@@ -128,7 +128,7 @@ void PriorityLevel::on_chunk_written(Position chunk) {
   for (std::size_t i = 0; i < cold_.size(); ++i) {
     ColdRange& run = cold_[i];
     if (run.chunk != chunk || run.state != ColdRange::State::in_memory) continue;
-    for (const QueuedMessage& queued : run.messages) hot_bytes_ -= queued.message->footprint_bytes();
+    for (const QueuedMessage& queued : run.messages) in_memory_.remove(*queued.message);
     run.messages = std::vector<QueuedMessage>();  // not {}, which empties it and keeps the memory
     run.state = ColdRange::State::paged_out;
   }
@@ -161,7 +161,7 @@ PriorityLevel::MissingMessages PriorityLevel::on_chunk_loaded(Position chunk, Po
     std::uint64_t body_bytes = 0;
     for (QueuedMessage& queued : messages) {
       if (!queued.message || queued.position < run.first || queued.position > run.last) continue;
-      hot_bytes_ += queued.message->footprint_bytes();
+      in_memory_.add(*queued.message);
       body_bytes += queued.message->body_bytes();
       run.messages.push_back(std::move(queued));
     }

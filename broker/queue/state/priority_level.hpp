@@ -56,8 +56,11 @@ class PriorityLevel {
   // the destructor may be called.
   bool free_some(WorkBudget& work);
 
-  // Footprints of the messages that are in memory.
-  std::size_t hot_bytes() const { return hot_bytes_ + (requeued_ == nullptr ? 0 : requeued_->memory_bytes()); }
+  MessageTotals in_memory() const {
+    MessageTotals totals = in_memory_;
+    if (requeued_ != nullptr) totals += requeued_->in_memory();
+    return totals;
+  }
 
   // ---- paging ----
 
@@ -102,7 +105,7 @@ class PriorityLevel {
  private:
   void count_in(const QueuedMessage& queued) {
     ++size_;
-    hot_bytes_ += queued.message->footprint_bytes();
+    in_memory_.add(*queued.message);
   }
   // Restores the content of requeued messages.
   void on_requeued_loaded(Position chunk, Position chunk_last, std::vector<QueuedMessage>& messages,
@@ -117,7 +120,7 @@ class PriorityLevel {
   Ring<QueuedMessage> tail_;
   std::unique_ptr<RequeuedMessages> requeued_;  // null, or not empty
   std::size_t size_ = 0;
-  std::size_t hot_bytes_ = 0;  // without requeued messages
+  MessageTotals in_memory_;  // without requeued messages
   std::size_t front_bytes_ = 0;
   std::size_t tail_bytes_ = 0;
   bool took_from_front_ = false;  // whether take_coldest() took from the front

@@ -1,6 +1,7 @@
 // A message and its position in the queue.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "base/ids.hpp"
@@ -16,5 +17,29 @@ struct QueuedMessage {
   Instant deadline = kNever;          // expires then
 };
 static_assert(sizeof(QueuedMessage) <= 24, "a backlog of a hundred million messages must fit in memory");
+
+// Totals of messages in memory.
+struct MessageTotals {
+  std::size_t bytes = 0;  // footprints
+  std::size_t messages = 0;
+  std::size_t persistent = 0;  // messages among them
+
+  void add(const Message& message) {
+    bytes += message.footprint_bytes();
+    ++messages;
+    persistent += message.traits().persistent ? 1 : 0;
+  }
+  void remove(const Message& message) {
+    bytes -= message.footprint_bytes();
+    --messages;
+    persistent -= message.traits().persistent ? 1 : 0;
+  }
+  MessageTotals& operator+=(const MessageTotals& more) {
+    bytes += more.bytes;
+    messages += more.messages;
+    persistent += more.persistent;
+    return *this;
+  }
+};
 
 }  // namespace warren::broker

@@ -45,11 +45,11 @@ void ReadyMessages::clear(DroppedMessages* dropped) {
   body_bytes_ = 0;
 }
 
-std::size_t ReadyMessages::hot_bytes() const {
-  if (levels_ == nullptr) return single_level_.hot_bytes();
-  std::size_t bytes = 0;
-  for (const PriorityLevel& level : levels_->by_priority) bytes += level.hot_bytes();
-  return bytes;
+MessageTotals ReadyMessages::in_memory() const {
+  if (levels_ == nullptr) return single_level_.in_memory();
+  MessageTotals totals;
+  for (const PriorityLevel& level : levels_->by_priority) totals += level.in_memory();
+  return totals;
 }
 
 void ReadyMessages::restore_cold(Level at, std::vector<ColdRange> runs) {

@@ -73,7 +73,7 @@ class ReadyMessages {
   const PriorityLevel& level(Level level) const {
     return levels_ == nullptr ? single_level_ : levels_->by_priority[level];
   }
-  std::size_t hot_bytes() const;
+  MessageTotals in_memory() const;
   // Appends ranges from recovery. Requires: the level exists.
   void restore_cold(Level level, std::vector<ColdRange> runs);
   // See PriorityLevel::loaded().

@@ -22,7 +22,7 @@ void RequeuedMessages::insert(Entry entry) {
   page.occupied |= bit;
   ++size_;
   if (has_content) {
-    memory_bytes_ += entry.queued.message->footprint_bytes();
+    in_memory_.add(*entry.queued.message);
     page.in_memory |= bit;
   } else {
     ++paged_count_;
@@ -45,7 +45,7 @@ RequeuedMessages::Entry RequeuedMessages::take(Page& page, unsigned place) {
   page.in_memory &= ~bit;
   --size_;
   if (entry.queued.message)
-    memory_bytes_ -= entry.queued.message->footprint_bytes();
+    in_memory_.remove(*entry.queued.message);
   else
     --paged_count_;
   return entry;

@@ -25,8 +25,7 @@ class RequeuedMessages {
   };
 
   bool empty() const { return size_ == 0; }
-  // Footprints of the messages in memory.
-  std::size_t memory_bytes() const { return memory_bytes_; }
+  const MessageTotals& in_memory() const { return in_memory_; }
   bool has_paged() const { return paged_count_ != 0; }
 
   // Requires: the position is free.
@@ -95,7 +94,7 @@ class RequeuedMessages {
   Page* last_page_ = nullptr;  // the page of the last put()
   std::size_t size_ = 0;
   std::size_t paged_count_ = 0;
-  std::size_t memory_bytes_ = 0;
+  MessageTotals in_memory_;
   std::vector<Position> requested_chunks_;  // chunks that were requested and not loaded yet
 };
 
@@ -128,7 +127,7 @@ void RequeuedMessages::on_chunk_loaded(Position chunk, Position chunk_last, Find
       if (QueuedMessage* found = find(position); found != nullptr) {
         entry.queued.message = std::move(found->message);
         page->in_memory |= std::uint32_t{1} << place;
-        memory_bytes_ += entry.queued.message->footprint_bytes();
+        in_memory_.add(*entry.queued.message);
         --paged_count_;
       } else {
         lost(std::as_const(entry));
@@ -143,7 +142,7 @@ void RequeuedMessages::on_chunk_loaded(Position chunk, Position chunk_last, Find
 template <class Visit>
 std::size_t RequeuedMessages::page_out(Position first, Position last, Visit&& visit) {
   if (empty() || last < first) return 0;
-  const std::size_t before = memory_bytes_;
+  const std::size_t before = in_memory_.bytes;
   const Position head_position = head().queued.position;
   for (auto at = pages_.lower_bound(first / kPagePositions); at != pages_.end();) {
     Page& page = (at++)->second;
@@ -155,14 +154,14 @@ std::size_t RequeuedMessages::page_out(Position first, Position last, Visit&& vi
       if (position < first || position > last || !visit(std::as_const(entry.queued)) || position == head_position)
         continue;
       entry.body_bytes = entry.queued.message->body_bytes();
-      memory_bytes_ -= entry.queued.message->footprint_bytes();
+      in_memory_.remove(*entry.queued.message);
       entry.queued.message = {};
       page.in_memory &= ~(std::uint32_t{1} << place);
       ++paged_count_;
     }
     reindex(page);
   }
-  return before - memory_bytes_;
+  return before - in_memory_.bytes;
 }
 
 template <class Visit>

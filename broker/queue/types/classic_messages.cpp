@@ -25,7 +25,7 @@ void ClassicMessages::record_enqueued(const QueuedMessage& queued, const Now& no
 }
 
 void ClassicMessages::remove_ready(DroppedMessages* dropped) {
-  memory_bytes_ -= ready_.hot_bytes();
+  memory_bytes_ -= ready_.in_memory().bytes;
   if (storage_ != nullptr)
     for (std::size_t level = 0; level < ready_.level_count(); ++level) record_ready_removed(static_cast<Level>(level));
   ready_.clear(dropped);
@@ -216,7 +216,7 @@ QueueMeta ClassicMessages::meta() const {
 }
 
 MemoryUse ClassicMessages::memory() const {
-  const std::size_t ready = ready_.hot_bytes() + (dead_ == nullptr ? 0 : dead_->hot_bytes());
+  const std::size_t ready = ready_.in_memory().bytes + (dead_ == nullptr ? 0 : dead_->hot_bytes());
   return {ready, memory_bytes_ - ready};
 }
 

@@ -37,6 +37,7 @@ class ClassicMessages final : public QueueMessages {
   // Messages whose dead letters are unconfirmed; null: none.
   DeadMessages* dead() { return dead_.get(); }
   Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
+  bool is_durable() const { return durable_; }
   // Whether the message survives a restart.
   bool needs_wal(const Message& message) const { return durable_ && message.traits().persistent; }
   bool is_mirrored() const { return mirrored_; }

@@ -21,12 +21,12 @@ std::size_t ClassicMessages::page_out(std::size_t bytes_max, std::size_t chunk_b
     const auto at = static_cast<Level>(number);
     PriorityLevel& level = ready_.level(at);
     while (taken < bytes_max) {
-      const std::size_t hot_before = level.hot_bytes();
+      const std::size_t hot_before = level.in_memory().bytes;
       std::vector<QueuedMessage> batch = level.take_coldest(chunk_bytes, front_bytes);
       if (batch.empty()) break;
-      taken += hot_before - level.hot_bytes();
+      taken += hot_before - level.in_memory().bytes;
       level.insert_cold(page_out_messages(at, std::move(batch), now, writes));
-      memory_bytes_ -= hot_before - level.hot_bytes();
+      memory_bytes_ -= hot_before - level.in_memory().bytes;
     }
     // Requeued messages go last, because they are delivered before the rest of the level.
     if (taken < bytes_max) taken += page_out_requeued(at, bytes_max - taken, chunk_bytes, now, writes);
@@ -108,9 +108,9 @@ bool ClassicMessages::write_chunks(std::vector<std::vector<StoredMessage>>& by_l
 void ClassicMessages::on_chunk_written(Level level, Position chunk) {
   if (storage_ == nullptr) return;
   storage_->chunks().mark_stored(level, chunk);
-  const std::size_t hot_before = ready_.level(level).hot_bytes();
+  const std::size_t hot_before = ready_.level(level).in_memory().bytes;
   ready_.level(level).on_chunk_written(chunk);
-  memory_bytes_ -= hot_before - ready_.level(level).hot_bytes();
+  memory_bytes_ -= hot_before - ready_.level(level).in_memory().bytes;
   drop_stored(level, chunk);
   drop_stored_dead();
 }
@@ -148,10 +148,10 @@ std::uint32_t ClassicMessages::on_chunk_loaded(Level level, Position chunk, cons
                      to_instant(one.deadline, now)});
   }
   const std::uint32_t lost_rejected = load_rejected(level, chunk, messages, discard);
-  const std::size_t hot_before = ready_.hot_bytes();
+  const std::size_t hot_before = ready_.in_memory().bytes;
   const PriorityLevel::MissingMessages lost =
       ready_.on_chunk_loaded(level, chunk, storage_->chunks().last_of(level, chunk), std::move(fresh));
-  memory_bytes_ += ready_.hot_bytes() - hot_before;
+  memory_bytes_ += ready_.in_memory().bytes - hot_before;
   for (const auto& [first, last] : lost.ranges) remove_missing(level, first, last, messages);
   return lost.messages + lost_rejected + lost_dead;
 }

@@ -187,12 +187,18 @@ std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const s
   return lost;
 }
 
-std::uint64_t ClassicQueue::unacked_body_bytes() const {
-  std::uint64_t bytes = 0;
+MessageBreakdown ClassicQueue::breakdown() const {
+  const MessageTotals ready = messages_.ready().in_memory();
+  MessageBreakdown found{.ready_in_memory = ready.messages,
+                         .persistent = ready.persistent + messages_.ready().size() - ready.messages};
   messages_.unacked().for_each([&](const UnackedMessage& delivery) {
-    bytes += delivery.queued.message ? delivery.queued.message->body_bytes() : delivery.body_bytes;
+    const Message* const message = delivery.queued.message.get();
+    found.unacked_in_memory += message == nullptr ? 0 : 1;
+    found.unacked_body_bytes += message == nullptr ? delivery.body_bytes : message->body_bytes();
+    found.persistent += message == nullptr || message->traits().persistent ? 1 : 0;
   });
-  return bytes;
+  if (!messages_.is_durable()) found.persistent = 0;
+  return found;
 }
 
 QueueStats ClassicQueue::stats() const {

@@ -50,7 +50,11 @@ class ClassicQueue final : public Queue {
   const Message* next_message() const override {
     return messages_.ready().available() ? messages_.ready().head().message.get() : nullptr;
   }
-  std::uint64_t unacked_body_bytes() const override;
+  MessageBreakdown breakdown() const override;
+  bool can_deliver() const override { return consumers_ != nullptr && consumers_->can_receive(); }
+  const QueueConsumer* active_consumer() const override {
+    return consumers_ == nullptr ? nullptr : consumers_->active();
+  }
 
   bool closed() const { return closed_; }
 

@@ -14,8 +14,9 @@ std::optional<std::int64_t> duration_of(const amqp::Value* value) {
   return duration_ms && *duration_ms >= 0 ? duration_ms : std::nullopt;
 }
 
-// The smaller value of argument and policy replaces the limit of the node, even if it is longer.
-std::int64_t limit_of(QueueId queue, const Catalog& catalog, std::int64_t of_node_ms) {
+}  // namespace
+
+std::int64_t ack_limit_ms(QueueId queue, const Catalog& catalog, std::int64_t of_node_ms) {
   const QueueDefinition* definition = catalog.queue(queue);
   const PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue);
   const auto by_argument =
@@ -25,8 +26,6 @@ std::int64_t limit_of(QueueId queue, const Catalog& catalog, std::int64_t of_nod
   return by_argument ? *by_argument : by_policy.value_or(of_node_ms);
 }
 
-}  // namespace
-
 std::int64_t overdue_limit_ms(const UnackedDeliveries& unacked, const Catalog& catalog, std::int64_t of_node_ms,
                               Instant now) {
   QueueId last;
@@ -35,7 +34,7 @@ std::int64_t overdue_limit_ms(const UnackedDeliveries& unacked, const Catalog& c
   unacked.for_each_unacked([&](const UnackedDelivery& delivery) {
     if (overdue_ms != 0) return;
     // Neighbouring deliveries mostly come from the same queue.
-    if (delivery.queue.id != last) limit_ms = limit_of(last = delivery.queue.id, catalog, of_node_ms);
+    if (delivery.queue.id != last) limit_ms = ack_limit_ms(last = delivery.queue.id, catalog, of_node_ms);
     if (limit_ms != 0 && delivery.delivered_ms <= now - limit_ms) overdue_ms = limit_ms;
   });
   return overdue_ms;

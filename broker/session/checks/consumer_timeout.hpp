@@ -9,8 +9,11 @@
 
 namespace warren::broker::session {
 
-// Returns the time limit that an unacked delivery has exceeded, or 0 if there is none. The queue's x-consumer-timeout
-// or policy overrides the limit of the node. A limit of 0 allows any time.
+// Returns the time limit for acks of the queue's consumers; 0: none. The smaller one of x-consumer-timeout and policy
+// replaces the limit of the node, even if it is longer.
+std::int64_t ack_limit_ms(QueueId queue, const Catalog& catalog, std::int64_t of_node_ms);
+
+// Returns the time limit that an unacked delivery has exceeded, or 0 if there is none.
 std::int64_t overdue_limit_ms(const UnackedDeliveries& unacked, const Catalog& catalog, std::int64_t of_node_ms,
                               Instant now);
 

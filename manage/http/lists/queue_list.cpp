@@ -1,6 +1,7 @@
 #include "manage/http/lists/queue_list.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <limits>
 #include <map>
 #include <tuple>
@@ -69,6 +70,13 @@ ShardQuery query_for(const ApiRequest& request, std::vector<std::string> columns
   ShardQuery query{QueryKind::queues, {}, std::move(columns)};
   query.samples = *sample_ranges(request);
   return query;
+}
+
+// The sort key of the row is the queue's id.
+RequestStep with_consumers(const Row& row) {
+  ShardQuery query{QueryKind::consumers, {}, columns_of(kConsumerFields)};
+  query.queue = QueueId(std::strtoull(row.sort_key.c_str(), nullptr, 10));
+  return consumers_step(std::move(query), row.cells);
 }
 
 // The cells of a queue whose owner has not responded, from the catalog.
@@ -283,7 +291,7 @@ RequestStep queue_step(const ApiRequest& request, const AdminContext& facts) {
   ShardQueryStep step{std::move(query)};
   step.arguments = request.path;
   step.next_step = [](const Rows& rows, const JsonMap& path, const AdminContext& now) -> RequestStep {
-    if (!rows.empty()) return AdminResult(JsonList{rows.front().cells});
+    if (!rows.empty()) return with_consumers(rows.front());
     const broker::VhostDefinition* of = now.catalog.find_vhost(text_of(path, "vhost"));
     const broker::QueueDefinition* known =
         of == nullptr ? nullptr : now.catalog.find_queue(of->id, text_of(path, "name"));

@@ -10,8 +10,8 @@ namespace {
 constexpr Instant kTransferEach_ms = 2000;
 
 // The catalog is missing or older than that node: even the leader may not be in it.
-// Whether this node may need a connection to a node that its catalog does not list: the catalog is older than that node,
-// or this is a ram node that has restarted and does not know yet which removed nodes still vote.
+// Whether this node may need a connection to a node that its catalog does not list: the catalog is older than that
+// node, or this is a ram node that has restarted and does not know yet which removed nodes still vote.
 bool may_be_member(const broker::NodeDefinition& node, const ClusterView& view) {
   if (view.catalog.counters().node < node.id) return true;
   return view.raft.configuration.members().empty() && view.catalog.node(node.id) == nullptr &&

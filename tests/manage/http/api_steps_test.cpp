@@ -4,6 +4,7 @@
 
 #include "base/password.hpp"
 #include "manage/http/http_format.hpp"
+#include "manage/listings/node_cells.hpp"
 #include "tests/manage/service/ask.hpp"
 
 namespace warren::manage::testing {
@@ -86,6 +87,34 @@ TEST_CASE("warrenctl names the operation in the body") {
   const RequestStep step = step_of(rig, "POST", kOperationsPath, R"({"operation":"ping","arguments":{}})");
   CHECK(**std::get_if<AdminResult>(&step) == "Ping succeeded");
   CHECK(message_of(step_of(rig, "POST", kOperationsPath, R"({"operation":"x"})")) == "unknown operation 'x'");
+}
+
+TEST_CASE("the memory of a node has its parts in bytes or as percentages; a stopped node has none") {
+  const AdminFixture rig;
+  ProcessStatus process;
+  process.memory_used_bytes = 30;
+  process.memory_resident_bytes = 200;
+  const Rows rows{{"a@h", node_cells(process)}};
+  const auto memory_of = [&](std::string_view target, const Rows& found) {
+    const RequestStep first = step_of(rig, "GET", target);
+    const RequestStep second = next_step(std::get<ShardQueryStep>(first), found, admin_context(rig));
+    return **std::get_if<AdminResult>(&second);
+  };
+  CHECK(map_of(*memory_of("/api/nodes/a@h/memory", rows).if_object(), "memory").at("other_proc") == 30);
+  CHECK(map_of(*memory_of("/api/nodes/a@h/memory/relative", rows).if_object(), "memory").at("other_proc") == 15);
+  CHECK(to_json(memory_of("/api/nodes/a@h/memory", {})) == R"({"memory":"not_available"})");
+  CHECK(message_of(step_of(rig, "GET", "/api/nodes/x/memory")) == "unknown node 'x'");
+}
+
+TEST_CASE("the logins at a node are added up over its shards") {
+  const AdminFixture rig;
+  const RequestStep first = step_of(rig, "GET", "/api/auth/attempts/a@h");
+  const Rows rows{{"", {{"node", "a@h"}, {"auth_attempts_succeeded", 2}, {"auth_attempts_failed", 1}}},
+                  {"", {{"node", "a@h"}, {"auth_attempts_succeeded", 3}, {"auth_attempts_failed", 0}}},
+                  {"", {{"node", "b@h"}, {"auth_attempts_succeeded", 9}, {"auth_attempts_failed", 9}}}};
+  const RequestStep second = next_step(std::get<ShardQueryStep>(first), rows, admin_context(rig));
+  CHECK(to_json(**std::get_if<AdminResult>(&second)) ==
+        R"([{"protocol":"amqp091","auth_attempts":6,"auth_attempts_failed":1,"auth_attempts_succeeded":5}])");
 }
 
 }  // namespace warren::manage::testing

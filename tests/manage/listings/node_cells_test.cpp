@@ -18,6 +18,19 @@ TEST_CASE("a node's resources have the names of the HTTP API") {
   CHECK(to_json(cells.at("log_files")) == R"(["<stdout>"])");
 }
 
+TEST_CASE("the parts of a node's memory add up to its resident memory") {
+  ProcessStatus process;
+  process.memory_used_bytes = 30;
+  process.memory_resident_bytes = 100;
+  const JsonMap parts = map_of(node_cells(process), kMemoryParts);
+  std::int64_t sum = 0;
+  for (const auto& [name, part] : parts)
+    if (part.is_number()) sum += part.to_number<std::int64_t>();
+  CHECK(sum == 100);
+  CHECK(parts.at("other_proc") == 30);
+  CHECK(map_of(parts, "total").at("rss") == 100);
+}
+
 TEST_CASE("the used part of a node's processes is small, so that monitoring tools do not warn") {
   ProcessStatus process;
   process.shards = 8;

@@ -62,6 +62,23 @@ TEST_CASE("connections and channels are listed for all vhosts") {
   CHECK(rows(rig, "list_consumers", {}).query.kind == QueryKind::consumers);
 }
 
+TEST_CASE("the queue says which consumer is active, if only one may be") {
+  const AdminFixture rig;
+  const ShardQueryStep first = rows(rig, "list_consumers", {});
+  const Rows consumers{{"c1", {{"active", nullptr}, {"activity_status", nullptr}, {"single_active_queue", 5}}},
+                       {"c2", {{"active", nullptr}, {"activity_status", nullptr}, {"single_active_queue", 5}}},
+                       {"c3", {{"active", true}, {"activity_status", "up"}, {"single_active_queue", nullptr}}}};
+  const RequestStep second = next_step(first, consumers, admin_context(rig));
+  const auto* queues = std::get_if<ShardQueryStep>(&second);
+  REQUIRE(queues != nullptr);
+  CHECK(queues->query.kind == QueryKind::queues);
+  CHECK(queues->query.only == std::vector<QueueId>{QueueId(5)});
+  const RequestStep third = next_step(*queues, {{"5", {{"active_consumer", "c2"}}}}, admin_context(rig));
+  CHECK(to_json(**std::get_if<AdminResult>(&third)) ==
+        R"([{"active":false,"activity_status":"waiting"},{"active":true,"activity_status":"single_active"},)"
+        R"({"active":true,"activity_status":"up"}])");
+}
+
 TEST_CASE("exchanges and bindings are listed from the catalog") {
   const AdminFixture rig;
   CHECK(value(rig, "list_exchanges", {}).if_array()->size() == 8);

@@ -24,6 +24,24 @@ TEST_CASE("a shard lists its own queues and clients, not those of other shards")
   CHECK(connections.query_results.front().rows.size() == 2);
 }
 
+TEST_CASE("a long listing takes several steps and has every object once") {
+  SingleShard lone;
+  for (int i = 0; i < 1000; ++i) lone.connect();
+  manage::ShardQuery query;
+  query.kind = manage::QueryKind::connections;
+  query.columns = {"name", "user", "vhost", "state", "recv_oct", "send_oct"};
+  ShardEffects effects = lone.step(RunQuery{2, query});
+  CHECK(effects.query_results.empty());
+  std::size_t steps = 1;
+  for (; effects.query_results.empty() && steps < 1000; ++steps) {
+    CHECK(effects.wake_at_ms <= lone.now.instant_ms);
+    effects = lone.step(Tick{});
+  }
+  CHECK(steps > 3);
+  REQUIRE(effects.query_results.size() == 1);
+  CHECK(effects.query_results.front().rows.size() == 1000);
+}
+
 TEST_CASE("a transfer request for queues of other shards gets an empty response at once") {
   SingleShard lone;
   manage::ShardQuery query;

@@ -43,6 +43,20 @@ using Ids = std::vector<std::uint32_t>;
 
 }  // namespace
 
+TEST_CASE("the oldest consumer is the active one, if only one may be active") {
+  Consumers all(false);
+  add(all, 1);
+  CHECK(all.active() == nullptr);
+  Consumers one(true);
+  CHECK(one.active() == nullptr);
+  const ConsumerSlot first = add(one, 1);
+  add(one, 2);
+  REQUIRE(one.active() != nullptr);
+  CHECK(one.active()->id == ConsumerId(1));
+  remove(one, first);
+  CHECK(one.active()->id == ConsumerId(2));
+}
+
 TEST_CASE("a consumer at its limit leaves the line and rejoins it at the end") {
   Consumers consumers(false);
   const ConsumerSlot one = add(consumers, 1, {.prefetch = 1});

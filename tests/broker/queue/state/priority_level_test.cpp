@@ -53,7 +53,7 @@ class CheckedLevel {
       CHECK(ready_.contains(position_of(queued)));
       CHECK(hot.insert(position_of(queued)).second);
     });
-    REQUIRE(level_.hot_bytes() == bytes);
+    REQUIRE(level_.in_memory().bytes == bytes);
     if (level_.available()) {
       REQUIRE(position_of(level_.head()) == *ready_.begin());
       CHECK(level_.head().message->routing_key() == "m" + std::to_string(*ready_.begin()));
@@ -268,11 +268,11 @@ TEST_CASE("a chunk with two ranges is requested once") {
 TEST_CASE("a part of the front stays in memory, and small tails are not paged out") {
   PriorityLevel level;
   for (Position position = 1; position <= 10; ++position) level.push({message_at(position), position, 0, kNever});
-  const std::size_t each = level.hot_bytes() / 10;
+  const std::size_t each = level.in_memory().bytes / 10;
   CHECK(level.take_coldest(1 << 20, 3 * each).size() == 7);
   CHECK(level.take_coldest(1 << 20, 0).size() == 2);
   CHECK(level.take_coldest(1 << 20, 0).empty());
-  CHECK(level.hot_bytes() == each);
+  CHECK(level.in_memory().bytes == each);
 }
 
 TEST_CASE("a deadline in a chunk is known to be hidden") {

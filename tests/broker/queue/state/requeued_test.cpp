@@ -67,7 +67,7 @@ TEST_CASE("requeued messages leave in the order of their positions, whether page
       }
       std::size_t bytes = 0;
       requeued.for_each_in_memory([&](const QueuedMessage& queued) { bytes += queued.message->footprint_bytes(); });
-      REQUIRE(requeued.memory_bytes() == bytes);
+      REQUIRE(requeued.in_memory().bytes == bytes);
       REQUIRE(requeued.empty() == expected.empty());
     }
     std::set<Position> all;
@@ -80,7 +80,7 @@ TEST_CASE("requeued messages leave in the order of their positions, whether page
 TEST_CASE("the head stays in memory, and later messages are paged out first") {
   RequeuedMessages requeued;
   for (Position position = 1; position <= 100; ++position) requeued.insert(entry_in_memory(position));
-  const std::size_t each = requeued.memory_bytes() / 100;
+  const std::size_t each = requeued.in_memory().bytes / 100;
   const Position front_end = requeued.front_end(10 * each);
   CHECK(front_end == 10);
   const RequeuedMessages::Span last = requeued.last_in_memory(front_end, 1000, 20 * each, 1000);

@@ -270,10 +270,24 @@ TEST_CASE("a queue shows its next message and the size of the unacked ones") {
   f.publish("c");
   f.consume(1, {.prefetch = 2});
   CHECK(f.queue.next_message()->routing_key() == "c");
-  CHECK(f.queue.unacked_body_bytes() == 15);
+  CHECK(f.queue.breakdown().unacked_body_bytes == 15);
   f.ack(1, 1, AckOutcome::acked);
   CHECK(f.queue.next_message() == nullptr);
-  CHECK(f.queue.unacked_body_bytes() == 5);
+  CHECK(f.queue.breakdown().unacked_body_bytes == 5);
+}
+
+TEST_CASE("a durable queue counts its persistent messages, ready or unacked") {
+  for (const bool durable : {true, false}) {
+    QueueFixture f({.durable = durable});
+    for (const bool persistent : {true, false, true}) f.publish(message("a", 4, {.persistent = persistent}));
+    CHECK(f.queue.breakdown().persistent == (durable ? 2 : 0));
+    CHECK(f.queue.breakdown().ready_in_memory == 3);
+    f.consume(1, {.prefetch = 1});
+    CHECK(f.queue.breakdown().persistent == (durable ? 2 : 0));
+    CHECK(f.queue.breakdown().unacked_in_memory == 1);
+    f.ack(1, 1, AckOutcome::acked);
+    CHECK(f.queue.breakdown().persistent == (durable ? 1 : 0));
+  }
 }
 
 }  // namespace warren::queue_delivery_test
