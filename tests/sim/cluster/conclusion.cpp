@@ -128,8 +128,7 @@ bool World::has_converged(std::string* why) const {
   const std::string bytes = broker::catalog_snapshot(catalog);
   bool well = true;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    const auto found =
-        std::ranges::find_if(members_, [&](const auto& member) { return is_node(*member, node); });
+    const auto found = std::ranges::find_if(members_, [&](const auto& member) { return is_node(*member, node); });
     // The reply to AddNode was lost, so this node was never started.
     if (found == members_.end()) return;
     const Member& member = **found;

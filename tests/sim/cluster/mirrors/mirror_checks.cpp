@@ -295,6 +295,9 @@ bool MirrorChecks::confirmer_runs(std::size_t number) const {
 }
 
 void MirrorChecks::allow_loss(const node::LogGeneration& last) {
+  // Both sides of a forced recovery may have accepted a message without confirming it.
+  for (const auto& [number, generation] : published_in_)
+    if (!last.ancestors.empty() && !confirmed_.contains(number)) replayed_.insert(number);
   for (const auto& [number, generation] : confirmed_) {
     Publish& publish = checks_.publishes()[number];
     const auto is_abandoned = [&](std::uint64_t log) {

@@ -129,7 +129,7 @@ class MirrorChecks {
   std::map<std::size_t, std::uint64_t> published_in_;
   std::set<std::string, std::less<>> replayed_late_;  // queues that got divergent messages after note_contents()
   std::set<std::string, std::less<>> replay_failed_;  // queues that lost divergent messages
-  std::set<std::size_t> replayed_;                    // publishes that an abandoned generation confirmed
+  std::set<std::size_t> replayed_;                    // publishes that may come from an abandoned generation
   std::set<std::size_t> out_of_order_;  // publishes that an abandoned generation accepted: they were republished
   std::map<std::size_t, Process> confirmed_by_;          // the process that owned the queue
   std::map<std::size_t, broker::PositionSet> contents_;  // by entity
