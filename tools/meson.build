@@ -3,6 +3,7 @@ perf_sources = files(
   'perf/client/consumer.cpp',
   'perf/client/amqp_connection.cpp',
   'perf/client/publisher.cpp',
+  'perf/client/tls_client.cpp',
   'perf/client/topology.cpp',
   'perf/histogram.cpp',
   'perf/integrity.cpp',
@@ -14,8 +15,8 @@ perf_sources = files(
   'perf/plan.cpp',
   'perf/process.cpp',
 )
-perf_lib = static_library('perf', perf_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [amqp_dep, threads])
-perf_dep = declare_dependency(link_with: perf_lib, dependencies: [amqp_dep, threads])
+perf_lib = static_library('perf', perf_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [amqp_dep, threads, ssl])
+perf_dep = declare_dependency(link_with: perf_lib, dependencies: [amqp_dep, threads, ssl])
 perf_main = files('warren_perf.cpp')
 perf_test_sources = files(
   '../tests/tools/perf/address_test.cpp',

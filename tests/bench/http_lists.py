@@ -24,7 +24,7 @@ PAGES = [
     "/api/queues?page=1&page_size=100&sort=messages&sort_reverse=true",
     "/api/queues/%2F/queue.0000001",
 ]
-LISTS = ["/api/queues", "/api/definitions", "/api/bindings"]
+LISTS = ["/api/queues", "/api/definitions", "/api/bindings", "/metrics", "/metrics/per-object"]
 
 
 def request(connection, method, path, body=None):
@@ -55,8 +55,9 @@ def read_all(port, path):
 
 
 def measure(queues, binary, shards):
-    port = free_port()
-    broker = Warren(binary, "http", {"management.tcp.port": port, "management.tcp.max_keepalive": 1_000_000}, shards)
+    port, metrics_port = free_port(), free_port()
+    settings = {"management.tcp.port": port, "management.tcp.max_keepalive": 1_000_000, "prometheus.tcp.port": metrics_port}
+    broker = Warren(binary, "http", settings, shards)
     bystander = subprocess.Popen(
         [sys.executable, str(HERE / "worst_case/bystander.py"), str(broker.port)],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
@@ -81,7 +82,7 @@ def measure(queues, binary, shards):
             print(f"| {queues:,} | {path} | {size:,} | {statistics.median(times):.1f} | {longest_wait():.1f} |", flush=True)
         for path in LISTS:
             begin = time.perf_counter()
-            size = read_all(port, path)
+            size = read_all(metrics_port if path.startswith("/metrics") else port, path)
             took = (time.perf_counter() - begin) * 1000
             print(f"| {queues:,} | {path} | {size:,} | {took:.0f} | {longest_wait():.1f} |", flush=True)
     finally:

@@ -1,6 +1,4 @@
 #!/bin/sh
-# Measures Warren and Debian's rabbitmq-server in turns, and prints a markdown table.
-#   tests/bench/run.sh [--only NAME]... [--reps N] [--seconds S] [--no-peer]
-# Needs build/release/warren and build/release/warren-perf, which checks each run. Loads the machine for several
-# minutes.
-exec python3 "$(dirname "$0")/figures.py" "$@"
+# Measures this build, a previous one and Debian's RabbitMQ in turns, and prints a markdown table; see --help.
+# Loads the machine for half an hour.
+exec python3 "$(dirname "$0")/figures/compare.py" "$@"

@@ -15,6 +15,7 @@ struct Address {
   std::string user = "guest";
   std::string password = "guest";
   std::string vhost = "/";
+  bool tls = false;
 };
 
 // Parses amqp://user:password@host:port/vhost. Missing parts are those of `base`. Parts may be percent-encoded, and an

@@ -88,6 +88,8 @@ constexpr std::array kOptions{
     Option{"--user", "NAME", "guest", [](std::string_view v, Draft& d) { return d.address.user = v, true; }},
     Option{"--password", "TEXT", "guest", [](std::string_view v, Draft& d) { return d.address.password = v, true; }},
     Option{"--vhost", "NAME", "/", [](std::string_view v, Draft& d) { return d.address.vhost = v, true; }},
+    Option{"--tls", "", "over TLS, without verifying the broker's certificate",
+           [](std::string_view, Draft& d) { return set_flag(d.address.tls); }},
     Option{"--frame-max", "BYTES", "the largest frame to ask for: 131072",
            [](std::string_view v, Draft& d) {
              return number(v, d.plan.frame_max) && d.plan.frame_max >= limits::kFrameBytesMin;
@@ -160,6 +162,8 @@ constexpr std::array kOptions{
            [](std::string_view v, Draft& d) { return choose_churn(v, d.plan); }},
     Option{"--workers", "N", "that do so at once: 4",
            [](std::string_view v, Draft& d) { return positive(v, d.plan.workers); }},
+    Option{"--exclusive", "", "the queues of --churn and --declare-queues",
+           [](std::string_view, Draft& d) { return set_flag(d.plan.exclusive); }},
     Option{"--idle-connections", "N", "instead of a load: hold N connections with a channel for the duration",
            [](std::string_view v, Draft& d) {
              return d.plan.mode = Mode::idle_connections, positive(v, d.plan.idle_connections);
@@ -179,6 +183,7 @@ const Option* find_option(std::string_view name) {
 // Returns an error if valid options contradict each other; empty: none.
 std::string contradiction(const Plan& plan) {
   if (plan.mode != Mode::load) return {};
+  if (plan.exclusive) return "--exclusive needs --churn or --declare-queues";
   if (plan.publishers == 0 && plan.consumers == 0) return "there must be publishers or consumers";
   if (plan.prefetch != 0 && plan.ack_every > plan.prefetch)
     return fmt::format("--acks {} must not exceed --prefetch {}", plan.ack_every, plan.prefetch);

@@ -40,6 +40,7 @@ struct Plan {
   amqp::Table queue_arguments;
   bool durable = false;
   bool auto_delete = false;
+  bool exclusive = false;
   bool declare = true;
   bool keep = false;
 

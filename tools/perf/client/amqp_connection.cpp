@@ -46,10 +46,12 @@ struct AddressList {
 AmqpConnection::AmqpConnection(const Address& to, const ConnectionOptions& settings)
     : name_(fmt::format("{}:{}", to.host, to.port)),
       frame_max_(settings.frame_max),
-      read_bytes_(settings.read_bytes),
-      buffer_(std::make_unique_for_overwrite<char[]>(settings.read_bytes)) {
+      read_bytes_(std::max(settings.read_bytes, to.tls ? TlsClient::kRecordBytesMax : 0)),
+      buffer_(std::make_unique_for_overwrite<char[]>(read_bytes_)) {
   connect(to);
   try {
+    if (to.tls) tls_ = std::make_unique<TlsClient>(socket_);
+    fcntl(socket_, F_SETFL, fcntl(socket_, F_GETFL) | O_NONBLOCK);
     handshake(to);
   } catch (...) {
     ::close(socket_);
@@ -75,7 +77,6 @@ void AmqpConnection::connect(const Address& to) {
   if (socket_ < 0) throw BrokerError(fmt::format("cannot connect to {}: {}", name_, std::strerror(error)));
   const int on = 1;
   setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  fcntl(socket_, F_SETFL, fcntl(socket_, F_GETFL) | O_NONBLOCK);
 }
 
 void AmqpConnection::handshake(const Address& to) {
@@ -94,7 +95,7 @@ void AmqpConnection::handshake(const Address& to) {
 
 bool AmqpConnection::send_some(std::string_view& bytes) {
   while (!bytes.empty() && !full_) {
-    const ssize_t sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const ssize_t sent = tls_ ? tls_->send(bytes) : ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent >= 0)
       bytes.remove_prefix(static_cast<std::size_t>(sent));
     else if (errno == EAGAIN)
@@ -118,7 +119,8 @@ bool AmqpConnection::flush() {
 
 bool AmqpConnection::receive() {
   while (true) {
-    const ssize_t got = ::recv(socket_, buffer_.get(), read_bytes_, 0);
+    const ssize_t got =
+        tls_ ? tls_->receive(buffer_.get(), read_bytes_) : ::recv(socket_, buffer_.get(), read_bytes_, 0);
     if (got > 0) {
       reader_.feed({buffer_.get(), static_cast<std::size_t>(got)});
       return true;

@@ -13,6 +13,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "tools/perf/address.hpp"
+#include "tools/perf/client/tls_client.hpp"
 
 namespace warren::perf {
 
@@ -91,6 +92,7 @@ class AmqpConnection {
 
   std::string name_;  // "host:port"
   int socket_ = -1;
+  std::unique_ptr<TlsClient> tls_;  // null: in plain text
   std::uint32_t frame_max_;
   std::size_t read_bytes_;
   std::unique_ptr<char[]> buffer_;

@@ -56,7 +56,8 @@ class Worker {
       }
       case Mode::churn_queues: {
         const std::string name = fmt::format("{}.churn.{}", plan_.prefix, index_);
-        kept_->call<amqp::QueueDeclareOk>(kChannel, amqp::QueueDeclare{.queue = name, .durable = plan_.durable});
+        kept_->call<amqp::QueueDeclareOk>(
+            kChannel, amqp::QueueDeclare{.queue = name, .durable = plan_.durable, .exclusive = plan_.exclusive});
         kept_->call<amqp::QueueDeleteOk>(kChannel, amqp::QueueDelete{.queue = name});
         break;
       }

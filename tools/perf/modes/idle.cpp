@@ -85,7 +85,8 @@ RunResult run_declare_queues(const Plan& plan) {
     const std::string queue = name(i);
     amqp::append_method_frame(
         link.out(), kChannel,
-        amqp::QueueDeclare{.queue = queue, .durable = plan.durable, .arguments = plan.queue_arguments});
+        amqp::QueueDeclare{
+            .queue = queue, .durable = plan.durable, .exclusive = plan.exclusive, .arguments = plan.queue_arguments});
   });
   sleep_for(plan.duration_s);
   RunResult outcome;

@@ -1,0 +1,142 @@
+"""Starts the brokers that are measured: single nodes and clusters of Warren and RabbitMQ."""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path += [str(ROOT / "tests/scenarios" / folder) for folder in ("cluster", "operators")]
+
+from nodes import free_port
+from rabbitmq import INSTALLED, children
+
+BUILD = ROOT / "build/release"
+START_TIMEOUT_S = 90
+RUN_TIMEOUT_S = 300
+
+
+def output_of(*command, **options):
+    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=RUN_TIMEOUT_S, check=False, **options)
+    if done.returncode != 0:
+        raise RuntimeError(f"{' '.join(done.args)}: {done.stderr.strip() or done.returncode}")
+    return done.stdout
+
+
+class Node(contextlib.ExitStack):
+    """A broker process with its own ports and data. `features`: any of "tls" and "http". `first`: a node to join."""
+
+    def __init__(self, features=(), first=None):
+        super().__init__()
+        self.port, self.tls_port, self.http_port, self.metrics_port, self.cluster_port = (free_port() for _ in range(5))
+        self.name = f"bench{self.port}@localhost"
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="bench-"))
+        self.callback(shutil.rmtree, self.folder, ignore_errors=True)
+        self.environment = {**(first.environment if first else os.environ), "HOME": str((first or self).folder)}
+        self.config = self.folder / "rabbitmq.conf"
+        self.config.write_text("".join(getattr(self, f"{feature}_settings")() for feature in features))
+        try:
+            self.start(first)
+        except BaseException:
+            self.close()
+            raise
+
+    def tls_settings(self):
+        key, certificate = self.folder / "key", self.folder / "certificate"
+        output_of(*"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=bench".split(), "-keyout", key, "-out", certificate)
+        return f"listeners.ssl.1 = {self.tls_port}\nssl_options.certfile = {certificate}\nssl_options.keyfile = {key}\n"
+
+    def http_settings(self):
+        return f"management.tcp.port = {self.http_port}\nprometheus.tcp.port = {self.metrics_port}\n"
+
+    def spawn(self, *command):
+        """Starts a process that ends with this node."""
+        with open(self.folder / "log", "ab") as log:
+            process = subprocess.Popen(list(map(str, command)), env=self.environment, stdout=log, stderr=log)
+        self.callback(kill_with_children, process)
+        return process
+
+    def serve(self, *command):
+        """Starts the broker, and sets `start_s` to the time until its first response to a client."""
+        begin = time.monotonic()
+        process = self.spawn(*command)
+        while process.poll() is None and time.monotonic() < begin + START_TIMEOUT_S:
+            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port), 2) as client:
+                client.sendall(b"AMQP\0\0\x09\x01")
+                if client.recv(8):
+                    self.start_s = time.monotonic() - begin
+                    return process.pid
+            time.sleep(0.0005)
+        raise RuntimeError(f"{command[0]} does not start: {(self.folder / 'log').read_text()[-300:]}")
+
+    def resident_mb(self):
+        return int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE") / (1 << 20)
+
+    def load_command(self, arguments):
+        port = self.tls_port if "--tls" in arguments else self.port
+        return [str(BUILD / "warren-perf"), "--quiet", "--port", str(port), "--pid", str(self.pid), *arguments.split()]
+
+    def load(self, arguments):
+        """Runs warren-perf, which checks the messages, and returns its result."""
+        return json.loads(output_of(*self.load_command(arguments)))
+
+
+def kill_with_children(process):
+    for pid in (*children(process.pid), process.pid):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
+    process.wait()
+
+
+class Warren(Node):
+    def __init__(self, features=(), first=None, programs=BUILD, shards=1):
+        self.programs, self.shards = programs, shards
+        super().__init__(features, first)
+
+    def start(self, first):
+        self.environment["WARREN_RUN_DIR"] = str(self.folder)
+        ports = "--amqp-port", self.port, "--cluster-port", self.cluster_port
+        join = ("--join", f"localhost:{first.cluster_port}") if first else ()
+        files = "--config", self.config, "--data-dir", self.folder / "data"
+        self.pid = self.serve(self.programs / "warren", "--name", self.name, "--shards", self.shards, *files, *ports, *join)
+
+    def ctl(self, *words):
+        return output_of(self.programs / "warrenctl", "-n", self.name, *words, env=self.environment)
+
+
+class RabbitMQ(Node):
+    def http_settings(self):
+        (self.folder / "plugins").write_text("[rabbitmq_management,rabbitmq_prometheus].")
+        return super().http_settings()
+
+    def start(self, first):
+        if not first:
+            path = f"{INSTALLED}/rabbitmq/bin:{INSTALLED}/erlang/bin:{os.environ['PATH']}"
+            self.environment |= {"PATH": path, "ERL_EPMD_PORT": str(free_port())}
+            self.spawn("epmd")
+        files = {"MNESIA_BASE": "data", "LOG_BASE": "logs", "ENABLED_PLUGINS_FILE": "plugins", "CONFIG_FILE": self.config}
+        variables = {"NODENAME": self.name, "NODE_PORT": self.port, "DIST_PORT": self.cluster_port}
+        variables |= {name: self.folder / file for name, file in files.items()}
+        self.environment |= {f"RABBITMQ_{name}": str(value) for name, value in variables.items()}
+        script = self.serve("rabbitmq-server")
+        self.pid = next(pid for pid in (script, *children(script)) if "beam" in pathlib.Path(f"/proc/{pid}/comm").read_text())
+        for words in (["stop_app"], ["join_cluster", first.name], ["start_app"]) if first else ():
+            self.ctl(*words)
+
+    def ctl(self, *words):
+        return output_of("rabbitmqctl", "-n", self.name, *words, env=self.environment)
+
+
+@contextlib.contextmanager
+def mirrored(start_node):
+    """Gives the first of three nodes, whose queues have mirrors on both other nodes."""
+    with start_node() as first, start_node(first=first), start_node(first=first):
+        first.ctl("set_policy", "ha", ".*", '{"ha-mode":"all","ha-sync-mode":"automatic"}')
+        yield first

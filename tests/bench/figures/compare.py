@@ -1,0 +1,97 @@
+"""Measures brokers in turns. Prints medians, half the range of the repetitions, and how much better this build is."""
+
+import argparse
+import collections
+import contextlib
+import functools
+import itertools
+import pathlib
+import re
+import statistics
+import subprocess
+import sys
+
+from brokers import ROOT, RabbitMQ, Warren
+from scenarios import SCENARIOS, machine_limit
+
+SMALL_IS_GOOD = {"µs", "ms", "KiB", "MB"}
+LIMITS = {"log": "a log with one sync per 1,000 messages", "relay": "a relay between two sockets"}
+
+
+def show(value):
+    return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"
+
+
+def with_spread(figures):
+    median = statistics.median(figures)
+    return f"{show(median)} ±{50 * (max(figures) - min(figures)) / (median or 1):.0f} %"
+
+
+def print_row(*cells):
+    print("| " + " | ".join(cells) + " |", flush=True)
+
+
+def report(scenario, names, figures):
+    own, *others = (statistics.median(figures[name]) for name in names)
+    ratios = (other / own if scenario.unit in SMALL_IS_GOOD else own / other for other in others)
+    cells = [*(with_spread(figures[name]) for name in names), *map(show, ratios)]
+    print_row(f"{scenario.name}: {scenario.meaning}", scenario.unit, *cells)
+    if scenario.limit:
+        share = f"Warren reaches {100 * own / statistics.median(figures['limit']):.0f} %"
+        print_row(f"*{LIMITS[scenario.limit]}; {share}*", "/s", with_spread(figures["limit"]), *[""] * (len(cells) - 1))
+
+
+def compare(scenario, nodes, options):
+    """`nodes` maps the name of each broker to a function that returns the context of its node."""
+    figures = collections.defaultdict(list)
+    for repetition in range(options.reps):
+        # A broker that always ran behind the same one would inherit its dirty pages.
+        for name in list(nodes)[:: -1 if repetition % 2 else 1]:
+            with nodes[name]() as node:
+                figures[name].append(scenario.measure(node, options.seconds))
+        if scenario.limit:
+            figures["limit"].append(machine_limit(scenario.limit, options.seconds))
+    report(scenario, list(nodes), figures)
+
+
+def arguments():
+    parser = argparse.ArgumentParser(prog="run.sh", description=__doc__)
+    parser.add_argument("--only", default=".*", metavar="PATTERN", help="matches some of " + " ".join(s.name for s in SCENARIOS))
+    parser.add_argument("--previous", type=pathlib.Path, metavar="FOLDER", help="with warren and warrenctl of another build")
+    parser.add_argument("--no-peer", action="store_true", help="without RabbitMQ")
+    parser.add_argument("--shards", type=int, default=1, help="of Warren (1)")
+    parser.add_argument("--reps", type=int, default=5, help="repetitions (5)")
+    parser.add_argument("--seconds", type=float, default=2, help="of each measurement (2)")
+    parser.add_argument("--no-build", action="store_true", help="use the programs as they are")
+    return parser.parse_args()
+
+
+def main():
+    options = arguments()
+    if not options.no_build:
+        targets = "warren", "warrenctl", "warren-perf", "tests/bench/bench-limits"
+        subprocess.run([ROOT / "tools/build", "release", *targets], check=True)
+    brokers = {"Warren": functools.partial(Warren, shards=options.shards)}
+    if options.previous:
+        brokers["previous"] = functools.partial(brokers["Warren"], programs=options.previous.resolve())
+    if not options.no_peer:
+        subprocess.run([ROOT / "tests/scenarios/operators/install.sh"], check=True)
+        brokers["RabbitMQ"] = RabbitMQ
+    columns = [*brokers, *(f"× {name}" for name in list(brokers)[1:])]
+    print_row("scenario", "unit", *columns)
+    print_row("---", "---", *["---:"] * len(columns))
+    wanted = (one for one in SCENARIOS if re.fullmatch(options.only, one.name))
+    for (setup, is_fresh), group in itertools.groupby(wanted, lambda one: (one.setup, one.is_fresh)):
+        with contextlib.ExitStack() as running:
+            nodes = {name: functools.partial(setup, start) for name, start in brokers.items()}
+            if not is_fresh:
+                nodes = {name: functools.partial(contextlib.nullcontext, running.enter_context(new())) for name, new in nodes.items()}
+            for scenario in group:
+                compare(scenario, nodes, options)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (RuntimeError, subprocess.SubprocessError) as error:
+        sys.exit(f"run.sh: {error}")

@@ -1,0 +1,151 @@
+"""The rows of the comparison. A measurement takes a node and a duration in seconds, and returns one figure."""
+
+import base64
+import concurrent.futures
+import contextlib
+import dataclasses
+import os
+import subprocess
+import time
+import typing
+import urllib.request
+
+from brokers import BUILD, mirrored, output_of
+
+ACKED = "--acks 100 --prefetch 1000"
+EACH_ACKED = "--body 1024 --acks 1 --prefetch 1000 --backlog 20000"
+SAFE = f"--persistent --durable --body 1024 {ACKED}"
+
+
+def plain(start_node):
+    return start_node()
+
+
+def complete(start_node):
+    return start_node(("tls", "http"))
+
+
+@dataclasses.dataclass
+class Scenario:
+    name: str
+    meaning: str
+    unit: str
+    measure: typing.Callable
+    setup: typing.Callable = plain
+    is_fresh: bool = False  # each measurement needs a new process
+    limit: str = ""  # the argument of bench-limits that measures what the machine can do
+
+
+def load(key, arguments):
+    """`key`: the path of the figure in the result of warren-perf."""
+
+    def measure(node, seconds):
+        result = node.load(f"--duration {seconds} --warmup {seconds / 4} {arguments}")
+        for part in key.split("/"):
+            result = result[part]
+        return result
+
+    return measure
+
+
+def delivered(name, meaning, arguments, **more):
+    return Scenario(name, meaning, "delivered/s", load("delivered_per_s", arguments), **more)
+
+
+def confirms(in_flight):
+    return load("confirmed_per_s", f"{SAFE} --confirms {in_flight}")
+
+
+def start_ms(node, _):
+    return node.start_s * 1000
+
+
+def idle_mb(node, _):
+    time.sleep(1)  # until the start has settled
+    return node.resident_mb()
+
+
+def drain(node, _):
+    backlog = "--prefix backlog --durable --body 128 --count 1000000"
+    node.load(f"{backlog} --consumers 0 --confirms 50000 --keep")
+    return node.load(f"{backlog} --publishers 0 --no-declare {ACKED}")["delivered_per_s"]
+
+
+def on_a_busy_machine(measure):
+    def beside_loops(node, seconds):
+        with contextlib.ExitStack() as loops:
+            for _ in range(os.cpu_count()):
+                loops.callback(loops.enter_context(subprocess.Popen(["sh", "-c", "while :; do :; done"])).kill)
+            return measure(node, seconds)
+
+    return beside_loops
+
+
+def latency_beside_greedy_client(node, seconds):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        greedy = pool.submit(node.load, f"--prefix greedy --backlog 50000 --warmup 0 --duration {seconds * 1.25 + 0.1}")
+        latency = load("latency_us/p99", "--rate 5000")(node, seconds)
+        greedy.result()
+    return latency
+
+
+def polled(measure):
+    """Requests a page of queues and the metrics every second."""
+
+    def with_requests(node, seconds):
+        login = {"Authorization": "Basic " + base64.b64encode(b"guest:guest").decode()}
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            figure = pool.submit(measure, node, seconds)
+            while not concurrent.futures.wait([figure], 1).done:
+                for place in (f"{node.http_port}/api/queues?page=1&page_size=100", f"{node.metrics_port}/metrics"):
+                    urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{place}", headers=login)).read()
+            return figure.result()
+
+    return with_requests
+
+
+def handshakes_per_core(node, seconds):
+    result = node.load(f"--tls --churn connection --duration {seconds}")
+    return result["cycles_per_s"] / result["broker_cpu"]
+
+
+def machine_limit(name, seconds):
+    return float(output_of(BUILD / "tests/bench/bench-limits", name, seconds))
+
+
+QUEUES = "--declare-queues 10000 --duration 0.1"
+CONNECTIONS = "--idle-connections 1000 --duration 0.1"
+SCENARIOS = [
+    Scenario("l", "start to first accept", "ms", start_ms, is_fresh=True),
+    Scenario("idle", "resident memory when idle", "MB", idle_mb, is_fresh=True),
+    Scenario("j_mem", "memory per queue, of 10,000", "KiB", load("resident_kb_each", QUEUES), is_fresh=True),
+    Scenario("i_mem", "memory per connection, of 1,000", "KiB", load("resident_kb_each", CONNECTIONS), is_fresh=True),
+    delivered("a16", "16 B, auto-ack", "--body 16"),
+    delivered("b16c", "16 B, acks of 100", f"{ACKED} --backlog 50000"),
+    delivered("b1kack1c", "1 KiB, each acked", EACH_ACKED),
+    Scenario("c1", "persistent 1 KiB, 1 in flight", "confirmed/s", confirms(1)),
+    Scenario("c100", "100 in flight", "confirmed/s", confirms(100)),
+    Scenario("c1000", "1,000 in flight", "confirmed/s", confirms(1000), limit="log"),
+    Scenario("c1_busy", "1 in flight, all cores busy", "confirmed/s", on_a_busy_machine(confirms(1))),
+    Scenario("c100_busy", "100 in flight, all cores busy", "confirmed/s", on_a_busy_machine(confirms(100))),
+    delivered("d100k", "100 KiB bodies", "--body 102400 --backlog 200 --no-check", limit="relay"),
+    delivered("e10", "fanout to 10 queues", "--exchange fanout --queues 10 --consumers 10 --backlog 100000"),
+    delivered("f1000", "topic, 1,000 bindings", "--exchange topic --bindings 1000 --queues 4 --consumers 4 --backlog 50000"),
+    Scenario("h_p50", "latency at 5,000/s, p50", "µs", load("latency_us/p50", "--rate 5000")),
+    Scenario("h_p99", "p99", "µs", load("latency_us/p99", "--rate 5000")),
+    Scenario("h_greedy", "p99 beside a greedy client", "µs", latency_beside_greedy_client),
+    Scenario("i_conn", "sequential connects", "/s", load("connects_per_s", CONNECTIONS)),
+    Scenario("k_conn", "connect and close", "cycles/s", load("cycles_per_s", "--churn connection")),
+    Scenario("k_chan", "open and close a channel", "cycles/s", load("cycles_per_s", "--churn channel")),
+    Scenario("k_excl", "declare and delete an exclusive queue", "cycles/s", load("cycles_per_s", "--churn queue --exclusive")),
+    Scenario("j10k", "declare 10,000 exclusive queues", "/s", load("declares_per_s", f"{QUEUES} --exclusive")),
+    Scenario("g_drain", "consume a backlog of 1,000,000", "delivered/s", drain),
+    Scenario("n_ha100", "3 nodes, ha-mode all, 100 in flight", "confirmed/s", confirms(100), mirrored),
+    Scenario("n_ha1000", "1,000 in flight", "confirmed/s", confirms(1000), mirrored),
+    Scenario("t_start", "with TLS, HTTP and metrics: start", "ms", start_ms, complete, is_fresh=True),
+    Scenario("t_idle", "resident memory when idle", "MB", idle_mb, complete, is_fresh=True),
+    delivered("t_plain", "1 KiB, each acked", EACH_ACKED, setup=complete),
+    Scenario("t_polled", "the same, HTTP polled", "delivered/s", polled(load("delivered_per_s", EACH_ACKED)), complete),
+    delivered("t_tls", "the same over TLS", f"{EACH_ACKED} --tls", setup=complete),
+    Scenario("t_conn", "TLS connections, resumed if possible", "/s per core", handshakes_per_core, complete),
+]
