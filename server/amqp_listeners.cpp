@@ -4,12 +4,11 @@
 
 #include <algorithm>
 #include <boost/asio/ip/address.hpp>
-#include <chrono>
 #include <cstdio>
-#include <ctime>
 #include <stdexcept>
 #include <utility>
 
+#include "server/log.hpp"
 #include "server/service_manager.hpp"
 #include "server/shard_thread.hpp"
 
@@ -38,14 +37,6 @@ Networks read_proxy_networks(const node::Settings& settings) {
   auto networks = Networks::parse(settings.amqp.proxy_networks);
   if (!networks) throw std::runtime_error("invalid network of trusted proxies: " + networks.error());
   return *std::move(networks);
-}
-
-std::string date_text(std::chrono::sys_seconds time) {
-  const std::time_t seconds = time.time_since_epoch().count();
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  return fmt::format("{}-{:02}-{:02} {}:{:02}:{:02}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
-                     parts.tm_hour, parts.tm_min, parts.tm_sec);
 }
 
 bool is_ipv4(const node::ListenerSettings& listener) {
@@ -107,9 +98,11 @@ void AmqpListeners::reload_certificates() {
 }
 
 void AmqpListeners::on_listening(const AmqpListener& listener) const {
-  fmt::print("warren {} listens for AMQP{} on port {} ({}), data in {}; stop it with Ctrl-C or SIGTERM\n",
-             settings_.name, listener.settings().tls ? " over TLS" : "", listener.port(), listener.settings().address,
-             settings_.data_dir);
+  std::string line = fmt::format(
+      "warren {} listens for AMQP{} on port {} ({}), data in {}; stop it with Ctrl-C or SIGTERM", settings_.name,
+      listener.settings().tls ? " over TLS" : "", listener.port(), listener.settings().address, settings_.data_dir);
+  // A collector of JSON lines reads the console.
+  settings_.log.console_format == node::LogFormat::json ? log(std::move(line)) : fmt::print("{}\n", line);
   std::fflush(stdout);
   if (std::ranges::all_of(listeners_, [](const auto& one) { return one->is_listening(); }))
     notify_service_manager("READY=1");
@@ -129,32 +122,6 @@ std::vector<node::ListenerSettings> AmqpListeners::addresses() const {
   std::vector<node::ListenerSettings> all;
   for (const std::unique_ptr<AmqpListener>& listener : listeners_)
     all.push_back({listener->settings().address, listener->port(), listener->settings().tls});
-  return all;
-}
-
-std::vector<ListenerCertificate> AmqpListeners::certificates() const {
-  std::vector<ListenerCertificate> all;
-  for (const node::ListenerSettings& listener : addresses())
-    if (listener.tls)
-      for (CertificateInfo& certificate : tls_->certificates()) all.push_back({listener, std::move(certificate)});
-  return all;
-}
-
-std::vector<manage::ListenerCertificates> AmqpListeners::certificate_status() const {
-  std::vector<manage::ListenerCertificates> all;
-  if (!tls_) return all;
-  const node::TlsSettings& files = settings_.amqp.tls;
-  const std::vector<CertificateInfo> certificates = tls_->certificates();
-  for (const node::ListenerSettings& listener : addresses()) {
-    if (!listener.tls) continue;
-    manage::ListenerCertificates& one = all.emplace_back();
-    one.listener = {listener.address, listener.port, "amqp/ssl", "AMQP 0-9-1 over TLS"};
-    one.certificate_file = files.certificate_file;
-    one.ca_file = files.ca_file;
-    for (const CertificateInfo& certificate : certificates)
-      (certificate.file == files.ca_file ? one.ca_expiries : one.certificate_expiries)
-          .push_back({certificate.expires_at.time_since_epoch().count(), date_text(certificate.expires_at)});
-  }
   return all;
 }
 

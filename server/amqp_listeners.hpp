@@ -5,7 +5,6 @@
 #include <memory>
 #include <vector>
 
-#include "manage/protocol/status.hpp"
 #include "node/settings/settings.hpp"
 #include "server/amqp_listener.hpp"
 #include "server/client_handshakes.hpp"
@@ -15,11 +14,6 @@
 namespace warren::server {
 
 class ShardThread;
-
-struct ListenerCertificate {
-  node::ListenerSettings listener;
-  CertificateInfo certificate;
-};
 
 // Functions run on the thread of the io_context, unless noted otherwise. Requires: the constructor's references outlive
 // this object.
@@ -43,10 +37,8 @@ class AmqpListeners {
 
   // The addresses, with the ports that are in use. Callable from any thread.
   std::vector<node::ListenerSettings> addresses() const;
-  // The certificates of each listener with TLS. Callable from any thread.
-  std::vector<ListenerCertificate> certificates() const;
-  // By listener, for health checks. Callable from any thread.
-  std::vector<manage::ListenerCertificates> certificate_status() const;
+  // Null: no listener uses TLS. Callable from any thread.
+  const TlsServer* tls() const { return tls_.get(); }
 
  private:
   void add_listener(boost::asio::io_context& context, const AmqpListener::ListenerOptions& options);

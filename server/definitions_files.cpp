@@ -6,14 +6,53 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <memory>
+#include <random>
 #include <system_error>
 #include <utility>
 
+#include "base/base64.hpp"
+#include "base/password.hpp"
 #include "manage/protocol/limits.hpp"
+#include "server/admin/admin_gateway.hpp"
+#include "server/log.hpp"
 
 namespace warren::server {
 
 namespace fs = std::filesystem;
+
+namespace {
+
+// Monitoring tools distinguish clusters by this parameter.
+broker::Command cluster_id_parameter() {
+  std::random_device random;
+  std::string bytes;
+  while (bytes.size() < 16) bytes += static_cast<char>(random());
+  std::string id = encode_base64(bytes).substr(0, 22);
+  std::ranges::replace(id, '+', '-');
+  std::ranges::replace(id, '/', '_');
+  return broker::SetParameter{{}, {}, "internal_cluster_id", fmt::format("\"rabbitmq-cluster-id-{}\"", id)};
+}
+
+struct FileImport {
+  AdminGateway& gateway;
+  std::vector<manage::AdminRequest> requests;
+  std::function<void()> done;
+
+  void fail(std::string_view why) const {
+    log({fmt::format("admin: load_definitions: import failed: {}", why), LogLevel::error});
+    done();
+  }
+};
+
+void import_from(const std::shared_ptr<FileImport>& import, std::size_t next) {
+  if (next == import->requests.size()) return import->done();
+  import->gateway.on_request(import->requests[next], [import, next](const manage::AdminResult& result) {
+    result ? import_from(import, next + 1) : import->fail(result.error().message);
+});
+}  // namespace
+
+}  // namespace warren::server
 
 Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files(const std::string& path) {
   std::error_code error;
@@ -38,6 +77,32 @@ Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files
   }
   if (error) return fmt::format("definitions {} cannot be read: {}", path, error.message());
   return files;
+}
+
+Result<std::vector<broker::Command>, std::string> first_definitions(const node::Settings& settings, ShardIndex shards) {
+  const std::uint32_t salt = std::random_device()();
+  std::vector<broker::Command> first{cluster_id_parameter()};
+  if (settings.definitions_file.empty()) {
+    std::ranges::move(
+        broker::default_definitions(hash_password(settings.first_user.password.reveal(), salt), settings.first_user),
+        std::back_inserter(first));
+    return first;
+  }
+  const auto files = read_definitions_files(settings.definitions_file);
+  if (!files) return files.error();
+  auto commands = manage::initial_definitions(*files, shards, salt);
+  if (!commands) return commands.error();
+  std::ranges::move(*commands, std::back_inserter(first));
+  return first;
+}
+
+void import_definitions_files(const node::Settings& settings, const broker::Catalog& catalog, AdminGateway& gateway,
+                              std::function<void()> done) {
+  const auto import = std::make_shared<FileImport>(FileImport{gateway, {}, std::move(done)});
+  const auto files = read_definitions_files(settings.definitions_file);
+  if (!files) return import->fail(files.error());
+  import->requests = manage::import_requests(*files, settings.skips_unchanged_definitions, catalog);
+  import_from(import, 0);
 }
 
 }  // namespace warren::server

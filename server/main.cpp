@@ -77,7 +77,8 @@ int main(int argc, char** argv) {
     for (auto reason = Server::StopReason::restart; reason == Server::StopReason::restart;) {
       std::signal(SIGHUP, SIG_IGN);  // a running server reloads its configuration
       Server server(*settings, read_settings);
-      for (const std::string& notice : std::exchange(settings->notices, {})) warren::server::log("settings: " + notice);
+      for (const std::string& notice : std::exchange(settings->notices, {}))
+        warren::server::log({"settings: " + notice, warren::LogLevel::warning});
       reason = server.run();
     }
   } catch (const std::exception& error) { return report_error(error.what(), kUnavailable); }

@@ -10,12 +10,9 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
-#include <random>
 #include <stdexcept>
 #include <utility>
 
-#include "base/base64.hpp"
-#include "base/password.hpp"
 #include "manage/local/run_directory.hpp"
 #include "server/clocks.hpp"
 #include "server/definitions_files.hpp"
@@ -35,11 +32,11 @@ namespace {
 constexpr std::chrono::seconds kShutdownTimeout{4};
 constexpr std::chrono::milliseconds kLastResponsesDelay{50};
 
-std::shared_ptr<const TlsContext> read_tls(const node::TlsFiles& files) {
+std::shared_ptr<TlsServer> read_tls(asio::io_context& context, const node::TlsFiles& files) {
   if (!files.is_configured()) return nullptr;
-  auto context = TlsContext::read(files);
-  if (!context) throw std::runtime_error(context.error());
-  return *context;
+  auto server = TlsServer::open(context, files);
+  if (!server) throw std::runtime_error(server.error());
+  return *server;
 }
 
 // The threads of clients and of the system need cores too. With few cores, passing messages between shards costs more
@@ -57,35 +54,6 @@ std::string interface_of(const std::string& address) {
   return address.find(':') != std::string::npos ? "[" + address + "]" : address;
 }
 
-// Monitoring tools tell clusters apart by this parameter.
-broker::Command cluster_id_parameter() {
-  std::random_device random;
-  std::string bytes;
-  while (bytes.size() < 16) bytes += static_cast<char>(random());
-  std::string id = encode_base64(bytes).substr(0, 22);
-  std::ranges::replace(id, '+', '-');
-  std::ranges::replace(id, '/', '_');
-  return broker::SetParameter{{}, {}, "internal_cluster_id", fmt::format("\"rabbitmq-cluster-id-{}\"", id)};
-}
-
-// The definitions of a new cluster. Throws if a definitions file is invalid.
-std::vector<broker::Command> first_definitions(const node::Settings& settings, ShardIndex shards) {
-  const std::uint32_t salt = std::random_device()();
-  std::vector<broker::Command> first{cluster_id_parameter()};
-  if (settings.definitions_file.empty()) {
-    std::ranges::move(
-        broker::default_definitions(hash_password(settings.first_user.password, salt), settings.first_user),
-        std::back_inserter(first));
-    return first;
-  }
-  const auto files = read_definitions_files(settings.definitions_file);
-  if (!files) throw std::runtime_error(files.error());
-  auto commands = manage::initial_definitions(*files, shards, salt);
-  if (!commands) throw std::runtime_error(commands.error());
-  std::ranges::move(*commands, std::back_inserter(first));
-  return first;
-}
-
 }  // namespace
 
 Server::Server(node::Settings settings, ReadSettings read_settings)
@@ -94,15 +62,17 @@ Server::Server(node::Settings settings, ReadSettings read_settings)
       read_settings_(std::move(read_settings)),
       started_ms_(read_clocks().instant_ms),
       run_dir_(manage::make_run_directory(
-          manage::run_directories([](const char* name) -> const char* { return std::getenv(name); }))) {
+          manage::run_directories([](const char* name) -> const char* { return std::getenv(name); }))),
+      file_import_(settings_.definitions_file.empty() ? FileImportState::done : FileImportState::pending),
+      cluster_tls_(read_tls(context_, settings_.cluster.tls)) {
   const ShardIndex shards = settings_.shards != 0 ? settings_.shards : default_shards();
-  std::shared_ptr<const TlsContext> tls = read_tls(settings_.cluster.tls);
   auto startup = std::make_unique<StartupSocket>(settings_, run_dir_);
   disk_ = std::make_unique<NodeDisk>(settings_);
   amqp_listeners_ = std::make_unique<AmqpListeners>(context_, settings_, threads_);
   process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_);
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
-  ClusterEntry entry(context_, settings_, run_dir_, std::move(tls));
+  ClusterEntry entry(context_, settings_, run_dir_,
+                     [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; });
   node::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
   make_shards(std::move(recovered), shards);
@@ -119,7 +89,11 @@ void Server::make_shards(node::RecoveredNode recovered, ShardIndex shards) {
   for (const std::string& line : disk_->open_messages()) log({line, LogLevel::warning});
   for (const std::string& line : recovered.log) log({line, LogLevel::warning});
   std::vector<broker::Command> definitions;
-  if (identity_.bootstraps && recovered.catalog_image->empty()) definitions = first_definitions(settings_, shards);
+  if (identity_.bootstraps && recovered.catalog_image->empty()) {
+    auto first = first_definitions(settings_, shards);
+    if (!first) throw std::runtime_error(first.error());
+    definitions = *std::move(first);
+  }
   for (ShardIndex shard = 0; shard < shards; ++shard) {
     node::ShardSettings of_shard = shard_settings(shard, shards);
     node::RecoveredShard& part = recovered.shards[shard];
@@ -171,14 +145,14 @@ ProcessControl Server::process_control() {
   process.stop = [this] { asio::post(context_, [this] { stop(); }); };
   process.restart = [this] {
     asio::post(context_, [this] {
-      stop_reason_ = StopReason::restart;
+      stop_.reason = StopReason::restart;
       stop();
     });
   };
   process.stop_with_error = [this](std::string why) {
     asio::post(context_, [this, why = std::move(why)] {
-      if (stopping_) return;
-      fatal_error_ = why;
+      if (stop_.has_begun) return;
+      stop_.fatal_error = why;
       stop();
     });
   };
@@ -224,10 +198,22 @@ void Server::open_http() {
   HttpSite site;
   site.settings = settings_.management;
   site.on_request = run_in_gateway;
+  site.starts_on_loopback = !site.settings.listeners.empty() && !site.settings.has_address && !has_remote_user();
+  if (site.starts_on_loopback) {
+    log("admin: HTTP API: listens on loopback only, until a user may log in from another host");
+    peer_driver_->watch_catalog([this] { return has_remote_user() && (http_server_->leave_loopback(), true); });
+  }
   for (std::string& error : http_server_->add(std::move(site), "management.ssl"))
     log({std::move(error), LogLevel::error});
   open_metrics(run_in_gateway);
   http_server_->start();
+}
+
+bool Server::has_remote_user() const {
+  bool found = false;
+  admin_->catalog().for_each_user(
+      [&](const broker::UserDefinition& user) { found |= !settings_.session.loopback_users.contains(user.name); });
+  return found;
 }
 
 void Server::open_metrics(HttpRequestHandler log_in) {
@@ -264,6 +250,11 @@ std::vector<node::ListenerInfo> Server::listeners() const {
   return addresses;
 }
 
+const TlsServer* Server::tls_of(const manage::Listener& listener) const {
+  if (listener.protocol == "clustering") return cluster_tls_.get();
+  return listener.protocol == "amqp/ssl" ? amqp_listeners_->tls() : http_server_->tls_at(listener.port);
+}
+
 // Callable from any thread: reads only atomics and values that do not change while threads run.
 manage::ProcessStatus Server::process_status() const {
   manage::ProcessStatus facts;
@@ -280,7 +271,9 @@ manage::ProcessStatus Server::process_status() const {
     facts.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   facts.connection_limit = settings_.session.connection_max;
   facts.target_cluster_size = settings_.cluster.target_size;
-  facts.certificates = amqp_listeners_->certificate_status();
+  for (const manage::Listener& listener : facts.listeners)
+    if (const TlsServer* tls = tls_of(listener)) facts.certificates.push_back(tls->expiries(listener));
+  if (file_import_ != FileImportState::done) facts.waits_for = "the import of " + settings_.definitions_file;
   facts.time_s = std::time(nullptr);
   return facts;
 }
@@ -297,17 +290,32 @@ Server::StopReason Server::run() {
   // Finishes the work of the disk threads while the objects that wait for it exist.
   disk_.reset();
   unregister_node(run_dir_, settings_.name);
-  if (!fatal_error_.empty()) throw std::runtime_error(fatal_error_);
-  if (stop_reason_ == StopReason::restart) control_socket_->keep_pid_file();
-  return stop_reason_;
+  if (!stop_.fatal_error.empty()) throw std::runtime_error(stop_.fatal_error);
+  if (stop_.reason == StopReason::restart) control_socket_->keep_pid_file();
+  return stop_.reason;
 }
 
 void Server::set_serving(bool on) {
-  if (stopping_) return;
+  if (stop_.has_begun) return;
+  is_serving_ = on;
+  if (on && file_import_ != FileImportState::done) return import_files();
   // A witness votes, but serves no clients.
   if (identity_.kind != broker::NodeKind::witness) on ? amqp_listeners_->open() : amqp_listeners_->close();
   // Tools wait for this line, whose words are RabbitMQ's.
   if (on) log("Server startup complete; 0 plugins started.");
+}
+
+// Clients expect the definitions of the files from their first connection on.
+void Server::import_files() {
+  if (file_import_.exchange(FileImportState::running) == FileImportState::running) return;
+  asio::post(threads_.front()->context(), [this] {
+    import_definitions_files(settings_, admin_->catalog(), *gateway_, [this] {
+      asio::post(context_, [this] {
+        file_import_ = FileImportState::done;
+        set_serving(is_serving_);
+      });
+    });
+  });
 }
 
 void Server::await_signal() {
@@ -325,6 +333,7 @@ void Server::reload() {
   notify_service_manager("RELOADING=1");
   amqp_listeners_->reload_certificates();
   http_server_->reload_certificates();
+  if (cluster_tls_) cluster_tls_->reload();
   if (const auto settings = read_settings_(); !settings) {
     log({fmt::format("configuration not reloaded: {}", settings.error()), LogLevel::error});
   } else {
@@ -337,8 +346,8 @@ void Server::reload() {
 
 void Server::stop() {
   log("stopping: closing connections");
-  if (stop_reason_ == StopReason::stopped) notify_service_manager("STOPPING=1");
-  stopping_ = true;
+  if (stop_.reason == StopReason::stopped) notify_service_manager("STOPPING=1");
+  stop_.has_begun = true;
   // Operators that connect again must reach the restarted process, if there is one.
   control_socket_->close();
   http_server_->close();
@@ -354,7 +363,7 @@ void Server::stop() {
 
 void Server::on_thread_ended() {
   asio::post(context_, [this] {
-    if (++ended_threads_ < threads_.size()) return;
+    if (++stop_.ended_threads < threads_.size()) return;
     // Responses to operators are still sent. Idle connections are not waited for.
     signals_.cancel();
     shutdown_timer_.expires_after(kLastResponsesDelay);

@@ -1,6 +1,7 @@
 // One node as a process: starts and stops its parts, and handles signals.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <functional>
@@ -46,6 +47,14 @@ class Server {
   StopReason run();
 
  private:
+  enum class FileImportState : std::uint8_t { pending, running, done };
+  struct Stop {
+    bool has_begun = false;
+    StopReason reason = StopReason::stopped;
+    std::string fatal_error;  // why the node must not continue
+    std::size_t ended_threads = 0;
+  };
+
   void make_shards(node::RecoveredNode recovered, ShardIndex shards);
   node::ShardSettings shard_settings(ShardIndex shard, ShardIndex shards) const;
   void open_peers(PeerSettings link);
@@ -53,7 +62,11 @@ class Server {
   void open_admin_interfaces(std::unique_ptr<StartupSocket> startup);
   // Clients may connect once the node has the catalog.
   void set_serving(bool on);
+  void import_files();
   void open_http();
+  // Whether a user may log in from another host.
+  bool has_remote_user() const;
+  const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics(HttpRequestHandler log_in);
   std::vector<node::ListenerInfo> listeners() const;
   manage::ProcessStatus process_status() const;
@@ -68,12 +81,14 @@ class Server {
   const Instant started_ms_;
   const std::string run_dir_;
   node::NodeIdentity identity_;
-  StopReason stop_reason_ = StopReason::stopped;
-  std::string fatal_error_;  // why the node must not continue
+  Stop stop_;
+  bool is_serving_ = false;
+  std::atomic<FileImportState> file_import_;  // of load_definitions
   boost::asio::io_context context_{1};
   boost::asio::io_context http_context_{1};
   boost::asio::signal_set signals_{context_};
   boost::asio::steady_timer shutdown_timer_{context_};
+  std::shared_ptr<TlsServer> cluster_tls_;  // null: connections between nodes are in plain text
   std::vector<std::unique_ptr<ShardThread>> threads_;
   std::unique_ptr<AmqpListeners> amqp_listeners_;
   std::unique_ptr<ProcessCommands> process_commands_;
@@ -85,8 +100,6 @@ class Server {
   std::unique_ptr<MetricsScraper> metrics_;
   std::unique_ptr<HttpServer> http_server_;
   std::unique_ptr<NodeDisk> disk_;  // after the threads, so that its work ends before they are destroyed
-  std::size_t ended_threads_ = 0;
-  bool stopping_ = false;
 };
 
 }  // namespace warren::server

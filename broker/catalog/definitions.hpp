@@ -10,6 +10,7 @@
 
 #include "amqp/table.hpp"
 #include "base/ids.hpp"
+#include "base/secret.hpp"
 #include "broker/catalog/policies/policy.hpp"
 
 namespace warren::broker {
@@ -85,7 +86,7 @@ struct ParameterDefinition {
 struct FirstUser {
   std::string vhost = "/";
   std::string name = "guest";
-  std::string password = "guest";
+  Secret password = "guest";
   std::vector<std::string> tags = {"administrator"};
   // Regular expressions for the resources in the vhost to which the user has access.
   std::string configure = ".*";

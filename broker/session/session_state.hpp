@@ -45,6 +45,7 @@ struct ClientAddress {
   // The connection comes from this process, for a user who has logged in elsewhere: the response to PLAIN is only the
   // name. An empty one is an operator's, who may do everything.
   bool internal = false;
+  NodeId queue_owner = {};  // of the queues that an internal connection declares; none: their locator decides
 };
 
 // The capabilities that the client declared (amqp.md 2.2).

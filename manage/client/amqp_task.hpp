@@ -55,6 +55,8 @@ class AmqpTask {
 
   static constexpr ChannelNumber kChannel = 1;
 
+  NodeId queue_owner;  // of the queues that it declares; none: their locator decides
+
  private:
   std::vector<Step> steps_;
 };

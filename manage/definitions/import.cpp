@@ -18,6 +18,7 @@
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/queue/arguments.hpp"
+#include "manage/definitions/line_index.hpp"
 #include "manage/definitions/names.hpp"
 #include "manage/definitions/object_reader.hpp"
 
@@ -109,6 +110,7 @@ class ImportReader::Reader {
     constexpr std::size_t kBytesPerStep = 256 << 10;
     const std::string_view part = std::string_view(json_).substr(parsed_bytes_, kBytesPerStep);
     parsed_bytes_ += part.size();
+    lines_.write(part);
     if (parser_.write(part) && parsed_bytes_ < json_.size()) return true;
     is_parsed_ = true;
     json_ = {};
@@ -137,8 +139,11 @@ class ImportReader::Reader {
     }
     ObjectReader object((*objects)[next_++], list.kind);
     if (object.error().empty()) (this->*list.read)(object);
-    error_ = object.error();
-    return error_.empty();
+    if (object.error().empty()) return true;
+    // In a file of one line the number would not help.
+    const std::uint32_t line = lines_.line_of(list.name, next_ - 1);
+    error_ = line > 1 ? fmt::format("{} (line {})", object.error(), line) : object.error();
+    return false;
   }
 
   void add(ImportStage stage, Command command, std::string vhost = {}) {
@@ -361,6 +366,7 @@ class ImportReader::Reader {
   std::size_t parsed_bytes_ = 0;
   bool is_parsed_ = false;
   JsonReader parser_;
+  LineIndex lines_;
   JsonMap file_;
   std::size_t list_ = 0;        // being read
   std::size_t next_ = 0;        // in that list

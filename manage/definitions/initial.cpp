@@ -5,7 +5,9 @@
 #include <optional>
 #include <utility>
 
+#include "base/password.hpp"
 #include "manage/definitions/import_run.hpp"
+#include "manage/definitions/names.hpp"
 
 namespace warren::manage {
 namespace {
@@ -33,6 +35,20 @@ Result<std::vector<broker::Command>, std::string> initial_definitions(const std:
     if (!run.error().empty()) return fmt::format("definitions file {}: {}", file.path, run.error());
   }
   return all;
+}
+
+std::vector<AdminRequest> import_requests(const std::vector<DefinitionsFile>& files, bool skip_if_unchanged,
+                                          const broker::Catalog& catalog) {
+  std::vector<AdminRequest> requests;
+  for (const DefinitionsFile& file : files) requests.push_back({"import_definitions", {{"definitions", file.text}}});
+  if (!skip_if_unchanged) return requests;
+  std::string hash;
+  for (const DefinitionsFile& file : files) hash = hash_password(hash + file.text, 0);
+  const std::string value = to_json(JsonValue(hash));
+  const auto* stored = broker::find_parameter(catalog.parameters(VhostId()), {}, names::kImportedHash);
+  if (stored != nullptr && stored->value == value) return {};
+  requests.push_back({"set_global_parameter", {{"name", names::kImportedHash}, {"value", value}}});
+  return requests;
 }
 
 }  // namespace warren::manage

@@ -1,4 +1,4 @@
-// The definitions of a new cluster, from files that the configuration names.
+// The definitions in the files that the configuration names.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,8 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "manage/protocol/request.hpp"
 
 namespace warren::manage {
 
@@ -20,5 +21,10 @@ struct DefinitionsFile {
 // earlier ones. The error names the file.
 Result<std::vector<broker::Command>, std::string> initial_definitions(const std::vector<DefinitionsFile>& files,
                                                                       ShardIndex shards, std::uint32_t salt);
+
+// Returns the requests that import the files into a running cluster, in this order. With `skip_if_unchanged` the last
+// one stores the hash of the files, and there are none if the catalog has that hash.
+std::vector<AdminRequest> import_requests(const std::vector<DefinitionsFile>& files, bool skip_if_unchanged,
+                                          const broker::Catalog& catalog);
 
 }  // namespace warren::manage

@@ -32,16 +32,12 @@ std::string text_from(const JsonValue& value) {
   return text == nullptr ? to_json(value) : std::string(*text);
 }
 
-bool flag_from(const JsonValue& value) {
-  const bool* flag = value.if_bool();
-  return flag == nullptr ? text_from(value) == "true" : *flag;
-}
-
 struct WantedValue {
   std::string_view name;
   bool is_flag = false;
   bool is_list = false;
   bool required = false;
+  std::string_view api_name = {};
 };
 
 std::vector<WantedValue> wanted_values(const Operation& operation) {
@@ -49,7 +45,8 @@ std::vector<WantedValue> wanted_values(const Operation& operation) {
   for (const Argument& argument : operation.arguments)
     wanted.push_back(
         {argument.name, false, argument.presence == Presence::rest, argument.presence == Presence::required});
-  for (const Option& option : operation.options) wanted.push_back({option.name, option.value.empty()});
+  for (const Option& option : operation.options)
+    wanted.push_back({option.name, option.value.empty(), false, false, option.api_name});
   if (operation.takes_vhost) wanted.push_back({"vhost"});
   return wanted;
 }
@@ -115,7 +112,7 @@ Result<AdminRequest, AdminError> operation_request(const ApiRequest& request) {
   AdminRequest found{std::string(operation.name), {}};
   std::string missing;
   for (const WantedValue& wanted : wanted_values(operation)) {
-    std::string with_dashes(wanted.name);
+    std::string with_dashes(wanted.api_name.empty() ? wanted.name : wanted.api_name);
     std::ranges::replace(with_dashes, '_', '-');
     const JsonValue* value = find_value(request, wanted.name, with_dashes);
     const auto parameter = request.query.find(with_dashes);
@@ -124,7 +121,9 @@ Result<AdminRequest, AdminError> operation_request(const ApiRequest& request) {
     if (value == nullptr || value->is_null()) {
       if (wanted.required) missing += fmt::format("{}{{key_missing,{}}}", missing.empty() ? "" : ",", wanted.name);
     } else if (wanted.is_flag) {
-      found.arguments[wanted.name] = flag_from(*value);
+      const Result<bool, AdminError> flag = read_flag(wanted.name, text_from(*value));
+      if (!flag) return flag.error();
+      found.arguments[wanted.name] = *flag;
     } else if (wanted.is_list) {
       found.arguments[wanted.name] = list_from(*value);
     } else {

@@ -61,6 +61,10 @@ HttpResponse respond_put(const ApiRequest& request, const AdminResult& result) {
   return {request.existed ? 204u : 201u};
 }
 
+HttpResponse respond_permission(const ApiRequest& request, const AdminResult& result) {
+  return !result && result.error().code == kNoUser ? bad_request("vhost_or_user_not_found") : respond_put(request, result);
+}
+
 HttpResponse respond_operation(const ApiRequest&, const AdminResult& result) {
   return {result ? 200 : failure_response(result.error()).status, encode_result(result)};
 }

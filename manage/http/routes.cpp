@@ -1,25 +1,16 @@
 #include "manage/http/routes.hpp"
 
-#include <fmt/core.h>
-
-#include <algorithm>
-#include <optional>
-#include <utility>
-#include <vector>
-
-#include "manage/http/admin_steps.hpp"
 #include "manage/http/api_fields.hpp"
-#include "manage/http/api_steps.hpp"
-#include "manage/http/client_steps.hpp"
 #include "manage/http/counts/rates.hpp"
 #include "manage/http/existing.hpp"
-#include "manage/http/health_steps.hpp"
 #include "manage/http/http_format.hpp"
 #include "manage/http/lists/binding_list.hpp"
 #include "manage/http/lists/queue_list.hpp"
-#include "manage/http/pages.hpp"
 #include "manage/http/responses.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "manage/http/steps/admin_steps.hpp"
+#include "manage/http/steps/api_steps.hpp"
+#include "manage/http/steps/client_steps.hpp"
+#include "manage/http/steps/health_steps.hpp"
 
 namespace warren::manage {
 namespace {
@@ -75,15 +66,14 @@ constexpr Route kRoutes[] = {
 
     {"GET", "/api/permissions", "list_permissions", respond_plain_list, kPermissionFields},
     {"GET", "/api/permissions/{vhost}/{user}", "list_permissions", respond_object, kPermissionFields},
-    {"PUT", "/api/permissions/{vhost}/{username}", "set_permissions", respond_put, {}, permission_exists},
+    {"PUT", "/api/permissions/{vhost}/{username}", "set_permissions", respond_permission, {}, permission_exists},
     {"DELETE", "/api/permissions/{vhost}/{username}", "clear_permissions"},
     {"GET", "/api/topic-permissions", "list_topic_permissions", respond_plain_list, kTopicPermissionFields},
     {"GET", "/api/topic-permissions/{vhost}/{user}", "list_topic_permissions", respond_plain_list,
      kTopicPermissionFields},
     {"PUT",
      "/api/topic-permissions/{vhost}/{username}",
-     "set_topic_permissions",
-     respond_put,
+     "set_topic_permissions", respond_permission,
      {},
      topic_permission_exists},
     {"DELETE", "/api/topic-permissions/{vhost}/{username}", "clear_topic_permissions"},
@@ -289,6 +279,9 @@ constexpr Route kRoutes[] = {
     {"GET", "/api/health/checks/virtual-hosts", "check_virtual_hosts", respond_health},
     {"GET", "/api/health/checks/node-is-mirror-sync-critical", "check_if_node_is_mirror_sync_critical", respond_health},
     {"GET", "/api/health/checks/node-is-quorum-critical", {}, respond_health, {}, {}, quorum_critical_step},
+    {"GET", "/api/health/checks/metadata-store/initialized", "check_if_metadata_store_is_initialized", respond_health},
+    {"GET", "/api/health/checks/metadata-store/initialized/with-data",
+     "check_if_metadata_store_is_initialized_with_data", respond_health},
     {"GET", "/api/health/checks/is-in-service", {}, respond_health, {}, {}, in_service_step},
     {"GET", "/api/health/checks/below-node-connection-limit", {}, respond_health, {}, {}, connection_limit_step},
     {"GET", "/api/health/checks/ready-to-serve-clients", {}, respond_health, {}, {}, ready_for_clients_step},
@@ -298,107 +291,8 @@ constexpr Route kRoutes[] = {
     {"GET", "/api/aliveness-test/{vhost}", "check_aliveness", respond_health},
 };
 
-// Removes and returns the text up to the next slash.
-std::string_view take_segment(std::string_view& path) {
-  const std::size_t end = path.find('/');
-  const std::string_view segment = path.substr(0, end);
-  path = end == std::string_view::npos ? std::string_view() : path.substr(end + 1);
-  return segment;
-}
-
-std::optional<std::vector<std::string>> decode_path(std::string_view path) {
-  std::vector<std::string> segments;
-  while (!path.empty()) {
-    std::optional<std::string> segment = decode_percent(take_segment(path));
-    if (!segment) return std::nullopt;
-    segments.push_back(*std::move(segment));
-  }
-  return segments;
-}
-
-// Returns the arguments in the path, or none if it does not have this pattern.
-std::optional<JsonMap> match_path(std::string_view pattern, const std::vector<std::string>& segments) {
-  JsonMap arguments;
-  for (const std::string& segment : segments) {
-    if (pattern.empty()) return std::nullopt;
-    const std::string_view wanted = take_segment(pattern);
-    if (wanted.starts_with('{'))
-      arguments[wanted.substr(1, wanted.size() - 2)] = segment;
-    else if (wanted != segment)
-      return std::nullopt;
-  }
-  if (!pattern.empty()) return std::nullopt;
-  return arguments;
-}
-
-// The columns of the operation that the fields of the route need.
-JsonList columns_of(const Route& route, const Operation& operation) {
-  JsonList columns;
-  for (const ApiField& field : route.fields)
-    if (std::ranges::find(operation.columns.all, field.column) != operation.columns.all.end())
-      columns.emplace_back(field.column);
-  return columns;
-}
-
-bool has_option(const Operation& operation, std::string_view name) {
-  return std::ranges::find(operation.options, name, &Option::name) != operation.options.end();
-}
-
-bool has_columns_argument(const Operation& operation) {
-  return std::ranges::find(operation.arguments, "columns", &Argument::name) != operation.arguments.end();
-}
-
 }  // namespace
 
 std::span<const Route> routes() { return kRoutes; }
-
-RequiredTag required_tag(const Route& route) {
-  if (route.tag != RequiredTag::none) return route.tag;
-  // Every user of the API may check the health of a node, but not with commands.
-  if (route.path.starts_with("/api/health/")) return RequiredTag::management;
-  return route.run != nullptr ? RequiredTag::management : find_operation(route.operation)->required_tag;
-}
-
-Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::string_view method,
-                                            std::string_view target) {
-  std::string_view rest = target;
-  const std::size_t end = target.find('?');
-  const auto segments = decode_path(rest.substr(0, end));
-  if (!segments) return bad_request("invalid percent-encoding in the path");
-  const std::string_view query = end == std::string_view::npos ? std::string_view() : target.substr(end + 1);
-  std::string allow;
-  for (const Route& route : routes) {
-    std::optional<JsonMap> arguments = match_path(route.path, *segments);
-    if (!arguments) continue;
-    const std::string_view wanted = method == "HEAD" ? "GET" : method;
-    if (route.method == wanted)
-      return ApiRequest{.route = &route,
-                        .path = *std::move(arguments),
-                        .query = parse_query(query),
-                        .query_text = std::string(query)};
-    allow += fmt::format("{}{}", allow.empty() ? "" : ", ", route.method == "GET" ? "HEAD, GET" : route.method);
-  }
-  if (allow.empty()) {
-    std::optional<HttpResponse> page =
-        method == "GET" || method == "HEAD" ? find_page(routes, rest.substr(0, end)) : std::nullopt;
-    return page ? *std::move(page) : not_found();
-  }
-  return HttpResponse{.status = method == "OPTIONS" ? 200u : 405u, .allow = allow + ", OPTIONS"};
-}
-
-RequestStep first_step(const ApiRequest& request, const AdminContext& facts) {
-  if (request.route->run != nullptr) return request.route->run(request, facts);
-  Result<AdminRequest, AdminError> found = operation_request(request);
-  if (!found) return AdminResult(std::move(found.error()));
-  const Operation& operation = *find_operation(request.route->operation);
-  if (has_columns_argument(operation)) found->arguments["columns"] = columns_of(*request.route, operation);
-  if (has_option(operation, "global") && (!request.path.contains("vhost") || !has_columns_argument(operation)))
-    found->arguments["global"] = true;
-  return counted_step(request, *std::move(found), facts);
-}
-
-HttpResponse respond(const ApiRequest& request, const AdminResult& result) {
-  return request.route->respond == nullptr ? respond_value(request, result) : request.route->respond(request, result);
-}
 
 }  // namespace warren::manage

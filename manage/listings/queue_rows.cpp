@@ -64,7 +64,7 @@ constexpr std::string_view kOfBreakdown[] = {"message_bytes",      "message_byte
                                              "messages_ready_ram", "messages_unacknowledged_ram",
                                              "messages_ram",       "messages_persistent"};
 
-// Of the time in which the queue can deliver at once, RabbitMQ shows the share. This is its value at this moment.
+// RabbitMQ shows the share of time in which the queue can deliver at once. This is its value at this moment.
 JsonValue consumer_capacity(const Facts& facts) {
   return facts.queue == nullptr ? JsonValue() : JsonValue(facts.queue->can_deliver() ? 1.0 : 0.0);
 }

@@ -64,7 +64,8 @@ JsonValue vhost(const Facts& facts) {
 
 JsonValue state(const SessionListing& facts) {
   if (!facts.session.running()) return session_state(facts).vhost_name.empty() ? "starting" : "closing";
-  return facts.session.blocked() ? "blocked" : "running";
+  if (facts.session.blocked()) return "blocked";
+  return facts.has_alarm ? "blocking" : "running";
 }
 
 template <std::uint64_t broker::SocketCounts::*member>

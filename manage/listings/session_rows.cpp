@@ -31,6 +31,11 @@ void add_consumer_rows(const ShardQuery& query, const SessionListing& facts, Row
   });
 }
 
+// Session ids are random, so the name of the node need not be compared.
+bool is_pid_of(std::string_view text, const SessionRef& session) {
+  return text.starts_with('<') && text.ends_with(opaque_pid({}, session.shard, session.id.value).substr(1));
+}
+
 }  // namespace
 
 // Keeps the rows of a connection together and sorts connections by id.
@@ -42,15 +47,16 @@ std::string consumer_key(const SessionRef& session, ChannelNumber channel, broke
 bool matches_query(const ShardQuery& query, const broker::session::SessionState& session) {
   return !session.client.internal && (query.vhost.empty() || session.vhost_name == query.vhost) &&
          (query.user.empty() || session.user == query.user) &&
-         (query.name.empty() || session.client.name == query.name);
+         (query.name.empty() || session.client.name == query.name || is_pid_of(query.name, session.self));
 }
 
 void add_session_rows(const ShardQuery& query, const SessionListing& facts, Rows& rows) {
   if (!matches_query(query, facts.session.session_state())) return;
   switch (query.kind) {
     case QueryKind::connections:
-      rows.push_back({sort_key_of(facts), select_columns(connection_columns(), query.columns,
-                                                         {facts.catalog, facts.session, query.samples})});
+      rows.push_back(
+          {sort_key_of(facts), select_columns(connection_columns(), query.columns,
+                                              {facts.catalog, facts.session, query.samples, 0, facts.has_alarm})});
       return;
     case QueryKind::channels: return add_channel_rows(query, facts, rows);
     case QueryKind::consumers: return add_consumer_rows(query, facts, rows);

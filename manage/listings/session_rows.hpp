@@ -16,6 +16,7 @@ struct SessionListing {
   const broker::session::Session& session;
   SampleRanges samples = {};
   std::int64_t consumer_timeout_ms = 0;  // of the node; 0: none
+  bool has_alarm = false;                // the next publish blocks the connection
 };
 struct ChannelListing {
   const broker::Catalog& catalog;

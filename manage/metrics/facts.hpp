@@ -46,6 +46,12 @@ struct DeadLetterFacts {
   std::uint64_t confirmed = 0;
   std::string_view strategy;
 };
+// A file with certificates that a listener presents or trusts.
+struct CertificateFacts {
+  std::string_view protocol;
+  std::string_view file;
+  std::int64_t expires_at_s = 0;  // Unix time at which the first of them expires
+};
 struct VhostFacts {
   const broker::VhostDefinition& definition;
 };

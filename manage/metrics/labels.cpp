@@ -68,6 +68,10 @@ void write_labels(const DeadLetterFacts& dead, std::string& out) {
   LabelWriter(out).add("queue_type", kClassicQueue).add("dead_letter_strategy", dead.strategy);
 }
 
+void write_labels(const CertificateFacts& certificate, std::string& out) {
+  LabelWriter(out).add("protocol", certificate.protocol).add("file", certificate.file);
+}
+
 void write_labels(const VhostFacts& vhost, std::string& out) { LabelWriter(out).add("vhost", vhost.definition.name); }
 
 void write_labels(const ExchangeFacts& exchange, std::string& out) {

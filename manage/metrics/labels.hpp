@@ -31,6 +31,7 @@ void write_labels(const SessionListing& connection, std::string& out);
 void write_labels(const ChannelListing& channel, std::string& out);
 void write_labels(const QueueTypeFacts& type, std::string& out);
 void write_labels(const DeadLetterFacts& dead, std::string& out);
+void write_labels(const CertificateFacts& certificate, std::string& out);
 void write_labels(const VhostFacts& vhost, std::string& out);
 void write_labels(const ExchangeFacts& exchange, std::string& out);
 

@@ -23,6 +23,22 @@ constexpr std::string_view kOtherQueueTypes[] = {"rabbit_quorum_queue", "rabbit_
 constexpr std::string_view kStrategies[] = {"disabled", "at_most_once", "at_least_once"};
 constexpr auto kAtLeastOnce = static_cast<std::size_t>(broker::DeadLetterStrategy::at_least_once);
 
+// The listeners of a protocol share their files.
+std::vector<CertificateFacts> certificate_files(const ProcessStatus& process) {
+  std::vector<CertificateFacts> files;
+  for (const ListenerCertificates& one : process.certificates) {
+    if (std::ranges::count(files, one.listener.protocol, &CertificateFacts::protocol) != 0) continue;
+    const auto add = [&](std::string_view file, const std::vector<CertificateExpiry>& expiries) {
+      if (!expiries.empty())
+        files.push_back(
+            {one.listener.protocol, file, std::ranges::min(expiries, {}, &CertificateExpiry::time_s).time_s});
+    };
+    add(one.certificate_file, one.certificate_expiries);
+    add(one.ca_file, one.ca_expiries);
+  }
+  return files;
+}
+
 }  // namespace
 
 MetricSamples::MetricSamples(ScrapeRequest request) : request_(std::move(request)) {
@@ -56,6 +72,7 @@ void MetricSamples::add_node(NodeFacts node) {
   for (const MetricSource& source : objects_[MetricSource(SizeHistogram()).index()].summed)
     histograms_.push_back((*std::get_if<SizeHistogram>(&source))(node));
   add(node);
+  for (const CertificateFacts& file : certificate_files(node.process)) add(file);
   const broker::MessageCounts none;
   add(QueueTypeFacts{traffic_.messages, kClassicQueue});
   for (const std::string_view type : kOtherQueueTypes) add(QueueTypeFacts{none, type});

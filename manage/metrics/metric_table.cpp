@@ -213,6 +213,8 @@ constexpr Metric kMetrics[] = {
      source<NodeFacts>([](const NodeFacts& node) { return has_alarm(node, "file_descriptor_limit"); })},
     {"", "unreachable_cluster_peers_count", gauge, "Nodes of the cluster that this node does not reach", none,
      source<NodeFacts>([](const NodeFacts& node) { return node.unreachable_peers; })},
+    {"", "certificate_expiry_timestamp_seconds", gauge, "Time at which the first certificate of a file expires", always,
+     source<CertificateFacts>([](const CertificateFacts& file) { return file.expires_at_s; })},
 
     {"node_coarse_metrics", "process_open_fds", gauge, "Open file descriptors", none,
      process<&ProcessStatus::descriptors_used>},

@@ -28,7 +28,8 @@ using SizeHistogram = const broker::MessageSizes& (*)(const NodeFacts&);
 
 using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeFacts>, MetricValue<QueueListing>,
                                   MetricValue<SessionListing>, MetricValue<ChannelListing>, MetricValue<QueueTypeFacts>,
-                                  MetricValue<DeadLetterFacts>, MetricValue<VhostFacts>, MetricValue<ExchangeFacts>>;
+                                  MetricValue<DeadLetterFacts>, MetricValue<VhostFacts>, MetricValue<ExchangeFacts>,
+                                  MetricValue<CertificateFacts>>;
 
 struct Metric {
   std::string_view family;  // for which /metrics/detailed is asked; empty: that registry does not have it

@@ -76,6 +76,11 @@ std::vector<Operation> process_operations() {
       {.name = "resume_listeners",
        .meaning = "Accepts new AMQP connections again",
        .banner = "Will resume client connection listeners on node {node}. The node will accept clients again"},
+  };
+}
+
+std::vector<Operation> report_operations() {
+  return {
       {.name = "list_node_auth_attempt_stats",
        .meaning = "Shows how many logins of AMQP clients the node has accepted and rejected",
        .required_tag = RequiredTag::monitoring,
@@ -217,8 +222,8 @@ std::vector<Operation> tool_operations() {
 }  // namespace
 
 std::vector<Operation> diagnostic_operations() {
-  return join({log_operations(), process_operations(), tls_operations(), feature_operations(), upgrade_operations(),
-               tool_operations()});
+  return join({log_operations(), process_operations(), report_operations(), tls_operations(), feature_operations(),
+               upgrade_operations(), tool_operations()});
 }
 
 }  // namespace warren::manage

@@ -99,19 +99,25 @@ struct JsonReader::Parser {
   boost::json::stream_parser parser{{}, {.max_depth = kJsonDepthMax}};
   boost::system::error_code error;
   std::size_t bytes = 0;  // read before the error
+  std::size_t line = 1;
 };
 
 JsonReader::JsonReader() : parser_(std::make_unique<Parser>()) {}
 JsonReader::~JsonReader() = default;
 
 bool JsonReader::write(std::string_view part) {
-  if (!parser_->error) parser_->bytes += parser_->parser.write(part.data(), part.size(), parser_->error);
+  if (parser_->error) return false;
+  const std::string_view read = part.substr(0, parser_->parser.write(part.data(), part.size(), parser_->error));
+  parser_->bytes += read.size();
+  parser_->line += static_cast<std::size_t>(std::ranges::count(read, '\n'));
   return !parser_->error;
 }
 
 Result<JsonValue, std::string> JsonReader::finish() {
   if (!parser_->error) parser_->parser.finish(parser_->error);
-  if (parser_->error) return fmt::format("invalid JSON: {} at byte {}", parser_->error.message(), parser_->bytes + 1);
+  if (parser_->error)
+    return fmt::format("invalid JSON: {} at byte {}{}", parser_->error.message(), parser_->bytes + 1,
+                       parser_->line > 1 ? fmt::format(" (line {})", parser_->line) : "");
   JsonValue value = parser_->parser.release();
   if (!is_finite(value)) return std::string("invalid JSON: a number is out of range");
   return value;

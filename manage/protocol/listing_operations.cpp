@@ -98,7 +98,7 @@ std::vector<Operation> other_listings() {
   };
 }
 
-std::vector<Operation> client_listings() {
+std::vector<Operation> connection_listings() {
   return {
       {.name = "list_connections",
        .meaning = "Lists connections of clients",
@@ -138,6 +138,11 @@ std::vector<Operation> client_listings() {
                            "send_cnt",
                            "send_pend"},
                    .shown = {"user", "peer_host", "peer_port", "state"}}},
+  };
+}
+
+std::vector<Operation> channel_listings() {
+  return {
       {.name = "list_channels",
        .meaning = "Lists channels of clients",
        .arguments = {{"columns", Presence::rest}},
@@ -190,7 +195,7 @@ std::vector<Operation> consumer_listings() {
 std::vector<Operation> connection_operations() {
   return {
       {.name = "close_connection",
-       .meaning = "Closes a connection of a client, given by its name",
+       .meaning = "Closes a connection of a client, given by its name or pid",
        .arguments = {{"name"}, {"reason"}},
        .required_tag = RequiredTag::management,
        .banner = "Closing connection {name}, reason: {reason}..."},
@@ -212,7 +217,8 @@ std::vector<Operation> connection_operations() {
 }  // namespace
 
 std::vector<Operation> listing_operations() {
-  return join({queue_listings(), other_listings(), client_listings(), consumer_listings(), connection_operations()});
+  return join({queue_listings(), other_listings(), connection_listings(), channel_listings(), consumer_listings(),
+               connection_operations()});
 }
 
 }  // namespace warren::manage

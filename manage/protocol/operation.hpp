@@ -40,6 +40,7 @@ struct Option {
   char letter = 0;              // 0: none
   std::string_view value = {};  // name of the option's value; empty: a flag
   std::string_view meaning = {};
+  std::string_view api_name = {};  // in the HTTP API, if it differs
 };
 
 // The columns of a listing (management.md 3.5) that a node can fill.

@@ -68,17 +68,29 @@ ShardQueryStep closing_step(std::string vhost, std::string name, std::string use
   ShardQuery query{QueryKind::closing, std::move(vhost), {}};
   query.name = std::move(name);
   query.user = std::move(user);
-  query.reason = fmt::format("CONNECTION_FORCED - {}", text_of(arguments, "reason"));
+  query.reason = text_of(arguments, "reason");
   return {std::move(query)};
 }
 
+// The connection does not exist, or belongs to another user.
+RequestStep why_not_closed(const Rows& found, const JsonMap&, const AdminContext&) {
+  if (found.empty()) return AdminResult(AdminError{"No such connection was found", kUnavailable, "not_found", {}});
+  return AdminResult(AdminError{"User not authorised to access object", kUnavailable, "not_authorised", {}});
+}
+
 RequestStep close_connection(const JsonMap& arguments, const AdminContext& facts) {
+  // A query without a name matches all connections.
+  if (text_of(arguments, "name").empty()) return why_not_closed({}, arguments, facts);
   const bool is_admin = facts.user.empty() || has_tag(facts, "administrator");
   ShardQueryStep step =
       closing_step({}, text_in(arguments, "name"), is_admin ? "" : std::string(facts.user), arguments);
-  step.next_step = [](const Rows& rows, const JsonMap&, const AdminContext&) -> RequestStep {
-    if (!rows.empty()) return AdminResult(JsonValue());
-    return AdminResult(AdminError{"No such connection was found", kUnavailable, "not_found", {}});
+  step.arguments = arguments;
+  step.next_step = [](const Rows& closed, const JsonMap& wanted, const AdminContext& now) -> RequestStep {
+    if (!closed.empty()) return AdminResult(JsonValue());
+    if (now.user.empty()) return why_not_closed({}, wanted, now);
+    ShardQueryStep search{.query = {QueryKind::connections, {}, {"name"}}, .next_step = why_not_closed};
+    search.query.name = text_of(wanted, "name");
+    return search;
   };
   return step;
 }

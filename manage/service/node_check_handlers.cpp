@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <limits>
 #include <optional>
 #include <utility>
 
+#include "manage/listings/feature_rows.hpp"
 #include "manage/service/request_step.hpp"
 
 namespace warren::manage {
@@ -97,7 +99,36 @@ RequestStep check_certificates(const JsonMap& arguments, const AdminContext&) {
   return step;
 }
 
-// ---- queues and vhosts ----
+RequestStep list_certificates(const JsonMap&, const AdminContext&) {
+  NodeCommandStep step{GetProcessStatus{}};
+  step.select_process_result = [](const ProcessStatus& facts, const JsonMap&) -> AdminResult {
+    const JsonList all = expiring_listeners(facts, std::numeric_limits<std::int64_t>::max());
+    return JsonValue(all.empty() ? "No listener uses TLS." : describe_expiring(all));
+  };
+  return step;
+}
+
+// ---- definitions ----
+
+// The broker runs only when it has the catalog.
+RequestStep check_catalog(const JsonMap&, const AdminContext& facts) {
+  return AdminResult(JsonValue(fmt::format("Metadata store on node {} has completed its initialization", facts.node)));
+}
+
+RequestStep check_catalog_has_data(const JsonMap& arguments, const AdminContext& facts) {
+  bool has_vhost = false;
+  facts.catalog.for_each_vhost([&](const broker::VhostDefinition&) { has_vhost = true; });
+  if (has_vhost) return check_catalog(arguments, facts);
+  return AdminResult(AdminError{"the cluster has no virtual host", kUnavailable, "check_failed", {}});
+}
+
+RequestStep check_deprecated_features(const JsonMap&, const AdminContext& facts) {
+  std::string used;
+  for (const JsonValue& row : deprecated_feature_rows(facts.catalog, true, {"name"}))
+    (used += '\n') += text_of(row.as_object(), "name");
+  if (used.empty()) return AdminResult(JsonValue("Cluster reported no deprecated features in use"));
+  return AdminResult(AdminError{"Deprecated features in use:" + used, kUnavailable, "check_failed", {}});
+}
 
 // A vhost has no processes that could fail on their own.
 RequestStep check_virtual_hosts(const JsonMap&, const AdminContext& facts) {
@@ -135,6 +166,10 @@ RequestStep check_node_health(const JsonMap& arguments, const AdminContext&) {
 
 constexpr Handler kNodeCheckHandlers[] = {
     {"check_certificate_expiration", check_certificates},
+    {"certificates", list_certificates},
+    {"check_if_metadata_store_is_initialized", check_catalog},
+    {"check_if_metadata_store_is_initialized_with_data", check_catalog_has_data},
+    {"check_if_any_deprecated_features_are_used", check_deprecated_features},
     {"check_virtual_hosts", check_virtual_hosts},
     {"check_if_node_is_quorum_critical", check_quorum_critical},
     {"node_health_check", check_node_health},

@@ -138,6 +138,9 @@ AdminResult next_step(NodeCommandStep finished, NodeReply reply) {
 AdminResult next_step(const AmqpStep& finished, const AmqpTaskResult& result) {
   if (result)
     return finished.on_replies == nullptr ? AdminResult(JsonValue()) : finished.on_replies(*result, finished.arguments);
+  // connection.open has one code for missing permissions and for limits.
+  if (result.error().text.starts_with("NOT_ALLOWED - access to vhost") && result.error().text.ends_with('\''))
+    return AdminError{result.error().text, kUnavailable, "access_refused", {}};
   switch (static_cast<amqp::ReplyCode>(result.error().code)) {
     case amqp::ReplyCode::access_refused: return AdminError{result.error().text, kUnavailable, "access_refused", {}};
     case amqp::ReplyCode::not_found: return AdminError{result.error().text, kUnavailable, "not_found", {}};
@@ -158,6 +161,11 @@ std::vector<std::string_view> unbound_operations() {
 
 RequestStep propose(broker::Command command, JsonValue when_done) {
   return NodeCommandStep{ChangeCatalog{std::move(command)}, std::move(when_done)};
+}
+
+Result<bool, AdminError> read_flag(std::string_view name, std::string_view text) {
+  if (text == "true" || text == "false") return text == "true";
+  return invalid_argument(fmt::format("not_boolean: '{}' must be true or false", name));
 }
 
 std::string text_in(const JsonMap& arguments, std::string_view name) { return std::string(text_of(arguments, name)); }

@@ -121,6 +121,8 @@ RequestStep auth_attempts_step(std::string_view node);
 Rows down_queues(const ShardQuery& query, const AdminContext& facts);
 // Proposes a change of the catalog; `when_done` is the result after its commit.
 RequestStep propose(broker::Command command, JsonValue when_done = {});
+// Accepts "true" and "false". `name`: of the argument, for the error.
+Result<bool, AdminError> read_flag(std::string_view name, std::string_view text);
 std::string text_in(const JsonMap& arguments, std::string_view name);
 // The rows of the vhost that the arguments name. With the flag "global", those of all vhosts, with a cell "vhost".
 JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& facts,

@@ -1,7 +1,10 @@
 // Operations on exchanges, queues and bindings. They run as a client, which checks permissions and finds errors.
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <optional>
 
+#include "broker/session/checks/placement.hpp"
 #include "manage/listings/binding_keys.hpp"
 #include "manage/service/amqp_values.hpp"
 #include "manage/service/request_step.hpp"
@@ -16,7 +19,7 @@ AmqpStep client_step(AmqpTask task, const JsonMap& arguments) {
 }
 
 template <class M>
-RequestStep run_method(const M& method, const JsonMap& arguments) {
+AmqpStep run_method(const M& method, const JsonMap& arguments) {
   AmqpTask task;
   task.step().send(method);
   return client_step(std::move(task), arguments);
@@ -34,17 +37,21 @@ Result<amqp::Table, AdminError> table_in(const JsonMap& arguments) {
   return table;
 }
 
-bool is_durable(const JsonMap& arguments) { return text_of(arguments, "durable") != "false"; }
+Result<bool, AdminError> durable_in(const JsonMap& arguments) {
+  return read_flag("durable", arguments.contains("durable") ? text_of(arguments, "durable") : "true");
+}
 
 // ---- exchanges and queues ----
 
 RequestStep declare_exchange(const JsonMap& arguments, const AdminContext&) {
   Result<amqp::Table, AdminError> table = table_in(arguments);
   if (!table) return AdminResult(std::move(table.error()));
+  const Result<bool, AdminError> durable = durable_in(arguments);
+  if (!durable) return AdminResult(durable.error());
   const std::string_view type = text_of(arguments, "type");
   return run_method(amqp::ExchangeDeclare{.exchange = text_of(arguments, "exchange"),
                                           .type = type.empty() ? "direct" : type,
-                                          .durable = is_durable(arguments),
+                                          .durable = *durable,
                                           .auto_delete = flag_of(arguments, "auto_delete"),
                                           .internal = flag_of(arguments, "internal"),
                                           .arguments = std::move(*table)},
@@ -60,14 +67,23 @@ RequestStep delete_exchange(const JsonMap& arguments, const AdminContext& facts)
   return run_method(amqp::ExchangeDelete{.exchange = name, .if_unused = flag_of(arguments, "if_unused")}, arguments);
 }
 
-RequestStep declare_queue(const JsonMap& arguments, const AdminContext&) {
+RequestStep declare_queue(const JsonMap& arguments, const AdminContext& facts) {
   Result<amqp::Table, AdminError> table = table_in(arguments);
   if (!table) return AdminResult(std::move(table.error()));
-  return run_method(amqp::QueueDeclare{.queue = text_of(arguments, "queue"),
-                                       .durable = is_durable(arguments),
-                                       .auto_delete = flag_of(arguments, "auto_delete"),
-                                       .arguments = std::move(*table)},
-                    arguments);
+  const Result<bool, AdminError> durable = durable_in(arguments);
+  if (!durable) return AdminResult(durable.error());
+  AmqpStep step = run_method(amqp::QueueDeclare{.queue = text_of(arguments, "queue"),
+                                                .durable = *durable,
+                                                .auto_delete = flag_of(arguments, "auto_delete"),
+                                                .arguments = std::move(*table)},
+                             arguments);
+  const std::string_view name = text_of(arguments, "owner");
+  if (name.empty()) return step;
+  const broker::NodeDefinition* owner = facts.catalog.find_node(name);
+  if (owner == nullptr || !broker::session::takes_new_queues(*owner))
+    return AdminResult(invalid_argument(fmt::format("node {} is not a running member that takes new queues", name)));
+  step.task.queue_owner = owner->id;
+  return step;
 }
 
 RequestStep delete_queue(const JsonMap& arguments, const AdminContext& facts) {

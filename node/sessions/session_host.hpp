@@ -120,6 +120,7 @@ class SessionHost {
   ConnectionTotals& totals() { return totals_; }
   const broker::ClientCounts& counts() const { return context_.counts; }
   const std::string& node_name() const { return settings_.identity.name; }
+  bool has_alarm() const { return (context_.alarms & broker::session::kBlockingAlarms) != 0; }
   Instant consumer_timeout_ms() const { return settings_.session.consumer_timeout_ms; }
 
   // Appends the writes, closes and changes of reading of all sessions with input in this step.

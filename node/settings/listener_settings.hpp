@@ -38,6 +38,7 @@ struct AmqpListenerSettings {
 struct HttpListenerSettings {
   bool enabled = true;
   std::vector<ListenerSettings> listeners;  // empty: the default port, if AMQP has its default port too
+  bool has_address = false;                 // the operator has chosen the address of a listener
   TlsSettings tls;
   std::string path_prefix;                   // "/rabbit": in front of all paths; empty: none
   std::size_t body_bytes_max = 20'000'000;   // of a request

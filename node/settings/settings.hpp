@@ -27,8 +27,9 @@ struct Settings {
   std::uint16_t shards = 0;  // 0: one per CPU core
   bool port_auto = false;    // if a port is taken, use a free one
   std::string config_file;
-  bool checks_config = false;            // only checks the configuration
-  std::string definitions_file;          // load_definitions: a file or a folder
+  bool checks_config = false;    // only checks the configuration
+  std::string definitions_file;  // load_definitions: a file or a folder
+  bool skips_unchanged_definitions = false;
   std::uint64_t memory_total_bytes = 0;  // zero: that of the host
   double memory_watermark_relative = 0.6;
   std::uint64_t memory_watermark_bytes = 0;

@@ -4,13 +4,15 @@
 #include <string>
 #include <vector>
 
+#include "base/secret.hpp"
+
 namespace warren::node {
 
 // The keys ssl_options.*, management.ssl.* and prometheus.ssl.* of rabbitmq.conf.
 struct TlsSettings {
   std::string certificate_file;            // certfile: PEM, the certificate first, then its chain
   std::string key_file;                    // keyfile: PEM
-  std::string key_password;                // password of key_file
+  Secret key_password;                     // password of key_file
   std::string ca_file;                     // cacertfile: PEM, issuers of client certificates
   bool verify_peer = false;                // verify: ask clients for a certificate, and reject an invalid one
   bool requires_peer_certificate = false;  // fail_if_no_peer_cert

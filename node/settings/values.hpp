@@ -12,6 +12,8 @@
 #include "node/settings/listener_settings.hpp"
 #include "node/settings/log_settings.hpp"
 
+#include "base/secret.hpp"
+
 namespace warren::node {
 
 // Stands for "never" as a timeout in milliseconds, and can be added to a time.
@@ -32,6 +34,7 @@ bool parse_number(std::string_view text, Number least, Number most, Number& out)
 
 bool parse_flag(std::string_view text, bool& out);         // true or false
 bool parse_text(std::string_view text, std::string& out);  // not empty
+inline bool parse_text(std::string_view text, Secret& out) { return out = std::string(text), !text.empty(); }
 // A regular expression for names.
 bool parse_pattern(std::string_view text, std::string& out);
 bool parse_port(std::string_view text, std::uint16_t& out);

@@ -81,7 +81,8 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
       listing.queues.pop_back();
     } else if (!listing.sessions.empty()) {
       if (const broker::session::Session* session = sessions.session(listing.sessions.back()))
-        manage::add_session_rows(listing.query, {catalog, *session, {}, sessions.consumer_timeout_ms()}, listing.rows);
+        manage::add_session_rows(
+            listing.query, {catalog, *session, {}, sessions.consumer_timeout_ms(), sessions.has_alarm()}, listing.rows);
       listing.sessions.pop_back();
     } else {
       results_.push_back({listing.query_id, std::move(listing.rows)});

@@ -32,7 +32,7 @@ class ShardQueries {
   bool is_listing() const { return !listings_.empty(); }
 
  private:
-  // The queues or sessions that a listing has not visited yet, and the rows of the others. Objects that are created
+  // The queues or sessions that a listing has not visited yet, and the rows of visited ones. Objects that are created
   // meanwhile are left out.
   struct Listing {
     std::uint64_t query_id;

@@ -187,8 +187,8 @@ void NodeAdmin::on(manage::GetClusterStatus&, ReplyHandler& answer) {
 void NodeAdmin::on(manage::GetProcessStatus&, ReplyHandler& answer) {
   manage::ProcessStatus facts = process_.process_status();
   const broker::NodeDefinition* self = catalog().node(identity_.self);
-  facts.app_running = app_running();
-  facts.waits_for = view().waits_for();
+  if (!app_running()) facts.waits_for = view().waits_for();
+  facts.app_running = app_running() && facts.waits_for.empty();
   // The broker accepts AMQP clients only while it runs.
   if (!facts.app_running)
     std::erase_if(facts.listeners, [](const auto& listener) { return listener.protocol.starts_with("amqp"); });

@@ -93,7 +93,7 @@ void run_task(ShardThread& thread, asio::io_context& context, manage::AmqpTask t
   asio::local::connect_pair(ours, theirs, error);
   if (error) return done(manage::AmqpFailure{0, "cannot open a connection: " + error.message()});
   const auto handle = theirs.release(error);
-  thread.accept_internal(handle, {"<internal>", true, {}, {}, true});
+  thread.accept_internal(handle, {"<internal>", true, {}, {}, true, task.queue_owner});
   std::make_shared<TaskConnection>(std::move(ours), std::move(task), std::move(user), std::move(vhost), std::move(done))
       ->start();
 }

@@ -27,7 +27,7 @@ constexpr std::uint32_t kHeaderBytesMax = 16 << 10;
 // Longer bodies are counted, and are not read if the request is refused anyway.
 constexpr std::uint64_t kShortBodyBytes = 64 << 10;
 // Shorter responses are not compressed.
-constexpr std::size_t kCompressedBytesMin = 1000;
+constexpr std::size_t kCompressedBytesMin = 300;
 // Bodies of the greatest length that may exist at the same time, so that their memory is bounded.
 constexpr std::size_t kLongBodiesMax = 3;
 // Why a connection of a client was closed, if the request does not say it.

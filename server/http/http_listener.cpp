@@ -52,7 +52,7 @@ void HttpListener::close() {
 
 void HttpListener::accept() {
   acceptor_.async_accept([this, alive = std::weak_ptr(retry_timer_)](error_code error, tcp::socket socket) {
-    if (alive.expired() || !acceptor_.is_open()) return;
+    if (alive.expired() || error == asio::error::operation_aborted || !acceptor_.is_open()) return;
     if (!error && close_longest_idle()) add_connection(std::move(socket));
     if (!error) return accept();
     // Probably out of file descriptors.

@@ -3,6 +3,8 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "server/log.hpp"
+
 namespace warren::server {
 
 HttpServer::HttpServer(boost::asio::io_context& context) : context_(context), work_(context.get_executor()) {}
@@ -15,25 +17,39 @@ HttpServer::~HttpServer() {
 std::vector<std::string> HttpServer::add(HttpSite site, const std::string& section) {
   std::vector<std::string> errors;
   const auto shared = std::make_shared<const HttpSite>(std::move(site));
-  for (const node::ListenerSettings& where : shared->settings.listeners) {
-    std::shared_ptr<TlsServer> tls;
-    if (where.tls) {
-      auto opened = TlsServer::open(context_, shared->settings.tls, section);
-      if (!opened) {
-        errors.push_back(std::move(opened.error()));
-        continue;
-      }
-      tls = *std::move(opened);
-    }
-    auto listener = std::make_unique<HttpListener>(context_, shared, tls);
-    if (std::string why = listener->open(where.address, where.port); !why.empty()) {
-      errors.push_back(std::move(why));
-      continue;
-    }
-    if (tls) tls_.push_back({where, std::move(tls)});
-    listeners_.push_back(std::move(listener));
-  }
+  for (const node::ListenerSettings& where : shared->settings.listeners)
+    if (std::string why = open(shared, where, section); !why.empty()) errors.push_back(std::move(why));
   return errors;
+}
+
+std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const node::ListenerSettings& where,
+                             const std::string& section) {
+  SiteListener added{where, {}, {}, {}};
+  if (where.tls) {
+    auto opened = TlsServer::open(context_, site->settings.tls, section);
+    if (!opened) return std::move(opened.error());
+    added.tls = *std::move(opened);
+  }
+  added.listener = std::make_unique<HttpListener>(context_, site, added.tls);
+  std::string why = added.listener->open(site->starts_on_loopback ? "127.0.0.1" : where.address, where.port);
+  if (!why.empty()) return why;
+  if (site->starts_on_loopback) {
+    added.ipv6_loopback = std::make_unique<HttpListener>(context_, site, added.tls);
+    added.ipv6_loopback->open("::1", where.port);  // fails on a host without IPv6
+  }
+  listeners_.push_back(std::move(added));
+  return {};
+}
+
+void HttpServer::leave_loopback() {
+  boost::asio::post(context_, [this] {
+    for (SiteListener& one : listeners_) {
+      if (std::exchange(one.ipv6_loopback, nullptr) == nullptr) continue;
+      one.listener->close();
+      if (std::string why = one.listener->open(one.where.address, one.where.port); !why.empty())
+        log({std::move(why), LogLevel::error});
+    }
+  });
 }
 
 void HttpServer::start() {
@@ -42,19 +58,22 @@ void HttpServer::start() {
 
 void HttpServer::close() {
   boost::asio::post(context_, [this] {
-    for (const std::unique_ptr<HttpListener>& listener : listeners_) listener->close();
+    for (SiteListener& one : listeners_) {
+      one.listener->close();
+      one.ipv6_loopback.reset();
+    }
   });
 }
 
 void HttpServer::reload_certificates() {
-  for (const TlsAddress& one : tls_) boost::asio::post(context_, [tls = one.tls] { tls->reload(); });
+  for (const SiteListener& one : listeners_)
+    if (one.tls) boost::asio::post(context_, [tls = one.tls] { tls->reload(); });
 }
 
-std::vector<ListenerCertificate> HttpServer::certificates() const {
-  std::vector<ListenerCertificate> all;
-  for (const TlsAddress& one : tls_)
-    for (CertificateInfo& certificate : one.tls->certificates()) all.push_back({one.address, std::move(certificate)});
-  return all;
+const TlsServer* HttpServer::tls_at(std::uint16_t port) const {
+  for (const SiteListener& one : listeners_)
+    if (one.where.port == port) return one.tls.get();
+  return nullptr;
 }
 
 }  // namespace warren::server

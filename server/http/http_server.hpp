@@ -8,7 +8,6 @@
 #include <thread>
 #include <vector>
 
-#include "server/amqp_listeners.hpp"
 #include "server/http/http_listener.hpp"
 
 namespace warren::server {
@@ -30,19 +29,26 @@ class HttpServer {
   void close();
   // Reads the certificates again, for new connections.
   void reload_certificates();
-  // The certificates of each address with TLS.
-  std::vector<ListenerCertificate> certificates() const;
+  // The certificates of the listener on this port; null: it does not use TLS.
+  const TlsServer* tls_at(std::uint16_t port) const;
+  // Moves the listeners of sites with `starts_on_loopback` to their configured addresses.
+  void leave_loopback();
 
  private:
-  struct TlsAddress {
-    node::ListenerSettings address;
-    std::shared_ptr<TlsServer> tls;
+  struct SiteListener {
+    node::ListenerSettings where;
+    std::shared_ptr<TlsServer> tls;  // null: in plain text
+    std::unique_ptr<HttpListener> listener;
+    std::unique_ptr<HttpListener> ipv6_loopback;  // set while `listener` has the loopback address of IPv4
   };
+
+  // Returns an error text; empty: the listener is open.
+  std::string open(const std::shared_ptr<const HttpSite>& site, const node::ListenerSettings& where,
+                   const std::string& section);
 
   boost::asio::io_context& context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
-  std::vector<std::unique_ptr<HttpListener>> listeners_;
-  std::vector<TlsAddress> tls_;
+  std::vector<SiteListener> listeners_;
   std::thread thread_;
 };
 

@@ -39,6 +39,7 @@ struct HttpSite {
   node::HttpListenerSettings settings = {};
   bool needs_login = true;                        // otherwise requests may have no credentials
   std::string_view accepts = "application/json";  // clients that refuse this type get status 406; empty: not checked
+  bool starts_on_loopback = false;                // until HttpServer::leave_loopback()
 };
 
 }  // namespace warren::server

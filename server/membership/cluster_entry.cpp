@@ -41,7 +41,7 @@ void write_or_throw(const node::Settings& settings, const node::StoredIdentity& 
 }  // namespace
 
 ClusterEntry::ClusterEntry(boost::asio::io_context& context, node::Settings& settings, std::string run_dir,
-                           std::shared_ptr<const TlsContext> tls)
+                           CurrentTls tls)
     : settings_(settings),
       run_dir_(std::move(run_dir)),
       tls_(std::move(tls)),

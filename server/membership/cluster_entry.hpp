@@ -11,7 +11,6 @@
 #include "server/admin/startup_socket.hpp"
 #include "server/peers/secret.hpp"
 #include "server/peers/types.hpp"
-#include "server/transport/tls_context.hpp"
 
 namespace warren::server {
 
@@ -19,9 +18,8 @@ namespace warren::server {
 class ClusterEntry {
  public:
   // Chooses the port for peers, and sets it in `settings`. Functions throw std::runtime_error with a message for the
-  // operator. `tls`: null: plain text.
-  ClusterEntry(boost::asio::io_context& context, node::Settings& settings, std::string run_dir,
-               std::shared_ptr<const TlsContext> tls);
+  // operator.
+  ClusterEntry(boost::asio::io_context& context, node::Settings& settings, std::string run_dir, CurrentTls tls);
 
   // `is_new`: the data directory has no data.
   node::NodeIdentity find_identity(bool is_new, StartupSocket& startup);
@@ -37,7 +35,7 @@ class ClusterEntry {
 
   node::Settings& settings_;
   const std::string run_dir_;
-  const std::shared_ptr<const TlsContext> tls_;
+  const CurrentTls tls_;
   ClusterSecret secret_;
   boost::asio::ip::tcp::acceptor reserved_port_;  // so that nodes that start at the same time choose different ones
 };

@@ -69,7 +69,7 @@ void PeerAcceptor::accept() {
 void PeerAcceptor::start_handshake(tcp::socket socket) {
   if (pending_peers_.size() >= kPendingPeersMax) drop(PendingPeerRef(pending_peers_.front()));
   const auto stranger = std::make_shared<PendingPeer>(
-      PendingPeer{std::make_shared<FrameSocket>(ByteStream(std::move(socket), self_.tls.get(), TlsSide::accepting)),
+      PendingPeer{std::make_shared<FrameSocket>(ByteStream(std::move(socket), self_.tls().get(), TlsSide::accepting)),
                   Handshake(self_), asio::steady_timer(context_)});
   pending_peers_.push_back(stranger);
   start_deadline(stranger, kHandshakeTimeout);

@@ -15,7 +15,7 @@ using boost::system::error_code;
 Connector::Connector(asio::io_context& context, const PeerIdentity& self, cluster::LinkPurpose purpose,
                      ConnectTarget to, ConnectHandler outcome)
     : target_(std::move(to)),
-      tls_(self.tls),
+      tls_(self.tls()),
       handshake_(self, purpose, target_.name),
       handler_(std::move(outcome)),
       socket_(context),

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,11 +13,13 @@
 namespace warren::server {
 
 class TlsContext;
+// Returns the context for the next connection; null: it is in plain text.
+using CurrentTls = std::function<std::shared_ptr<const TlsContext>()>;
 
 struct PeerIdentity {
   std::string name;
   Secret secret;
-  std::shared_ptr<const TlsContext> tls = {};  // null: connections in plain text
+  CurrentTls tls = [] { return nullptr; };
 };
 
 // One side of a handshake (cluster/link_protocol.hpp).

@@ -81,6 +81,9 @@ void PeerDriver::apply_controller_effects(node::ShardEffects& effects) {
   for (const NodeId node : effects.peer_resets) peers_.reset(node);
   for (auto& [to, bytes] : effects.control_messages) peers_.send_control(to, bytes);
   for (node::RpcReply& reply : effects.rpc_replies) peers_.reply(reply.rpc_id, reply.response);
+  const std::uint64_t revision = threads_.front()->shard().catalog().revision().value;
+  if (std::exchange(watched_revision_, revision) != revision && catalog_watcher_ && catalog_watcher_())
+    catalog_watcher_ = nullptr;
   if (!effects.admin_replies.empty()) admin_->on_replies(effects.admin_replies);
   if (effects.refuse_clients)
     for (std::size_t shard = 1; shard < threads_.size(); ++shard)

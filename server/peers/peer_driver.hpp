@@ -28,6 +28,8 @@ class PeerDriver {
   void apply_effects(ShardIndex from, node::ShardEffects& effects);
   // Called before any thread starts. `serving` is called on the first shard's thread, with whether clients may connect.
   void set_admin(NodeAdmin& administrator, std::function<void(bool)> serving);
+  // Calls `watcher` after each change of the catalog, before operators get their replies, until it returns true.
+  void watch_catalog(std::function<bool()> watcher) { catalog_watcher_ = std::move(watcher); }
   Peers& peers() { return peers_; }
 
  private:
@@ -38,6 +40,8 @@ class PeerDriver {
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
   NodeAdmin* admin_ = nullptr;
   std::function<void(bool)> on_serving_changed_;
+  std::function<bool()> catalog_watcher_;
+  std::uint64_t watched_revision_ = 0;
   const std::chrono::milliseconds heartbeat_;
   Peers peers_;
   std::unique_ptr<HeartbeatThread> heartbeat_thread_;  // set once there are peers

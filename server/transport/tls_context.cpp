@@ -22,7 +22,7 @@ constexpr long kChainBytesMax = 32 << 10;
 
 // Passes the password of a key to OpenSSL. There is no operator to enter one.
 int give_password(char* to, int bytes_max, int, void* password) {
-  const auto* const text = static_cast<const std::string*>(password);
+  const auto* const text = static_cast<const std::string_view*>(password);
   if (text == nullptr || text->empty() || text->size() > static_cast<std::size_t>(bytes_max)) return -1;
   std::memcpy(to, text->data(), text->size());
   return static_cast<int>(text->size());
@@ -54,7 +54,7 @@ class FileLoader {
     return SSL_CTX_use_certificate_chain_file(context_, path.c_str()) == 1 ? "" : error("certfile", path);
   }
   // Requires: the certificate is loaded.
-  std::string load_key(const std::string& path, std::string password) const {
+  std::string load_key(const std::string& path, std::string_view password) const {
     SSL_CTX_set_default_passwd_cb_userdata(context_, &password);
     const bool loaded = SSL_CTX_use_PrivateKey_file(context_, path.c_str(), SSL_FILETYPE_PEM) == 1 &&
                         SSL_CTX_check_private_key(context_) == 1;
@@ -164,7 +164,7 @@ TlsContext::ReadResult TlsContext::read(const node::TlsSettings& settings, const
   const FileLoader loader(raw, section);
   std::string error = set_protocol(raw, settings, section);
   if (error.empty()) error = loader.load_certificate(settings.certificate_file);
-  if (error.empty()) error = loader.load_key(settings.key_file, settings.key_password);
+  if (error.empty()) error = loader.load_key(settings.key_file, settings.key_password.reveal());
   // Without client certificates, the authorities complete the chain of the server's certificate.
   if (error.empty() && !settings.ca_file.empty()) error = loader.load_authorities(settings.ca_file);
   if (error.empty()) error = set_verification(raw, settings, loader);

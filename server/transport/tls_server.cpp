@@ -5,6 +5,7 @@
 #include <openssl/x509_vfy.h>
 #include <sys/stat.h>
 
+#include <ctime>
 #include <utility>
 
 #include "server/log.hpp"
@@ -20,21 +21,44 @@ CertificateInfo describe_certificate(const std::string& file, const X509* certif
   return {file, distinguished_name(X509_get_subject_name(certificate)), expiry_time(certificate)};
 }
 
+std::string date_text(std::chrono::sys_seconds time) {
+  const std::time_t seconds = time.time_since_epoch().count();
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  return fmt::format("{}-{:02}-{:02} {}:{:02}:{:02}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+                     parts.tm_hour, parts.tm_min, parts.tm_sec);
+}
+
 }  // namespace
 
-TlsServer::TlsServer(boost::asio::io_context& context, node::TlsSettings settings, std::string section)
-    : settings_(std::move(settings)), section_(std::move(section)), timer_(context) {}
+TlsServer::TlsServer(boost::asio::io_context& context, node::TlsSettings settings, std::string section,
+                     std::function<TlsContext::ReadResult()> read)
+    : settings_(std::move(settings)), section_(std::move(section)), read_(std::move(read)), timer_(context) {}
 
 Result<std::shared_ptr<TlsServer>, std::string> TlsServer::open(boost::asio::io_context& context,
                                                                 const node::TlsSettings& settings,
                                                                 const std::string& section) {
-  const auto server = std::make_shared<TlsServer>(context, settings, section);
-  server->loaded_files_ = server->read_file_states();
-  TlsContext::ReadResult loaded = TlsContext::read(settings, section);
+  return std::make_shared<TlsServer>(context, settings, section, [=] { return TlsContext::read(settings, section); })
+      ->start();
+}
+
+Result<std::shared_ptr<TlsServer>, std::string> TlsServer::open(boost::asio::io_context& context,
+                                                                const node::TlsFiles& files) {
+  node::TlsSettings watched;
+  watched.certificate_file = files.certificate;
+  watched.key_file = files.key;
+  watched.ca_file = files.authorities;
+  return std::make_shared<TlsServer>(context, watched, "cluster.ssl_options", [=] { return TlsContext::read(files); })
+      ->start();
+}
+
+Result<std::shared_ptr<TlsServer>, std::string> TlsServer::start() {
+  loaded_files_ = read_file_states();
+  TlsContext::ReadResult loaded = read_();
   if (!loaded) return std::move(loaded.error());
-  server->context_ = *std::move(loaded);
-  server->check_later(kCheckInterval);
-  return server;
+  context_ = *std::move(loaded);
+  check_later(kCheckInterval);
+  return shared_from_this();
 }
 
 std::shared_ptr<const TlsContext> TlsServer::context() const {
@@ -57,9 +81,17 @@ std::vector<CertificateInfo> TlsServer::certificates() const {
   return all;
 }
 
+manage::ListenerCertificates TlsServer::expiries(manage::Listener listener) const {
+  manage::ListenerCertificates found{std::move(listener), settings_.certificate_file, settings_.ca_file, {}, {}};
+  for (const CertificateInfo& certificate : certificates())
+    (certificate.file == settings_.ca_file ? found.ca_expiries : found.certificate_expiries)
+        .push_back({certificate.expires_at.time_since_epoch().count(), date_text(certificate.expires_at)});
+  return found;
+}
+
 void TlsServer::reload() {
   loaded_files_ = read_file_states();
-  TlsContext::ReadResult loaded = TlsContext::read(settings_, section_);
+  TlsContext::ReadResult loaded = read_();
   if (!loaded)
     return log(fmt::format("tls: {}: files not reloaded, the previous ones stay in use: {}", section_, loaded.error()));
   {

@@ -5,12 +5,14 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/result.hpp"
+#include "manage/protocol/status.hpp"
 #include "node/settings/tls_settings.hpp"
 #include "server/transport/tls_context.hpp"
 
@@ -32,11 +34,16 @@ class TlsServer : public std::enable_shared_from_this<TlsServer> {
   static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context,
                                                               const node::TlsSettings& settings,
                                                               const std::string& section);
+  // For connections between nodes, in both directions.
+  static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context,
+                                                              const node::TlsFiles& files);
 
   // For the next connection. Callable from any thread.
   std::shared_ptr<const TlsContext> context() const;
   // All certificates of certfile and cacertfile, as they are in use. Callable from any thread.
   std::vector<CertificateInfo> certificates() const;
+  // Their expiry times, for health checks and metrics of a listener that uses them. Callable from any thread.
+  manage::ListenerCertificates expiries(manage::Listener listener) const;
 
   // Reads the files now. If they are invalid, logs the reason and keeps the previous context.
   void reload();
@@ -45,16 +52,19 @@ class TlsServer : public std::enable_shared_from_this<TlsServer> {
   void check_files();
 
   // Use open().
-  TlsServer(boost::asio::io_context& context, node::TlsSettings settings, std::string section);
+  TlsServer(boost::asio::io_context& context, node::TlsSettings settings, std::string section,
+            std::function<TlsContext::ReadResult()> read);
 
  private:
   using FileStates = std::vector<std::int64_t>;
 
+  Result<std::shared_ptr<TlsServer>, std::string> start();
   FileStates read_file_states() const;
   void check_later(std::chrono::seconds delay);
 
   const node::TlsSettings settings_;
   const std::string section_;
+  const std::function<TlsContext::ReadResult()> read_;
   boost::asio::steady_timer timer_;
   FileStates loaded_files_;
   FileStates seen_files_;

@@ -18,4 +18,28 @@ const manage::Operation* find_command(std::string_view program, std::string_view
   return found == all.end() ? nullptr : &*found;
 }
 
+std::string_view why_unsupported(std::string_view name) {
+  struct Unsupported {
+    std::string_view reason;
+    std::vector<std::string_view> commands;
+  };
+  static const Unsupported kAll[] = {
+      {"Warren has no quorum queues; policies with ha-mode replicate queues",
+       {"add_member", "delete_member", "grow", "shrink", "peek", "quorum_status", "reclaim_quorum_memory"}},
+      {"Warren has no streams",
+       {"add_replica", "delete_replica", "add_super_stream", "delete_super_stream", "restart_stream", "stream_status",
+        "set_stream_retention_policy", "list_stream_connections"}},
+      {"Warren runs no shovels and federation links",
+       {"shovel_status", "delete_shovel", "restart_shovel", "federation_status", "restart_federation_link"}},
+      {"Warren does not run on Erlang",
+       {"eval", "eval_file", "exec", "remote_shell", "observer", "erlang_cookie_hash", "erlang_cookie_sources"}},
+      {"Warren reads no encrypted settings", {"encode", "decode", "encrypt_conf_value", "decrypt_conf_value"}},
+      {"bind a queue to the exchange amq.rabbitmq.event instead", {"consume_event_stream"}},
+      {"use DELETE /api/reset of the HTTP API instead", {"reset_stats_db"}},
+  };
+  for (const Unsupported& group : kAll)
+    if (std::ranges::count(group.commands, name) != 0) return group.reason;
+  return {};
+}
+
 }  // namespace warren::ctl

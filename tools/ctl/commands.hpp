@@ -12,5 +12,7 @@ namespace warren::ctl {
 const std::vector<manage::Operation>& commands_of(std::string_view program);
 // Null: the program has no such command.
 const manage::Operation* find_command(std::string_view program, std::string_view name);
+// Why a command of RabbitMQ's tools does not exist; empty: it is no such command.
+std::string_view why_unsupported(std::string_view name);
 
 }  // namespace warren::ctl

@@ -76,6 +76,8 @@ int run_to_file(const Invocation& invocation, const ToolEnvironment& environment
 int run(const std::vector<std::string>& words, const ToolEnvironment& environment) {
   const std::string_view command = command_of(words);
   if (const int code = without_node(command, words, environment); code >= 0) return code;
+  if (const std::string_view why = why_unsupported(command); !why.empty())
+    return environment.err(fmt::format("Error:\n{} is not supported: {}\n", command, why)), manage::kUnavailable;
   const manage::Operation* operation = find_command(environment.program, command);
   if (operation == nullptr) return environment.err(unknown_command(environment.program, command)), manage::kUsage;
   auto invocation = read_invocation(environment.program, *operation, words, environment.read_password);

@@ -17,7 +17,7 @@ struct Candidate {
 std::vector<Candidate> candidates(const Catalog& catalog) {
   std::vector<Candidate> nodes;
   catalog.for_each_node([&](const NodeDefinition& node) {
-    if (node.running && !node.draining && node.kind != NodeKind::witness) nodes.push_back({node.id});
+    if (takes_new_queues(node)) nodes.push_back({node.id});
   });
   return nodes;
 }

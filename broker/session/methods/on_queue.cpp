@@ -69,7 +69,7 @@ MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
   if (MethodError failure = check_queue_limit(ctx.step.catalog, wanted)) return failure;
   const QueuePlacement place =
       place_queue(ctx.step.catalog, ctx.session.self, wanted, ctx.step.settings.queue_master_locator, ctx.step.rng);
-  wanted.owner = place.owner;
+  wanted.owner = session.client.queue_owner ? session.client.queue_owner : place.owner;
   wanted.declared_on = place.declared_on;
   ctx.session.owns_exclusive_queues |= wanted.exclusive();
   ctx.propose(DeclareQueue{std::move(wanted)});

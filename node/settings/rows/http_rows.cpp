@@ -34,6 +34,11 @@ bool is_none(const SettingValue& value, Settings&) { return value.text == "none"
 
 constexpr std::string_view kHttpTimes = "Warren has fixed limits for HTTP connections";
 
+template <class Http, bool kTls>
+bool set_http_address(const SettingValue& value, Settings& settings) {
+  Http::of(settings).has_address = true;
+  return parse_address(value.text, http_listener<Http>(settings, kTls).address);
+}
 template <class Http>
 bool set_compress(const SettingValue& value, Settings& settings) {
   return parse_flag(value.text, Http::of(settings).compress);
@@ -52,12 +57,10 @@ template <class Http>
 constexpr SettingRow kHttpListenerRows[] = {
     {"tcp.port", "port", "port for HTTP",
      [](V v, S s) { return parse_port(v.text, http_listener<Http>(s, false).port); }},
-    {"tcp.ip", "address", "listen address for HTTP (::)",
-     [](V v, S s) { return parse_address(v.text, http_listener<Http>(s, false).address); }},
+    {"tcp.ip", "address", "listen address for HTTP (::)", set_http_address<Http, false>},
     {"ssl.port", "port", "port for HTTPS; certificates and other settings as in ssl_options",
      [](V v, S s) { return parse_port(v.text, http_listener<Http>(s, true).port); }},
-    {"ssl.ip", "address", "listen address for HTTPS (::)",
-     [](V v, S s) { return parse_address(v.text, http_listener<Http>(s, true).address); }},
+    {"ssl.ip", "address", "listen address for HTTPS (::)", set_http_address<Http, true>},
     {"tcp.listener",
      "none",
      {},
@@ -123,23 +126,23 @@ constexpr SettingRow kHttpRows[] = {
      "port",
      {},
      [](V v, S s) { return parse_port(v.text, http_listener<ManagementHttp>(s, false).port); }},
-    {"management.listener.ip",
-     "address",
-     {},
-     [](V v, S s) { return parse_address(v.text, http_listener<ManagementHttp>(s, false).address); }},
+    {"management.listener.ip", "address", {}, set_http_address<ManagementHttp, false>},
     {"management.listener.ssl",
      "true or false",
      {},
      [](V v, S s) { return parse_flag(v.text, http_listener<ManagementHttp>(s, false).tls); }},
     ignored("management.listener.ssl_opts", "management.ssl has the settings of TLS"),
     ignored("management.listener.server.*", kHttpTimes),
-    {"load_definitions", "file or folder", "definitions that a new cluster begins with, as RabbitMQ exports them",
+    {"load_definitions", "file or folder", "definitions that are imported at every start, as RabbitMQ exports them",
      set_definitions},
     {"management.load_definitions", "file or folder", {}, set_definitions},
     {"definitions.import_backend", "local_filesystem", {}, [](V v, S) { return v.text == "local_filesystem"; }},
     {"definitions.local.path", "file or folder", {}, set_definitions},
-    ignored("definitions.skip_if_unchanged", "only a new cluster loads definitions"),
-    ignored("definitions.hashing.algorithm", "only a new cluster loads definitions"),
+    {"definitions.skip_if_unchanged",
+     "true or false",
+     {},
+     [](V v, S s) { return parse_flag(v.text, s.skips_unchanged_definitions); }},
+    ignored("definitions.hashing.algorithm", "Warren compares definitions by SHA-256"),
     rejected("definitions.*", kFileOnly),
     {"management.path_prefix", "path", "in front of all paths of the HTTP API: /rabbit",
      [](V v, S s) { return parse_path_prefix(v.text, s.management.path_prefix); }},

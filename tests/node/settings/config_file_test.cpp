@@ -20,10 +20,10 @@ TEST_CASE("comments, blanks and line ends of any kind are ignored") {
 }
 
 TEST_CASE("a value in single quotes may contain a number sign") {
-  CHECK(configured("default_pass = 'a#b' # secret").first_user.password == "a#b");
-  CHECK(configured("default_pass = it's # secret").first_user.password == "it's");
-  CHECK(configured("default_pass = 'half").first_user.password == "'half");
-  CHECK(configured("default_pass = 'a' b").first_user.password == "'a' b");
+  CHECK(configured("default_pass = 'a#b' # secret").first_user.password.reveal() == "a#b");
+  CHECK(configured("default_pass = it's # secret").first_user.password.reveal() == "it's");
+  CHECK(configured("default_pass = 'half").first_user.password.reveal() == "'half");
+  CHECK(configured("default_pass = 'a' b").first_user.password.reveal() == "'a' b");
 }
 
 TEST_CASE("a later line overrides an earlier one, also in a later file") {

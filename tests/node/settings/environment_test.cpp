@@ -73,7 +73,7 @@ TEST_CASE("variables set ports, folders, the first user and the log") {
   CHECK(settings.data_dir == "/data/r@h");
   CHECK(settings.log.file == "/log/");
   CHECK(settings.first_user.name == "ann");
-  CHECK(settings.first_user.password == "secret");
+  CHECK(settings.first_user.password.reveal() == "secret");
   CHECK(settings.first_user.vhost == "v");
   CHECK(settings.log.categories.at("default") == LogLevel::debug);
   CHECK(settings.log.categories.at("connection") == LogLevel::error);

@@ -67,8 +67,8 @@ TEST_CASE("one site is served in plain text and over TLS at the same time") {
   CHECK(plain_response(ports[0]).starts_with("HTTP/1.1 200 "));
   CHECK(tls_response(ports[1]).starts_with("HTTP/1.1 200 "));
   CHECK(plain_response(ports[1]).find("HTTP/1.1") == std::string::npos);
-  REQUIRE(server.certificates().size() == 2);
-  CHECK(server.certificates().front().certificate.subject == "CN=one");
+  CHECK(server.tls_at(ports[0]) == nullptr);
+  CHECK(server.tls_at(ports[1])->certificates().front().subject == "CN=one");
 }
 
 TEST_CASE("an unusable address does not affect further addresses") {

@@ -38,7 +38,7 @@ struct PeerNode {
            std::uint16_t port = 0, std::shared_ptr<const TlsContext> tls = nullptr)
       : world(its_world), id(its_id), name("w" + std::to_string(its_id.value)) {
     peers = std::make_unique<Peers>(
-        world.io, PeerSettings{{name, std::move(secret), std::move(tls)}, "127.0.0.1", port, incarnation},
+        world.io, PeerSettings{{name, std::move(secret), [tls] { return tls; }}, "127.0.0.1", port, incarnation},
         PeerEvents{
             [this](NodeId from, std::string bytes) { control[from].push_back(bytes); },
             [this](NodeId from, ShardIndex to, const node::ShardBatch& batch) {

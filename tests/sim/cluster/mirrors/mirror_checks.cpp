@@ -47,14 +47,13 @@ broker::PositionSet all_of(const mirror::Mirror& copy) {
 
 // Describes the catch-up of the mirror on that node.
 std::string to_text(const mirror::Replicator* replicator, NodeId node) {
-  std::string text;
-  if (replicator == nullptr) return text;
+  if (replicator == nullptr) return {};
   for (const mirror::MirrorProgress& one : replicator->mirrors())
     if (one.node == node)
-      text = fmt::format(": state {}, {} of {} missing, {} bytes unacked{}{}", static_cast<int>(one.state),
+      return fmt::format(": state {}, {} of {} missing, {} bytes unacked{}{}", static_cast<int>(one.state),
                          one.missing.count(), one.missing_at_start, one.unacked_bytes,
                          one.loading ? ", loads a chunk" : "", one.join_proposed ? ", is proposed" : "");
-  return text;
+  return {};
 }
 
 std::string to_text(const std::vector<NodeId>& nodes) {
@@ -283,9 +282,8 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
     sim_.fail("unacked messages come back as redelivered", "message {} of {} is not", number, name);
   // A rejected message may still be on its way over a cut link, and arrive when the link is restored.
   if (!confirmed_.contains(number) || out_of_order_.contains(number)) return;
-  std::size_t& last = last_drained_[{publish.queue, publish.sender}];
+  const std::size_t last = std::exchange(last_drained_[{publish.queue, publish.sender}], number);
   if (last > number) sim_.fail("publishers keep their order", "{} has {} before {}", name, last, number);
-  last = number;
 }
 
 bool MirrorChecks::confirmer_runs(std::size_t number) const {
@@ -309,20 +307,19 @@ void MirrorChecks::allow_loss(const node::LogGeneration& last) {
     if (is_abandoned(published_in_[number])) out_of_order_.insert(number);
     // A node that abandoned its generation republishes what it had accepted, if its process still runs.
     const bool reported = replay_failed_.contains(checks_.entities()[publish.queue].name);
-    if (is_abandoned(generation) && !publish.transient && confirmer_runs(number) && !reported) {
+    if (is_abandoned(generation) && !publish.transient && confirmer_runs(number) && !reported)
       ++checks_.counts["divergent messages to replay"];
-      continue;
-    }
-    if (is_abandoned(generation) || is_abandoned(published_in_[number]) || transient_lost) publish.may_be_lost = true;
+    else if (is_abandoned(generation) || is_abandoned(published_in_[number]) || transient_lost)
+      publish.may_be_lost = true;
   }
 }
 
 void MirrorChecks::on_log_line(std::string_view line) {
-  if (const std::size_t begin = line.find('\'') + 1; line.find("messages republished to") != line.npos)
-    replayed_late_.emplace(line.substr(begin, line.find('\'', begin) - begin));
-  if (!line.ends_with("unreadable and lost") && line.find("rejected and lost") == line.npos) return;
   const std::size_t begin = line.find('\'') + 1;
-  replay_failed_.emplace(line.substr(begin, line.find('\'', begin) - begin));
+  const std::string_view queue = line.substr(begin, line.find('\'', begin) - begin);
+  if (line.find("messages republished to") != line.npos) replayed_late_.emplace(queue);
+  if (line.ends_with("unreadable and lost") || line.find("rejected and lost") != line.npos)
+    replay_failed_.emplace(queue);
 }
 
 void MirrorChecks::allow_loss_of_unknown(const broker::Catalog& catalog) {

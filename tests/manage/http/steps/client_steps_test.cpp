@@ -1,4 +1,4 @@
-#include "manage/http/client_steps.hpp"
+#include "manage/http/steps/client_steps.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "manage/http/health_steps.hpp"
+#include "manage/http/steps/health_steps.hpp"
 
 #include <doctest/doctest.h>
 

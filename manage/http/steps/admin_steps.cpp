@@ -1,4 +1,4 @@
-#include "manage/http/admin_steps.hpp"
+#include "manage/http/steps/admin_steps.hpp"
 
 #include <fmt/core.h>
 
@@ -124,7 +124,7 @@ RequestStep close_user_step(const ApiRequest& request, const AdminContext&) {
     return AdminResult(AdminError{"User not authorised to access object", kUnavailable, "not_authorised", {}});
   ShardQueryStep step{{QueryKind::closing, {}, {}}};
   step.query.user = user;
-  step.query.reason = fmt::format("CONNECTION_FORCED - {}", text_of(request.body, "reason"));
+  step.query.reason = text_of(request.body, "reason");
   step.next_step = [](const Rows&, const JsonMap&, const AdminContext&) -> RequestStep {
     return AdminResult(JsonValue());
   };

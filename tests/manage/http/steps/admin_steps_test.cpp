@@ -1,4 +1,4 @@
-#include "manage/http/admin_steps.hpp"
+#include "manage/http/steps/admin_steps.hpp"
 
 #include <doctest/doctest.h>
 

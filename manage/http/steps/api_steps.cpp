@@ -1,4 +1,4 @@
-#include "manage/http/api_steps.hpp"
+#include "manage/http/steps/api_steps.hpp"
 
 #include <fmt/core.h>
 
