@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Sends invalid requests to the HTTP API. Each gets a status and a reason, changes nothing, and the broker stays alive."""
 
-import gzip
 import http.client
 import json
 import socket
@@ -99,18 +98,6 @@ def imports():
     code, _, found = send("POST", "/api/definitions", form(valid, redirect), headers)
     same((code, found["Location"]), (303, "../#/done"))
     same(status("DELETE", f"/vhosts/{vhost}"), 204)
-
-
-@check("responses are compressed, and have a length or chunks")
-def transfer():
-    _, packed, headers = send("GET", "/api/definitions", headers={"Accept-Encoding": "gzip"})
-    same(headers["Content-Encoding"], "gzip")
-    same(json.loads(gzip.decompress(packed)), get("/definitions"))
-    code, text, headers = send("HEAD", "/api/whoami")
-    same((code, text, headers["Content-Length"]), (200, b"", str(len(send("GET", "/api/whoami")[1]))))
-    same(send("GET", "/api/overview", headers={"Accept": "text/html"})[:2], (406, b""))
-    _, _, headers = send("GET", "/api/definitions?download=mine.json")
-    same(headers["Content-Disposition"], 'attachment; filename="mine.json"')
 
 
 @check("a connection is kept for many requests")

@@ -130,6 +130,7 @@ def counters():
         same((name, gained(before, after, f"rabbitmq_{name}")), (name, wanted))
     decreased = [key for key, value in before.items() if key[0].endswith("_total") and after[key] < value]
     same(decreased, [])
+    eventually(lambda: total(scrape(), "rabbitmq_global_publishers") == 0)
 
 
 def gained(before, after, name):
@@ -181,7 +182,15 @@ def detailed():
         same(total(series, "rabbitmq_cluster_vhost_status"), 1)
         assert any(labels["exchange"] == "amq.topic" for labels in labels_of(series, "rabbitmq_cluster_exchange_name"))
         same({name for name, _ in scrape(path + "other")}, {"rabbitmq_identity_info", "rabbitmq_build_info"})
+        same({name for name, _ in scrape("/detailed")}, {"rabbitmq_identity_info", "rabbitmq_build_info"})
         connection.channel().queue_delete(queue)
+
+
+@check("Prometheus 2 and 3 get the text format")
+def accepted():
+    third = "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.6,text/plain;version=1.0.0;q=0.4,*/*;q=0.2"
+    for header in (PROMETHEUS_ACCEPTS, third):
+        same(fetch(Accept=header)[1]["Content-Type"].split("; ")[:2], ["text/plain", "version=0.0.4"])
 
 
 @check("long responses are sent in pieces, and compressed on request")

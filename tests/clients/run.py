@@ -45,7 +45,6 @@ CLIENTS = [
     Client("http", [PYTHON, "http_client.py"]),
     Client("metrics", [PYTHON, "metrics_client.py", str(CACHE / "promtool")]),
     Client("http errors", [PYTHON, "http_errors.py"]),
-    Client("rabbitmqadmin", [PYTHON, "rabbitmqadmin.py", str(CACHE / "rabbitmqadmin")]),
     Client(
         "librabbitmq",
         [f"{CACHE}/c-client"],

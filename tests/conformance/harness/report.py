@@ -45,10 +45,21 @@ Each promise is a scenario of `tests/scenarios/mirror/run.py`, which `tools/test
 | --- | --- | --- |
 """
 
+MANAGEMENT_LINES = 137
+MANAGEMENT_INTRODUCTION = """
+## HTTP API, commands, configuration and metrics
+
+Each line is a scenario of `tests/scenarios/management/run.py`, or of the program in the last column. `tools/test` runs all of them.
+
+| line | promise | script |
+| --- | --- | --- |
+"""
+
 
 def scenarios(folder):
     """Returns (number, promise, script) of each scenario in the folder: by row, by section, then those without a number."""
     found = [((0, 4, 13, number), (f"4.13/{number}", *rest)) for number, *rest in pending.WEAKNESSES if folder == "mirror"]
+    found += [((0, line[0]), line) for line in pending.MANAGEMENT if folder == "management"]
     for path in sorted((SCENARIOS / folder).rglob("*.py")):
         for statement in ast.parse(path.read_text()).body:
             if isinstance(statement, ast.FunctionDef) and [a.arg for a in statement.args.args] == ["cluster"]:
@@ -61,6 +72,8 @@ def origin_of(name):
     """Returns the scenario's sort key and the number of its promise, both from its name."""
     if weakness := re.match(r"w(\d+)_", name):
         return (0, 4, 13, int(weakness[1])), f"4.13/{int(weakness[1])}"
+    if line := re.match(r"line_(\d+)_", name):
+        return (0, int(line[1])), int(line[1])
     if row := re.match(r"row_(\d+)_", name):
         return (0, 8, int(row[1])), f"8/{int(row[1])}"
     if section := re.match(r"section_(\d+)_(\d+)_", name):
@@ -71,7 +84,9 @@ def origin_of(name):
 def missing(cases):
     """Returns the numbers that are neither tested nor pending."""
     known = set(pending.LINES) | {number for case in cases for number in case.lines()}
-    return [number for _, first, last in SECTIONS.values() for number in range(first, last + 1) if number not in known]
+    of_amqp = [number for _, first, last in SECTIONS.values() for number in range(first, last + 1) if number not in known]
+    tested = {number for number, *_ in scenarios("management")}
+    return of_amqp + [f"{number} of management" for number in range(1, MANAGEMENT_LINES + 1) if number not in tested]
 
 
 def write(path, cases, outcomes):
@@ -92,6 +107,8 @@ def cluster_parts():
     yield from (table_row(*scenario) for scenario in scenarios("cluster"))
     yield MIRROR_INTRODUCTION
     yield from (table_row(*scenario) for scenario in scenarios("mirror"))
+    yield MANAGEMENT_INTRODUCTION
+    yield from (table_row(*scenario) for scenario in scenarios("management"))
 
 
 def row(number, cases, outcomes):

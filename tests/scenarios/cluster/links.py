@@ -1,6 +1,7 @@
 """TLS between nodes, with certificates that openssl makes."""
 
 import shutil
+import signal
 import subprocess
 
 from clients import confirming
@@ -106,6 +107,17 @@ def tls_certificate_of_another_ca(cluster):
     a.start()
     b = cluster.node("b", "--config", str(Authority(cluster, "other").settings("b", authority))).start()
     expect_join_failure(b, a, "it sent a TLS alert", "its certificate was rejected")
+
+
+def tls_authority_added(cluster):
+    """after a second authority was added to its file and SIGHUP, a node accepts nodes with certificates of that authority"""
+    authority, other = Authority(cluster), Authority(cluster, "other")
+    a = certified(cluster, authority, "a")[0].start()
+    b = cluster.node("b", "--config", str(other.settings("b", authority))).start()
+    authority.certificate.write_text(authority.certificate.read_text() + other.certificate.read_text())
+    a.process.send_signal(signal.SIGHUP)
+    wait_for(lambda: "cluster.ssl_options: files reloaded" in a.log(), what="the files are read again")
+    cluster.await_running(a, b.join(a))
 
 
 def tls_invalid_files(cluster):

@@ -30,18 +30,18 @@ HOST = host_name()
 
 
 def operated(cluster, names=("rabbit", "b", "c"), settings=""):
-    """Forms a cluster of nodes with these names on this host. Each node has its HTTP port in `http_port`."""
+    """Forms a cluster of nodes with these names on this host. Each node has an `http_port` and a `metrics_port`."""
     cluster.environment["PATH"] = link_tools(cluster.folder / "bin")
     members = [cluster.node(name) for name in names]
     for node in members:
         node.name = f"{node.short}@{HOST}"
-        node.http_port = nodes.free_port()
+        node.http_port, node.metrics_port = nodes.free_port(), nodes.free_port()
         # Tools find only this node, as on a host with one node.
         run = node.folder / "run"
         run.mkdir(mode=0o700)
         node.environment["WARREN_RUN_DIR"] = str(run)
         config = node.folder / "rabbitmq.conf"
-        config.write_text(f"management.tcp.port = {node.http_port}\n{settings}")
+        config.write_text(f"management.tcp.port = {node.http_port}\nprometheus.tcp.port = {node.metrics_port}\n{settings}")
         node.options += ["--config", str(config)]
     first, *others = members
     first.start()

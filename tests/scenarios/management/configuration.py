@@ -1,0 +1,123 @@
+"""Configuration files, environment, signals and the log."""
+
+import json
+import re
+import socket
+import ssl
+
+from api import single
+from links import Authority
+from nodes import WITHIN, free_port, same, wait_for
+from operated import request
+
+
+def configured(cluster, settings, **files):
+    """Returns a node that is not started. `files` maps environment variables to the name and content of their files."""
+    node = cluster.node("a")
+    for variable, (name, content) in {"CONFIG_FILE": ("rabbitmq.conf", settings), **files}.items():
+        (node.folder / name).parent.mkdir(exist_ok=True)
+        (node.folder / name).write_text(content)
+        node.environment[f"RABBITMQ_{variable}"] = str(node.folder / name.split("/")[0])
+    return node
+
+
+def protocols(node):
+    return {listener["protocol"] for listener in node.rows("status")["listeners"]}
+
+
+def await_log(node, pattern):
+    wait_for(lambda: re.search(pattern, node.log(), re.MULTILINE), what=f"the log has {pattern!r}")
+
+
+def line_106_conf_d(cluster):
+    """the files of conf.d override the main file"""
+    node = configured(cluster, "default_user = a\ndefault_vhost = v", CONFIG_FILES=("conf.d/1.conf", "default_user = b")).start()
+    same([row["user"] for row in node.rows("list_permissions", "-p", "v")], ["b"])
+
+
+def line_107_units(cluster):
+    """sizes have decimal and binary units"""
+    (node,) = single(cluster, "vm_memory_high_watermark.absolute = 2GiB\ndisk_free_limit.absolute = 3MB").get("nodes")
+    same((node["mem_limit"], node["disk_free_limit"]), (2 << 30, 3_000_000))
+
+
+def line_108_unknown_key(cluster):
+    """unknown keys prevent the start; the error has file, line and the nearest key of each"""
+    node = configured(cluster, "\nheartbeet = 5\nchanel_max = 1\n").launch()
+    assert node.process.wait(WITHIN) != 0
+    await_log(node, r"rabbitmq.conf\D+2\b.*heartbeat.*\n.*rabbitmq.conf\D+3\b.*channel_max")
+
+
+def line_109_keys_without_effect(cluster):
+    """a key that has no effect is accepted and explained"""
+    await_log(single(cluster, "num_acceptors.tcp = 10").node, "num_acceptors.tcp.*no effect")
+
+
+def line_110_absolute_and_relative(cluster):
+    """an absolute limit overrides a relative one, with a warning"""
+    api = single(cluster, "vm_memory_high_watermark.absolute = 1GB\nvm_memory_high_watermark.relative = 0.5")
+    same(api.get("nodes")[0]["mem_limit"], 10**9)
+    await_log(api.node, r"\[warning\].*vm_memory_high_watermark.relative")
+
+
+def line_111_no_plain_listener(cluster):
+    """listeners.tcp = none opens no port for clients without TLS"""
+    certificate, key = Authority(cluster).certify("server")
+    port = free_port()
+    tls = f"listeners.ssl.1 = {port}\nssl_options.certfile = {certificate}\nssl_options.keyfile = {key}"
+    node = configured(cluster, f"listeners.tcp = none\n{tls}")
+    node.port, node.ports = port, ["--cluster-port", str(node.cluster_port)]
+    same(protocols(node.start()) & {"amqp", "amqp/ssl"}, {"amqp/ssl"})
+
+
+def line_112_https_only(cluster):
+    """with only management.ssl.port, the HTTP API needs TLS"""
+    authority, port = Authority(cluster), free_port()
+    certificate, key = authority.certify("server")
+    settings = f"management.ssl.port = {port}\nmanagement.ssl.certfile = {certificate}\nmanagement.ssl.keyfile = {key}"
+    same(protocols(configured(cluster, settings).start()) & {"http", "https"}, {"https"})
+    context = ssl.create_default_context(cafile=authority.certificate)
+    context.check_hostname = False
+    same(request(port, "whoami", context=context)[0], 200)
+
+
+def line_113_environment(cluster):
+    """the environment overrides rabbitmq-env.conf"""
+    node = configured(cluster, "", CONF_ENV_FILE=("rabbitmq-env.conf", "DEFAULT_USER=a\nDEFAULT_VHOST=v\n"))
+    node.environment["RABBITMQ_DEFAULT_USER"] = "b"
+    same([row["user"] for row in node.start().rows("list_permissions", "-p", "v")], ["b"])
+
+
+def line_114_advanced_config(cluster):
+    """a node with an advanced.config starts, and logs that it ignores the file"""
+    await_log(configured(cluster, "", ADVANCED_CONFIG_FILE=("advanced.config", "[].")).start(), "advanced.config")
+
+
+def line_115_systemd(cluster):
+    """a node sends READY=1 to systemd when it serves clients"""
+    node = cluster.node("a")
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        manager.settimeout(WITHIN)
+        manager.bind(str(node.folder / "notify"))
+        node.environment["NOTIFY_SOCKET"] = manager.getsockname()
+        node.launch()
+        wait_for(lambda: b"READY=1" in manager.recv(4096))
+    node.declare(queue="q")
+
+
+def line_116_sigterm(cluster):
+    """SIGTERM closes clients with 320 and ends the process with 0"""
+    node = single(cluster).node
+    connection = node.connect()
+    node.process.terminate()
+    connection.expect_connection_error(320, "broker forced connection closure with reason 'shutdown'")
+    same(node.process.wait(WITHIN), 0)
+
+
+def line_117_log_layout(cluster):
+    """log lines have RabbitMQ's layout, or are JSON objects"""
+    time = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6}[+-]\d\d:\d\d"
+    await_log(single(cluster).node, rf"^{time} \[info\] <[\d.]+> Server startup complete")
+    node = configured(cluster, "log.console.formatter = json").start()
+    node.stop()
+    same({json.loads(line).keys() >= {"time", "level", "msg", "pid"} for line in node.log().splitlines()}, {True})

@@ -1,0 +1,113 @@
+"""Health checks over HTTP."""
+
+import time
+import urllib.request
+
+from api import Api, single
+from links import Authority
+from nodes import free_port, same, wait_for
+from operated import operated
+
+OK = {"status": "ok"}
+
+
+def metric(node, series):
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.metrics_port}/metrics") as response:
+        return float(response.read().decode().split(f"\n{series} ")[1].split()[0])
+
+
+def line_77_memory_alarm(cluster):
+    """a memory alarm appears in the health check, the states of connections, the node, the metric and the command"""
+    api = single(cluster)
+    node = api.node
+    publisher = node.channel()
+    node.connect()
+    node.ctl("set_vm_memory_high_watermark", "0")
+    wait_for(lambda: api.send("GET", "health/checks/alarms").status == 503, what="the alarm")
+    same(api.get("health/checks/alarms", 503)["alarms"], [{"node": node.name, "resource": "memory"}])
+    publisher.publish("q")
+    publisher.connection.expect("connection.blocked")
+    same(sorted(one["state"] for one in api.get("connections")), ["blocked", "blocking"])
+    same(api.get("nodes")[0]["mem_alarm"], True)
+    same(metric(node, "rabbitmq_alarms_memory_used_watermark"), 1)
+    node.ctl("check_alarms", exit_code=69, output="Memory alarm")
+
+
+def line_78_port_listener(cluster):
+    """the check of a port without a listener gets 503 with the open ports"""
+    api = single(cluster)
+    same(api.get(f"health/checks/port-listener/{api.node.port}"), {**OK, "port": api.node.port})
+    found = api.get("health/checks/port-listener/1", 503)
+    same((found["reason"], found["missing"], api.node.port in found["ports"]), ("No active listener", 1, True))
+    api.get("health/checks/port-listener/x", 400)
+
+
+def line_79_protocol_listener(cluster):
+    """the check of a protocol without a listener gets 503 with the offered protocols"""
+    api = single(cluster)
+    same(api.get("health/checks/protocol-listener/amqp"), {**OK, "protocol": "amqp"})
+    found = api.get("health/checks/protocol-listener/mqtt", 503)
+    same((found["missing"], set(found["protocols"])), ("mqtt", {"amqp", "clustering", "http", "http/prometheus"}))
+
+
+def line_80_critical_node(cluster):
+    """no node is quorum-critical (quorum queues do not exist); the owner of a queue without an in-sync mirror is critical"""
+    rabbit, b = operated(cluster, ("rabbit", "b"))
+    api = Api(rabbit)
+    api.put("queues/%2F/q", {"durable": True})
+    api.publish("q")
+    api.put("policies/%2F/p", {"pattern": "q", "definition": {"ha-mode": "all", "ha-sync-mode": "manual"}})
+    b.stop()
+    wait_for(lambda: api.send("GET", "health/checks/node-is-mirror-sync-critical").status == 503, what="a critical node")
+    same(api.get("health/checks/node-is-quorum-critical")["status"], "ok")
+
+
+def line_81_certificate_expiration(cluster):
+    """the check of certificates takes days, weeks, months and years"""
+    certificate, key = Authority(cluster).certify("server")
+    api = single(cluster, f"listeners.ssl.1 = {free_port()}\nssl_options.certfile = {certificate}\nssl_options.keyfile = {key}")
+    for unit in ("days", "weeks", "months", "years"):
+        same(api.get(f"health/checks/certificate-expiration/0/{unit}"), OK)
+        same(api.get(f"health/checks/certificate-expiration/400/{unit}", 503)["expired"][0]["certfile"], str(certificate))
+    api.get("health/checks/certificate-expiration/1/hours", 400)
+
+
+def line_82_aliveness(cluster):
+    """the aliveness test and the other checks pass on a healthy node"""
+    api = single(cluster)
+    checks = ("alarms", "local-alarms", "virtual-hosts", "is-in-service", "below-node-connection-limit", "metadata-store/initialized")
+    for path in ("aliveness-test/%2F", "healthchecks/node", *(f"health/checks/{name}" for name in checks)):
+        same(api.get(path)["status"], "ok", path)
+
+
+def line_83_drained_node(cluster):
+    """a drained node is not ready to serve clients"""
+    api = single(cluster)
+    for command, status in (("drain", 503), ("revive", 200)):
+        api.node.ctl(command)
+        api.get("health/checks/ready-to-serve-clients", status)
+
+
+def line_84_stopped_member(cluster):
+    """a stopped node is listed as not running, and its durable queue as down"""
+    rabbit, b, _ = operated(cluster)
+    api = Api(rabbit)
+    api.put("queues/%2F/q", {"durable": True, "node": b.name})
+    same(api.get("queues/%2F/q")["node"], b.name)
+    b.stop()
+    wait_for(lambda: not api.get(f"nodes/{b.name}")["running"], what="the node is not running")
+    same((api.get("queues")[0]["state"], api.get("queues/%2F/q")["state"]), ("down", "down"))
+
+
+def certificates_of_all_listeners(cluster):
+    """the certificates for clients, HTTP and other nodes appear in the check, the command and the metric"""
+    authority = Authority(cluster)
+    certificate, key = authority.certify("server")
+    settings = authority.settings("rabbit").read_text() + f"listeners.ssl.1 = {free_port()}\nmanagement.ssl.port = {free_port()}\n"
+    settings += "".join(f"{part}.certfile = {certificate}\n{part}.keyfile = {key}\n" for part in ("ssl_options", "management.ssl"))
+    api = single(cluster, settings)
+    expiring = api.get("health/checks/certificate-expiration/1/years", 503)["expired"]
+    same({one["protocol"] for one in expiring}, {"amqp/ssl", "https", "clustering"})
+    api.node.ctl("certificates", output=str(certificate))
+    series = f'rabbitmq_certificate_expiry_timestamp_seconds{{protocol="https",file="{certificate}"}}'
+    same(round((metric(api.node, series) - time.time()) / 86_400), 30, "the days until the certificate expires")
