@@ -75,8 +75,10 @@ void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, S
 // ---- processes ----
 
 void Liveness::step(const ProcessEnded& input, const ClusterView& view, Instant now, StepEffects& effects) {
-  outages_.on_process_ended(input.node, input.incarnation, now);
   const broker::NodeDefinition* known = view.catalog.node(input.node);
+  // The end of another process must not hide that the one in the catalog has ended: clients would wait for it.
+  if (known != nullptr && known->running && outages_.has_ended(*known)) return;
+  outages_.on_process_ended(input.node, input.incarnation, now);
   // A node that announced its stop needs no timeout.
   if (known == nullptr || known->running || known->incarnation != input.incarnation) return;
   step(cluster::ProcessEnded{input.node}, view, now, effects);
