@@ -1,9 +1,12 @@
 #include "base/pool.hpp"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdlib>
+#include <mutex>
 #include <utility>
+#include <vector>
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
@@ -22,6 +25,61 @@ static_assert(kKeptBytesPerClass >= 2 * limits::kReadBytesMax);
 struct FreeBlock {
   FreeBlock* next;
 };
+
+void free_all(FreeBlock* head) {
+  while (head != nullptr) std::free(std::exchange(head, head->next));
+}
+
+// Passes batches of free blocks from threads that release messages to threads that allocate them, with one lock per
+// batch (the depot of Bonwick and Adams, "Magazines and Vmem"). The heap would take one lock per message on both sides.
+class Depot {
+ public:
+  static constexpr std::size_t blocks_per_batch(std::size_t index) { return kBatchBytes / (index * kStep); }
+
+  ~Depot() {
+    for (const Batch& batch : batches_) free_all(batch.head);
+  }
+
+  // When the depot is full, its oldest batch returns to the heap.
+  void put(std::size_t index, FreeBlock* head) {
+    std::unique_lock lock(mutex_);
+    FreeBlock* const oldest = batches_.size() == kBatchesMax ? remove(batches_.begin()) : nullptr;
+    batches_.push_back({index, head});
+    ++counts_[index];
+    lock.unlock();
+    free_all(oldest);
+  }
+
+  // Returns the newest batch of this size class, or null.
+  FreeBlock* take(std::size_t index) {
+    if (counts_[index].load(std::memory_order_relaxed) == 0) return nullptr;
+    const std::lock_guard lock(mutex_);
+    const auto found = std::ranges::find(batches_.rbegin(), batches_.rend(), index, &Batch::index);
+    return found == batches_.rend() ? nullptr : remove(std::prev(found.base()));
+  }
+
+ private:
+  static constexpr std::size_t kBatchBytes = 64 << 10;
+  static constexpr std::size_t kBatchesMax = 64;
+  static_assert(kBatchBytes < kKeptBytesPerClass);
+
+  struct Batch {
+    std::size_t index;  // of its size class
+    FreeBlock* head;
+  };
+
+  FreeBlock* remove(std::vector<Batch>::iterator at) {
+    const Batch batch = *at;
+    batches_.erase(at);
+    --counts_[batch.index];
+    return batch.head;
+  }
+
+  std::mutex mutex_;
+  std::vector<Batch> batches_;                                     // the oldest first
+  std::array<std::atomic<std::uint32_t>, kClasses + 1> counts_{};  // of batches, by size class
+};
+constinit Depot depot;
 
 // Bytes that one thread has allocated minus those it has released; negative if it releases memory of other threads.
 // Each thread writes only its own counter, which needs no locked instruction. Threads beyond the last counter share it.
@@ -48,8 +106,23 @@ struct FreeLists {
   std::array<std::size_t, kClasses + 1> counts{};
 
   ~FreeLists() {
-    for (FreeBlock* head : heads)
-      while (head != nullptr) std::free(std::exchange(head, head->next));
+    for (FreeBlock* head : heads) free_all(head);
+  }
+
+  // Requires: the list is empty. False: so is the depot.
+  [[gnu::noinline]] bool take_batch(std::size_t index) {
+    heads[index] = depot.take(index);
+    if (heads[index] != nullptr) counts[index] = Depot::blocks_per_batch(index);
+    return heads[index] != nullptr;
+  }
+
+  // Requires: the list has more than a batch.
+  [[gnu::noinline]] void put_batch(std::size_t index) {
+    const std::size_t blocks = Depot::blocks_per_batch(index);
+    FreeBlock* last = heads[index];
+    for (std::size_t i = 1; i < blocks; ++i) last = last->next;
+    counts[index] -= blocks;
+    depot.put(index, std::exchange(heads[index], std::exchange(last->next, nullptr)));
   }
 };
 
@@ -73,8 +146,8 @@ void* allocate(std::size_t bytes) {
   if (bytes > kPooledBytesMax) return allocate_from_heap(bytes);
   const std::size_t index = size_class(bytes);
   FreeLists& mine = lists();
+  if (mine.heads[index] == nullptr && !mine.take_batch(index)) return allocate_from_heap(index * kStep);
   FreeBlock* head = mine.heads[index];
-  if (head == nullptr) return allocate_from_heap(index * kStep);
   mine.heads[index] = head->next;
   --mine.counts[index];
   return head;
@@ -84,10 +157,8 @@ void release(void* memory, std::size_t bytes) {
   count(-static_cast<std::int64_t>(bytes));
   const std::size_t index = size_class(bytes);
   FreeLists& mine = lists();
-  if (bytes > kPooledBytesMax || (mine.counts[index] + 1) * index * kStep > kKeptBytesPerClass) {
-    std::free(memory);
-    return;
-  }
+  if (bytes > kPooledBytesMax) return std::free(memory);
+  if ((mine.counts[index] + 1) * index * kStep > kKeptBytesPerClass) mine.put_batch(index);
   FreeBlock* block = static_cast<FreeBlock*>(memory);
   block->next = mine.heads[index];
   mine.heads[index] = block;

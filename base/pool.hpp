@@ -11,7 +11,7 @@ namespace warren::pool {
 void* allocate(std::size_t bytes);
 
 // Frees memory. Requires: `bytes` is the size that was allocated. Any thread may free memory of another. Each thread
-// keeps a bounded amount per size and returns the rest to the heap.
+// keeps a bounded amount per size, all threads share 4 MiB more, and the rest returns to the heap.
 void release(void* memory, std::size_t bytes);
 
 // Returns the bytes allocated and not yet released, over all threads. Thread-safe; the value may be slightly out of

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <set>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -54,6 +55,17 @@ TEST_CASE("one thread can release memory that another has allocated") {
   });
   other.join();
   CHECK(pool::live_bytes() == before);
+}
+
+TEST_CASE("a thread gets the blocks that another thread has released beyond its own share") {
+  std::set<void*> blocks;
+  for (int i = 0; i < 1000; ++i) blocks.insert(pool::allocate(3000));
+  for (void* block : blocks) pool::release(block, 3000);
+  std::thread([&] {
+    void* block = pool::allocate(3000);
+    CHECK(blocks.contains(block));
+    pool::release(block, 3000);
+  }).join();
 }
 
 }  // namespace warren::pool_test
