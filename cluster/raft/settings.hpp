@@ -22,7 +22,7 @@ struct RaftSettings {
   Instant heartbeat_ms = 100;
   Instant election_ms = 1000;                   // minimum election timeout; the maximum is twice as long
   Instant election_delay_ms = 0;                // added for members that should lead only if no other one can
-  std::size_t snapshot_every_entries = 10'000;  // entries between two snapshots
+  std::size_t snapshot_every_entries = 10'000;  // entries between two snapshots, per started MiB of the last one
   std::size_t trailing_entries =
       1'000;  // kept in memory behind a snapshot, so that a slightly lagging member needs none
   CommitRule rule = {};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "cluster/limits.hpp"
 
 namespace warren::raft {
 
@@ -42,7 +43,11 @@ void MemberLog::compact(Index index, SnapshotBytes bytes, Index trailing) {
 }
 
 bool MemberLog::request_snapshot(Index applied, Index every_entries) {
-  if (snapshot_requested_ || applied < snapshot_.last.index + every_entries) return false;
+  // Otherwise the cost per entry would grow with the state (Raft thesis, 5.1.2).
+  constexpr std::size_t kBytesPerInterval = 1 << 20;
+  const Index interval =
+      every_entries * (entries_.bytes() > limits::kLogBytesMax / 4 ? 1 : 1 + snapshot_.size() / kBytesPerInterval);
+  if (snapshot_requested_ || applied < snapshot_.last.index + interval) return false;
   return snapshot_requested_ = true;
 }
 

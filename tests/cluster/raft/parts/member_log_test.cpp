@@ -83,4 +83,11 @@ TEST_CASE("a snapshot is requested once") {
   CHECK(log.request_snapshot(12, 10));
 }
 
+TEST_CASE("a large snapshot is replaced less often") {
+  MemberLog log = sample();
+  log.install({{1, 100}, log.snapshot().configuration, std::make_shared<const std::string>(3 << 20, 'x')});
+  CHECK_FALSE(log.request_snapshot(139, 10));
+  CHECK(log.request_snapshot(140, 10));
+}
+
 }  // namespace warren::member_log_test
