@@ -101,7 +101,8 @@ void WalWriter::start_writeback() {
 // The segment header needs no sync of its own: the sync of the first batch includes it.
 IoResult WalWriter::start_segment(std::uint64_t begin, std::uint64_t chunk_bytes) {
   const std::uint64_t needed = (kFirstBatchOffset + chunk_bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
-  const std::uint64_t bytes = std::max(needed, settings_.segment_bytes);
+  const bool is_short = next_number_ == first_number_ && pool_.size() == 0 && needed <= settings_.first_segment_bytes;
+  const std::uint64_t bytes = is_short ? settings_.first_segment_bytes : std::max(needed, settings_.segment_bytes);
   auto pooled = bytes == settings_.segment_bytes ? pool_.take() : pool_.create(bytes);
   if (!pooled) return std::move(pooled.error());
 
@@ -116,7 +117,7 @@ IoResult WalWriter::start_segment(std::uint64_t begin, std::uint64_t chunk_bytes
   if (IoResult outcome = pooled->file->write(0, {head.data(), head.size()}); !outcome) return outcome;
   file_ = std::move(pooled->file);
   // A large batch gets a file of its own without further batches: small ones would delay its removal.
-  file_bytes_ = bytes == settings_.segment_bytes ? bytes : kFirstBatchOffset + chunk_bytes;
+  file_bytes_ = bytes <= settings_.segment_bytes ? bytes : kFirstBatchOffset + chunk_bytes;
   offset_ = kFirstBatchOffset;
   return Done{};
 }

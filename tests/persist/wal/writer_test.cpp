@@ -181,4 +181,18 @@ TEST_CASE("start_writeback does not make a batch durable") {
   CHECK(folder.written_back.size() == 1);
 }
 
+TEST_CASE("a short first segment takes several batches, and is read like a long one") {
+  MemoryFolder folder;
+  WalSettings settings = small_settings();
+  settings.first_segment_bytes = std::exchange(settings.segment_bytes, 8 * settings.segment_bytes);
+  WalWriter writer = open_writer(folder, settings);
+  std::vector<std::string> written{"first"};
+  const SegmentNumber first = append(writer, written.back()).location.segment;
+  while (writer.segment() == first) append(writer, written.emplace_back(100, 'x'));
+  CHECK(written.size() > 10);
+  CHECK(writer.live_bytes() == settings.first_segment_bytes + settings.segment_bytes);
+  sync(writer);
+  CHECK(read_all(folder).payloads == written);
+}
+
 }  // namespace warren::writer_test
