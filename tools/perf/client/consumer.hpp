@@ -25,6 +25,7 @@ class PerfConsumer {
   void read(std::uint64_t now_ns);
   // Acks the remaining deliveries.
   void finish();
+  std::uint64_t messages() const { return tag_; }
 
  private:
   void on_method(std::string_view payload);

@@ -35,6 +35,7 @@ class Publisher {
   bool idle() const { return unsent_.empty() && (!window_ || window_->in_flight() == 0); }
   // All messages of its quota are published.
   bool finished() const { return unsent_.empty() && sent_ == quota_; }
+  std::uint64_t messages() const { return sent_; }
   // The time at which the next message is due. If it has passed, the message waits for something else.
   std::uint64_t due_ns() const;
   // Messages of each key that should arrive: neither returned nor nacked.

@@ -79,8 +79,9 @@ std::string Topology::binding_key(std::size_t binding) const {
 std::optional<std::vector<std::size_t>> Topology::queues_of(std::size_t key) const {
   if (kind_ == Kind::given) return {};
   std::vector<std::size_t> queues;
-  for (std::size_t queue = 0; queue < plan_.queues; ++queue)
-    if (consumed(queue) && (kind_ == Kind::to_all || queue == key % plan_.queues)) queues.push_back(queue);
+  const std::size_t first = key % plan_.queues;
+  for (std::size_t queue = first; queue < (kind_ == Kind::to_all ? plan_.queues : first + 1); ++queue)
+    if (consumed(queue)) queues.push_back(queue);
   return queues;
 }
 

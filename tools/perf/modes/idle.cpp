@@ -1,6 +1,5 @@
 // Measures the memory and the creation rate of many idle connections or queues.
 #include <fmt/core.h>
-#include <sys/resource.h>
 
 #include <chrono>
 #include <memory>
@@ -21,13 +20,6 @@ constexpr std::size_t kIdleReadBytes = 2 << 10;
 constexpr std::size_t kInFlightMax = 100;
 
 void sleep_for(double seconds) { std::this_thread::sleep_for(std::chrono::duration<double>(seconds)); }
-
-void allow_many_files() {
-  rlimit files{};
-  getrlimit(RLIMIT_NOFILE, &files);
-  files.rlim_cur = files.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &files);
-}
 
 // Reports the broker's memory per connection or queue.
 void add_memory(JsonObject& object, const Plan& plan, const ProcessUse& before, const ProcessUse& after,
@@ -55,7 +47,6 @@ double pipeline(AmqpConnection& link, std::size_t count, Request request) {
 }  // namespace
 
 RunResult run_idle_connections(const Plan& plan) {
-  allow_many_files();
   const ProcessUse before = use_of(plan.pid);
   const std::uint64_t begin_ns = clock_ns();
   std::vector<std::unique_ptr<AmqpConnection>> links;

@@ -24,6 +24,15 @@ constexpr std::uint64_t kSleepMax_ns = 10'000'000;
 // If the number of deliveries is unknown, draining ends after this time without progress.
 constexpr std::uint64_t kDrainIdleTimeout_ns = 1'000'000'000;
 
+// The messages of the client with the fewest, divided by the average: 1 is fair.
+template <class Clients>
+double least_share(const Clients& clients) {
+  std::uint64_t least = kUnlimited;
+  std::uint64_t total = 0;
+  for (const auto& client : clients) least = std::min(least, client->messages()), total += client->messages();
+  return total == 0 ? 1 : static_cast<double>(least * clients.size()) / static_cast<double>(total);
+}
+
 }  // namespace
 
 Load::Load(const Plan& plan)
@@ -37,7 +46,9 @@ Load::Load(const Plan& plan)
   prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);
   poll_ = epoll_create1(EPOLL_CLOEXEC);
   control_.open_channel(kChannel);
+  const std::uint64_t begin_ns = clock_ns();
   if (plan.declare) topology_.declare(control_);
+  declare_s_ = seconds_between(begin_ns, clock_ns());
   for (std::size_t i = 0; i < plan.publishers; ++i)
     publishers_.push_back(std::make_unique<Publisher>(plan, topology_, i, counters_));
   for (std::size_t i = 0; i < plan.consumers; ++i)
@@ -84,6 +95,9 @@ RunResult Load::run() {
   const bool intact =
       (lost == 0 || plan_.allow_loss) && found.repeated == 0 && found.reordered == 0 && found.corrupted == 0;
   RunResult outcome{load_report(plan_, counters_, from_, to_, lost, drained_), intact};
+  outcome.result.add("declare_s", declare_s_, 3)
+      .add("least_publisher_share", least_share(publishers_), 2)
+      .add("least_consumer_share", least_share(consumers_), 2);
   close_connections();
   return outcome;
 }

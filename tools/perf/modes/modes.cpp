@@ -1,8 +1,21 @@
 #include "tools/perf/modes/modes.hpp"
 
+#include <sys/resource.h>
+
 namespace warren::perf {
+namespace {
+
+void allow_many_files() {
+  rlimit files{};
+  getrlimit(RLIMIT_NOFILE, &files);
+  files.rlim_cur = files.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &files);
+}
+
+}  // namespace
 
 RunResult run(const Plan& plan) {
+  allow_many_files();
   switch (plan.mode) {
     case Mode::load: return run_load(plan);
     case Mode::churn_connections:
