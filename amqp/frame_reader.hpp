@@ -73,6 +73,10 @@ class FrameReader {
   // feeds them again later. Requires: next() has just returned that frame, whole.
   void take_unprocessed(const Frame& frame, ByteBuffer& to);
 
+  // Payload bytes of the current body frame that have not arrived, and its channel; 0 outside of a body frame.
+  std::size_t missing_body_bytes() const { return state_ == State::in_body ? body_left_ : 0; }
+  ChannelNumber body_channel() const { return body_channel_; }
+
   // Buffered bytes of a partial frame.
   std::size_t buffered_bytes() const { return buffer_.size(); }
 

@@ -24,12 +24,6 @@ inline constexpr std::string_view kHeartbeatFrame{"\x08\x00\x00\x00\x00\x00\x00\
 
 inline void append_heartbeat(ByteBuffer& out) { out.append(kHeartbeatFrame); }
 
-// Copies bytes and returns their end.
-inline char* write_bytes(char* to, std::string_view bytes) {
-  if (!bytes.empty()) std::memcpy(to, bytes.data(), bytes.size());
-  return to + bytes.size();
-}
-
 // Writes a whole content header frame. Returns the end. Requires: enough room at `to`.
 inline char* write_content_header_frame(char* to, ChannelNumber channel, std::uint64_t body_bytes,
                                         std::string_view raw_properties) {

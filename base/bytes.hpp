@@ -32,6 +32,29 @@ inline void store_big(char* to, Number number) {
 
 static_assert(std::endian::native == std::endian::little, "load_big and store_big swap bytes");
 
+// Copies bytes and returns their end. Most names, properties and small bodies need two moves and no call.
+inline char* write_bytes(char* to, std::string_view bytes) {
+  const char* const from = bytes.data();
+  const std::size_t size = bytes.size();
+  const auto copy_both_ends = [&](std::size_t width) {
+    std::memcpy(to, from, width);
+    std::memcpy(to + size - width, from + size - width, width);
+  };
+  if (size > 32)
+    std::memcpy(to, from, size);
+  else if (size >= 16)
+    copy_both_ends(16);
+  else if (size >= 8)
+    copy_both_ends(8);
+  else if (size >= 4)
+    copy_both_ends(4);
+  else if (size >= 2)
+    copy_both_ends(2);
+  else if (size == 1)
+    *to = *from;
+  return to + size;
+}
+
 // Growing array of bytes.
 class ByteBuffer {
  public:

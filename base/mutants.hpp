@@ -57,6 +57,7 @@ inline constexpr auto kMutants = std::to_array<MutantDefinition>({
      "batches from a restarted node are dropped when the end of its old process is committed"},
     {"cluster", "strand_early_batches",
      "batches that wait for a catalog revision are not processed when the catalog reaches it"},
+    {"cluster", "omit_unlogged_changes", "a new node does not get the changes that a single node made without the log"},
     {"cluster", "start_queues_early", "a node starts its queues before the catalog has registered its current process"},
     {"mirrors", "mirror_ack_before_durable", "a mirror acks before its WAL is durable"},
     {"mirrors", "confirm_without_mirrors", "confirms do not wait for mirrors"},

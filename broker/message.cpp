@@ -4,6 +4,7 @@
 #include <cstring>
 #include <new>
 
+#include "base/bytes.hpp"
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/pool.hpp"
@@ -36,10 +37,10 @@ void MessageBuilder::begin(std::string_view exchange, std::string_view routing_k
   message->routing_key_bytes_ = static_cast<std::uint8_t>(routing_key.size());
   char* to = message->text();
   *to++ = static_cast<char>(exchange.size());
-  to = static_cast<char*>(std::memcpy(to, exchange.data(), exchange.size())) + exchange.size();
+  to = write_bytes(to, exchange);
   *to++ = static_cast<char>(routing_key.size());
-  to = static_cast<char*>(std::memcpy(to, routing_key.data(), routing_key.size())) + routing_key.size();
-  std::memcpy(to, properties.data(), properties.size());
+  to = write_bytes(to, routing_key);
+  write_bytes(to, properties);
   message_ = MessageRef(message);
   expected_bytes_ = static_cast<std::uint32_t>(body_bytes);
 }
@@ -49,7 +50,7 @@ void MessageBuilder::append(std::string_view part) {
   WARREN_CHECK(part.size() <= expected_bytes_ - received_bytes_, "a body is not longer than announced");
   const std::size_t needed = received_bytes_ + part.size();
   if (needed > message_->body_bytes()) grow(needed);
-  std::memcpy(const_cast<char*>(message_->body().data()) + received_bytes_, part.data(), part.size());
+  if (char* const to = space().data(); to != part.data()) write_bytes(to, part);
   received_bytes_ = static_cast<std::uint32_t>(needed);
 }
 

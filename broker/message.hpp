@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -105,6 +106,10 @@ class MessageBuilder {
   explicit operator bool() const { return static_cast<bool>(message_); }
   // Appends to the body. Requires: at most body_bytes in total.
   void append(std::string_view part);
+  // The allocated memory for the next bytes of the body. append() does not copy bytes that are already there.
+  std::span<char> space() const {
+    return std::span(const_cast<char*>(message_->body().data()), message_->body_bytes()).subspan(received_bytes_);
+  }
   // Returns the message and leaves the builder empty. Requires: the whole body was appended.
   MessageRef finish();
 

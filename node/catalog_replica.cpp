@@ -218,7 +218,30 @@ std::shared_ptr<const broker::CatalogImage> CatalogReplica::image() const {
   return image;
 }
 
-// ---- committed entries ----
+// ---- proposals and committed entries ----
+
+CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, ControllerHost& host, Instant now,
+                                       std::vector<broker::SessionMessage>& replies) {
+  CatalogActions actions;
+  Controller& controller = host.controller();
+  if (!is_serving() || !controller.may_skip_log(proposal.command))
+    return controller.propose(std::move(proposal), now), actions;
+  Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(proposal.command);
+  const bool changed = applied && !applied->changes.empty();
+  host.replies().on_applied(kControllerShard, catalog_.revision());
+  // The controller reports errors, and continues long removals.
+  if (!applied || catalog_.is_unfinished(proposal.command))
+    controller.propose(proposal, now);
+  else if (proposal.from.id)
+    host.replies().hold(catalog_.revision(), {proposal.from, broker::ProposalReply{proposal.channel, {}, changed}});
+  host.replies().release(replies);
+  if (!changed) return actions;
+  host.write_unlogged_changes(*applied);
+  actions.reserve(applied->changes.size() + 1);
+  react(*applied, actions);
+  actions.push_back(PublishChanges{*std::move(applied), std::move(proposal.command), std::move(proposal.user)});
+  return actions;
+}
 
 CatalogActions CatalogReplica::apply(CommittedCommand& item, ControllerHost& host, Instant now) {
   CatalogActions actions;

@@ -127,6 +127,9 @@ class CatalogReplica {
 
   // ---- on the controller shard ----
 
+  // Takes the proposal. A node that is alone applies a transient one at once and appends to `replies` (decision 46).
+  CatalogActions propose(broker::CatalogProposal& proposal, ControllerHost& controller, Instant now,
+                         std::vector<broker::SessionMessage>& replies);
   CatalogActions apply(CommittedCommand& item, ControllerHost& controller, Instant now);
   // From here on this node's log has entries that no other log has.
   CatalogActions start_generation(std::uint64_t id, ControllerHost& controller, Instant now);

@@ -79,6 +79,7 @@ struct PendingMessages {
   void add(NodeId from, ShardBatch& batch) {
     for (auto& message : batch.replication) inbound_replication.emplace_back(from, std::move(message));
     const auto append = [](auto& list, auto& more) {
+      if (list.empty() && !more.empty()) return list.swap(more);
       list.insert(list.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
     };
     append(queue_commands, batch.queue_commands);

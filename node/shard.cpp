@@ -158,6 +158,7 @@ void Shard::collect_effects(ShardEffects& effects) {
 
 void Shard::collect_storage_effects(ShardEffects& effects) {
   if (!settings_.storage.enabled) return;
+  effects.wal_needs_sync = wal_tracker_.needs_sync();
   if (std::optional<ByteBuffer> write = wal_tracker_.take_write()) effects.wal_writes.push_back(*std::move(write));
   std::vector<broker::ChunkRequest>& requests = store_scheduler_.chunk_requests();
   queues_.request_chunks(requests, store_scheduler_.is_paging() && queues_.is_overfull());

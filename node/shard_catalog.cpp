@@ -32,8 +32,7 @@ bool Shard::apply_controller_effects() {
   }
   // A snapshot must contain every committed entry, so it is taken when the controller has no more effects.
   if (controller.has_effects()) return true;
-  if (controller.wants_snapshot())
-    controller.on_snapshot_taken(controller_->applied().index, controller_->snapshot(), now_.instant_ms);
+  controller_->take_due_snapshot(now_.instant_ms);
   if (controller.wants_forced_recovery()) {
     const std::uint64_t generation = Rng(rng_.next() ^ settings_.identity.incarnation).next();
     execute(replica_.start_generation(generation, *controller_, now_.instant_ms));

@@ -215,6 +215,7 @@ struct ShardEffects {
   // At most one write, to append to the WAL. Its first persist::kBatchHeaderBytes are reserved for the batch header.
   // Writes are numbered from 1; the driver reports WalDurable.
   std::vector<ByteBuffer> wal_writes;
+  bool wal_needs_sync = true;               // false: nothing waits for that write, so its sync may be late
   std::vector<StoreJob> jobs;               // at most one; the driver responds with StoreJobDone
   std::vector<broker::ChunkRequest> loads;  // the driver responds to each with ChunkReply
   std::uint64_t free_before_segment = 0;    // older WAL segments may be recycled; 0: no change

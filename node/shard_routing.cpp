@@ -190,7 +190,7 @@ void Shard::deliver_session_messages() {
 void Shard::forward_proposals() {
   for (broker::CatalogProposal& proposal : std::exchange(pending_.proposals, {}))
     if (controller_)
-      controller_->controller().propose(std::move(proposal), now_.instant_ms);
+      execute(replica_.propose(proposal, *controller_, now_.instant_ms, pending_.session_messages));
     else
       shard_sender_.send(kControllerShard, std::move(proposal));
 }

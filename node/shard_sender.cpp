@@ -4,11 +4,27 @@
 #include <variant>
 
 namespace warren::node {
+namespace {
 
-void ShardSender::send(ShardAddress to, broker::AddressedCommand addressed) {
+// Each batch has new lists. They grow in few steps, because doubling would move each item once more.
+template <class Item>
+void append_item(std::vector<Item>& list, Item&& item) {
+  constexpr std::size_t kFactor = 8;
+  constexpr std::size_t kItemsOfOneRead = 4096;
+  if (list.size() == list.capacity() && list.size() < kItemsOfOneRead) list.reserve(list.size() * kFactor);
+  list.push_back(std::move(item));
+}
+
+}  // namespace
+
+void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
   if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command))
     use_credit(to, broker::delivery_window_bytes(*enqueue->message));
-  batch(to).queue_commands.push_back(std::move(addressed));
+  append_item(batch(to).queue_commands, std::move(addressed));
+}
+
+void ShardSender::send(ShardAddress to, broker::AddressedEvent&& addressed) {
+  append_item(batch(to).session_events, std::move(addressed));
 }
 
 void ShardSender::send(ShardAddress to, mirror::ReplicationMessage message) {

@@ -34,9 +34,9 @@ class ShardSender {
   bool is_local(ShardAddress address) const { return address == ShardAddress{node_, self_}; }
 
   // Requires: the address is another shard's.
-  void send(ShardAddress to, broker::AddressedCommand addressed);
+  void send(ShardAddress to, broker::AddressedCommand&& addressed);
   void send(ShardAddress to, mirror::ReplicationMessage message);
-  void send(ShardAddress to, broker::AddressedEvent event) { batch(to).session_events.push_back(std::move(event)); }
+  void send(ShardAddress to, broker::AddressedEvent&& addressed);
   void send(ShardAddress to, broker::SessionMessage message) {
     batch(to).session_messages.push_back(std::move(message));
   }

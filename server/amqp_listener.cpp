@@ -1,7 +1,10 @@
 #include "server/amqp_listener.hpp"
 
+#include <fcntl.h>
 #include <fmt/core.h>
+#include <sys/socket.h>
 
+#include <boost/asio/post.hpp>
 #include <chrono>
 #include <stdexcept>
 #include <utility>
@@ -20,6 +23,41 @@ namespace {
 constexpr std::chrono::milliseconds kRetry{100};
 
 }  // namespace
+
+// Accepts from a duplicate of the listening socket, until that is shut down. It shares nothing else with the listener,
+// so it can run on another thread.
+class AmqpListener::AcceptLoop : public std::enable_shared_from_this<AcceptLoop> {
+ public:
+  AcceptLoop(const asio::any_io_executor& executor, ListenerHandler handler)
+      : handler_(std::move(handler)), acceptor_(executor), retry_timer_(executor) {}
+
+  void start(tcp::acceptor& listening, error_code& error) {
+    acceptor_.assign(listening.local_endpoint().protocol(), ::fcntl(listening.native_handle(), F_DUPFD_CLOEXEC, 0),
+                     error);
+    if (!error) asio::post(acceptor_.get_executor(), [self = shared_from_this()] { self->accept(); });
+  }
+
+ private:
+  void accept() {
+    if (!handler_.may_accept()) return accept_later();
+    acceptor_.async_accept([self = shared_from_this()](error_code error, tcp::socket socket) {
+      if (error == asio::error::invalid_argument) return;  // the socket was shut down
+      // Probably out of file descriptors: connected clients continue, others wait in the listen queue.
+      if (error) return self->accept_later();
+      self->handler_.on_accepted(std::move(socket));
+      self->accept();
+    });
+  }
+
+  void accept_later() {
+    retry_timer_.expires_after(kRetry);
+    retry_timer_.async_wait([self = shared_from_this()](error_code) { self->accept(); });
+  }
+
+  const ListenerHandler handler_;
+  tcp::acceptor acceptor_;
+  asio::steady_timer retry_timer_;
+};
 
 AmqpListener::AmqpListener(asio::io_context& context, ListenerOptions options, ListenerHandler handler)
     : options_(std::move(options)),
@@ -50,9 +88,12 @@ void AmqpListener::listen() {
   error_code error;
   if (!acceptor_.is_open()) bind();
   acceptor_.listen(asio::socket_base::max_listen_connections, error);
+  const asio::any_io_executor executor =
+      handler_.accepting_context ? handler_.accepting_context().get_executor() : acceptor_.get_executor();
+  if (!error) std::make_shared<AcceptLoop>(executor, handler_)->start(acceptor_, error);
   if (error) return listen_later(error);
-  is_listening_ = true;
-  accept();
+  // Otherwise each new client would wake this thread too.
+  listening_.emplace(acceptor_.release());
   handler_.on_listening();
 }
 
@@ -73,28 +114,11 @@ void AmqpListener::listen_later(error_code why) {
 
 void AmqpListener::close() {
   if (!std::exchange(is_open_, false)) return;
-  is_listening_ = false;
+  if (listening_) ::shutdown(listening_->number(), SHUT_RDWR);
+  listening_.reset();
   error_code ignored;
   acceptor_.close(ignored);
   retry_timer_.cancel();
-}
-
-void AmqpListener::accept() {
-  if (!handler_.may_accept()) return accept_later();
-  acceptor_.async_accept([this](error_code error, tcp::socket socket) {
-    if (error == asio::error::operation_aborted || !is_open_) return;
-    // Probably out of file descriptors: connected clients continue, others wait in the listen queue.
-    if (error) return accept_later();
-    handler_.on_accepted(std::move(socket));
-    accept();
-  });
-}
-
-void AmqpListener::accept_later() {
-  retry_timer_.expires_after(kRetry);
-  retry_timer_.async_wait([this](error_code cancelled) {
-    if (!cancelled && is_open_) accept();
-  });
 }
 
 }  // namespace warren::server

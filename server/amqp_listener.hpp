@@ -7,9 +7,11 @@
 #include <boost/asio/steady_timer.hpp>
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include "node/settings/listener_settings.hpp"
-#include "server/port_claim.hpp"
+#include "persist/disk/disk_file.hpp"
+#include "server/transport/port_claim.hpp"
 
 namespace warren::server {
 
@@ -24,34 +26,37 @@ class AmqpListener {
     std::function<void()> on_listening;
     std::function<bool()> may_accept;  // false: connections wait in the system's queue
     std::function<void(boost::asio::ip::tcp::socket)> on_accepted;
+    // The context that accepts the sockets and calls the two functions above; null: that of the listener.
+    std::function<boost::asio::io_context&()> accepting_context = nullptr;
   };
 
   // Takes the port, but does not listen yet. Throws std::runtime_error with a message for the operator.
   AmqpListener(boost::asio::io_context& context, ListenerOptions options, ListenerHandler handler);
+  ~AmqpListener() { close(); }
 
   // Accepts clients, or no longer. If another process has taken the port meanwhile, tries again.
   void open();
   void close();
-  bool is_listening() const { return is_listening_; }
+  bool is_listening() const { return listening_.has_value(); }
   // Differs from the configured port if the node may choose another one. Callable from any thread.
   std::uint16_t port() const { return port_; }
   const node::ListenerSettings& settings() const { return options_.where; }
 
  private:
+  class AcceptLoop;
+
   void bind();
   void listen();
   void listen_later(boost::system::error_code why);
-  void accept();
-  void accept_later();
 
   const ListenerOptions options_;
   const ListenerHandler handler_;
-  boost::asio::ip::tcp::acceptor acceptor_;
+  boost::asio::ip::tcp::acceptor acceptor_;  // has the port until it listens
+  std::optional<persist::FileDescriptor> listening_;
   boost::asio::steady_timer retry_timer_;
   PortClaim port_claim_;  // if the node chooses the port
   std::atomic<std::uint16_t> port_;
   bool is_open_ = false;
-  bool is_listening_ = false;
 };
 
 }  // namespace warren::server

@@ -66,10 +66,12 @@ void AmqpListeners::add_listener(asio::io_context& context, const AmqpListener::
   const std::size_t index = listeners_.size();
   AmqpListener::ListenerHandler handler;
   handler.on_listening = [this, index] { on_listening(*listeners_[index]); };
-  if (options.where.tls || settings_.amqp.proxy_protocol)
+  if (has_handshake(options.where)) {
     handler.may_accept = [this] { return !handshakes_.is_full(); };
-  else
+  } else {
     handler.may_accept = [] { return true; };
+    handler.accepting_context = [this]() -> asio::io_context& { return threads_.front()->context(); };
+  }
   handler.on_accepted = [this, index](tcp::socket socket) { on_accepted(*listeners_[index], std::move(socket)); };
   listeners_.push_back(std::make_unique<AmqpListener>(context, options, std::move(handler)));
 }
@@ -110,8 +112,11 @@ void AmqpListeners::on_listening(const AmqpListener& listener) const {
 
 void AmqpListeners::on_accepted(const AmqpListener& listener, tcp::socket socket) {
   // A rejected client can try another node at once.
-  if (descriptors_.admits(socket.native_handle()))
+  if (!descriptors_.admits(socket.native_handle())) return;
+  if (has_handshake(listener.settings()))
     handshakes_.start(std::move(socket), listener.settings().tls ? tls_.get() : nullptr);
+  else if (std::optional<AcceptedClient> client = ClientHandshakes::without_handshake(std::move(socket)))
+    pass_to_shard(*std::move(client));
 }
 
 void AmqpListeners::pass_to_shard(AcceptedClient client) {

@@ -1,6 +1,7 @@
 // Accepts AMQP clients at all configured addresses, and distributes them over the shards.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <vector>
@@ -43,6 +44,8 @@ class AmqpListeners {
  private:
   void add_listener(boost::asio::io_context& context, const AmqpListener::ListenerOptions& options);
   void on_listening(const AmqpListener& listener) const;
+  bool has_handshake(const node::ListenerSettings& where) const { return where.tls || settings_.amqp.proxy_protocol; }
+  // Without a handshake these two run on the thread of the first shard, which saves a wake-up per client.
   void on_accepted(const AmqpListener& listener, boost::asio::ip::tcp::socket socket);
   void pass_to_shard(AcceptedClient client);
 
@@ -52,7 +55,7 @@ class AmqpListeners {
   std::shared_ptr<TlsServer> tls_;  // null: no listener uses TLS
   ClientHandshakes handshakes_;
   std::vector<std::unique_ptr<AmqpListener>> listeners_;
-  std::size_t next_shard_ = 0;
+  std::atomic<std::size_t> next_shard_ = 0;
   bool is_open_ = false;  // or suspended
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.hpp"
+#include "server/clocks.hpp"
 
 namespace warren::server {
 
@@ -14,6 +15,9 @@ namespace {
 
 // Reads in a row before other connections get their turn.
 constexpr int kReadsPerTurn = 2;
+// The rest of a longer body is read into its message, together with enough bytes to begin the next message.
+constexpr std::size_t kDirectReadBytesMin = 48 << 10;
+constexpr std::size_t kAfterBodyBytes = 5 << 10;
 
 // The input of all connections of a thread, one after another.
 asio::mutable_buffer read_buffer() {
@@ -51,16 +55,27 @@ void ClientConnection::wait_readable() {
 }
 
 void ClientConnection::on_readable() {
-  for (int i = 0; i < kReadsPerTurn && reading_ && !closed_; ++i) {
-    error_code error;
-    const asio::mutable_buffer buffer = read_buffer();
-    const std::size_t bytes = stream_.read_some(buffer, error);
-    if (error == asio::error::would_block) break;
-    if (error) return finish();
-    thread_.run_input(node::ClientBytes{session_, {static_cast<const char*>(buffer.data()), bytes}});
-    if (bytes < buffer.size()) break;
-  }
+  const Instant now = read_instant();
+  int reads = thread_.pacing.has_short_turns(now) ? 1 : kReadsPerTurn;
+  while (reads-- > 0 && reading_ && !closed_ && read_some(now)) {}
   wait_readable();
+}
+
+bool ClientConnection::read_some(Instant now) {
+  std::span<char> body = thread_.body_space(session_);
+  if (body.size() < kDirectReadBytesMin) body = {};
+  body = body.first(std::min(body.size(), limits::kReadBytesMax));
+  const asio::mutable_buffer rest =
+      asio::buffer(read_buffer(), body.empty() ? thread_.pacing.read_bytes(pace_, now) : kAfterBodyBytes);
+  error_code error;
+  const std::size_t bytes = stream_.read_some({body.data(), body.size()}, rest, error);
+  if (error && error != asio::error::would_block) finish();
+  if (error) return false;
+  if (!body.empty()) thread_.run_input(node::ClientBytes{session_, {body.data(), std::min(bytes, body.size())}});
+  if (bytes > body.size())
+    thread_.run_input(node::ClientBytes{session_, {static_cast<const char*>(rest.data()), bytes - body.size()}});
+  thread_.pacing.on_read(pace_, bytes, thread_.last_work, now);
+  return bytes == body.size() + rest.size();
 }
 
 void ClientConnection::set_reading(bool on) {
@@ -89,6 +104,14 @@ void ClientConnection::write_some(bool resumed) {
     sent_bytes_ += bytes;
     progress = true;
   }
+  const Instant now = read_instant();
+  ClientPacing::on_write(pace_, sent_bytes_, now);
+  if (sent_bytes_ < limits::kOutputHighWaterBytes / 2 || !thread_.pacing.has_short_turns(now)) return on_written();
+  // A consumer of a backlog would get more output until its socket is full.
+  asio::post(stream_.get_executor(), [self = shared_from_this()] { self->on_written(); });
+}
+
+void ClientConnection::on_written() {
   if (closed_) return;
   writing_ = false;
   thread_.run_input(node::ClientBytesSent{session_, sent_bytes_, std::move(output_)});

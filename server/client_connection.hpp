@@ -3,10 +3,12 @@
 
 #include <cstddef>
 #include <memory>
+#include <span>
 
 #include "base/ids.hpp"
 #include "broker/session/output.hpp"
 #include "node/shard_io.hpp"
+#include "server/client_pacing.hpp"
 #include "server/transport/byte_stream.hpp"
 
 namespace warren::server {
@@ -18,6 +20,11 @@ class SessionThread {
   virtual void run_input(node::ShardInput input) = 0;
   // The connection of this session is closed.
   virtual void on_closed(SessionId session) = 0;
+  // See Session::body_space().
+  virtual std::span<char> body_space(SessionId session) const = 0;
+
+  ClientPacing pacing;
+  ClientPacing::Work last_work;  // for the last input
 
  protected:
   ~SessionThread() = default;
@@ -39,15 +46,19 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
  private:
   void wait_readable();
   void on_readable();
+  // Returns whether the socket may have more input.
+  bool read_some(Instant now);
   void wait_writable();
   // `resumed`: the socket had been full.
   void write_some(bool resumed = false);
+  void on_written();
   void finish();
 
   SessionThread& thread_;
   SessionId session_;
   ByteStream stream_;
   broker::session::Output output_;
+  ClientPacing::Client pace_;
   std::size_t sent_bytes_ = 0;  // of output_
   bool writing_ = false;        // output_ is being written
   bool reading_ = true;

@@ -55,8 +55,9 @@ bool ClientHandshakes::is_full() const { return pending_.size() >= kPendingClien
 void ClientHandshakes::start(tcp::socket socket, const TlsServer* tls) {
   const auto client = std::make_shared<PendingClient>(
       PendingClient{++last_number_, std::move(socket), tls != nullptr ? tls->context() : nullptr});
-  if (!set_endpoints(*client)) return;
-  if (!settings_.proxy_protocol && tls == nullptr) return on_done(client);
+  Error error;
+  client->socket.non_blocking(true, error);
+  if (error || !set_endpoints(*client)) return;
   if (pending_.empty()) check_deadlines();
   pending_.emplace(client->number, client);
   if (settings_.proxy_protocol && !proxies_.contains(client->connected_from.address()))
@@ -64,11 +65,23 @@ void ClientHandshakes::start(tcp::socket socket, const TlsServer* tls) {
   continue_with(client);
 }
 
+std::optional<AcceptedClient> ClientHandshakes::without_handshake(tcp::socket socket) {
+  PendingClient client{0, std::move(socket), nullptr};
+  if (!set_endpoints(client)) return std::nullopt;
+  return AcceptedClient{std::move(client.socket), nullptr, address_of(client)};
+}
+
+broker::session::ClientAddress ClientHandshakes::address_of(const PendingClient& client) {
+  // A remote client must not pass for a local one by what its proxy reports.
+  const bool loopback = client.client.address().is_loopback() && client.connected_from.address().is_loopback();
+  return {fmt::format("{} -> {}", endpoint_text(client.client), endpoint_text(client.server)), loopback,
+          client.client.address().to_string()};
+}
+
 // False: the client has already disconnected.
-bool ClientHandshakes::set_endpoints(PendingClient& client) const {
+bool ClientHandshakes::set_endpoints(PendingClient& client) {
   Error error;
-  client.socket.non_blocking(true, error);
-  if (!error) client.connected_from = without_mapping(client.socket.remote_endpoint(error));
+  client.connected_from = without_mapping(client.socket.remote_endpoint(error));
   if (!error) client.server = without_mapping(client.socket.local_endpoint(error));
   client.client = client.connected_from;
   return !error;
@@ -127,10 +140,7 @@ void ClientHandshakes::on_error(const PendingClientRef& client, const Error& err
 
 void ClientHandshakes::on_done(const PendingClientRef& client) {
   pending_.erase(client->number);
-  // A remote client must not pass for a local one by what its proxy reports.
-  const bool loopback = client->client.address().is_loopback() && client->connected_from.address().is_loopback();
-  broker::session::ClientAddress address{endpoint_text(client->client) + " -> " + endpoint_text(client->server),
-                                         loopback, client->client.address().to_string()};
+  broker::session::ClientAddress address = address_of(*client);
   if (client->tls)
     address.tls = std::make_shared<const broker::session::ClientTls>(describe_client(client->tls->get(), settings_));
   on_ready_({std::move(client->socket), std::move(client->tls), std::move(address)});

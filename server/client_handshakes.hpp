@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "broker/session/session_state.hpp"
@@ -39,6 +40,8 @@ class ClientHandshakes {
   // `tls`: of the listener that accepted the socket; null: it is in plain text. A client that breaks the rules is
   // disconnected, and the reason is logged.
   void start(boost::asio::ip::tcp::socket socket, const TlsServer* tls);
+  // For a client without PROXY header and TLS. None: it has already disconnected. Callable from any thread.
+  static std::optional<AcceptedClient> without_handshake(boost::asio::ip::tcp::socket socket);
   // Accept no more clients for now.
   bool is_full() const;
   // Disconnects all clients that are not ready.
@@ -49,7 +52,8 @@ class ClientHandshakes {
   using PendingClientRef = std::shared_ptr<PendingClient>;
   using Error = boost::system::error_code;
 
-  bool set_endpoints(PendingClient& client) const;
+  static bool set_endpoints(PendingClient& client);
+  static broker::session::ClientAddress address_of(const PendingClient& client);
   void continue_with(const PendingClientRef& client);
   void wait(const PendingClientRef& client);
   bool read_proxy_header(PendingClient& client, Error& error);

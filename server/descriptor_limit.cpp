@@ -29,7 +29,7 @@ bool DescriptorLimit::admits(int descriptor) {
 }
 
 bool DescriptorLimit::exhausted(int lowest_free) {
-  exhausted_ &= lowest_free >= clients_end_ - clients_end_ / kFreePart;
+  if (lowest_free < clients_end_ - clients_end_ / kFreePart) exhausted_ = false;
   return exhausted_;
 }
 
@@ -39,6 +39,12 @@ std::uint64_t raise_descriptor_limit() {
   const ::rlim_t before = limit.rlim_cur;
   limit.rlim_cur = limit.rlim_max;
   return ::setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : before;
+}
+
+void reserve_descriptors() {
+  constexpr std::uint64_t kTableEntries = 32 << 10;  // of 8 bytes each
+  const auto last = static_cast<int>(std::min(raise_descriptor_limit(), kTableEntries) - 1);
+  if (const int descriptor = ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, last); descriptor >= 0) ::close(descriptor);
 }
 
 int lowest_free_descriptor() {

@@ -1,11 +1,12 @@
 // Limits the file descriptors of clients, so that operators, peers and storage always get theirs.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 
 namespace warren::server {
 
-// Not thread-safe.
+// Thread-safe.
 class DescriptorLimit {
  public:
   // `process_limit`: descriptors that the process may have open.
@@ -19,11 +20,15 @@ class DescriptorLimit {
 
  private:
   int clients_end_;  // clients get only numbers below it
-  bool exhausted_ = false;
+  std::atomic<bool> exhausted_ = false;
 };
 
 // Raises the limit of this process as far as the system allows, and returns it.
 std::uint64_t raise_descriptor_limit();
+
+// Grows the kernel's table of descriptors in advance. In a process with several threads, each doubling blocks the
+// accepting thread for an RCU grace period of some 10 ms. Call it before the second thread starts.
+void reserve_descriptors();
 
 // Returns the number that the next descriptor would get, or the maximum if none is free.
 int lowest_free_descriptor();

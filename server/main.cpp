@@ -16,6 +16,7 @@
 
 #include "manage/local/run_directory.hpp"
 #include "node/settings/settings.hpp"
+#include "server/descriptor_limit.hpp"
 #include "server/log.hpp"
 #include "server/server.hpp"
 
@@ -72,6 +73,7 @@ int main(int argc, char** argv) {
   if (settings->checks_config) return report_valid(*settings);
   // A closed log pipe or terminal must not end the broker.
   std::signal(SIGPIPE, SIG_IGN);
+  warren::server::reserve_descriptors();
   try {
     using warren::server::Server;
     for (auto reason = Server::StopReason::restart; reason == Server::StopReason::restart;) {

@@ -55,6 +55,7 @@ server_sources = files(
   'peers/peer_connection.cpp',
   'peers/secret.cpp',
   'peers/heartbeat_thread.cpp',
+  'event_loop.cpp',
   'server.cpp',
   'service_manager.cpp',
   'disk/shard_disk.cpp',

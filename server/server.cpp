@@ -281,7 +281,9 @@ manage::ProcessStatus Server::process_status() const {
 // ---- run ----
 
 Server::StopReason Server::run() {
-  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->start([this] { on_thread_ended(); });
+  // A shard that polls must leave a core to the clients and the disk.
+  const std::chrono::microseconds poll_time(threads_.size() < cores() ? settings_.poll_time_us : 0);
+  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->start(poll_time, [this] { on_thread_ended(); });
   resources_->start();
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) signals_.add(signal);
   await_signal();

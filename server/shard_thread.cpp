@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "server/clocks.hpp"
+#include "server/event_loop.hpp"
 #include "server/log.hpp"
 #include "server/peers/peer_driver.hpp"
 
@@ -42,16 +43,18 @@ ShardThread::ShardThread(node::ShardSettings settings, std::vector<std::unique_p
       timer_(context_),
       last_session_(random_first_session()) {}
 
-void ShardThread::start(std::function<void()> ended) {
-  thread_ = std::thread([this, ended = std::move(ended)] {
+void ShardThread::start(std::chrono::microseconds poll_time, std::function<void()> ended) {
+  thread_ = std::thread([this, poll_time, ended = std::move(ended)] {
     // Recovered queues have deadlines, and may have records to write.
     run_input(node::Tick{});
-    context_.run();
+    run_event_loop(context_, poll_time);
     ended();
   });
 }
 
 void ShardThread::accept_client(AcceptedClient client) {
+  if (context_.get_executor().running_in_this_thread())
+    return start_connection(ByteStream(std::move(client.socket), std::move(client.tls)), std::move(client.address));
   error_code error;
   const tcp protocol = client.socket.local_endpoint(error).protocol();
   if (error) return;  // already disconnected
@@ -104,8 +107,11 @@ void ShardThread::run_input(node::ShardInput input) {
   }
   is_running_input_ = true;
   effects_.clear();
+  const auto begin = std::chrono::steady_clock::now();
   shard_.step(std::move(input), read_clocks(), effects_);
+  const auto stepped = std::chrono::steady_clock::now();
   apply_effects(effects_);
+  last_work = {stepped - begin, std::chrono::steady_clock::now() - stepped};
   run_pending_inputs();
   // A sync on another thread gains nothing by waiting, nor does one for few clients.
   if (!disk_.short_sync() || connections_.size() <= kFewClients) disk_.sync_now();
@@ -143,9 +149,14 @@ ClientConnection* ShardThread::connection(SessionId id) {
   return found == connections_.end() ? nullptr : found->second.get();
 }
 
+std::span<char> ShardThread::body_space(SessionId id) const {
+  const broker::session::Session* session = shard_.sessions().session(id);
+  return session == nullptr ? std::span<char>() : session->body_space();
+}
+
 void ShardThread::apply_effects(node::ShardEffects& effects) {
   // First, because what a client is sent must be in the WAL.
-  for (ByteBuffer& write : effects.wal_writes) disk_.append(std::move(write));
+  for (ByteBuffer& write : effects.wal_writes) disk_.append(std::move(write), effects.wal_needs_sync);
   disk_.apply_effects(effects);
   for (node::SendToShard& post : effects.shard_batches) threads_[post.to]->post_batch(std::move(post.batch));
   peer_driver_->apply_effects(index_, effects);

@@ -30,7 +30,7 @@ class ShardThread final : public SessionThread {
               persist::WalWriter journal);
 
   // Callable from any thread, down to disk_calls(). `ended` is called on the shard's thread after its loop has ended.
-  void start(std::function<void()> ended);
+  void start(std::chrono::microseconds poll_time, std::function<void()> ended);
   // Called before start().
   void set_peer_driver(PeerDriver& cluster) { peer_driver_ = &cluster; }
   void join() { thread_.join(); }
@@ -50,6 +50,7 @@ class ShardThread final : public SessionThread {
 
   void run_input(node::ShardInput input) override;
   void on_closed(SessionId session) override;
+  std::span<char> body_space(SessionId session) const override;
 
  private:
   void apply_effects(node::ShardEffects& effects);

@@ -175,6 +175,8 @@ light_test_sources = files(
   'server/amqp_listener_test.cpp',
   'server/client_connection_test.cpp',
   'server/client_handshakes_test.cpp',
+  'server/client_pacing_test.cpp',
+  'server/event_loop_test.cpp',
   'server/descriptor_limit_test.cpp',
   'server/disk/disk_calls_test.cpp',
   'server/host_resources_test.cpp',

@@ -91,7 +91,7 @@ class Tracked {
   };
   using History = std::array<std::vector<Sample>, kHistoryLevels.size()>;
 
-  void record(StatsInterval interval, const Retention& retention) {
+  [[gnu::noinline]] void record(StatsInterval interval, const Retention& retention) {
     // The clock was set back, or no history is kept.
     if (interval < last_) {
       history_.reset();

@@ -69,8 +69,10 @@ struct SessionContext {
   WorkBudget work = {};                            // of this step; when it is spent, sessions with more work take turns
   Ring<UnfinishedCommit> unfinished_commits = {};  // the shard continues them in later steps
   ClientCounts counts = {};                        // of all sessions of the shard
+  std::shared_ptr<const std::string> client_properties = {};  // of the last client; most clients send equal ones
 
   // Buffers for one call, kept here to reuse their memory.
+  ByteBuffer properties = {};                         // of a message, if the broker changes them
   RouteTargets route_targets = {};                    // targets of a publish whose route is not cached
   std::vector<ConfirmFrame> confirm_frames = {};      // confirms of one channel
   std::vector<ChannelNumber> flushing_channels = {};  // channels that a session flushes at the end of its step

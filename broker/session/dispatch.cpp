@@ -90,43 +90,35 @@ void Session::fail_with(const amqp::ProtocolError& error, SessionContext& contex
   fail_connection(error.code, error.text, error.method, context);
 }
 
-Channel* Session::find_or_open_channel(const amqp::Frame& frame, SessionContext& context) {
-  if (Channel* found = channels_.find(frame.channel)) return found;
+void Session::open_channel(const amqp::Frame& frame, SessionContext& context) {
   const std::size_t most = session_.channel_max;
-  if (most != 0 && channels_.size() >= most) {
-    fail_connection(ReplyCode::not_allowed,
-                    fmt::format("number of channels opened ({}) has reached the negotiated channel_max ({})",
-                                channels_.size(), most),
-                    {0, 0}, context);
-    return nullptr;
-  }
+  if (most != 0 && channels_.size() >= most)
+    return fail_connection(ReplyCode::not_allowed,
+                           fmt::format("number of channels opened ({}) has reached the negotiated channel_max ({})",
+                                       channels_.size(), most),
+                           {0, 0}, context);
   if (!frame.is(FrameType::method)) {
     amqp::ContentAssembler unopened;
     unopened.body({}, true);
-    fail_with(unopened.error(), context);
-    return nullptr;
+    return fail_with(unopened.error(), context);
   }
   const amqp::MethodId id = amqp::method_id(frame.payload);
-  if (id != amqp::ChannelOpen::id) {
-    fail_connection(ReplyCode::channel_error, "expected 'channel.open'", id, context);
-    return nullptr;
-  }
+  if (id != amqp::ChannelOpen::id)
+    return fail_connection(ReplyCode::channel_error, "expected 'channel.open'", id, context);
   count_channels(session_, channels_.size(), context);
-  if (const std::optional<std::string> reason = check_channels(session_, context)) {
-    fail_connection(ReplyCode::not_allowed, *reason, {0, 0}, context);
-    return nullptr;
-  }
+  if (const std::optional<std::string> reason = check_channels(session_, context))
+    return fail_connection(ReplyCode::not_allowed, *reason, {0, 0}, context);
   ++context.counts.churn().channel_created;
   channels_.insert(std::make_unique<Channel>(ChannelRef{++session_.channels_opened, frame.channel}));
   session_.send(frame.channel, amqp::ChannelOpenOk{});
-  return nullptr;
 }
 
 void Session::on_channel_frame(const amqp::Frame& frame, SessionContext& context) {
   if (!amqp::is_well_placed(frame)) [[unlikely]]
     return fail_with(amqp::misplaced_frame(frame), context);
-  Channel* const found = find_or_open_channel(frame, context);
-  if (found == nullptr) return;
+  Channel* const found = channels_.find(frame.channel);
+  if (found == nullptr) [[unlikely]]
+    return open_channel(frame, context);
   Channel& channel = *found;
   ContentReader& content = channel.content;
   Step step = Step::more;
@@ -135,7 +127,8 @@ void Session::on_channel_frame(const amqp::Frame& frame, SessionContext& context
   } else if (frame.is(FrameType::header)) {
     const std::string address = own_reply_address(MethodContext{session_, channel, context});
     const PropertyRules rules{session_.user, session_.impersonator, address};
-    step = content.header(frame.payload, rules, channel.closing ? 0 : context.settings.max_message_size, scratch_);
+    step = content.header(frame.payload, rules, channel.closing ? 0 : context.settings.max_message_size,
+                          context.properties);
   } else if (step = content.method(); step == Step::complete) {
     return on_method(channel, frame.payload, context);
   }

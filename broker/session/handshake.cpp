@@ -123,7 +123,10 @@ Handshake::Result Handshake::on_start_ok(const amqp::ConnectionStartOk& method, 
                                          SessionContext& context) {
   session.capabilities = read_capabilities(method.client_properties);
   session.provided_name = read_name(method.client_properties);
-  session.client_properties = encode(method.client_properties);
+  std::string properties = encode(method.client_properties);
+  if (context.client_properties == nullptr || *context.client_properties != properties)
+    context.client_properties = std::make_shared<const std::string>(std::move(properties));
+  session.client_properties = context.client_properties;
   session.mechanism = std::string(method.mechanism);
   if (method.mechanism == kChallengeMechanism && is_mechanism_enabled(context.settings, kChallengeMechanism)) {
     session.user = std::string(method.response);

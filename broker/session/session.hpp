@@ -60,6 +60,8 @@ class Session {
   Output& output() { return session_.output; }
   // The driver has taken the output.
   void on_output_taken(std::size_t bytes, const SessionContext& context);
+  // Input that the driver reads to here is not copied. Valid until the next input.
+  std::span<char> body_space() const { return reading_paused_ ? std::span<char>() : channels_.body_space(reader_); }
   bool wants_reading() const { return !reading_paused_ && !wants_close_; }
   bool wants_close() const { return wants_close_; }
   // Work that exceeded the budget is left.
@@ -110,7 +112,7 @@ class Session {
   void fail_with(const amqp::ProtocolError& error, SessionContext& context);
 
   // channels: dispatch.cpp
-  Channel* find_or_open_channel(const amqp::Frame& frame, SessionContext& context);
+  void open_channel(const amqp::Frame& frame, SessionContext& context);
   void on_channel_frame(const amqp::Frame& frame, SessionContext& context);
   void on_method(Channel& channel, std::string_view payload, SessionContext& context);
   void on_closing_method(Channel& channel, amqp::MethodId id, SessionContext& context);
@@ -137,7 +139,6 @@ class Session {
   bool wants_abort_ = false;
 
   Channels channels_;
-  ByteBuffer scratch_;
 };
 
 }  // namespace warren::broker::session

@@ -69,8 +69,8 @@ enum class ConnectionState : std::uint8_t {
 struct SessionState {
   SessionRef self;
   ClientAddress client;
-  std::string provided_name;      // connection_name of the client properties
-  std::string client_properties;  // an encoded amqp::Table, without its length
+  std::string provided_name;                             // connection_name of the client properties
+  std::shared_ptr<const std::string> client_properties;  // an amqp::Table without its length; null before start-ok
   std::string user;
   std::string mechanism;  // of the user's login
   bool impersonator = false;

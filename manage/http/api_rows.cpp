@@ -82,7 +82,7 @@ bool is_less(const JsonValue* a, const JsonValue* b) {
 
 JsonMap api_object(std::span<const ApiField> fields, const JsonMap& row) {
   if (fields.empty()) return row;
-  JsonMap object;
+  JsonMap object(std::min(fields.size(), row.size()) * 5 / 4);  // with room for rates
   for (const ApiField& field : fields)
     if (const JsonValue* column = row.if_contains(field.column)) {
       JsonValue value = field.convert == nullptr ? *column : field.convert(*column);

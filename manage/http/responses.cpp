@@ -62,7 +62,8 @@ HttpResponse respond_put(const ApiRequest& request, const AdminResult& result) {
 }
 
 HttpResponse respond_permission(const ApiRequest& request, const AdminResult& result) {
-  return !result && result.error().code == kNoUser ? bad_request("vhost_or_user_not_found") : respond_put(request, result);
+  return !result && result.error().code == kNoUser ? bad_request("vhost_or_user_not_found")
+                                                   : respond_put(request, result);
 }
 
 HttpResponse respond_operation(const ApiRequest&, const AdminResult& result) {

@@ -15,7 +15,7 @@ HttpResponse failure_response(const AdminError& error);
 HttpResponse respond_value(const ApiRequest& request, const AdminResult& result);
 // Status 201 if the object is new, else 204.
 HttpResponse respond_put(const ApiRequest& request, const AdminResult& result);
-// The same, but an unknown user gets status 400.
+// Like respond_put(), but an unknown user gets status 400.
 HttpResponse respond_permission(const ApiRequest& request, const AdminResult& result);
 // The line of the control socket, for warrenctl.
 HttpResponse respond_operation(const ApiRequest& request, const AdminResult& result);

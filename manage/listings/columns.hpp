@@ -31,7 +31,7 @@ struct Column {
 template <class Facts>
 JsonMap select_columns(std::span<const Column<Facts>> columns, const std::vector<std::string>& wanted,
                        const Facts& facts) {
-  JsonMap cells;
+  JsonMap cells(wanted.size());
   for (const std::string& name : wanted) {
     const auto found = std::ranges::find(columns, std::string_view(name), &Column<Facts>::name);
     cells[name] = found == columns.end() ? JsonValue() : found->value(facts);

@@ -51,7 +51,7 @@ void add_counters(JsonMap& cells, const std::vector<Values>& values, const Named
 }
 
 JsonMap delivery_counts(const std::vector<MessageCounts>& values) {
-  JsonMap cells;
+  JsonMap cells(std::size(kDeliveryCounters) + 1 + std::size(kPublisherCounters));
   add_counters(cells, values, kDeliveryCounters);
   cells["deliver_get"] = counter_cell(values, [](const MessageCounts& counts) { return counts.deliver_get(); });
   return cells;

@@ -89,7 +89,8 @@ JsonValue certificate_text(const SessionListing& facts) {
 }
 
 JsonValue client_properties(const SessionListing& facts) {
-  const auto table = amqp::decode_table(session_state(facts).client_properties);
+  if (session_state(facts).client_properties == nullptr) return JsonMap();
+  const auto table = amqp::decode_table(*session_state(facts).client_properties);
   return table ? value_of(*table) : JsonValue(JsonMap());
 }
 

@@ -25,7 +25,10 @@ void write_control(char c, std::string& out) {
 
 void write_text(std::string_view text, std::string& out) {
   out += '"';
-  for (std::size_t at = 0; at < text.size();) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+  auto at = static_cast<std::size_t>(std::ranges::find_if_not(text, is_plain) - text.begin());
+  out.append(text.data(), at);
+  while (at < text.size()) {
     const char c = text[at];
     const std::size_t bytes = utf8::sequence_bytes(text.substr(at));
     if (bytes == 0)
@@ -47,8 +50,8 @@ struct Writer {
 
   void operator()(std::nullptr_t) const { out += "null"; }
   void operator()(bool flag) const { out += flag ? "true" : "false"; }
-  void operator()(std::int64_t number) const { fmt::format_to(std::back_inserter(out), "{}", number); }
-  void operator()(std::uint64_t number) const { fmt::format_to(std::back_inserter(out), "{}", number); }
+  void operator()(std::int64_t number) const { out += fmt::format_int(number).c_str(); }
+  void operator()(std::uint64_t number) const { out += fmt::format_int(number).c_str(); }
   // JSON has no infinity. A whole number gets ".0", so that it is read back as floating-point.
   void operator()(double number) const {
     if (!std::isfinite(number)) return (*this)(nullptr);

@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "base/check.hpp"
+#include "node/controller/proposals/command_kind.hpp"
 
 namespace warren::node {
 namespace {
@@ -194,6 +195,12 @@ Instant Controller::deadline() const {
 
 void Controller::propose(broker::CatalogProposal proposal, Instant now) {
   if (auto admitted = announcements_.admit(std::move(proposal), view())) step(proposals_, *std::move(admitted), now);
+}
+
+bool Controller::may_skip_log(const broker::Command& command) const {
+  const bool is_idle = proposals_.pending().size() == 0 && status().applied == status().last.index && !has_effects();
+  return is_alone() && is_idle && status().role == raft::Role::leader && liveness_.is_disc_alive() &&
+         is_transient(command, catalog_) && !check_limits(definition_limits_, command, catalog_);
 }
 
 void Controller::on_admin_request(AdminRequestId number, std::string user, broker::Command command, Instant now) {

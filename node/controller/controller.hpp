@@ -96,12 +96,18 @@ class Controller {
 
   // ---- state ----
 
+  // Valid until the next input.
+  ClusterView view() const;
   const raft::Status& status() const { return raft_.status(); }
   bool skips_sync(const raft::Persist& persist) const { return raft_.skips_sync(persist); }
+  // This node is the whole cluster, and no other node is joining or leaving.
+  bool is_alone() const { return is_only_member() && !membership_.has_peers(catalog_, identity_.self); }
+  // Whether the command may be applied at once, without a log entry: no other node and no restart needs it, and no
+  // earlier proposal is pending.
+  bool may_skip_log(const broker::Command& command) const;
   bool is_only_member() const { return raft_.is_only_member(); }
   // All other nodes of the cluster that this node knows.
   std::vector<broker::NodeDefinition> peers() const { return membership_.peers(view()); }
-  bool has_live_disc_member() const { return view().has_live_disc_member(); }
   bool is_majority_reachable() const { return view().is_majority_reachable(); }
   const cluster::FailureDetector& detector() const { return liveness_.detector(); }
   std::vector<NodeId> unavailable_nodes(Instant now) const { return liveness_.unavailable_nodes(catalog_, now); }
@@ -133,7 +139,6 @@ class Controller {
   const raft::Configuration& applied_configuration() const { return raft_.applied_configuration(); }
 
  private:
-  ClusterView view() const;
   // Gives the input to the component and carries out the effects.
   template <class Component, class Input>
   void step(Component& component, Input&& input, Instant now);

@@ -58,6 +58,7 @@ void ControllerHost::erase_raft_state(const LogGeneration& generation) {
     wal_tracker_.write_definition(generation_write(generation));
   }
   applied_ = {};
+  unlogged_after_ = 0;
   last_stored_index_ = 0;
 }
 
@@ -137,7 +138,24 @@ raft::SnapshotBytes ControllerHost::snapshot() const {
       encode(ControllerSnapshot{proposals, broker::catalog_snapshot(catalog_), controller_->removed_nodes()}));
 }
 
+// A new member has an empty log, so it starts with the latest snapshot. The entry that adds its node comes before.
+void ControllerHost::take_due_snapshot(Instant now) {
+  const bool covers_unlogged = unlogged_after_ != 0 && applied_.index > unlogged_after_;
+  const bool is_needed = covers_unlogged && !controller_->is_alone() && !mutant("omit_unlogged_changes");
+  if (!is_needed && !controller_->wants_snapshot()) return;
+  if (covers_unlogged) unlogged_after_ = 0;
+  controller_->on_snapshot_taken(applied_.index, snapshot(), now);
+}
+
 // ---- definitions ----
+
+void ControllerHost::write_unlogged_changes(const broker::CatalogChanges& applied) {
+  unlogged_after_ = applied_.index;
+  if (!stores_definitions()) return;
+  std::vector<broker::DefinitionWrite> writes;
+  broker::definition_writes(catalog_, applied, writes);
+  for (broker::DefinitionWrite& write : writes) wal_tracker_.write_transient_definition(std::move(write));
+}
 
 void ControllerHost::write_changes(const broker::CatalogChanges& applied) {
   if (!stores_definitions()) return;

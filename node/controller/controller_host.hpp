@@ -63,6 +63,8 @@ class ControllerHost {
   }
   // Stores the definitions that a command has changed.
   void write_changes(const broker::CatalogChanges& applied);
+  // Stores those of a command without a log entry. Nothing waits for their sync.
+  void write_unlogged_changes(const broker::CatalogChanges& applied);
   // The catalog will be replaced with this snapshot.
   void on_snapshot_committed(const raft::Snapshot& snapshot, const broker::CatalogImage& image);
   void on_snapshot_applied();
@@ -91,8 +93,9 @@ class ControllerHost {
     if (stores_definitions()) wal_tracker_.write_definition(broker::counters_write(catalog_));
   }
   raft::SnapshotBytes snapshot() const;
-  // The last entry that the catalog has.
-  raft::LogId applied() const { return applied_; }
+  // Gives Raft a snapshot if it wants one, or if a new node needs changes that the log lacks. Requires: all committed
+  // items are applied.
+  void take_due_snapshot(Instant now);
 
   // ---- the end of a step ----
 
@@ -127,6 +130,7 @@ class ControllerHost {
   raft::Index pending_snapshot_index_ = 0;
   raft::Index last_stored_index_ = 0;  // log entries up to this one may be on disk
   raft::LogId applied_;
+  raft::Index unlogged_after_ = 0;  // changes that neither log nor snapshot has follow this entry; 0: none
   bool catalog_ready_ = false;
   bool peers_changed_ = false;
   bool nodes_changed_ = false;

@@ -77,7 +77,7 @@ std::string MembershipView::waits_for() const {
   if (is_app_running() || !controller_.serves()) return {};
   if (const std::string missing = no_majority(); !missing.empty()) return "a majority of its cluster: " + missing;
   if (controller_.is_paused()) return "all nodes to reach each other again (cluster_partition_handling)";
-  if (!controller_.has_live_disc_member()) return "a disc node of its cluster";
+  if (!controller_.view().has_live_disc_member()) return "a disc node of its cluster";
   return controller_.status().leader ? "its cluster to admit it" : "its cluster to elect a leader";
 }
 

@@ -49,6 +49,7 @@ std::optional<ByteBuffer> WalTracker::take_write() {
   if (!has_definitions_seq_)
     write_definition({definitions_seq_key(), encode_definitions_seq(++definitions_seq_), false});
   has_definitions_seq_ = true;
+  has_durable_definitions_ = false;
   ++last_write_;
   for (const broker::WalRecordWriter::TouchedQueue& touched : records_.touched())
     widen(current_ranges_[touched.queue], touched.first, touched.last);
@@ -79,9 +80,15 @@ Checkpoint WalTracker::checkpoint_after_oldest(ShardIndex shard) const {
 }
 
 void WalTracker::write_definition(const broker::DefinitionWrite& write) {
+  write_transient_definition(write);
+  has_durable_definitions_ = true;
+}
+
+void WalTracker::write_transient_definition(broker::DefinitionWrite write) {
   ensure_buffer();
   records_.definition(write.key, write.value, write.erased);
-  definitions_[write.key] = write;
+  broker::DefinitionWrite& kept = definitions_[write.key];
+  kept = std::move(write);
   has_definitions_seq_ = false;
 }
 

@@ -54,6 +54,8 @@ class WalTracker {
   broker::WalRecordWriter& records() { return records_; }
   // The write that will have what is being recorded now.
   WriteNumber next_write() const { return last_write_ + 1; }
+  // Whether more than transient definitions has been recorded.
+  bool needs_sync() const { return has_durable_definitions_ || !records_.touched().empty() || !confirms_.empty(); }
   // Returns what has been recorded, if there is anything. The confirms for it wait until it is durable.
   std::optional<ByteBuffer> take_write();
   void return_buffer(ByteBuffer buffer) { buffers_.push_back(std::move(buffer)); }
@@ -95,6 +97,8 @@ class WalTracker {
 
   // Writes a definition to the WAL, and keeps it for the store.
   void write_definition(const broker::DefinitionWrite& write);
+  // Writes a definition that a restart deletes anyway, so its sync may come late.
+  void write_transient_definition(broker::DefinitionWrite write);
   bool has_definitions() const { return !definitions_.empty(); }
   std::vector<broker::DefinitionWrite> take_definitions();
 
@@ -125,8 +129,9 @@ class WalTracker {
   std::uint64_t released_before_ = 0;
   Epoch highest_epoch_;
   std::uint64_t definitions_seq_ = 0;
-  bool has_definitions_seq_ = true;  // the current write has no definitions, or has its number already
-  bool has_segment_ = false;         // there is a current segment
+  bool has_definitions_seq_ = true;       // the current write has no definitions, or has its number already
+  bool has_durable_definitions_ = false;  // in the current write
+  bool has_segment_ = false;              // there is a current segment
   std::map<std::string, broker::DefinitionWrite> definitions_;
 };
 

@@ -102,6 +102,7 @@ persist::WalWriter NodeDisk::open_wal(ShardIndex shard, persist::WalTail tail) {
   persist::WalSettings settings;
   settings.shard = shard;
   settings.segment_bytes = segment_bytes(settings_.data_dir);
+  settings.first_segment_bytes = std::min<std::uint64_t>(settings.segment_bytes, 2 << 20);
   settings.salt_seed = random_seed();
   return or_throw(persist::WalWriter::open(*wal_folder_, settings, std::move(tail)));
 }

@@ -21,6 +21,9 @@ namespace {
 constexpr std::uint64_t kInlineSyncBytesMax = 64 << 10;
 constexpr microseconds kInlineSyncTimeMax{1500};
 constexpr milliseconds kWalRetryDelay{200};
+// Writes that need no sync keep their buffers until they get one.
+constexpr milliseconds kLateSyncDelay{50};
+constexpr std::uint64_t kLateSyncBytes = 256 << 10;
 // After this many syncs of one write each, the next write is expected to come alone too.
 constexpr std::size_t kSingleWriteSyncs = 4;
 
@@ -33,7 +36,8 @@ ShardDisk::ShardDisk(NodeDisk& disk, persist::WalWriter journal, asio::io_contex
       context_(context),
       calls_(calls),
       on_input_(std::move(feed)),
-      retry_timer_(context) {}
+      retry_timer_(context),
+      sync_timer_(context) {}
 
 void ShardDisk::apply_effects(node::ShardEffects& effects) {
   if (effects.free_before_segment != 0) wal_.recycle_before(effects.free_before_segment);
@@ -41,13 +45,15 @@ void ShardDisk::apply_effects(node::ShardEffects& effects) {
   for (const broker::ChunkRequest& load : effects.loads) read(load);
 }
 
-void ShardDisk::append(ByteBuffer write) {
+void ShardDisk::append(ByteBuffer write, bool needs_sync) {
   unsynced_bytes_ += write.size();
   ++unsynced_writes_;
+  is_sync_due_ |= needs_sync || unsynced_bytes_ >= kLateSyncBytes;
+  if (!is_sync_due_) sync_later();
   const persist::AppendResult result = calls_.run([&] { return wal_.append(std::move(write)); });
   // Starts the writeback of a lone write early, so that the sync is shorter. With several writes it would be longer:
   // the next write to the same page waits for the writeback, and the page is written twice.
-  if (single_write_syncs_ >= kSingleWriteSyncs && unsynced_writes_ == 1 && short_sync() && !wal_.sync_running())
+  if (single_write_syncs_ >= kSingleWriteSyncs && unsynced_writes_ == 1 && short_sync() && has_unsynced())
     calls_.run([&] { wal_.start_writeback(); });
   pending_writes_.push_back({++last_write_, result.location.lsn});
   if (result.new_segment)
@@ -66,12 +72,24 @@ void ShardDisk::sync_now() {
   finish_sync(std::move(work), std::move(outcome));
 }
 
+void ShardDisk::sync_later() {
+  if (std::exchange(is_sync_planned_, true)) return;
+  sync_timer_.expires_after(kLateSyncDelay);
+  sync_timer_.async_wait([this](boost::system::error_code cancelled) {
+    if (cancelled) return;
+    is_sync_planned_ = false;
+    is_sync_due_ |= wal_.has_unsynced();
+    if (has_unsynced()) sync_on_thread();
+  });
+}
+
 bool ShardDisk::short_sync() const {
   return unsynced_bytes_ <= kInlineSyncBytesMax && sync_time_ <= kInlineSyncTimeMax;
 }
 
 persist::SyncTask ShardDisk::begin_sync() {
   single_write_syncs_ = unsynced_writes_ == 1 && short_sync() ? single_write_syncs_ + 1 : 0;
+  is_sync_due_ = false;
   unsynced_writes_ = 0;
   unsynced_bytes_ = 0;
   return wal_.begin_sync();
@@ -128,6 +146,7 @@ void ShardDisk::retry_later() {
   retry_timer_.async_wait([this](boost::system::error_code cancelled) {
     if (cancelled || !failing_) return;
     if (!wal_.sync_running() && calls_.run([&] { return wal_.retry(); })) {
+      is_sync_due_ = true;
       report_wal_health();
       sync_now();
     } else {

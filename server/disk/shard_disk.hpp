@@ -24,12 +24,12 @@ class ShardDisk {
   ShardDisk(NodeDisk& disk, persist::WalWriter journal, boost::asio::io_context& context, DiskCalls& calls,
             std::function<void(node::ShardInput)> feed);
 
-  // Writes to the WAL, without a sync.
-  void append(ByteBuffer write);
+  // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or after a delay.
+  void append(ByteBuffer write, bool needs_sync);
   // Applies the other effects that concern the disk. Requires: the WAL writes of the same step were appended.
   void apply_effects(node::ShardEffects& effects);
   // Returns whether writes wait for sync_now().
-  bool has_unsynced() const { return wal_.has_unsynced() && !wal_.sync_running(); }
+  bool has_unsynced() const { return is_sync_due_ && wal_.has_unsynced() && !wal_.sync_running(); }
   // The next sync is short enough for this thread, but blocks it, and so should cover several writes.
   bool short_sync() const;
   // Starts one sync of all earlier writes, unless one is running. Later writes wait for the next call.
@@ -45,6 +45,7 @@ class ShardDisk {
 
   persist::SyncTask begin_sync();
   void sync_on_thread();
+  void sync_later();
   // Reports the writes that are durable now.
   void finish_sync(persist::SyncTask work, persist::IoResult outcome);
   void preallocate_segment();
@@ -59,6 +60,7 @@ class ShardDisk {
   DiskCalls& calls_;
   std::function<void(node::ShardInput)> on_input_;
   boost::asio::steady_timer retry_timer_;
+  boost::asio::steady_timer sync_timer_;
   Ring<PendingWrite> pending_writes_;
   node::WriteNumber last_write_ = 0;
   std::uint64_t unsynced_bytes_ = 0;        // written since the last sync began
@@ -66,6 +68,8 @@ class ShardDisk {
   std::size_t single_write_syncs_ = 0;      // short syncs in a row, of one write each
   std::size_t running_jobs_ = 0;            // running jobs and reads
   std::chrono::microseconds sync_time_{0};  // of the last sync
+  bool is_sync_due_ = false;
+  bool is_sync_planned_ = false;  // sync_timer_ runs
   bool failing_ = false;
 };
 

@@ -15,6 +15,9 @@ namespace {
 // Size of the lines that wait to be written.
 constexpr std::size_t kWaitingBytesMax = 4 << 20;
 constexpr std::chrono::seconds kReportEach{5};
+// After this many lines within the time, the thread collects lines for that time, so that not each of them wakes it.
+constexpr std::size_t kBurstLines = 16;
+constexpr std::chrono::milliseconds kBurstTime{5};
 
 LogLevel level_of(const node::LogSettings& settings, LogCategory category) {
   const auto found = settings.categories.find(name_of(category));
@@ -98,11 +101,21 @@ void LogWriter::run() {
     is_writing_ = true;
     lock.unlock();
     for (const TimedLine& line : lines) write(line, *outputs);
+    pause_in_burst(lines.size());
     lines.clear();
     lock.lock();
     is_writing_ = false;
     changed_.notify_all();
   }
+}
+
+void LogWriter::pause_in_burst(std::size_t lines) {
+  if (const auto now = std::chrono::steady_clock::now(); now >= burst_end_) {
+    burst_end_ = now + kBurstTime;
+    burst_lines_ = 0;
+  }
+  burst_lines_ += lines;
+  if (burst_lines_ >= kBurstLines) std::this_thread::sleep_until(burst_end_);
 }
 
 void LogWriter::report_left_out(std::vector<TimedLine>& lines) {

@@ -57,6 +57,7 @@ class LogWriter {
   void run();
   void write(const TimedLine& timed, Outputs& outputs);
   void write_to_file(const TimedLine& timed, Outputs& outputs);
+  void pause_in_burst(std::size_t lines);
   void report_left_out(std::vector<TimedLine>& lines);
   std::string text_of(const TimedLine& timed, node::LogFormat format) const;
 
@@ -72,6 +73,8 @@ class LogWriter {
   std::unique_ptr<Outputs> new_outputs_;
   bool is_writing_ = false;
   bool is_stopping_ = false;
+  std::chrono::steady_clock::time_point burst_end_;
+  std::size_t burst_lines_ = 0;
   std::thread thread_;
 };
 

@@ -35,6 +35,14 @@ ByteStream::ByteStream(tcp::socket socket, std::unique_ptr<TlsSession> tls) : By
   tls_ = std::move(tls);
 }
 
+std::size_t ByteStream::read_some(asio::mutable_buffer first, asio::mutable_buffer second, Error& error) {
+  if (first.size() == 0) return read_some(second, error);
+  if (!tls_) return socket_.read_some(std::array{first, second}, error);
+  const std::size_t bytes = tls_->read(first, error);
+  Error repeated_by_next_read;
+  return bytes < first.size() ? bytes : bytes + tls_->read(second, repeated_by_next_read);
+}
+
 void ByteStream::shut_down_output() {
   if (tls_) tls_->shut_down_output();
   Error ignored;

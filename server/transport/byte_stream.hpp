@@ -57,6 +57,8 @@ class ByteStream {
   std::size_t read_some(boost::asio::mutable_buffer to, Error& error) {
     return tls_ ? tls_->read(to, error) : socket_.read_some(to, error);
   }
+  // Fills the first buffer, then the second one.
+  std::size_t read_some(boost::asio::mutable_buffer first, boost::asio::mutable_buffer second, Error& error);
   // After would_block, the next call must begin with the same bytes.
   std::size_t write_some(const WriteBuffers& buffers, Error& error) {
     return tls_ ? tls_->write(buffers.pieces(), error) : socket_.write_some(buffers.pieces(), error);

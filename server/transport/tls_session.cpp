@@ -1,6 +1,7 @@
 #include "server/transport/tls_session.hpp"
 
 #include <fmt/core.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
@@ -22,12 +23,16 @@ namespace {
 // First bytes of a TLS record: its type and version.
 constexpr char kHandshakeRecord = 0x16;
 constexpr char kMajorVersion = 3;
+// An idle connection has no buffer.
+constexpr std::size_t kReadAheadBytes = 64 << 10;
 
 SSL* new_session(const TlsContext& context) {
   SSL* const tls = SSL_new(context.get());
   WARREN_CHECK(tls != nullptr, "the machine has memory for a connection");
   return tls;
 }
+
+void set_cork(const SSL* tls, int on) { ::setsockopt(SSL_get_fd(tls), IPPROTO_TCP, TCP_CORK, &on, sizeof on); }
 
 // The error is an alert that the peer has sent.
 bool is_alert(unsigned long code) {
@@ -66,9 +71,10 @@ void TlsSession::shake_hands(Error& error) {
 
 std::size_t TlsSession::read(asio::mutable_buffer to, Error& error) {
   std::size_t total = 0;
-  // One system call per record. Not during the handshake, where write() reads too, and would take input for whose
-  // arrival the reader still waits.
+  // One system call for several records. Not during the handshake, where write() reads too, and would take input for
+  // whose arrival the reader still waits.
   SSL_set_read_ahead(tls_.get(), is_ready() ? 1 : 0);
+  if (is_ready()) SSL_set_default_read_buffer_len(tls_.get(), kReadAheadBytes);
   error = error_;
   while (!error && total < to.size()) {
     ERR_clear_error();
@@ -85,17 +91,25 @@ std::size_t TlsSession::read(asio::mutable_buffer to, Error& error) {
 
 std::size_t TlsSession::write(std::span<const asio::const_buffer> buffers, Error& error) {
   std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> record;
-  std::size_t length = 0;
-  for (const asio::const_buffer& buffer : buffers) {
-    const std::size_t part = std::min(buffer.size(), record.size() - length);
-    std::memcpy(record.data() + length, buffer.data(), part);
-    length += part;
-  }
   error = error_;
-  if (error || length == 0) return 0;
+  if (buffers.empty() || buffers.front().size() < 2 * record.size())
+    return write_record({record.data(), asio::buffer_copy(asio::buffer(record), buffers)}, error);
+  // Without the cork, each record would be a packet of its own and wake the receiver.
+  set_cork(tls_.get(), 1);
+  std::size_t total = 0;
+  while (!error && total < buffers.front().size())
+    total += write_record(asio::buffer(buffers.front() + total, record.size()), error);
+  set_cork(tls_.get(), 0);
+  // The next call reports the error.
+  if (total > 0) error.clear();
+  return total;
+}
+
+std::size_t TlsSession::write_record(asio::const_buffer bytes, Error& error) {
+  if (error || bytes.size() == 0) return 0;
   ERR_clear_error();
   std::size_t written = 0;
-  const int result = SSL_write_ex(tls_.get(), record.data(), length, &written);
+  const int result = SSL_write_ex(tls_.get(), bytes.data(), bytes.size(), &written);
   if (result != 1) error = on_failure(result, write_waits_for_);
   return written;
 }

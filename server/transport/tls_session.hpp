@@ -33,7 +33,8 @@ class TlsSession {
   void shake_hands(Error& error);
   // Like a socket, these set would_block, eof or the socket's error; and protocol_error after a failure of TLS.
   std::size_t read(boost::asio::mutable_buffer to, Error& error);
-  // Sends at most one TLS record. After would_block, the next call must begin with the same bytes.
+  // Sends the first buffer if it is long, or else one TLS record. After would_block, the next call must begin with the
+  // same bytes.
   std::size_t write(std::span<const boost::asio::const_buffer> buffers, Error& error);
 
   // The event of the socket after which the next read() or write() is worthwhile. Reading may need a writable socket.
@@ -58,6 +59,7 @@ class TlsSession {
     void operator()(SSL* tls) const;
   };
 
+  std::size_t write_record(boost::asio::const_buffer bytes, Error& error);
   Error on_failure(int result, Wait& waits_for);
   void on_tls_failure();
 

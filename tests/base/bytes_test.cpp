@@ -81,4 +81,13 @@ TEST_CASE("moving a buffer moves its content") {
   CHECK(third.view() == "content");
 }
 
+TEST_CASE("write_bytes() copies exactly its bytes, at every short length") {
+  const std::string text = "0123456789abcdefghijklmnopqrstuvwxyzABCD";
+  for (std::size_t size = 0; size <= text.size(); ++size) {
+    std::string target(size + 2, '.');
+    CHECK(write_bytes(target.data() + 1, std::string_view(text).substr(0, size)) - target.data() == size + 1);
+    CHECK(target == "." + text.substr(0, size) + ".");
+  }
+}
+
 }  // namespace warren::bytes_test

@@ -3,12 +3,10 @@
 If a line is tested in part, its entry here is the untested part.
 """
 
-CLOSING = "a command that closes connections"
 QUORUM = "quorum queues"
 STREAMS = "streams"
 
 LINES = {
-    81: ("a connection that an operator closes ends with 320 and the operator's text", CLOSING),
     147: ("redeclaring a classic queue with x-queue-type quorum fails with 406", QUORUM),
     155: ("an invalid type or value of an argument of quorum queues and streams fails with 406", f"{QUORUM}, {STREAMS}"),
     158: ("declaring a quorum queue as transient, exclusive or auto-delete fails with 406", QUORUM),

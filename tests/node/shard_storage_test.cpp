@@ -186,4 +186,23 @@ TEST_CASE("messages of a corrupt chunk are reported as lost, and all other messa
   CHECK(count + lost == 60);
 }
 
+TEST_CASE("a single node declares, binds and deletes transient queues without log entries and syncs") {
+  DiskNode node(2);
+  const SessionId client = node.connect(1);
+  node.hold_syncs(true);
+  const raft::Index before = node.shard(0).controller()->status().last.index;
+  for (const char* method :
+       {"queue.declare queue='q' exclusive=1", "queue.bind queue='q' exchange='amq.topic'", "queue.delete queue='q'"})
+    node.send(client, method);
+  CHECK(node.take_output(client) == "queue.declare-ok queue.bind-ok queue.delete-ok");
+  CHECK(node.shard(0).controller()->status().last.index == before);
+  node.send(client, "queue.declare queue='q' durable=1");
+  CHECK(node.take_output(client).empty());
+  node.hold_syncs(false);
+  CHECK(node.take_output(client) == "queue.declare-ok");
+  node.publish(client, "q", "kept");
+  node.restart(1);
+  CHECK(node.get_all(node.connect(0), "q") == "kept");
+}
+
 }  // namespace warren::shard_storage_test

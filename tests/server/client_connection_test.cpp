@@ -40,6 +40,9 @@ class OneClient final : public SessionThread {
   }
 
   void run_input(node::ShardInput input) override {
+    if (const auto* read = std::get_if<node::ClientBytes>(&input);
+        read && read->bytes.data() == body_space(read->session).data())
+      ++direct_reads;
     inputs_.push_back(std::move(input));
     if (inputs_.size() > 1) return;
     for (; !inputs_.empty(); inputs_.pop_front()) {
@@ -54,8 +57,10 @@ class OneClient final : public SessionThread {
     closed = true;
     run_input(node::ClientDisconnected{session});
   }
+  std::span<char> body_space(SessionId id) const override { return shard_->sessions().session(id)->body_space(); }
 
   bool closed = false;
+  int direct_reads = 0;  // into a message
 
  private:
   std::unique_ptr<node::Shard> shard_;
@@ -112,6 +117,7 @@ TEST_CASE("an AMQP client logs in, publishes, gets its message and closes, in pl
     append_method_text(close_ok, 0, "connection.close-ok");
     CHECK(run_until(io, [&] { return client.exchange(), client.received.ends_with(close_ok.view()); }));
     CHECK(std::ranges::count(client.received, 'b') >= static_cast<std::ptrdiff_t>(body.size()));
+    CHECK(server.direct_reads > 0);
     client.stream.shut_down_output();
     CHECK(run_until(io, [&] { return client.exchange(), client.error == boost::asio::error::eof; }));
     CHECK(server.closed);

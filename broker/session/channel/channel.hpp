@@ -121,7 +121,6 @@ struct Channel {
   // ---- publishing ----
   ContentReader content;
   std::unique_ptr<InterruptedPublish> interrupted_publish;  // while awaiting == route
-  CachedRoute cached_route;
   UnconfirmedPublishes unconfirmed;
   std::unique_ptr<ChannelTransaction> transaction;
 

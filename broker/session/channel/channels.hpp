@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include "amqp/frame_reader.hpp"
 #include "base/flat_map.hpp"
 #include "broker/session/channel/channel.hpp"
 
@@ -18,8 +20,9 @@ class Channels {
   std::size_t size() const { return channels_.size(); }
   // Returns the channel, also if it is being closed, or null.
   Channel* find(ChannelNumber number) {
+    if (last_found_ != nullptr && last_found_->ref.number == number) return last_found_;
     const std::unique_ptr<Channel>* found = channels_.find(number);
-    return found == nullptr ? nullptr : found->get();
+    return last_found_ = found == nullptr ? nullptr : found->get();
   }
   // Returns the channel if it is open, and not another one that reuses the number.
   Channel* find_open(ChannelRef ref) {
@@ -32,6 +35,7 @@ class Channels {
   }
   void remove(Channel& channel) {
     channel.closing = true;
+    last_found_ = nullptr;
     removed_.push_back(channels_.take(channel.ref.number));
   }
   // Calls abandon(channel) for each open channel, and removes all.
@@ -43,8 +47,16 @@ class Channels {
       removed_.push_back(std::move(channel));
     });
     channels_.clear();
+    last_found_ = nullptr;
   }
   void free_removed() { removed_.clear(); }
+
+  // The memory of a message into which the reader's next bytes belong; empty: they are no body.
+  std::span<char> body_space(const amqp::FrameReader& reader) const {
+    const auto* found = reader.missing_body_bytes() == 0 ? nullptr : channels_.find(reader.body_channel());
+    const std::span<char> space = found == nullptr ? std::span<char>() : (*found)->content.body_space();
+    return space.first(std::min(space.size(), reader.missing_body_bytes()));
+  }
 
   // Whether no method of an open channel is waiting.
   bool idle() const {
@@ -76,6 +88,7 @@ class Channels {
  private:
   FlatMap<ChannelNumber, std::unique_ptr<Channel>> channels_;
   std::vector<std::unique_ptr<Channel>> removed_;
+  Channel* last_found_ = nullptr;
 };
 
 }  // namespace warren::broker::session

@@ -11,6 +11,7 @@ bool ContentReader::begin_publish(std::string_view arguments) {
   if (!publish_) publish_ = std::make_unique<IncomingPublish>();
   // Most publishes of a channel have the same arguments, and reuse the decoded method.
   if (publish_->arguments.view() == arguments && !arguments.empty()) return true;
+  publish_->cached_route.exchange_counts = nullptr;
   publish_->arguments.clear();
   publish_->arguments.append(arguments);
   if (amqp::decode(publish_->arguments.view(), publish_->method) == amqp::DecodeStatus::ok) return true;

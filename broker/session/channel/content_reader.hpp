@@ -27,6 +27,10 @@ class ContentReader {
     if (step != Step::error && publish_->builder) publish_->builder.append(part);
     return step;
   }
+  // See MessageBuilder::space(); empty without an incomplete message.
+  std::span<char> body_space() const {
+    return publish_ && publish_->builder ? publish_->builder.space() : std::span<char>();
+  }
   amqp::ProtocolError error() const { return order_.error(); }
 
   // The publish, once it is complete. The owner may take it.

@@ -76,7 +76,8 @@ struct MethodContext {
   }
 
  private:
-  void enter_interval() {
+  // Out of line, so that count() is small enough for its callers.
+  [[gnu::noinline]] void enter_interval() {
     ClientCounts& all = step.counts;
     if (channel.counts == nullptr) channel.counts = std::make_unique<Tracked<MessageCounts>>(all.interval());
     if (session.vhost_traffic == nullptr) session.vhost_traffic = all.vhost(session.vhost, step.catalog);

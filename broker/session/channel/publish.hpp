@@ -29,12 +29,21 @@ struct PublishExtras {
   bool is_undecodable = false;
 };
 
+// The route of the last publish with the same arguments. It holds as long as the catalog is the same.
+struct CachedRoute {
+  CatalogVersion catalog_version;
+  RouteTargets targets;
+  Tracked<MessageCounts>* exchange_counts = nullptr;  // null: no route is cached
+};
+
+// A channel reuses it for its next publish.
 struct IncomingPublish {
   ByteBuffer arguments;  // of basic.publish; `method` points into it
   amqp::BasicPublish method;
   MessageBuilder builder;  // empty if the body is too large
   std::uint64_t body_bytes = 0;
   std::unique_ptr<PublishExtras> extras;
+  CachedRoute cached_route;
 };
 
 // A publish whose route takes more than one step to find. `walk` refers to the other members.
@@ -43,14 +52,6 @@ struct InterruptedPublish {
   MessageRef message;
   amqp::PropertiesView properties;
   std::unique_ptr<RouteWalk> walk;
-};
-
-// The route of the channel's last publish. It also holds for the next one if arguments and catalog are the same.
-struct CachedRoute {
-  CatalogVersion catalog_version;
-  ByteBuffer arguments;
-  RouteTargets targets;
-  Tracked<MessageCounts>* exchange_counts = nullptr;  // null: no route is cached
 };
 
 }  // namespace warren::broker::session

@@ -14,10 +14,8 @@ constexpr std::string_view kBase64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnop
 }  // namespace
 
 std::string clean_name(std::string_view name) {
-  std::string clean;
-  clean.reserve(name.size());
-  for (const char c : name)
-    if (c != '\r' && c != '\n') clean.push_back(c);
+  std::string clean(name);
+  std::erase_if(clean, [](char c) { return c == '\r' || c == '\n'; });
   return clean;
 }
 

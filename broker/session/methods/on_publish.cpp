@@ -62,13 +62,11 @@ bool reply_directly(MethodContext& ctx, const IncomingPublish& publish, const Me
   return true;
 }
 
-void cache_route(MethodContext& ctx, const IncomingPublish& publish, const RouteTargets& targets,
+void cache_route(MethodContext& ctx, IncomingPublish& publish, const RouteTargets& targets,
                  Tracked<MessageCounts>& exchange) {
-  CachedRoute& memo = ctx.channel.cached_route;
+  CachedRoute& memo = publish.cached_route;
   memo.exchange_counts = &exchange;
   memo.catalog_version = ctx.step.catalog.version();
-  memo.arguments.clear();
-  memo.arguments.append(publish.arguments.view());
   memo.targets = targets;
 }
 
@@ -117,12 +115,12 @@ void dispatch(MethodContext& ctx, const IncomingPublish& publish, MessageRef mes
 
 // Whether the cached route and checks of the channel's last publish also apply to this one.
 bool matches_cached_route(const MethodContext& ctx, const IncomingPublish& publish) {
-  const CachedRoute& memo = ctx.channel.cached_route;
+  const CachedRoute& memo = publish.cached_route;
   return memo.exchange_counts != nullptr && memo.catalog_version == ctx.step.catalog.version() && !publish.extras &&
-         publish.builder && memo.arguments.view() == publish.arguments.view();
+         publish.builder;
 }
 
-void publish_to(MethodContext& ctx, const IncomingPublish& publish, const MessageRef& message,
+void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& message,
                 std::span<const QueueRef> queues, ExchangeId exchange) {
   Tracked<MessageCounts>& counts = ctx.step.counts.exchange(exchange, ctx.step.catalog);
   RouteTargets& targets = ctx.step.route_targets;
@@ -132,7 +130,7 @@ void publish_to(MethodContext& ctx, const IncomingPublish& publish, const Messag
   if (cacheable)
     cache_route(ctx, publish, targets, counts);
   else
-    ctx.channel.cached_route.exchange_counts = nullptr;
+    publish.cached_route.exchange_counts = nullptr;
   dispatch(ctx, publish, message, targets, counts);
   if (!cacheable) store_in_history(ctx, message, ctx.step.router.history_exchanges());
   if (!traced) return;
@@ -146,7 +144,7 @@ void publish_to(MethodContext& ctx, const IncomingPublish& publish, const Messag
 MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming) {
   IncomingPublish& publish = *incoming;
   if (matches_cached_route(ctx, publish)) [[likely]] {
-    const CachedRoute& cached = ctx.channel.cached_route;
+    const CachedRoute& cached = publish.cached_route;
     dispatch(ctx, publish, publish.builder.finish(), cached.targets, *cached.exchange_counts);
     return {};
   }
@@ -182,7 +180,6 @@ MethodError resume_publish(MethodContext& ctx) {
   const auto route = ctx.step.router.resume(*interrupted->walk, ctx.step.rng, ctx.step.work);
   if (route) {
     publish_to(ctx, *interrupted->publish, interrupted->message, *route, interrupted->walk->start);
-    ctx.channel.cached_route.exchange_counts = nullptr;  // permissions may have changed since they were checked
     return {};
   }
   ctx.channel.interrupted_publish = std::move(interrupted);
@@ -204,7 +201,7 @@ void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> q
   for (std::size_t left = queues.size(); const QueueRef& queue : queues) {
     // The last queue takes the caller's reference: with one queue, the reference count does not change.
     MessageRef own = --left == 0 ? std::move(message) : message;
-    ctx.step.queue_commands.push_back({queue, Enqueue{std::move(own), ctx.session.self, ctx.channel.ref, sequence}});
+    ctx.step.queue_commands.emplace_back(queue, Enqueue{std::move(own), ctx.session.self, ctx.channel.ref, sequence});
   }
 }
 

@@ -73,7 +73,8 @@ JsonValue number(double value) {
 JsonMap details(const std::vector<double>& samples, const SampleTimes& times, bool has_samples) {
   const double step_s = times.step_s;
   const std::size_t count = samples.size();
-  JsonMap shown{{"rate", number(count < 2 ? 0 : (samples[0] - samples[1]) / step_s)}};
+  JsonMap shown;
+  shown.emplace("rate", number(count < 2 ? 0 : (samples[0] - samples[1]) / step_s));
   if (!has_samples) return shown;
   JsonList list;
   double sum = 0;
@@ -132,7 +133,9 @@ void CounterDetails::add(JsonMap& object, bool constants_too) const {
     JsonValue* value = object.if_contains(group.name);
     JsonMap* counters = value == nullptr ? nullptr : value->if_object();
     if (counters == nullptr) continue;
+    counters->reserve(2 * counters->size());
     std::vector<std::string> names;
+    names.reserve(counters->size());
     for (const auto& [name, counter] : *counters) names.emplace_back(name);
     for (const std::string& name : names) add(*counters, name, group.times, constants_too);
   }
@@ -145,13 +148,14 @@ void CounterDetails::add(JsonMap& object, std::string_view name, Range range, bo
   const SampleTimes& times = ranges_.*range;
   const bool has_samples = std::ranges::find(requested_, range) != requested_.end();
   std::vector<double> samples;
+  samples.reserve(times.count);
   if (const JsonList* list = value->if_array()) {
     for (std::size_t i = 1; i < list->size(); ++i) samples.push_back((*list)[i].to_number<double>());
     *value = JsonValue((*list)[has_samples && list->size() > 1 ? 1 : 0]);
   } else if (value->is_number() && constants_too) {
     samples.assign(times.count, value->to_number<double>());
   }
-  if (!samples.empty()) object[fmt::format("{}_details", name)] = details(samples, times, has_samples);
+  if (!samples.empty()) object[std::string(name).append("_details")] = details(samples, times, has_samples);
 }
 
 HttpResponse respond_with_details(const ApiRequest& request, const AdminResult& result) {

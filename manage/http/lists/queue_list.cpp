@@ -15,11 +15,13 @@ namespace warren::manage {
 namespace {
 
 // About a millisecond of work each.
+constexpr std::size_t kIdsPerStep = 30'000;
 constexpr std::size_t kNamesPerStep = 5000;
+constexpr std::size_t kKeysPerStep = 500;
 constexpr std::size_t kSkippedPerStep = 5000;
 constexpr std::size_t kRowsPerStep = 100;
 constexpr std::size_t kVhostsPerStep = 100;
-static_assert(kNamesPerStep * 2 <= limits::kQueriedQueuesMax);
+static_assert(kKeysPerStep <= limits::kQueriedQueuesMax);
 
 // Whether one of two paths such as "a.b" is part of the other one.
 bool overlaps(std::string_view a, std::string_view b) {
@@ -89,8 +91,10 @@ JsonMap catalog_cells(const ShardQuery& query, const broker::QueueDefinition& qu
 bool QueueList::Order::operator()(const Entry& a, const Entry& b) const {
   const Entry& first = is_reverse ? b : a;
   const Entry& second = is_reverse ? a : b;
-  if (is_less(&first.key, &second.key)) return true;
-  if (is_less(&second.key, &first.key)) return false;
+  if (!first.key.is_null() || !second.key.is_null()) {
+    if (is_less(&first.key, &second.key)) return true;
+    if (is_less(&second.key, &first.key)) return false;
+  }
   return std::tie(first.vhost, first.name) < std::tie(second.vhost, second.name);
 }
 
@@ -127,7 +131,7 @@ TextProgress QueueList::step(Rows rows, const AdminContext& facts, std::string& 
     case Phase::awaiting_keys: add_keys(rows, facts); return TextContinues{};
     case Phase::selecting: return select(facts, text);
     case Phase::awaiting_rows:
-      write(rows, facts, text);
+      write(std::move(rows), facts, text);
       if (left_ > 0) return TextContinues{};
       write_end(text);
       return TextEnds{};
@@ -148,26 +152,34 @@ TextProgress QueueList::collect(const AdminContext& facts, std::string& text) {
   return TextContinues{};
 }
 
-TextProgress QueueList::collect_some(const AdminContext& facts) {
+// Finds the queues of the vhost's next part. Resets parts_ after the last one.
+void QueueList::find_queues(const AdminContext& facts) {
   const broker::VhostDefinition* vhost = facts.catalog.find_vhost(vhosts_[vhost_]);
+  if (vhost == nullptr) return parts_.reset();
+  if (!parts_) parts_.emplace(facts.catalog.queue_count(vhost->id), kIdsPerStep);
+  facts.catalog.for_each_queue(vhost->id, [this](const broker::QueueDefinition& queue) {
+    if (parts_->contains(queue)) found_.push_back(queue.ref.id);
+  });
+  if (!parts_->advance()) parts_.reset();
+}
+
+TextProgress QueueList::collect_some(const AdminContext& facts) {
+  if (found_.empty()) find_queues(facts);
+  const bool needs_keys = !sort_columns_.empty() && sort_ != "name" && sort_ != "vhost";
+  const std::size_t count = std::min(found_.size(), needs_keys ? kKeysPerStep : kNamesPerStep);
   queried_.clear();
-  if (vhost != nullptr) {
-    if (!parts_) parts_.emplace(facts.catalog.queue_count(vhost->id), kNamesPerStep);
-    facts.catalog.for_each_queue(vhost->id, [this](const broker::QueueDefinition& queue) {
-      if (!parts_->contains(queue)) return;
-      ++total_;
-      if (!filter_.matches(queue.name) || queried_.size() >= limits::kQueriedQueuesMax) return;
-      unsorted_.push_back({known_key(queue), static_cast<std::uint32_t>(vhost_), queue.name});
-      queried_.push_back(queue.ref.id);
-    });
+  unsorted_.reserve(count);
+  for (const QueueId id : std::span(found_).last(count)) {
+    const broker::QueueDefinition* queue = facts.catalog.queue(id);
+    total_ += queue == nullptr ? 0 : 1;
+    if (queue == nullptr || !filter_.matches(queue->name)) continue;
+    unsorted_.push_back({known_key(*queue), static_cast<std::uint32_t>(vhost_), queue->name});
+    queried_.push_back(id);
   }
-  if (vhost == nullptr || !parts_->advance()) {
-    ++vhost_;
-    parts_.reset();
-  }
+  found_.resize(found_.size() - count);
+  if (found_.empty() && !parts_) ++vhost_;
   matching_ += unsorted_.size();
-  const bool needs_keys = !sort_columns_.empty() && sort_ != "name" && sort_ != "vhost" && !unsorted_.empty();
-  if (needs_keys && need_stats(sort_columns_)) {
+  if (needs_keys && !unsorted_.empty() && need_stats(sort_columns_)) {
     phase_ = Phase::awaiting_keys;
     ShardQuery query = query_for(request_, sort_columns_);
     query.only = queried_;
@@ -239,17 +251,17 @@ TextProgress QueueList::select(const AdminContext& facts, std::string& text) {
   return TextQuery{std::move(query)};
 }
 
-void QueueList::write(const Rows& rows, const AdminContext& facts, std::string& text) {
+void QueueList::write(Rows rows, const AdminContext& facts, std::string& text) {
   phase_ = Phase::selecting;
-  std::map<std::string_view, const JsonMap*> found;
-  for (const Row& row : rows) found[row.sort_key] = &row.cells;
+  std::map<std::string_view, JsonMap*> found;
+  for (Row& row : rows) found[row.sort_key] = &row.cells;
   ShardQuery query{QueryKind::queues, {}, columns_};
   JsonList ordered;
   for (const QueueId id : queried_) {
     const auto row = found.find(std::to_string(id.value));
     const broker::QueueDefinition* queue = facts.catalog.queue(id);
     if (row != found.end())
-      ordered.emplace_back(*row->second);
+      ordered.emplace_back(std::move(*row->second));
     else if (queue != nullptr)
       ordered.emplace_back(catalog_cells(query, *queue, facts.catalog));
   }

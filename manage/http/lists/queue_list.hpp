@@ -40,12 +40,13 @@ class QueueList final : public TextSource {
   enum class Phase : std::uint8_t { collecting, awaiting_keys, selecting, awaiting_rows };
 
   TextProgress collect(const AdminContext& facts, std::string& text);
+  void find_queues(const AdminContext& facts);
   TextProgress collect_some(const AdminContext& facts);
   void add_keys(const Rows& rows, const AdminContext& facts);
   JsonValue known_key(const broker::QueueDefinition& queue) const;
   TextProgress begin(const AdminContext& facts, std::string& text);
   TextProgress select(const AdminContext& facts, std::string& text);
-  void write(const Rows& rows, const AdminContext& facts, std::string& text);
+  void write(Rows rows, const AdminContext& facts, std::string& text);
   void write_end(std::string& text);
 
   const ApiRequest request_;
@@ -58,6 +59,7 @@ class QueueList final : public TextSource {
   Phase phase_ = Phase::collecting;
   std::size_t vhost_ = 0;        // being collected
   std::optional<Parts> parts_;   // of that vhost; none: not begun
+  std::vector<QueueId> found_;   // in the last part of that vhost, and not collected yet
   std::vector<Entry> unsorted_;  // wait for their keys
   SortedRuns<Entry, Order> entries_;
   std::vector<QueueId> queried_;  // with unsorted_, or in the order of the response

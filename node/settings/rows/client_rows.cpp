@@ -62,6 +62,8 @@ constexpr SettingRow kAccountRows[] = {
      [](V v, S s) { return parse_text(v.text, s.first_user.vhost); }},
     {"default_user", "string", "the user of a new cluster (guest)",
      [](V v, S s) { return parse_text(v.text, s.first_user.name); }},
+    {"shard_poll_time", "microseconds", "for which a busy shard polls before it sleeps; 0 saves processor time (60)",
+     [](V v, S s) { return parse_number(v.text, 0, 1000, s.poll_time_us); }},
     {"default_pass", "string", "password of this user (guest)",
      [](V v, S s) { return parse_text(v.text, s.first_user.password); }},
     {"default_user_tags.TAG", "true or false", "whether this user has the tag (administrator = true)", parse_user_tag},

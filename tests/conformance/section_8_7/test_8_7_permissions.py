@@ -54,6 +54,14 @@ def deleted_user(t):
     user.channel.expect_connection_error(320, f"user '{user.name}' is deleted")
 
 
+@line("8.1/81", "an operator closes a connection with 320 and an explanation", target_only=True)
+def closed_by_operator(t):
+    user = User(t)
+    rows = (row.split("\t") for row in t.broker.ctl("-s", "list_connections", "user", "name").splitlines())
+    t.broker.ctl("close_connection", next(row[1] for row in rows if row[0] == user.name), "maintenance")
+    user.channel.expect_connection_error(320, "maintenance")
+
+
 @line("8.4/186", "a user with the tag impersonator may set any user-id property", target_only=True)
 def impersonator(t):
     user = User(t)

@@ -201,4 +201,16 @@ TEST_CASE("only writes with definitions are numbered") {
   }
 }
 
+TEST_CASE("only a write of transient definitions needs no sync") {
+  WalTracker tracker(enabled_settings());
+  tracker.write_definition({"a", "1", false});
+  tracker.write_transient_definition({"b", "2", false});
+  CHECK(tracker.needs_sync());
+  tracker.take_write();
+  tracker.write_transient_definition({"c", "3", false});
+  CHECK_FALSE(tracker.needs_sync());
+  tracker.records().removed(kOne, 1, 1);
+  CHECK(tracker.needs_sync());
+}
+
 }  // namespace warren::wal_tracker_test

@@ -169,3 +169,16 @@ def section_2_5_join_needs_accept_loss(cluster):
     a.await_serving()
     cluster.await_running(a, b)
     same(a.queues(), [], "the queues after joining")
+
+
+def transient_definitions_reach_a_new_node(cluster):
+    """a node that joins gets the transient queues and bindings that a single node has declared without its log"""
+    a, b = cluster.standalone("ab")
+    channel = a.channel()
+    channel.bind(channel.queue(queue="before", exclusive=True), "amq.fanout")
+    a.declare(queue="durable", durable=True)
+    channel.bind(channel.queue(queue="after"), "amq.fanout")
+    publisher = b.join(a).channel()
+    publisher.call("confirm.select")
+    publisher.publish_confirmed(body=b"x", exchange="amq.fanout")
+    same([channel.drain(queue) for queue in ("before", "after", "durable")], [[b"x"], [b"x"], []], "the messages")

@@ -71,7 +71,7 @@ def line_128_rabbitmqadmin(cluster):
         admin(f"delete {identity}")
     same(admin("list queues"), [["work", "2"]])
     admin("import", cluster.folder / "export.json")
-    same(admin("list queues name policy"), [["q", "p"], ["work", ""]])
+    same(admin("list queues"), [["q", "0"], ["work", "2"]])
     admin("close connection", f"name={api.get('connections')[0]['name']}")
 
 

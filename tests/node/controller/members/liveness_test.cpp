@@ -46,7 +46,7 @@ TEST_CASE("a disc node counts as alive once the catalog lists it as running, bef
   cluster.node(1).controller->set_serving(true, cluster.now);
   for (Instant waited = 0; waited < 300 && !cluster.node(2).catalog->node_running(NodeId(1)); waited += 10)
     cluster.advance(10);
-  CHECK(cluster.node(2).controller->has_live_disc_member());
+  CHECK(cluster.node(2).controller->view().has_live_disc_member());
   CHECK(cluster.add_vhost(2, "again", 300) == "");
 }
 
@@ -104,6 +104,16 @@ TEST_CASE("a shorter silence has no effect") {
     cluster.advance(3000);
   }
   CHECK(cluster.node(1).catalog->revision() == before);
+}
+
+TEST_CASE("a node that restarts without a majority becomes unavailable, also if a later process of it ends") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  Controller& observer = *cluster.node(2).controller;
+  const std::uint64_t registered = cluster.node(1).identity.incarnation;
+  observer.on_process_connected(NodeId(1), registered + 200, cluster.now);
+  observer.on_process_ended(NodeId(1), registered + 100, cluster.now);
+  CHECK(observer.unavailable_nodes(cluster.now + Outages::kQuorumGrace_ms) == std::vector{NodeId(1)});
 }
 
 }  // namespace warren::liveness_test
