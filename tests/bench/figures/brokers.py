@@ -21,6 +21,8 @@ from rabbitmq import INSTALLED, children
 BUILD = ROOT / "build/release"
 START_TIMEOUT_S = 90
 RUN_TIMEOUT_S = 300
+# The defaults of OpenSSL: a host may be configured for other curves, some of which take ten times as long.
+os.environ["OPENSSL_CONF"] = os.devnull
 
 
 def output_of(*command, **options):
@@ -31,7 +33,7 @@ def output_of(*command, **options):
 
 
 class Node(contextlib.ExitStack):
-    """A broker process with its own ports and data. `features`: any of "tls" and "http". `first`: a node to join."""
+    """A broker process with its own ports and data. `features`: "tls" adds tls_settings(), and so on. `first`: a node to join."""
 
     def __init__(self, features=(), first=None):
         super().__init__()
@@ -99,6 +101,9 @@ class Warren(Node):
     def __init__(self, features=(), first=None, programs=BUILD, shards=1):
         self.programs, self.shards = programs, shards
         super().__init__(features, first)
+
+    def sleeping_settings(self):
+        return "shard_poll_time = 0\n"
 
     def start(self, first):
         self.environment["WARREN_RUN_DIR"] = str(self.folder)

@@ -130,6 +130,7 @@ SCENARIOS = [
     Scenario("c100_busy", "100 in flight, all cores busy", "confirmed/s", on_a_busy_machine(confirms(100))),
     delivered("d100k", "100 KiB bodies", "--body 102400 --backlog 200 --no-check", limit="relay"),
     delivered("e10", "fanout to 10 queues", "--exchange fanout --queues 10 --consumers 10 --backlog 100000"),
+    delivered("m100", "100 consumers of one queue", "--consumers 100 --acks 50 --prefetch 100 --backlog 50000"),
     delivered("f1000", "topic, 1,000 bindings", "--exchange topic --bindings 1000 --queues 4 --consumers 4 --backlog 50000"),
     Scenario("h_p50", "latency at 5,000/s, p50", "µs", load("latency_us/p50", "--rate 5000")),
     Scenario("h_p99", "p99", "µs", load("latency_us/p99", "--rate 5000")),
