@@ -105,8 +105,11 @@ def control():
 @check("a task of a killed worker is redelivered to another")
 def killed_worker():
     started = pathlib.Path(FOLDER.name) / "started"
-    doomed = start_worker("doomed", "-P", "solo")
     app.control.cancel_consumer(NAME, destination=["first@here"], reply=True)
+    # A worker replies before it cancels.
+    with app.connection() as connection:
+        eventually(lambda: connection.default_channel.queue_declare(NAME, passive=True).consumer_count == 0)
+    doomed = start_worker("doomed", "-P", "solo")
     pending = slow.delay(str(started))
     eventually(started.exists)
     doomed.kill()
