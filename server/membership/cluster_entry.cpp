@@ -60,6 +60,7 @@ void ClusterEntry::choose_port() {
   const boost::asio::ip::address any = boost::asio::ip::make_address(settings_.cluster.listen_address, error);
   boost::asio::ip::tcp::endpoint wanted(any, settings_.cluster.port);
   for (const std::uint16_t port : {settings_.cluster.port, std::uint16_t{0}}) {
+    if (port != 0 && !port_claim_.claim(port)) continue;
     wanted.port(port);
     reserved_port_.close(error);
     reserved_port_.open(wanted.protocol(), error);
@@ -121,7 +122,7 @@ node::NodeIdentity ClusterEntry::stored_identity(const node::StoredIdentity& sto
   return stored.identity;
 }
 
-// Chooses another port if another node has taken it meanwhile.
+// Chooses another port if another program has taken it meanwhile.
 node::NodeIdentity ClusterEntry::find_cluster(StartupSocket& startup) {
   constexpr int kAttempts = 4;
   publish_address();

@@ -11,6 +11,7 @@
 #include "server/admin/startup_socket.hpp"
 #include "server/peers/secret.hpp"
 #include "server/peers/types.hpp"
+#include "server/transport/port_claim.hpp"
 
 namespace warren::server {
 
@@ -38,6 +39,7 @@ class ClusterEntry {
   const CurrentTls tls_;
   ClusterSecret secret_;
   boost::asio::ip::tcp::acceptor reserved_port_;  // so that nodes that start at the same time choose different ones
+  PortClaim port_claim_;                          // covers the moments between two listeners on that port
 };
 
 }  // namespace warren::server
