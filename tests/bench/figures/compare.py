@@ -14,7 +14,7 @@ import sys
 from brokers import ROOT, RabbitMQ, Warren
 from scenarios import SCENARIOS, machine_limit
 
-SMALL_IS_GOOD = {"µs", "ms", "KiB", "MB"}
+SMALL_IS_GOOD = {"ns", "µs", "ms", "KiB", "MB"}
 LIMITS = {"log": "a log with one sync per 1,000 messages", "relay": "a relay between two sockets"}
 
 

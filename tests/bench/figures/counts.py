@@ -17,12 +17,12 @@ from nodes import wait_for
 
 STAGES = BUILD / "tests/bench/bench-stages"
 MESSAGES_PER_ROUND = 700_000  # of bench-stages
-INSTRUCTIONS_MAX = 1500
+INSTRUCTIONS_MAX = 2250
 # The operation, the arguments of warren-perf, and the limits for system calls, syncs and wake-ups per operation.
 OPERATIONS = [
     ("open and close a channel", "--churn channel", 8.5, 0.01, 2.1),
-    ("connect and close", "--churn connection", 50, 0.05, 7.5),
-    ("declare and delete an exclusive queue", "--churn queue --exclusive", 12, 0.1, 2.2),
+    ("connect and close", "--churn connection", 40, 0.05, 7.5),
+    ("declare and delete an exclusive queue", "--churn queue --exclusive", 11, 0.1, 2.2),
     ("confirm a persistent message", "--persistent --durable --confirms 1 --consumers 0", 7.5, 1.05, 3.5),
     ("deliver 16 bytes", "--backlog 50000", 0.01, 0.001, 0.005),
 ]

@@ -109,6 +109,11 @@ def handshakes_per_core(node, seconds):
     return result["cycles_per_s"] / result["broker_cpu"]
 
 
+def cpu_per_message(node, seconds):
+    result = node.load(f"{ACKED} --backlog 50000 --duration {seconds} --warmup {seconds / 4}")
+    return 1e9 * result["broker_cpu"] / result["delivered_per_s"]
+
+
 def machine_limit(name, seconds):
     return float(output_of(BUILD / "tests/bench/bench-limits", name, seconds))
 
@@ -122,6 +127,7 @@ SCENARIOS = [
     Scenario("i_mem", "memory per connection, of 1,000", "KiB", load("resident_kb_each", CONNECTIONS), is_fresh=True),
     delivered("a16", "16 B, auto-ack", "--body 16"),
     delivered("b16c", "16 B, acks of 100", f"{ACKED} --backlog 50000"),
+    Scenario("b16_cpu", "the same, CPU time per message", "ns", cpu_per_message),
     delivered("b1kack1c", "1 KiB, each acked", EACH_ACKED),
     Scenario("c1", "persistent 1 KiB, 1 in flight", "confirmed/s", confirms(1)),
     Scenario("c100", "100 in flight", "confirmed/s", confirms(100)),
