@@ -76,6 +76,8 @@ constexpr Requirement kRequirements[] = {
     {"", "/api/parameters", RequiredTag::policymaker},
     {"", "/api/global-parameters", RequiredTag::policymaker},
     {"", "/api/auth/hash_password", RequiredTag::administrator},
+    {"GET", "/api/auth/attempts", RequiredTag::monitoring},
+    {"PUT", "/api/feature-flags", RequiredTag::administrator},
     {"", "/api/rebalance", RequiredTag::administrator},
     {"", "/api/reset", RequiredTag::administrator},
     {"", "/api/shovels", RequiredTag::monitoring},

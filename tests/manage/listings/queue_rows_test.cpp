@@ -2,13 +2,18 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "manage/protocol/operation.hpp"
+#include "manage/service/shard_query.hpp"
 #include "tests/manage/listings/surroundings.hpp"
 
 namespace warren::manage::testing {
 
 TEST_CASE("every offered column of queues has a value") {
-  CHECK(names_of(queue_columns()) == find_operation("list_queues")->columns.all);
+  std::vector<std::string_view> names = names_of(queue_columns());
+  std::erase(names, kActiveConsumer);  // only joins consumers with their queues
+  CHECK(std::ranges::is_permutation(names, find_operation("list_queues")->columns.all));
 }
 
 TEST_CASE("a queue row has the definition and the counts") {

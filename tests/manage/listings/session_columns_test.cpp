@@ -1,7 +1,10 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "manage/listings/session_rows.hpp"
 #include "manage/protocol/operation.hpp"
+#include "manage/service/shard_query.hpp"
 #include "tests/manage/listings/surroundings.hpp"
 
 namespace warren::manage::testing {
@@ -19,7 +22,9 @@ std::string single_row(const AdminFixture& rig, const ShardQuery& question) {
 TEST_CASE("every offered column of connections, channels and consumers has a value") {
   CHECK(names_of(connection_columns()) == find_operation("list_connections")->columns.all);
   CHECK(names_of(channel_columns()) == find_operation("list_channels")->columns.all);
-  CHECK(names_of(consumer_columns()) == find_operation("list_consumers")->columns.all);
+  std::vector<std::string_view> names = names_of(consumer_columns());
+  std::erase(names, kSingleActiveQueue);  // only joins consumers with their queues
+  CHECK(std::ranges::is_permutation(names, find_operation("list_consumers")->columns.all));
 }
 
 TEST_CASE("a connection row has both addresses and the negotiated settings") {

@@ -17,7 +17,7 @@ TEST_CASE("operations on permissions, limits and tracing take a vhost, except th
     CAPTURE(operation.name);
     const bool of_user = operation.name.starts_with("list_user");
     CHECK(operation.takes_vhost ==
-          (operation.name.starts_with("trace_") ||
+          (operation.name.starts_with("trace_") || operation.name == "restart_vhost" ||
            (!of_user && (operation.name.ends_with("permissions") || operation.name.ends_with("vhost_limits")))));
   }
 }
