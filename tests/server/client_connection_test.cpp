@@ -109,7 +109,7 @@ TEST_CASE("an AMQP client logs in, publishes, gets its message and closes, in pl
     append_method_text(bytes, 1, "queue.declare queue='q'");
     append_method_text(bytes, 1, "basic.publish routing-key='q'");
     amqp::append_content_header_frame(bytes, 1, body.size(), std::string_view("\0\0", 2));
-    amqp::append_body_frames(bytes, 1, body, 131072);
+    amqp::append_body_frames(bytes, 1, body, 100'000);  // so that reads end at any place in a frame
     append_method_text(bytes, 1, "basic.get queue='q' no-ack=1");
     append_method_text(bytes, 0, "connection.close");
     client.unsent = bytes.view();
