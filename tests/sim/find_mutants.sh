@@ -25,7 +25,9 @@ for group; do
   simulator=$(simulator_of "$group")
   for mutant in $(sed -n "s/^ *{\"$group\", \"\([a-z_]*\)\",.*/\1/p" base/mutants.hpp); do
     # shellcheck disable=SC2086
-    found=$($simulator --mutant "$mutant" 2>&1 | grep -m1 -e '^seed ' -e 'invariant' || true)
+    exec 3< <(exec stdbuf -oL $simulator --mutant "$mutant" 2>&1)
+    found=$(grep -m1 -e '^seed ' -e 'invariant' <&3)
+    kill $! 2>/dev/null
     echo "$group $mutant: ${found:-NOT FOUND}"
     [ -n "$found" ] || missed=1
   done
