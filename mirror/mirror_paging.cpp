@@ -66,7 +66,7 @@ void Mirror::on_chunk_written(Level level, Position chunk) {
 }
 
 void Mirror::take_changed_chunks(std::vector<broker::ChunkMeta>& changed, std::vector<broker::ChunkKey>& erased) {
-  if (storage_ == nullptr) return;
+  if (storage_ == nullptr || mutant("forget_mirror_chunk_acks")) return;
   storage_->chunks().take_changed_meta(ref_.id, changed);
   storage_->chunks().take_erased(ref_.id, erased);
 }

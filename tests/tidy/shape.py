@@ -81,6 +81,16 @@ def check_tree(sources):
     paths = [source.path for source in sources]
     yield from check_folders(paths)
     yield from check_tests(paths)
+    yield from check_mutants(sources)
+
+
+def check_mutants(sources):
+    """A mutant that no code asks for can never be found."""
+    used = {name for source in sources for name in re.findall(r'mutant\("(\w+)"', source.text)}
+    for source in (source for source in sources if source.path == "base/mutants.hpp"):
+        for row in re.finditer(r'\{"\w+", "(\w+)"', source.text):
+            if row[1] not in used:
+                yield Violation(source.path, "mutant", source.line_at(row.start()), f"no code has the mutant {row[1]}")
 
 
 def check_folders(paths):

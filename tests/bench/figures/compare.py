@@ -10,11 +10,14 @@ import re
 import statistics
 import subprocess
 import sys
+import time
 
 from brokers import ROOT, RabbitMQ, Warren
 from scenarios import SCENARIOS, machine_limit
 
 SMALL_IS_GOOD = {"ns", "µs", "ms", "KiB", "MB"}
+# A measurement that takes this much longer than planned is not repeated.
+OVERRUN_MAX_S = 12
 LIMITS = {"log": "a log with one sync per 1,000 messages", "relay": "a relay between two sockets"}
 
 
@@ -24,6 +27,8 @@ def show(value):
 
 def with_spread(figures):
     median = statistics.median(figures)
+    if len(figures) == 1:
+        return f"{show(median)} (once)"
     return f"{show(median)} ±{50 * (max(figures) - min(figures)) / (median or 1):.0f} %"
 
 
@@ -44,11 +49,17 @@ def report(scenario, names, figures):
 def compare(scenario, nodes, options):
     """`nodes` maps the name of each broker to a function that returns the context of its node."""
     figures = collections.defaultdict(list)
+    slow = set()
     for repetition in range(options.reps):
         # A broker that always ran behind the same one would inherit its dirty pages.
         for name in list(nodes)[:: -1 if repetition % 2 else 1]:
+            if name in slow:
+                continue
             with nodes[name]() as node:
+                deadline = time.monotonic() + options.seconds + OVERRUN_MAX_S
                 figures[name].append(scenario.measure(node, options.seconds))
+                if repetition == 0 and time.monotonic() > deadline:
+                    slow.add(name)
         if scenario.limit:
             figures["limit"].append(machine_limit(scenario.limit, options.seconds))
     report(scenario, list(nodes), figures)
