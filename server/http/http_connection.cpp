@@ -43,6 +43,22 @@ manage::HttpResponse too_long(std::size_t bytes_max) {
   return manage::bad_request(fmt::format("the request body has more than {} bytes (http.max_body_size)", bytes_max));
 }
 
+// Returns a callback for another thread. Its first call runs `handler` on the executor and gives up the reference, so
+// that the connection is destroyed on its own thread.
+template <class Value>
+auto once_on(asio::any_io_executor executor, std::shared_ptr<HttpConnection> connection,
+             void (HttpConnection::*handler)(const Value&)) {
+  struct Call {
+    std::shared_ptr<HttpConnection> connection;
+    std::atomic<bool> is_done = false;
+  };
+  return [executor, handler, call = std::make_shared<Call>(std::move(connection))](Value value) {
+    if (call->is_done.exchange(true)) return;
+    asio::post(executor,
+               [self = std::move(call->connection), handler, value = std::move(value)] { (*self.*handler)(value); });
+  };
+}
+
 }  // namespace
 
 HttpConnection::HttpConnection(ByteStream stream, std::shared_ptr<const HttpSite> site,
@@ -171,13 +187,8 @@ void HttpConnection::on_request() {
 
 void HttpConnection::run() {
   auto credentials = manage::decode_basic_credentials(request()[http::field::authorization]);
-  const auto answered = std::make_shared<std::atomic<bool>>(false);
   site_->on_request({credentials ? *std::move(credentials) : manage::Credentials{}, origin_}, call_,
-                    [self = shared_from_this(), answered](HttpResult found) {
-                      if (answered->exchange(true)) return;
-                      asio::post(self->stream_.get_executor(),
-                                 [self, found = std::move(found)] { self->on_result(found); });
-                    });
+                    once_on(stream_.get_executor(), shared_from_this(), &HttpConnection::on_result));
 }
 
 void HttpConnection::on_result(const HttpResult& found) {
@@ -264,9 +275,7 @@ void HttpConnection::write() {
 }
 
 void HttpConnection::read_part() {
-  rest_([self = shared_from_this()](TextPart part) {
-    asio::post(self->stream_.get_executor(), [self, part = std::move(part)] { self->on_part(part); });
-  });
+  rest_(once_on(stream_.get_executor(), shared_from_this(), &HttpConnection::on_part));
 }
 
 void HttpConnection::on_part(const TextPart& part) {
