@@ -67,7 +67,7 @@ def kill_all(*_):
 
 def arguments(about):
     options = argparse.ArgumentParser(description=about)
-    options.add_argument("--bin", type=pathlib.Path, default=nodes.programs, help="directory of warren and warrenctl")
+    options.add_argument("--bin", type=lambda path: pathlib.Path(path).resolve(), default=nodes.programs, help="directory of warren and warrenctl")
     options.add_argument("--only", default="", metavar="PATTERN", help="run only the scenarios whose file or name matches")
     options.add_argument("--jobs", type=int, default=2, help="scenarios at a time; most of them only wait")
     options.add_argument("--list", action="store_true", help="list the scenarios and exit")
