@@ -195,7 +195,12 @@ void Replicator::release_stalled(ReplicatorEffects& effects) {
     return broker::blocks_confirms(one) && contains(effects.stalled, one.node);
   });
   if (!waits_for_stalled) return;
-  while (!pending_events_.empty()) effects.events.push_back(pending_events_.pop_front().event);
+  while (!pending_events_.empty()) {
+    broker::AddressedEvent& released = effects.events.emplace_back(pending_events_.pop_front().event);
+    // The silent mirror may be the owner by now, and publish the same dead letter without the flag.
+    auto* dead = std::get_if<broker::Delivery>(&released.event);
+    if (dead != nullptr && released.to.id == broker::kDeadLetterSession) dead->redelivered = true;
+  }
   while (!pending_confirms_.empty()) effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }
 
