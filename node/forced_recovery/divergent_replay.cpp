@@ -82,7 +82,7 @@ void DivergentReplay::retry_timed_out(QueueReplay& line, Instant now) {
   auto late = std::find_if_not(line.in_flight.begin(), line.in_flight.end(), old);
   // The last ones first, so that they keep their order.
   while (late != line.in_flight.begin()) {
-    retry(line, std::move((--late)->second.message), false);
+    retry(line, std::move((--late)->second.message));
     late = line.in_flight.erase(late);
   }
 }
@@ -141,9 +141,9 @@ void DivergentReplay::keep_unread(std::vector<broker::ChunkKey>& erased) {
   unread_chunks_ = std::move(kept);
 }
 
-void DivergentReplay::retry(QueueReplay& line, ReplayMessage message, bool refused) {
-  // A message without a reply may be in the queue already.
-  message.redelivered |= !refused;
+void DivergentReplay::retry(QueueReplay& line, ReplayMessage message) {
+  // The queue may have the message even after a rejection: a broken link and silent mirrors cause one too.
+  message.redelivered = true;
   line.pending.push_front(std::move(message));
 }
 
@@ -164,7 +164,7 @@ void DivergentReplay::on_reply(const broker::QueueEvent& event, Instant now) {
       else if (++one.message.rejections >= kRejectionsMax)
         ++line.lost;
       else
-        retry(line, std::move(one.message), true), line.retry_at = now + kRetry_ms;
+        retry(line, std::move(one.message)), line.retry_at = now + kRetry_ms;
     }
     line.in_flight.erase(begin, end);
   }

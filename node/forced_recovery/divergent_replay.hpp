@@ -108,7 +108,7 @@ class DivergentReplay {
                                  const std::vector<broker::StoredMessage>& messages);
   bool needs_chunk(const broker::ChunkKey& key) const;
   // Puts the message before all that wait.
-  static void retry(QueueReplay& line, ReplayMessage message, bool refused);
+  static void retry(QueueReplay& line, ReplayMessage message);
   void report(const QueueReplay& line);
 
   std::vector<QueueReplay> replays_;

@@ -108,7 +108,7 @@ TEST_CASE("divergent messages go to the owner in order, and are reported when al
   CHECK(ended.front().lost == 0);
 }
 
-TEST_CASE("rejected messages are published again after a while, in order, and are dropped in the end") {
+TEST_CASE("rejected messages are published again after a while, in order and marked, and are dropped in the end") {
   ReplayFixture world;
   world.replay.add(ReplayFixture::divergent("q", 3));
   CHECK(world.publish().size() == 3);
@@ -119,7 +119,7 @@ TEST_CASE("rejected messages are published again after a while, in order, and ar
     world.now.instant_ms += 250;
     const Keys keys = world.publish();
     if (world.replay.idle()) break;
-    CHECK(keys == Keys{"m0", "m2"});
+    CHECK(keys == Keys{"m0!", "m2!"});
     world.reject(world.last - 1, world.last);
   }
   CHECK(world.replay.idle());
