@@ -26,11 +26,8 @@ Position find_difference(const broker::QueueMessages& queue, const mirror::Mirro
 }
 
 bool has_stale_chunks(const mirror::Mirror& copy) {
-  bool any = false;
-  copy.chunks()->for_each([&](broker::Level level, Position first, const broker::ChunkIndex::Chunk&) {
-    any |= copy.is_stale_chunk(level, first);
-  });
-  return any;
+  const auto is_stale = [&](auto level, Position first, const auto&) { return copy.is_stale_chunk(level, first); };
+  return copy.chunks()->find_from({0, 0}, is_stale).has_value();
 }
 
 // Includes stale chunks.
@@ -234,7 +231,9 @@ void MirrorChecks::published(std::size_t number, const Member& server) {
 
 void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   // A node that has yielded to another generation, but has not received its log yet, still confirms under its own.
-  confirmed_[publish] = server.seen_generation;
+  // The step that forces a recovery confirms under the new one.
+  const node::Controller& controller = *server.controller();
+  confirmed_[publish] = controller.is_only_member() ? controller.generation().id : server.seen_generation;
   const broker::QueueDefinition* queue =
       find(server.shard->catalog(), checks_.entities()[checks_.publishes()[publish].queue]);
   const Member* owner = queue == nullptr ? nullptr : running(queue->owner);
