@@ -205,7 +205,7 @@ void World::on_event(Member& member, CheckShutdown& event) {
 void World::on_event(Member&, Fault&) {
   if (faults_off_) return;
   schedule(1 + random(fault_every_), 0, Fault{});
-  one_fault(any());
+  if (sim_.now >= quiet_until_) one_fault(any());
 }
 
 void World::one_fault(Member& member) {

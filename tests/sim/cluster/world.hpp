@@ -203,12 +203,13 @@ class World {
   bool wait_for(Micros time, const std::function<bool()>& condition);
   void check_clusters();
 
-  // ambush/
+  // triggers/
   void plan_triggered_faults();
   bool triggers_fault(std::uint64_t rarer);
   void crash_process(Member& member, CrashKind kind, Micros within, Micros down_for);
   void isolate(Member& member);
   void split_vote(Member& voter, const Member& candidate);
+  bool split_during_change(Member& member);
   void on_message_sent(Member& from, Member& to, std::string_view bytes);
   void on_member_changed(Member& member);
   void crash_after_commit(Member& by);
@@ -229,7 +230,7 @@ class World {
   void set_draining(Member& at, bool on);
   void transfer_repeatedly();
 
-  // mirrors/ambush.cpp
+  // mirrors/mirror_faults.cpp
   void plan_mirror_faults();
   void inject_mirror_faults();
   void inject_fault(const Trigger& trigger);
@@ -239,7 +240,7 @@ class World {
   void isolate_owner(NodeId owner, const std::vector<NodeId>& holders);
   void fill_disk(Member& member);
 
-  // mirrors/scheme.cpp
+  // mirrors/scenario.cpp
   void choose_scenario();
   void advance_scenario(const Trigger& trigger);
   void choose_target(const Trigger& trigger);
@@ -282,7 +283,7 @@ class World {
   }
 
   Rng rng_;
-  Rng trigger_rng_;  // for triggered faults (ambush/)
+  Rng trigger_rng_;  // for triggered faults (triggers/)
   Rng mirror_rng_;   // for faults of mirrored queues (mirrors/)
   Rng burst_rng_;
   Mix mix_;
@@ -314,6 +315,7 @@ class World {
   Micros disc_seen_at_ = 0;
   Micros fault_every_ = 0;
   std::uint64_t trigger_each_ = 0;  // one trigger in N causes a fault; 0: none
+  Micros quiet_until_ = 0;          // no other fault disturbs a triggered one until then
   node::ControllerSettings group_;
   StoragePlan storage_plan_;
   node::ShardEffects effects_;

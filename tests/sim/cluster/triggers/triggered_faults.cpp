@@ -28,7 +28,7 @@ void World::plan_triggered_faults() {
 }
 
 bool World::triggers_fault(std::uint64_t rarer) {
-  return !faults_off_ && trigger_each_ != 0 && trigger_rng_.one_in(trigger_each_ * rarer);
+  return !faults_off_ && sim_.now >= quiet_until_ && trigger_each_ != 0 && trigger_rng_.one_in(trigger_each_ * rarer);
 }
 
 void World::crash_process(Member& member, CrashKind kind, Micros within, Micros down_for) {
@@ -42,7 +42,7 @@ void World::on_event(Member& member, ProcessCrash& event) {
 }
 
 void World::on_event(Member&, HealNetwork&) {
-  if (!faults_off_) network_.heal();
+  if (!faults_off_ && sim_.now >= quiet_until_) network_.heal();
 }
 
 // No node receives its messages any more. It may still receive theirs.
@@ -70,6 +70,37 @@ void World::split_vote(Member& voter, const Member& candidate) {
   }
   crash_process(voter, random_kind_of_crash(), kMilli, 1 + trigger_random(kQuickReturn));
   schedule(kSecond + trigger_random(kLongAway), 0, HealNetwork{});
+}
+
+// Two disc nodes may each force a recovery, so a change from or to two voters is the moment at which two logs could
+// continue. One node is cut off until it has had time to recover, while operators use all nodes.
+bool World::split_during_change(Member& member) {
+  const raft::Status& status = member.controller()->status();
+  const std::size_t before = member.seen_configuration.voter_count();
+  const std::size_t after = status.configuration.voter_count();
+  const bool leads = status.role == raft::Role::leader;
+  const bool is_critical = leads ? std::min(before, after) == 2 && before != after
+                                 : before == 1 && after == 2 && member.controller()->view().has_registered();
+  if (!is_critical || faults_off_ || sim_.now < quiet_until_ || (leads && !trigger_rng_.one_in(8))) return false;
+  Member* alone = &member;
+  for (const raft::Member& voter : member.seen_configuration.members()) {
+    Member* other = running(voter.id);
+    if (!voter.voter || other == nullptr || other == &member) continue;
+    if (leads && after > before) alone = other;
+    // The leader may not have stored the entry that it has sent.
+    if (!leads) crash_process(*other, CrashKind::power, 0, trigger_random(kQuickReturn));
+  }
+  ++checks_.counts["splits during a change of voters"];
+  sim_.log("{} is isolated during a change from {} to {} voters", alone->identity.name, before, after);
+  quiet_until_ = sim_.now + kLongAway;
+  for (const auto& other : members_) {
+    if (other.get() != alone) network_.cut_both(alone->index, other->index);
+    defer(*other, kLongAway - kSecond, [this, &at = *other] {
+      if (at.up() && !faults_off_) define(at);
+    });
+  }
+  schedule(kLongAway, 0, HealNetwork{});
+  return true;
 }
 
 // Called for every control message between two nodes.
@@ -112,6 +143,7 @@ void World::on_member_changed(Member& member) {
     }
     return;
   }
+  if (split_during_change(member)) return;
   if (leads && status.configuration != member.seen_configuration && triggers_fault(1)) return isolate(member);
   if (leads && status.commit > before.commit && triggers_fault(8)) {
     isolate(member);
