@@ -121,6 +121,9 @@ enum class DecodeError : std::uint8_t {
 // Decodes the body of a table, without its u32 length. `depth` counts the enclosing tables and arrays.
 Result<Table, DecodeError> decode_table(std::string_view body, int depth = 0);
 
+// Returns the first value of that name in the body of a table, and decodes no other one. None for an invalid table.
+std::optional<Value> find_in_table(std::string_view body, std::string_view name);
+
 // Returns whether decode_table() would succeed. Does not allocate.
 bool validate_table(std::string_view body, int depth = 0);
 

@@ -76,6 +76,40 @@ class Ring {
     return value;
   }
 
+  // Removes the elements at indexes begin..end-1 for which wanted(element) is true, and asks in their order. Moves the
+  // elements on the shorter side.
+  template <class Wanted>
+  void erase_if(std::size_t begin, std::size_t end, Wanted&& wanted) {
+    if (begin >= end) return;
+    std::size_t kept_end = begin;
+    for (std::size_t i = begin; i < end; ++i)
+      if (!wanted((*this)[i]) && kept_end++ != i) (*this)[kept_end - 1] = std::move((*this)[i]);
+    std::size_t gap = end - kept_end;
+    if (gap == 0) return;
+    if (kept_end < size_ - end) {
+      for (std::size_t i = kept_end; i-- > 0;) (*this)[i + gap] = std::move((*this)[i]);
+      while (gap-- > 0) pop_front();
+    } else {
+      for (std::size_t i = end; i < size_; ++i) (*this)[i - gap] = std::move((*this)[i]);
+      while (gap-- > 0) pop_back();
+    }
+  }
+
+  // Returns the index of the first element for which is_before(element) is false. Requires: it is false for all later
+  // ones.
+  template <class IsBefore>
+  std::size_t partition_point(IsBefore&& is_before) const {
+    std::size_t low = 0;
+    for (std::size_t high = size_; low < high;) {
+      const std::size_t middle = low + (high - low) / 2;
+      if (is_before((*this)[middle]))
+        low = middle + 1;
+      else
+        high = middle;
+    }
+    return low;
+  }
+
   void clear() {
     for (std::size_t i = 0; i < size_; ++i) std::destroy_at(data_ + slot(i));
     size_ = 0;

@@ -1,4 +1,6 @@
 broker_sources = files(
+  'queue/browse/message_filter.cpp',
+  'queue/browse/message_scan.cpp',
   'catalog/catalog.cpp',
   'catalog/checks.cpp',
   'catalog/assignment/owner_commands.cpp',

@@ -36,6 +36,17 @@ class TableParser {
     return true;
   }
 
+  std::optional<Value> find(std::string_view wanted) {
+    for (std::string_view name; short_bytes(name);) {
+      if (name == wanted) {
+        Value value;
+        return any_value(&value, 0) ? std::optional(std::move(value)) : std::nullopt;
+      }
+      if (!any_value(nullptr, 0)) break;
+    }
+    return std::nullopt;
+  }
+
   DecodeError error() const { return error_; }
 
  private:
@@ -166,5 +177,9 @@ Result<Table, DecodeError> decode_table(std::string_view body, int depth) {
 }
 
 bool validate_table(std::string_view body, int depth) { return TableParser(body).table(nullptr, depth); }
+
+std::optional<Value> find_in_table(std::string_view body, std::string_view name) {
+  return TableParser(body).find(name);
+}
 
 }  // namespace warren::amqp

@@ -61,7 +61,12 @@ class RouteSink {
   // A type that can continue later stops when this is true.
   bool is_exhausted() const { return work_.spent(); }
 
+  // Also collects the bindings themselves from now on.
+  void record_bindings(std::vector<const Binding*>& bindings) { bindings_ = &bindings; }
+
   void add(const Binding& binding) {
+    if (bindings_ != nullptr) [[unlikely]]
+      bindings_->push_back(&binding);
     if (binding.queue != nullptr)
       queues_.push_back(binding.queue->definition.ref);
     else
@@ -76,6 +81,7 @@ class RouteSink {
   std::vector<QueueRef>& queues_;
   std::vector<const Exchange*>& exchanges_;
   WorkBudget& work_;
+  std::vector<const Binding*>* bindings_ = nullptr;
   bool in_history_ = false;
 };
 
@@ -120,6 +126,11 @@ class ExchangeType {
   virtual bool route_part(const RoutingInput& input, RouteSink& sink, RouteProgress&) const {
     route(input, sink);
     return true;
+  }
+
+  // Tells an operator why route() does not add this binding.
+  virtual std::string explain_mismatch(const Binding&, const RoutingInput&) const {
+    return "the exchange does not choose this binding for this message";
   }
 
  private:

@@ -171,4 +171,20 @@ bool is_dead_letter_cycle(const Message& dead_letter, std::string_view queue) {
   return false;
 }
 
+std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
+  const Array deaths = deaths_of(properties_of(dead_letter).headers);
+  if (deaths.empty()) return std::nullopt;
+  const Table& death = *deaths.front().get<Table>();
+  std::vector<std::string> keys;
+  add_texts(death.find("routing-keys"), keys);
+  const std::string_view key = keys.empty() ? dead_letter.routing_key() : keys.front();
+  const std::string_view exchange =
+      names_text(death, "exchange") ? *death.find("exchange")->text() : dead_letter.exchange();
+  MessageTraits traits = dead_letter.traits();
+  traits.dead_lettered = false;
+  return RedrivenMessage{*death.find("queue")->text(),
+                         make_message(as_short_string(exchange), as_short_string(key), dead_letter.properties(),
+                                      dead_letter.body(), traits)};
+}
+
 }  // namespace warren::broker

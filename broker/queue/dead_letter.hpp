@@ -1,6 +1,7 @@
 // Builds dead letters and detects cycles (amqp.md 5.6).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,5 +28,14 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
 // Returns whether `queue` must drop a dead letter to end a cycle: the message was dead-lettered there before, and no
 // client has rejected it since.
 bool is_dead_letter_cycle(const Message& dead_letter, std::string_view queue);
+
+// A dead letter on its way back.
+struct RedrivenMessage {
+  std::string queue;   // where it died last
+  MessageRef message;  // with the exchange and routing key that it had there, and with its x-death history
+};
+
+// Returns none if the message has no x-death entry.
+std::optional<RedrivenMessage> make_redriven(const Message& dead_letter);
 
 }  // namespace warren::broker

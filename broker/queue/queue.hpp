@@ -10,6 +10,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/counts/counts.hpp"
+#include "broker/queue/browse/ready_visitor.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/settings.hpp"
@@ -82,6 +83,13 @@ class Queue {
   // The store has read a requested chunk. Messages are missing if it is corrupt. Returns the number of lost messages.
   virtual std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
                                         const Now& now, QueueEffects& effects) = 0;
+  // Visits the ready messages of a level behind a position. Returns false if the visitor has ended the visit.
+  virtual bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const = 0;
+  // Removes those of these messages that are ready, as if they were acked, and returns their number. Requires: they are
+  // ascending, and end_batch() follows.
+  virtual std::size_t remove_ready(Level level, std::span<const Removal> removals, const Now& now,
+                                   QueueEffects& effects) = 0;
+
   // Cheaper than stats().
   virtual QueueDepth depth() const = 0;
   virtual QueueStats stats() const = 0;

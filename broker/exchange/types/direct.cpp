@@ -38,6 +38,11 @@ class DirectExchange final : public ExchangeType {
         for (const Binding& binding : group->bindings) sink.add(binding);
   }
 
+  std::string explain_mismatch(const Binding& binding, const RoutingInput&) const override {
+    const bool has_wildcard = binding.definition.routing_key.find_first_of("*#") != std::string::npos;
+    return has_wildcard ? "the keys differ; only topic exchanges have wildcards" : "the keys differ";
+  }
+
  private:
   // The bindings of one key.
   struct Group {

@@ -1,6 +1,7 @@
 // headers: compares the arguments of a binding with the headers of the message (amqp.md 4.6).
 #include "broker/exchange/types.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -91,16 +92,19 @@ bool same_value(const amqp::Value& wanted, const amqp::Value& header) {
   return amqp::is_equivalent(wanted, header);
 }
 
+bool is_condition(const std::string& argument, std::uint32_t flags) {
+  return (flags & kWithX) != 0 ? argument != kMatchArgument : !argument.starts_with(kExtensionPrefix);
+}
+
+// A void argument only requires that the header exists.
+bool is_met(const amqp::Value& wanted, const amqp::Value* header) {
+  return header != nullptr && (wanted.get<amqp::Void>() != nullptr || same_value(wanted, *header));
+}
+
 bool matches(const BindingDefinition& binding, std::uint32_t flags, const HeaderIndex& headers) {
   const bool any = (flags & kAny) != 0;
-  for (const auto& [name, wanted] : binding.arguments.entries) {
-    const bool counts = (flags & kWithX) != 0 ? name != kMatchArgument : !name.starts_with(kExtensionPrefix);
-    if (!counts) continue;
-    const amqp::Value* header = headers.find(name);
-    // A void argument only requires that the header exists.
-    const bool matched = header != nullptr && (wanted.get<amqp::Void>() != nullptr || same_value(wanted, *header));
-    if (matched == any) return any;
-  }
+  for (const auto& [name, wanted] : binding.arguments.entries)
+    if (is_condition(name, flags) && is_met(wanted, headers.find(name)) == any) return any;
   return !any;
 }
 
@@ -121,6 +125,19 @@ class HeadersExchange final : public ExchangeType {
       sink.spend(1 + binding.definition.arguments.size());
       if (matches(binding.definition, binding.type_data, headers_)) sink.add(binding);
     }
+  }
+
+  std::string explain_mismatch(const Binding& binding, const RoutingInput& input) const override {
+    if ((binding.type_data & kAny) != 0) return "the message has none of the binding's headers with its value";
+    headers_.read(input.headers());
+    for (const auto& [name, wanted] : binding.definition.arguments.entries) {
+      const amqp::Value* header = headers_.find(name);
+      if (!is_condition(name, binding.type_data) || is_met(wanted, header)) continue;
+      if (header == nullptr) return fmt::format("header '{}' is missing", name);
+      return fmt::format("header '{}' is {} ({}), not {} ({})", name, amqp::print(*header), amqp::type_name(*header),
+                         amqp::print(wanted), amqp::type_name(wanted));
+    }
+    return {};
   }
 
  private:

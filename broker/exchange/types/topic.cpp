@@ -1,6 +1,7 @@
 // topic: binding keys are patterns over words (amqp.md 4.5).
 #include "broker/exchange/types.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -86,6 +87,19 @@ class TopicExchange final : public ExchangeType {
       node = &get_or_add_child(*node, words.take());
     node->bindings.push_back(binding);
     ++version_;
+  }
+
+  std::string explain_mismatch(const Binding& binding, const RoutingInput& input) const override {
+    Words key(input.keys().front());
+    int number = 1;
+    for (PatternWords pattern(binding.definition.routing_key); pattern.more(); ++number) {
+      const std::string_view wanted = pattern.take();
+      if (wanted == kAnyWords) return "the rest of the routing key does not match the words behind '#'";
+      if (!key.more()) return "the routing key has too few words";
+      const std::string_view word = key.take();
+      if (wanted != kOneWord && wanted != word) return fmt::format("word {} is '{}', not '{}'", number, word, wanted);
+    }
+    return "the routing key has too many words";
   }
 
   void remove(Binding& binding) override {

@@ -178,4 +178,100 @@ PriorityLevel::MissingMessages PriorityLevel::on_chunk_loaded(Position chunk, Po
   return lost;
 }
 
+// ---- access out of order ----
+
+bool PriorityLevel::visit_behind(Position after, LevelChunks chunks, ReadyVisitor& visitor) const {
+  const auto is_visited = [after](const QueuedMessage& queued) { return queued.position <= after; };
+  const auto visit_ring = [&](const Ring<QueuedMessage>& ring) {
+    for (std::size_t i = ring.partition_point(is_visited); i < ring.size(); ++i)
+      if (!visitor.on_message(ring[i])) return false;
+    return true;
+  };
+  const auto visit_requeued = [&](const QueuedMessage& queued) {
+    const Position position = queued.position;
+    return queued.message ? visitor.on_message(queued)
+                          : visitor.on_paged(chunks.holding(position), {position, position});
+  };
+  if ((requeued_ != nullptr && !requeued_->visit_behind(after, visit_requeued)) || !visit_ring(front_)) return false;
+  for (std::size_t i = cold_.partition_point([after](const ColdRange& run) { return run.last <= after; });
+       i < cold_.size(); ++i) {
+    const ColdRange& run = cold_[i];
+    const bool is_paged = run.state != ColdRange::State::in_memory;
+    if (is_paged && !visitor.on_paged(run.chunk, {std::max(run.first, after + 1), run.last})) return false;
+    for (auto at = std::ranges::partition_point(run.messages, is_visited); at != run.messages.end(); ++at)
+      if (!visitor.on_message(*at)) return false;
+  }
+  return visit_ring(tail_);
+}
+
+PriorityLevel::TakenMessages PriorityLevel::take(std::span<const Removal> removals, LevelChunks chunks) {
+  TakenMessages taken;
+  if (removals.empty()) return taken;
+  if (requeued_ != nullptr) take_requeued(removals, taken);
+  front_bytes_ -= take_from(front_, removals, taken);
+  cold_.erase_if(cold_.partition_point([&](const ColdRange& run) { return run.last < removals.front().position; }),
+                 cold_.partition_point([&](const ColdRange& run) { return run.first <= removals.back().position; }),
+                 [&](ColdRange& run) {
+                   take_from(run, removals, chunks, taken);
+                   return run.count == 0;
+                 });
+  tail_bytes_ -= take_from(tail_, removals, taken);
+  size_ -= taken.messages.size();
+  if (front_.empty()) advance();
+  return taken;
+}
+
+void PriorityLevel::take_requeued(std::span<const Removal> removals, TakenMessages& taken) {
+  for (const Removal& removal : removals) {
+    std::optional<RequeuedMessages::Entry> entry = requeued_->take(removal.position);
+    if (!entry) continue;
+    taken.body_bytes += removal.body_bytes;
+    taken.messages.push_back(std::move(entry->queued));
+  }
+  if (requeued_->empty()) requeued_.reset();
+}
+
+std::size_t PriorityLevel::take_if_listed(QueuedMessage& queued, std::span<const Removal> removals,
+                                          TakenMessages& taken) {
+  if (!std::ranges::binary_search(removals, Position{queued.position}, {}, &Removal::position)) return 0;
+  in_memory_.remove(*queued.message);
+  taken.body_bytes += queued.message->body_bytes();
+  return taken.messages.emplace_back(std::move(queued)).message->footprint_bytes();
+}
+
+std::size_t PriorityLevel::take_from(Ring<QueuedMessage>& ring, std::span<const Removal> removals,
+                                     TakenMessages& taken) {
+  std::size_t bytes = 0;
+  ring.erase_if(
+      ring.partition_point([&](const QueuedMessage& one) { return one.position < removals.front().position; }),
+      ring.partition_point([&](const QueuedMessage& one) { return one.position <= removals.back().position; }),
+      [&](QueuedMessage& queued) {
+        bytes += take_if_listed(queued, removals, taken);
+        return !queued.message;
+      });
+  return bytes;
+}
+
+void PriorityLevel::take_from(ColdRange& run, std::span<const Removal> removals, LevelChunks chunks,
+                              TakenMessages& taken) {
+  if (run.state == ColdRange::State::in_memory) {
+    const std::uint64_t before = taken.body_bytes;
+    for (QueuedMessage& queued : run.messages) take_if_listed(queued, removals, taken);
+    std::erase_if(run.messages, [](const QueuedMessage& queued) { return !queued.message; });
+    run.count = static_cast<std::uint32_t>(run.messages.size());
+    run.body_bytes -= taken.body_bytes - before;
+    return;
+  }
+  for (auto at = std::ranges::lower_bound(removals, run.first, {}, &Removal::position);
+       at != removals.end() && at->position <= run.last; ++at) {
+    if (chunks.holding(at->position) != run.chunk) continue;
+    // The size of a recovered range is an estimate, which must end at zero.
+    const std::uint64_t bytes =
+        --run.count == 0 ? run.body_bytes : std::min<std::uint64_t>(run.body_bytes, at->body_bytes);
+    run.body_bytes -= bytes;
+    taken.body_bytes += bytes;
+    taken.messages.push_back({{}, at->position});
+  }
+}
+
 }  // namespace warren::broker

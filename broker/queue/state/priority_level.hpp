@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -12,8 +13,10 @@
 #include "base/time.hpp"
 #include "base/work_budget.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/browse/ready_visitor.hpp"
 #include "broker/queue/state/queued.hpp"
 #include "broker/queue/state/requeued.hpp"
+#include "broker/queue/storage/chunk_index.hpp"
 
 namespace warren::broker {
 
@@ -32,6 +35,15 @@ struct ColdRange {
   State state = State::paged_out;
   bool has_deadlines = false;  // some messages have one
   std::vector<QueuedMessage> messages = {};
+};
+
+// The chunks of one level.
+struct LevelChunks {
+  const ChunkIndex* index = nullptr;  // null: no message is paged out
+  Level level = 0;
+
+  // Returns the chunk that has a message, or 0.
+  Position holding(Position position) const { return index->find_holding(level, position).value_or(0); }
 };
 
 // The order of delivery is: requeued messages by position, the front, the cold ranges, the tail. Requeued messages are
@@ -61,6 +73,19 @@ class PriorityLevel {
     if (requeued_ != nullptr) totals += requeued_->in_memory();
     return totals;
   }
+
+  // ---- access out of order ----
+
+  // See Queue::visit_ready().
+  bool visit_behind(Position after, LevelChunks chunks, ReadyVisitor& visitor) const;
+
+  struct TakenMessages {
+    std::vector<QueuedMessage> messages;  // ascending; those that were paged out have no content
+    std::uint64_t body_bytes = 0;         // as this level counted them
+  };
+  // Takes those of these messages that are here. Requires: they are ascending, and the caller removes the result from
+  // the chunks.
+  TakenMessages take(std::span<const Removal> removals, LevelChunks chunks);
 
   // ---- paging ----
 
@@ -107,6 +132,11 @@ class PriorityLevel {
     ++size_;
     in_memory_.add(*queued.message);
   }
+  void take_requeued(std::span<const Removal> removals, TakenMessages& taken);
+  // Returns the footprint of the message, or 0 if it is not to be removed.
+  std::size_t take_if_listed(QueuedMessage& queued, std::span<const Removal> removals, TakenMessages& taken);
+  std::size_t take_from(Ring<QueuedMessage>& ring, std::span<const Removal> removals, TakenMessages& taken);
+  void take_from(ColdRange& run, std::span<const Removal> removals, LevelChunks chunks, TakenMessages& taken);
   // Restores the content of requeued messages.
   void on_requeued_loaded(Position chunk, Position chunk_last, std::vector<QueuedMessage>& messages,
                           MissingMessages& lost);

@@ -33,6 +33,14 @@ std::optional<QueuedMessage> ReadyMessages::pop_expired(Instant now) {
   return count_out(levels_->pop_from(*level));
 }
 
+std::vector<QueuedMessage> ReadyMessages::take(std::span<const Removal> removals, LevelChunks chunks) {
+  PriorityLevel::TakenMessages taken = level(chunks.level).take(removals, chunks);
+  size_ -= taken.messages.size();
+  body_bytes_ -= taken.body_bytes;
+  if (levels_ != nullptr) levels_->unmark_if_empty(chunks.level);
+  return std::move(taken.messages);
+}
+
 void ReadyMessages::clear(DroppedMessages* dropped) {
   for (std::size_t number = 0; dropped != nullptr && number < level_count(); ++number)
     dropped->add(std::exchange(level(static_cast<Level>(number)), PriorityLevel()));
@@ -66,7 +74,7 @@ PriorityLevel::MissingMessages ReadyMessages::on_chunk_loaded(Level at, Position
   const PriorityLevel::MissingMessages lost = level(at).on_chunk_loaded(chunk, chunk_last, std::move(messages));
   size_ -= lost.messages;
   body_bytes_ -= lost.body_bytes;
-  if (levels_ != nullptr && level(at).empty()) levels_->occupied[at / 64] &= ~(std::uint64_t{1} << (at % 64));
+  if (levels_ != nullptr) levels_->unmark_if_empty(at);
   return lost;
 }
 
@@ -80,6 +88,10 @@ void ReadyMessages::Levels::mark_occupied(std::size_t level) {
   occupied[level / 64] |= std::uint64_t{1} << (level % 64);
 }
 
+void ReadyMessages::Levels::unmark_if_empty(std::size_t level) {
+  if (by_priority[level].empty()) occupied[level / 64] &= ~(std::uint64_t{1} << (level % 64));
+}
+
 unsigned ReadyMessages::Levels::highest() const {
   unsigned word = 3;
   while (occupied[word] == 0) --word;
@@ -88,7 +100,7 @@ unsigned ReadyMessages::Levels::highest() const {
 
 QueuedMessage ReadyMessages::Levels::pop_from(unsigned level) {
   QueuedMessage queued = by_priority[level].pop();
-  if (by_priority[level].empty()) occupied[level / 64] &= ~(std::uint64_t{1} << (level % 64));
+  unmark_if_empty(level);
   return queued;
 }
 

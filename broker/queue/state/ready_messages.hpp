@@ -59,6 +59,8 @@ class ReadyMessages {
     if (empty()) return kNever;
     return levels_ == nullptr ? single_level_.next_deadline() : levels_->next_deadline();
   }
+  // See PriorityLevel::take().
+  std::vector<QueuedMessage> take(std::span<const Removal> removals, LevelChunks chunks);
   // Removes all messages. `dropped` takes them if it is not null; otherwise this call frees them.
   void clear(DroppedMessages* dropped = nullptr);
 
@@ -89,6 +91,7 @@ class ReadyMessages {
     // Returns the level of a message and marks it as occupied.
     PriorityLevel& occupy_level_of(const Message& message);
     void mark_occupied(std::size_t level);
+    void unmark_if_empty(std::size_t level);
     // Requires: a level is occupied.
     unsigned highest() const;
     QueuedMessage pop_from(unsigned level);

@@ -38,6 +38,16 @@ RequeuedMessages::Entry RequeuedMessages::pop() {
   return entry;
 }
 
+std::optional<RequeuedMessages::Entry> RequeuedMessages::take(Position position) {
+  Page* page = next_page(position / kPagePositions);
+  const auto place = static_cast<unsigned>(position % kPagePositions);
+  if (page == nullptr || page->number != position / kPagePositions || (page->occupied >> place & 1) == 0)
+    return std::nullopt;
+  Entry entry = take(*page, place);
+  reindex(*page);
+  return entry;
+}
+
 RequeuedMessages::Entry RequeuedMessages::take(Page& page, unsigned place) {
   Entry entry = std::exchange(page.entries[place], {});
   const std::uint32_t bit = std::uint32_t{1} << place;

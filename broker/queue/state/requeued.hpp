@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,11 @@ class RequeuedMessages {
   // Returns the message with the lowest position. Requires: not empty.
   const Entry& head() const { return lowest(first_page()); }
   Entry pop();
+  // Removes the message at this position, if there is one.
+  std::optional<Entry> take(Position position);
+  // Calls visit(const QueuedMessage&) for the messages behind a position, ascending. Returns false as soon as it does.
+  template <class Visit>
+  bool visit_behind(Position after, Visit&& visit) const;
 
   // Returns the last position of the front: the head and the next messages, about `bytes`. Consumers need the front in
   // memory, so only the front is read ahead, and only later messages are paged out. Requires: not empty.
@@ -175,6 +181,16 @@ void RequeuedMessages::for_each_paged(Visit&& visit) const {
   for (const Page* page = next_page(0); page != nullptr; page = next_page(page->number + 1))
     for (std::uint32_t paged = page->occupied & ~page->in_memory; paged != 0; paged &= paged - 1)
       visit(Position{page->entries[lowest_bit(paged)].queued.position});
+}
+
+template <class Visit>
+bool RequeuedMessages::visit_behind(Position after, Visit&& visit) const {
+  for (const Page* page = next_page(after / kPagePositions); page != nullptr; page = next_page(page->number + 1))
+    for (std::uint32_t left = page->occupied; left != 0; left &= left - 1)
+      if (const QueuedMessage& queued = page->entries[lowest_bit(left)].queued;
+          queued.position > after && !visit(queued))
+        return false;
+  return true;
 }
 
 }  // namespace warren::broker

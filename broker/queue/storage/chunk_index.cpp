@@ -88,6 +88,14 @@ std::uint32_t ChunkIndex::live_count(Level level, Position first) const {
   return found == chunks_.end() ? 0 : found->second.live;
 }
 
+std::uint32_t ChunkIndex::live_count(Level level, Position first, Position from, Position to) const {
+  const auto found = chunks_.find(ChunkStart{level, first});
+  if (found == chunks_.end()) return 0;
+  std::uint32_t live = 0;
+  for (Position position = from; position <= to; ++position) live += !found->second.removed.test(position - first);
+  return live;
+}
+
 std::optional<Position> ChunkIndex::next_first(Level level, Position position) const {
   const auto after = chunks_.upper_bound(ChunkStart{level, position});
   if (after == chunks_.end() || after->first.first != level) return std::nullopt;

@@ -67,6 +67,8 @@ class ChunkIndex {
   Position last_of(Level level, Position first) const;
   // Returns the number of messages left in a chunk, or 0 if the chunk does not exist.
   std::uint32_t live_count(Level level, Position first) const;
+  // Counts only the messages at from..to. Requires: the chunk spans them.
+  std::uint32_t live_count(Level level, Position first, Position from, Position to) const;
   // Returns the first position of the next chunk of the level that begins above this position.
   std::optional<Position> next_first(Level level, Position position) const;
 

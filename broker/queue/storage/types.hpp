@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -59,14 +60,18 @@ struct ChunkMeta {
       {};  // in recovery, if changed: `removed` as the store has it; not stored
 };
 
-// A request to read a chunk. The result goes to Queue::loaded(), unless it is for a mirror, a digest or a replay.
+struct MessageFilter;
+
+// A request to read a chunk. The result goes to Queue::on_chunk_loaded(), unless the request names another purpose.
 struct ChunkRequest {
   QueueRef queue;
   Level level = 0;
   Position first = 0;
-  NodeId for_mirror = {};   // the node of the mirror that needs the messages
-  bool for_digest = false;  // to compare the queue with its mirrors
-  bool for_replay = false;  // to publish divergent messages again
+  NodeId for_mirror = {};                            // the node of the mirror that needs the messages
+  bool for_digest = false;                           // to compare the queue with its mirrors
+  bool for_replay = false;                           // to publish divergent messages again
+  std::uint64_t for_scan = 0;                        // the id of the MessageScan
+  std::shared_ptr<const MessageFilter> filter = {};  // other messages are left out; null: none is
 };
 
 // The store's metadata for a queue.

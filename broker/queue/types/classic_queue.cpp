@@ -187,6 +187,20 @@ std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const s
   return lost;
 }
 
+bool ClassicQueue::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
+  return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, visitor);
+}
+
+std::size_t ClassicQueue::remove_ready(Level level, std::span<const Removal> removals, const Now& now,
+                                       QueueEffects& effects) {
+  const std::vector<QueuedMessage> taken = messages_.ready().take(removals, {messages_.chunks(), level});
+  for (const QueuedMessage& queued : taken)
+    queued.message ? messages_.remove(queued) : messages_.remove_paged(level, queued.position);
+  // The next message may have been behind paged-out ones.
+  deliver_ready(now, effects);
+  return taken.size();
+}
+
 MessageBreakdown ClassicQueue::breakdown() const {
   const MessageTotals ready = messages_.ready().in_memory();
   MessageBreakdown found{.ready_in_memory = ready.messages,

@@ -43,6 +43,9 @@ class ClassicQueue final : public Queue {
   bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override;
   std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
                                 QueueEffects& effects) override;
+  bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const override;
+  std::size_t remove_ready(Level level, std::span<const Removal> removals, const Now& now,
+                           QueueEffects& effects) override;
   QueueDepth depth() const override {
     return {messages_.ready().size(), messages_.unacked().size() + messages_.unconfirmed_dead()};
   }

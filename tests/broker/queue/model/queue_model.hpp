@@ -52,6 +52,9 @@ class QueueModel {
   std::string check_durable_events(const std::vector<AddressedEvent>& events);
   // Checks the events after a chunk was loaded: replies to waiting gets, and deliveries that had to wait.
   std::string check_loaded(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
+  // Checks the events after these ready messages were removed out of order.
+  std::string check_removed(Level level, std::span<const Removal> removals, Instant now,
+                            const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
   std::string check_tick(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
   // Accepts that deliveries and replies to gets come later, because messages may be paged out.
   void allow_delays(bool patient) { allows_delays_ = patient; }

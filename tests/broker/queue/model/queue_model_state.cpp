@@ -52,4 +52,12 @@ std::string QueueModel::check_durable_events(const std::vector<AddressedEvent>& 
   return finish_check();
 }
 
+std::string QueueModel::check_removed(Level level, std::span<const Removal> removals, Instant now,
+                                      const std::vector<AddressedEvent>& events, DeadLetters& dead_letters) {
+  start_check(now, events, dead_letters);
+  for (const Removal& removal : removals) ready_.erase({-level, removal.position});
+  deliver_ready();
+  return finish_check();
+}
+
 }  // namespace warren::broker::testing

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/queue/browse/message_scan.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 
 namespace warren::broker::testing {
@@ -51,7 +52,7 @@ std::string RandomQueueRun::run(int steps) {
 std::string RandomQueueRun::step() {
   model_.allow_delays(storage_mode_ != QueueStorageMode::in_memory);
   batch_ended_ = rng_.one_in(4);
-  std::string wrong = batch_ended_ ? end_batch() : run_command();
+  std::string wrong = batch_ended_ ? end_batch() : rng_.one_in(25) ? scan_and_remove() : run_command();
   if (wrong.empty() && storage_mode_ != QueueStorageMode::in_memory)
     wrong = rng_.one_in(10) ? finish_disk_work() : step_disk();
   if (wrong.empty()) wrong = model_.compare(queue_);
@@ -69,6 +70,36 @@ std::string RandomQueueRun::run_command() {
   // The controller rejects the deletion at once.
   if (deletes) step_one(queue_, AbortDelete{}, now_, effects_);
   return model_.check_command(copy, now_.instant_ms, events_, dead_letters_);
+}
+
+std::string RandomQueueRun::scan_and_remove() {
+  const auto level = static_cast<Level>(rng_.below(queue_.messages().levels()));
+  std::vector<Removal> removals;
+  auto expected = model_.ready().begin();
+  MessageScan scan(1, queue_, {});
+  while (!scan.is_finished()) {
+    WorkBudget work;
+    work.refill(1 + static_cast<std::int64_t>(rng_.below(100)));
+    std::vector<ChunkRequest> loads;
+    scan.step(queue_, work, loads);
+    for (const ChunkRequest& load : loads) scan.on_chunk_loaded(queue_, load, disk_.read_chunk(load));
+    while (const std::optional<FoundMessage> found = scan.take()) {
+      const auto [at, position] = found->place;
+      if (expected == model_.ready().end() || (expected++)->first != QueueModel::ReadyKey(-at, position))
+        return "a scan finds another message";
+      if (!is_ready_at(queue_, found->place)) return "a found message is not ready";
+      if (at == level && rng_.one_in(3)) removals.push_back({position, found->message->body_bytes()});
+    }
+  }
+  if (expected != model_.ready().end() || scan.scanned() != model_.ready().size()) return "a scan misses messages";
+  const std::size_t ready = removals.size();
+  for (const auto& [position, unacked] : model_.unacked()) removals.push_back({position, 1});  // must stay
+  std::ranges::sort(removals, {}, &Removal::position);
+  events_.clear();
+  if (queue_.remove_ready(level, removals, now_, effects_) != ready) return "another number of messages is removed";
+  for (const Removal& removal : removals)
+    if (is_ready_at(queue_, {level, removal.position})) return "a removed message is ready";
+  return model_.check_removed(level, removals, now_.instant_ms, events_, dead_letters_);
 }
 
 // Ends the batch, and sometimes lets time pass.

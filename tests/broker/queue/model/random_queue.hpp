@@ -38,6 +38,8 @@ class RandomQueueRun {
 
  private:
   std::string run_command();
+  // Compares a scan with the model, and removes some of its results.
+  std::string scan_and_remove();
   std::string end_batch();
   std::string step_disk();
   std::string load_chunk();

@@ -1,0 +1,67 @@
+#include "broker/queue/browse/message_filter.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstring>
+#include <optional>
+
+#include "amqp/properties.hpp"
+
+namespace warren::broker {
+namespace {
+
+using amqp::PropertiesView;
+
+constexpr std::pair<std::string_view, std::string_view PropertiesView::*> kSearchedProperties[] = {
+    {"message_id", &PropertiesView::message_id},
+    {"correlation_id", &PropertiesView::correlation_id},
+    {"type", &PropertiesView::type},
+    {"app_id", &PropertiesView::app_id},
+    {"user_id", &PropertiesView::user_id},
+    {"content_type", &PropertiesView::content_type}};
+
+bool is_printed_as(const amqp::Value& value, std::string_view text) {
+  if (const std::string* bytes = value.text()) return *bytes == text;
+  if (const auto* array = value.get<amqp::ByteArray>()) return array->bytes == text;
+  if (const auto number = amqp::as_integer(value)) return fmt::format_int(*number).c_str() == text;
+  return amqp::print(value) == text;
+}
+
+bool meets(const PropertiesView& properties, const HeaderCondition& wanted) {
+  for (const auto& [name, member] : kSearchedProperties)
+    if (name == wanted.name && !wanted.value.empty() && properties.*member == wanted.value) return true;
+  const std::optional<amqp::Value> value = amqp::find_in_table(properties.headers, wanted.name);
+  return value && is_printed_as(*value, wanted.value);
+}
+
+std::optional<std::uint64_t> time_of(const PropertiesView& properties) {
+  const std::optional<amqp::Value> header = amqp::find_in_table(properties.headers, "x-death");
+  const amqp::Array* deaths = header ? header->get<amqp::Array>() : nullptr;
+  const amqp::Table* newest = deaths == nullptr || deaths->empty() ? nullptr : deaths->front().get<amqp::Table>();
+  const amqp::Value* time = newest == nullptr ? nullptr : newest->find("time");
+  if (time != nullptr && time->get<amqp::Timestamp>() != nullptr) return time->get<amqp::Timestamp>()->seconds;
+  return properties.has(amqp::Property::timestamp) ? std::optional(properties.timestamp) : std::nullopt;
+}
+
+// Unlike std::string_view::find, memmem takes linear time for every input.
+bool has_part(std::string_view text, std::string_view part) {
+  return part.empty() || (!text.empty() && ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr);
+}
+
+}  // namespace
+
+bool MessageFilter::matches(std::string_view key, std::string_view properties, std::string_view body) const {
+  if (!routing_key.empty() && key != routing_key) return false;
+  const bool needs_time = before_s != 0 || since_s != 0;
+  PropertiesView view;
+  if ((needs_time || !headers.empty()) && !amqp::scan_properties(properties, view)) return false;
+  if (!std::ranges::all_of(headers, [&](const HeaderCondition& wanted) { return meets(view, wanted); })) return false;
+  if (needs_time) {
+    const std::optional<std::uint64_t> time = time_of(view);
+    if (!time || *time < since_s || (before_s != 0 && *time >= before_s)) return false;
+  }
+  return has_part(body, body_text);
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,36 @@
+#include "broker/queue/browse/message_filter.hpp"
+
+#include <doctest/doctest.h>
+
+#include "amqp/properties.hpp"
+
+namespace warren::message_filter_test {
+
+using namespace warren::broker;
+
+bool passes(const MessageFilter& filter, const amqp::Properties& properties) {
+  ByteBuffer raw;
+  amqp::encode_properties(properties, raw);
+  return filter.matches("key", raw.view(), "some body");
+}
+
+TEST_CASE("a message must meet every condition of a filter") {
+  const amqp::Properties order{
+      .has_headers = true, .headers = {{{"tenant", "acme"}, {"n", std::int16_t{42}}}}, .message_id = "m1"};
+  CHECK(passes({}, {}));
+  CHECK(passes({{{"n", "42"}, {"tenant", "acme"}, {"message_id", "m1"}}, "key", "e b"}, order));
+  CHECK_FALSE(passes({{{"n", "42"}, {"tenant", "acm"}}}, order));
+  CHECK_FALSE(passes({{{"type", ""}}}, order));
+  CHECK_FALSE(passes({.routing_key = "ke"}, order));
+  CHECK_FALSE(passes({.body_text = "bodyx"}, order));
+}
+
+TEST_CASE("the age of a message is that of its death, or of its timestamp, or unknown") {
+  const amqp::Array deaths{amqp::Value(amqp::Table{{{"time", amqp::Timestamp{200}}}})};
+  CHECK(passes({.before_s = 101, .since_s = 100}, {.timestamp = 100}));
+  CHECK_FALSE(passes({.before_s = 100}, {.timestamp = 100}));
+  CHECK(passes({.since_s = 150}, {.has_headers = true, .headers = {{{"x-death", deaths}}}, .timestamp = 100}));
+  CHECK_FALSE(passes({.before_s = 100}, {}));
+}
+
+}  // namespace warren::message_filter_test
