@@ -256,9 +256,16 @@ IoResult FileStore::commit(const StoreBatch& batch) {
     apply(entries.view().substr(kBatchHeaderBytes, payload_bytes), added);
   }
   // The batch has replaced these bodies, or did not store them.
-  for (const BodyLocation& location : added) body_file_.release(location);
+  for (const BodyLocation& location : added) pinned_ ? pinned_->push_back(location) : body_file_.release(location);
   reusable_bytes_.store(body_file_.reusable_bytes(), std::memory_order_relaxed);
   return outcome;
+}
+
+void FileStore::unpin_bodies() {
+  if (!pinned_) return;
+  for (const BodyLocation& location : *pinned_) body_file_.release(location);
+  pinned_.reset();
+  reusable_bytes_.store(body_file_.reusable_bytes(), std::memory_order_relaxed);
 }
 
 IoResult FileStore::append(ByteBuffer& entries) {

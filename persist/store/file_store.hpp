@@ -44,6 +44,11 @@ class FileStore final : public Store {
   Result<std::uint64_t, IoError> scan(StoreTable table, std::string_view from, const Visit& visit) override;
   IoResult scan_keys(StoreTable table, std::string_view from, const VisitKey& visit) override;
 
+  // Between the two calls no body that exists at the first one is overwritten, so that the file can be copied while
+  // commits continue. Requires: on the thread that commits.
+  void pin_bodies() { pinned_.emplace(); }
+  void unpin_bodies();
+
   // Space that later commits can use without taking more of the disk. Callable from any thread.
   std::uint64_t reusable_bytes() const { return reusable_bytes_.load(std::memory_order_relaxed); }
   // Damage that open() found, and what it did, for the log.
@@ -70,6 +75,7 @@ class FileStore final : public Store {
   FileStoreSettings settings_;
   Rng salts_;
   BodyFile body_file_;
+  std::optional<std::vector<BodyLocation>> pinned_;  // erased, and not released yet
   IndexLogState log_state_;
   std::optional<IndexLogWriter> log_;  // none: the next commit must write a new log first
   std::uint64_t log_room_ = 0;         // allocated in the current log beyond its first entries

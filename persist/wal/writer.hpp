@@ -87,6 +87,8 @@ class WalWriter {
   // durable and not below `number`.
   void recycle_before(SegmentNumber number);
   std::size_t live_segments() const { return live_.size(); }
+  // The segments that recovery may need, ordered by number.
+  const std::vector<SegmentFile>& live_files() const { return live_; }
   std::uint64_t live_bytes() const;
 
   // A file to create in advance with make() on any thread; its result goes to add_preallocated().

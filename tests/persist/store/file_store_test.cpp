@@ -32,6 +32,18 @@ TEST_CASE("committed values exist after the store is opened again") {
   CHECK(read_value(*store, StoreTable::queues, "queue") == "(none)");
 }
 
+TEST_CASE("the space of a pinned body is not reused until it is unpinned") {
+  MemoryFolder folder;
+  const auto store = open_store(folder);
+  const StoreContent content{{{StoreTable::bodies, "a"}, random_bytes(8192, 1)}};
+  REQUIRE(store->commit(batch_of(content)).ok());
+  store->pin_bodies();
+  REQUIRE(store->commit(batch_of(content)).ok());
+  CHECK(store->reusable_bytes() == 0);
+  store->unpin_bodies();
+  CHECK(store->reusable_bytes() == 8192);
+}
+
 TEST_CASE("the last put to a key in a batch wins, and erases are applied before puts") {
   MemoryFolder folder;
   const auto store = open_store(folder);

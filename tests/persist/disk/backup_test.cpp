@@ -1,0 +1,48 @@
+#include "persist/disk/backup.hpp"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <fstream>
+#include "tests/persist/disk/temporary_folder.hpp"
+
+namespace warren::backup_test {
+
+using namespace warren::persist;
+
+struct BackupFixture {
+  BackupFixture() {
+    std::filesystem::create_directories(data + "/journal");
+    std::ofstream(data + "/journal/0.0") << "abcd";
+    auto writer = BackupWriter::create(data, backup, is_cancelled);
+    REQUIRE((writer && writer->add("journal/0.0", 2) && !check_backup(backup) && writer->finish()));
+  }
+
+  TemporaryFolder temporary;
+  std::atomic<bool> is_cancelled = false;
+  const std::string data = temporary.path() + "/data", backup = temporary.path() + "/backup",
+                    target = temporary.path() + "/target";
+};
+
+TEST_CASE_FIXTURE(BackupFixture, "a restored file has its valid bytes, and zeros behind them") {
+  REQUIRE(restore_backup(backup, target).ok());
+  std::string text;
+  std::ifstream(target + "/journal/0.0") >> text;
+  CHECK(text == std::string("ab\0\0", 4));
+}
+
+TEST_CASE_FIXTURE(BackupFixture, "neither a backup nor a restore overwrites data") {
+  CHECK_FALSE(BackupWriter::create(data, backup, is_cancelled).ok());
+  CHECK_FALSE(BackupWriter::create(data, data + "/store", is_cancelled).ok());
+  CHECK_FALSE(restore_backup(backup, data).ok());
+}
+
+TEST_CASE_FIXTURE(BackupFixture, "nothing of a damaged backup is restored") {
+  SUBCASE("a changed file") { std::ofstream(backup + "/journal/0.0") << "abcd"; }
+  SUBCASE("a cut manifest") { std::ofstream(backup + "/manifest") << "warren-backup 1\n"; }
+  SUBCASE("a foreign file") { std::ofstream(backup + "/manifest") << "warren-backup 1\n../x 0 0\nend\n"; }
+  CHECK(restore_backup(backup, target).error().kind == IoErrorKind::corrupt);
+  CHECK_FALSE(std::filesystem::exists(target + "/journal"));
+}
+
+}  // namespace warren::backup_test
