@@ -15,6 +15,7 @@ manage_words_sources = files(
   'protocol/topology_operations.cpp',
   'protocol/operation.cpp',
   'protocol/request.cpp',
+  'protocol/inspection_operations.cpp',
 )
 manage_words_lib = static_library('manage-words', manage_words_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [base_dep, boost_json])
 manage_words_dep = declare_dependency(link_with: manage_words_lib, dependencies: [base_dep, boost_json])
@@ -26,6 +27,8 @@ manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), i
 manage_http_dep = declare_dependency(link_with: manage_http_lib, dependencies: manage_words_dep)
 
 manage_socket_dep = declare_dependency(link_with: manage_socket_lib, dependencies: base_dep)
+
+subdir('web')
 
 manage_sources = files(
   'client/amqp_task.cpp',
@@ -91,6 +94,16 @@ manage_sources = files(
   'metrics/metric_samples.cpp',
   'metrics/metric_table.cpp',
   'metrics/scrape_request.cpp',
+  'doctor/cluster_report.cpp',
+  'doctor/cluster_rules.cpp',
+  'doctor/definition_rules.cpp',
+  'doctor/doctor_handlers.cpp',
+  'doctor/node_rules.cpp',
+  'doctor/problem.cpp',
+  'doctor/queue_rules.cpp',
+  'messages/inspection_handlers.cpp',
+  'messages/message_arguments.cpp',
+  'messages/route_explanation.cpp',
 )
-manage_lib = static_library('manage', manage_sources, include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: [broker_dep, manage_words_dep, manage_http_dep])
-manage_dep = declare_dependency(link_with: manage_lib, dependencies: [broker_dep, manage_words_dep, manage_http_dep])
+manage_lib = static_library('manage', manage_sources, include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: [broker_dep, manage_words_dep, manage_http_dep, web_dep])
+manage_dep = declare_dependency(link_with: manage_lib, dependencies: [broker_dep, manage_words_dep, manage_http_dep, web_dep])

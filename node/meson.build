@@ -98,6 +98,9 @@ node_sources = files(
   'storage/recovery.cpp',
   'wire/batch_codec.cpp',
   'settings/effective_settings.cpp',
+  'events/timeline.cpp',
+  'messages/message_inspector.cpp',
+  'messages/message_job.cpp',
 )
 node_lib = static_library('node', node_sources, include_directories: root_include, cpp_pch: 'pch/node.hpp', dependencies: [broker_dep, mirror_dep, manage_dep,
   cluster_dep, persist_dep])

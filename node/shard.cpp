@@ -87,10 +87,9 @@ void Shard::on(Tick&) {
       sessions_.tick(SessionId(timer.number));
   }
   sessions_.run_turns();
-  if (!queues_.has_dropped()) return;
-  WorkBudget work;
-  work.refill(settings_.step_units / 4);  // the rest of the step is for clients
-  queues_.free_dropped(work);
+  const SessionRef inspector{MessageInspector::kPublisher, settings_.identity.self, settings_.shard};
+  queries_.messages().step({catalog(), queues_, inspector, now_, is_congested(), host_effects()});
+  queues_.free_dropped(settings_.step_units / 4);  // the rest of the step is for clients
 }
 
 void Shard::on(ResourceUsage& input) {
@@ -133,6 +132,7 @@ void Shard::on(StoreJobDone& input) {
 void Shard::on(ChunkReply& input) {
   const bool damaged = input.error && input.error->kind == persist::IoErrorKind::corrupt;
   if (input.error && !damaged) return store_scheduler_.on_read_failed(input.load);
+  if (input.load.for_scan != 0) return queries_.messages().on_chunk_loaded(input, queues_);
   if (input.load.for_replay)
     return reconciler_.discarded().replay().on_chunk_loaded(input.load, input.messages, now_.instant_ms);
   const std::uint32_t lost = queues_.on_chunk_loaded(input, now_, host_effects());
@@ -186,11 +186,11 @@ void Shard::collect_controller_effects(ShardEffects& effects) {
 
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
-  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped() || queries_.is_listing()) return now;
+  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped()) return now;
   const DiscardedGeneration& discarded = reconciler_.discarded();
-  Instant next =
-      std::min({timers_.next_ms(), store_scheduler_.deadline(now), discarded.deadline(), order_barriers_.deadline(),
-                queues_.dead_letter_publisher().deadline(), shard_sender_.lanes().deadline(now)});
+  Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), discarded.deadline(),
+                           order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
+                           shard_sender_.lanes().deadline(now), queries_.deadline(now)});
   if (controller_) next = std::min(next, controller_->controller().deadline());
   if (!discarded.replay().idle() && !discarded.is_pending())
     next = std::min(next, std::max(discarded.replay().deadline(), now + kReplayRetry_ms));

@@ -7,6 +7,17 @@
 #include "node/shard.hpp"
 
 namespace warren::node {
+namespace {
+
+std::vector<NodeId> running_but_unreachable(const broker::Catalog& catalog, const cluster::FailureDetector& detector) {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.running && detector.is_unreachable(node.id)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+}  // namespace
 
 // ---- effects of the controller ----
 
@@ -25,6 +36,7 @@ bool Shard::apply_controller_effects() {
     if (const broker::QueueDefinition* queue = catalog().queue(id))
       pending_.queue_commands.push_back({queue->ref, broker::AbortDelete{}});
   for (LogLine& line : effects.log_lines) pending_.log.push_back(std::move(line));
+  for (const NodeEvent& event : effects.node_events) queries_.timeline().add(event, now_);
   for (NodeEvent& event : effects.node_events) publishers_.add(std::move(event));
   if (controller_->take_nodes_changed()) {
     controller.on_nodes_changed(now_.instant_ms);
@@ -70,11 +82,7 @@ void Shard::replace_catalog(const broker::CatalogImage& image) {
 void Shard::apply_peer_status() {
   if (!controller_) return;
   const Controller& controller = controller_->controller();
-  std::vector<NodeId> unreachable;
-  catalog().for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.running && controller.detector().is_unreachable(node.id)) unreachable.push_back(node.id);
-  });
-  shard_sender_.announce_unreachable(unreachable);
+  shard_sender_.announce_unreachable(running_but_unreachable(catalog(), controller.detector()));
   if (sessions_.totals().set_peers(controller.peer_connections())) share_connections();
   set_unavailable_nodes(controller.unavailable_nodes(now_.instant_ms));
   const std::uint8_t alarms = controller.peer_alarms();
@@ -153,6 +161,7 @@ void Shard::execute(const PublishChanges& action) {
   if (action.command) shard_sender_.broadcast(*action.command);
   publishers_.history().apply_changes(action.changes);
   pending_.add_log(change_log_lines(catalog(), action.changes, settings_.identity.self));
+  if (serving()) queries_.timeline().add(catalog(), action.changes, now_);
   if (action.user) publishers_.events().emit(action.changes, *action.user, now_);
 }
 

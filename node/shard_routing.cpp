@@ -149,6 +149,8 @@ bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
   } else if (to == OrderBarriers::kRequester) {
     order_barriers_.on_reply(event);
     release_barriers();
+  } else if (to == MessageInspector::kPublisher) {
+    queries_.messages().on_reply(event);
   } else if (to == broker::kDeadLetterSession) {
     queues_.dead_letter_publisher().on_reply(event, now_.instant_ms, pending_.queue_commands);
   } else {

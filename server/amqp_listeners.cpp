@@ -78,6 +78,7 @@ void AmqpListeners::add_listener(asio::io_context& context, const AmqpListener::
 
 void AmqpListeners::open() {
   is_open_ = true;
+  is_suspended_ = false;
   for (const std::unique_ptr<AmqpListener>& listener : listeners_) listener->open();
 }
 
@@ -88,6 +89,7 @@ void AmqpListeners::close() {
 }
 
 void AmqpListeners::suspend() {
+  is_suspended_ = true;
   for (const std::unique_ptr<AmqpListener>& listener : listeners_) listener->close();
 }
 

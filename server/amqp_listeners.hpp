@@ -31,6 +31,8 @@ class AmqpListeners {
   // Between them, an open listener rejects new clients. Connected ones stay.
   void suspend();
   void resume();
+  // Callable from any thread.
+  bool is_suspended() const { return is_suspended_; }
   // Reads the TLS files again, for new connections.
   void reload_certificates();
   // Clients are rejected, because no file descriptors are left for them.
@@ -57,6 +59,7 @@ class AmqpListeners {
   std::vector<std::unique_ptr<AmqpListener>> listeners_;
   std::atomic<std::size_t> next_shard_ = 0;
   bool is_open_ = false;  // or suspended
+  std::atomic<bool> is_suspended_ = false;
 };
 
 }  // namespace warren::server

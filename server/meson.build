@@ -61,6 +61,7 @@ server_sources = files(
   'disk/shard_disk.cpp',
   'shard_thread.cpp',
   'disk/disk_thread.cpp',
+  'disk/backup_runner.cpp',
 )
 server_lib = static_library('server', server_sources, include_directories: root_include, cpp_pch: 'pch/server.hpp', dependencies: [node_dep, manage_dep,
   manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads, ssl, zlib])

@@ -121,7 +121,8 @@ node::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards) 
   of_shard.keeps_history = settings_.keeps_history;
   of_shard.controller.detector = {settings_.cluster.heartbeat_ms, settings_.cluster.down_after_ms};
   of_shard.controller.ended_after_ms = settings_.cluster.ended_after_s * 1000;
-  of_shard.controller.status = {0, WARREN_VERSION, listeners()};
+  of_shard.controller.status = {
+      .version = WARREN_VERSION, .listeners = listeners(), .feature_level = manage::kFeatureLevel};
   of_shard.controller.partition = settings_.cluster.partition;
   of_shard.controller.definition_limits = settings_.definition_limits;
   of_shard.stalled_after_ms = settings_.cluster.publish_timeout_ms;
@@ -162,6 +163,11 @@ ProcessControl Server::process_control() {
     asio::post(context_, [this, command = std::move(command), answer = std::move(answer)] {
       asio::post(threads_.front()->context(),
                  [answer, reply = process_commands_->run(command)]() mutable { answer(std::move(reply)); });
+    });
+  };
+  process.write_backup = [this](std::string folder, std::function<void(manage::NodeReply)> answer) {
+    disk_->backups().start(std::move(folder), threads_, [this, answer = std::move(answer)](manage::NodeReply reply) {
+      asio::post(threads_.front()->context(), [answer, reply = std::move(reply)] { answer(reply); });
     });
   };
   return process;
@@ -270,6 +276,7 @@ manage::ProcessStatus Server::process_status() const {
   for (const node::ListenerInfo& listener : listeners())
     facts.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   facts.connection_limit = settings_.session.connection_max;
+  facts.has_suspended_listeners = amqp_listeners_->is_suspended();
   facts.target_cluster_size = settings_.cluster.target_size;
   for (const manage::Listener& listener : facts.listeners)
     if (const TlsServer* tls = tls_of(listener)) facts.certificates.push_back(tls->expiries(listener));
@@ -300,9 +307,11 @@ Server::StopReason Server::run() {
 void Server::set_serving(bool on) {
   if (stop_.has_begun) return;
   is_serving_ = on;
+  if (on) disk_->finish_restore();
   if (on && file_import_ != FileImportState::done) return import_files();
   // A witness votes, but serves no clients.
   if (identity_.kind != broker::NodeKind::witness) on ? amqp_listeners_->open() : amqp_listeners_->close();
+  if (on && identity_.kind == broker::NodeKind::witness) notify_service_manager("READY=1");
   // Tools wait for this line, whose words are RabbitMQ's.
   if (on) log("Server startup complete; 0 plugins started.");
 }

@@ -47,6 +47,7 @@ class ShardThread final : public SessionThread {
   boost::asio::io_context& context() { return context_; }
   DiskCalls& disk_calls() { return disk_calls_; }
   const node::Shard& shard() const { return shard_; }
+  const persist::WalWriter& wal() const { return disk_.wal(); }
 
   void run_input(node::ShardInput input) override;
   void on_closed(SessionId session) override;

@@ -202,6 +202,8 @@ light_test_sources = files(
   'server/transport/tls_names_test.cpp',
   'server/transport/tls_server_test.cpp',
   'server/transport/tls_session_test.cpp',
+  'manage/protocol/inspection_operations_test.cpp',
+  'persist/disk/backup_test.cpp',
 )
 broker_test_sources = files(
   'broker/catalog/assignment/assigner_invariants_test.cpp',
@@ -317,6 +319,14 @@ broker_test_sources = files(
   'mirror/rate_limiter_test.cpp',
   'mirror/replicator_test.cpp',
   'mirror/verification_test.cpp',
+  'broker/queue/browse/message_filter_test.cpp',
+  'broker/queue/browse/message_scan_test.cpp',
+  'manage/messages/message_arguments_test.cpp',
+  'manage/messages/route_explanation_test.cpp',
+  'manage/messages/inspection_handlers_test.cpp',
+  'manage/doctor/problem_test.cpp',
+  'manage/doctor/cluster_report_test.cpp',
+  'manage/doctor/doctor_handlers_test.cpp',
 )
 node_test_sources = files(
   'node/controller/members/announcements_test.cpp',
@@ -425,6 +435,9 @@ node_test_sources = files(
   'node/storage/store_scheduler_test.cpp',
   'node/storage/wal_tracker_test.cpp',
   'node/wire/batch_codec_test.cpp',
+  'node/messages/message_job_test.cpp',
+  'node/messages/message_inspector_test.cpp',
+  'node/events/timeline_test.cpp',
 )
 
 # These folders list their own sources and tests.

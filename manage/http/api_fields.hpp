@@ -95,6 +95,8 @@ inline constexpr ApiField kQueueFields[] = {{"name", "name"},
                                             {"consumer_capacity", "consumer_capacity"},
                                             {"consumer_utilisation", "consumer_utilisation"},
                                             {"memory", "memory"},
+                                            {"slave_nodes", "slave_nodes", nullptr, true},
+                                            {"synchronised_slave_nodes", "synchronised_slave_nodes", nullptr, true},
                                             {"message_stats", "message_stats"}};
 
 inline constexpr ApiField kConnectionFields[] = {{"name", "name"},

@@ -51,6 +51,18 @@ std::vector<WantedValue> wanted_values(const Operation& operation) {
   return wanted;
 }
 
+// Returns a name in the request that would be ignored.
+std::optional<std::string> find_ignored(const ApiRequest& request, const std::vector<WantedValue>& wanted) {
+  const auto find = [&](std::string name) {
+    std::ranges::replace(name, '-', '_');
+    return std::ranges::find(wanted, name, &WantedValue::name);
+  };
+  // The server adds "reason" to every body.
+  for (const auto& [name, value] : request.body)
+    if (name != "reason" && find(std::string(name)) == wanted.end()) return std::string(name);
+  return request.query.empty() ? std::nullopt : std::optional("?" + request.query.begin()->first);
+}
+
 }  // namespace
 
 JsonList list_from(const JsonValue& value) {
@@ -110,6 +122,8 @@ std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view cont
 Result<AdminRequest, AdminError> operation_request(const ApiRequest& request) {
   const Operation& operation = *find_operation(request.route->operation);
   AdminRequest found{std::string(operation.name), {}};
+  if (const auto ignored = request.route->is_strict ? find_ignored(request, wanted_values(operation)) : std::nullopt)
+    return AdminError{fmt::format("unknown argument '{}'", *ignored), kUsage, "bad_argument", {}};
   std::string missing;
   for (const WantedValue& wanted : wanted_values(operation)) {
     std::string with_dashes(wanted.api_name.empty() ? wanted.name : wanted.api_name);

@@ -16,6 +16,7 @@ struct HttpResponse {
   std::string_view content_type = "application/json";
   bool asks_for_login = false;  // a browser asks the user for name and password
   std::string file_name = {};   // under which a browser saves the body; empty: it shows the body
+  bool is_immutable = false;    // browsers may keep it for ever
 };
 
 // {"error":...,"reason":...}, the format of RabbitMQ's management plugin.

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "manage/http/routes.hpp"
+#include "manage/web/assets.hpp"
 
 namespace warren::manage {
 namespace {
@@ -52,6 +53,14 @@ std::string reference(std::span<const Route> routes) {
 }  // namespace
 
 std::optional<HttpResponse> find_page(std::span<const Route> routes, std::string_view path) {
+  // The port for metrics has other routes, which the web interface cannot use.
+  if (routes.data() == manage::routes().data())
+    for (const WebAsset& asset : web_assets())
+      if (asset.path == path)
+        return HttpResponse{
+            .body = std::string(asset.content), .content_type = asset.content_type, .is_immutable = asset.is_immutable};
+  // Behind a path prefix. Relative links need the slash.
+  if (path.empty()) return HttpResponse{.status = 301, .location = "/"};
   if (path == "/api/index.html") return page("HTTP API", reference(routes));
   if (path == "/cli/index.html") return page("Command-line tools", kToolsText);
   if (path.ends_with('/')) path.remove_suffix(1);

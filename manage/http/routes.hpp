@@ -34,6 +34,7 @@ struct Route {
   RequestStep (*run)(const ApiRequest&, const AdminContext&) = nullptr;
   RequiredTag tag = RequiredTag::none;  // none: that of the operation; management with `run`
   bool takes_text = false;              // the body is not read as JSON
+  bool is_strict = false;  // unknown names in body and query are errors, so that a mistyped filter selects nothing
 
   // For the log: the operation, or method and path.
   std::string name() const {

@@ -1,5 +1,6 @@
 #include "manage/listings/feature_rows.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 namespace warren::manage {
@@ -79,21 +80,37 @@ JsonMap select(const JsonMap& all, const std::vector<std::string>& columns) {
 
 }  // namespace
 
-JsonList feature_flag_rows(const std::vector<std::string>& columns) {
+std::optional<AdminError> check_supported(const Feature& feature, const ClusterStatus& cluster) {
+  std::vector<std::string> outdated;
+  for (const MemberStatus& member : cluster.members)
+    if (member.feature_level && *member.feature_level < feature.level) outdated.push_back(member.name);
+  if (outdated.empty()) return std::nullopt;
+  return AdminError{fmt::format("the feature '{}' needs the support of all nodes; upgrade {}", feature.name,
+                                fmt::join(outdated, ", ")),
+                    kUnavailable,
+                    "unsupported",
+                    {}};
+}
+
+JsonList feature_flag_rows(const std::vector<std::string>& columns, const ClusterStatus& cluster) {
   JsonList rows;
-  for (const FeatureFlag& flag : kFlags)
+  const auto add = [&](const auto& flag, bool is_enabled, const char* stability, const char* provider) {
     rows.emplace_back(select({{"name", flag.name},
-                              {"state", "enabled"},
-                              {"stability", "required"},
-                              {"provided_by", "rabbit"},
+                              {"state", is_enabled ? "enabled" : "unavailable"},
+                              {"stability", stability},
+                              {"provided_by", provider},
                               {"desc", flag.description},
                               {"doc_url", ""}},
                              columns));
+  };
+  for (const FeatureFlag& flag : kFlags) add(flag, true, "required", "rabbit");
+  for (const Feature& feature : kFeatures) add(feature, !check_supported(feature, cluster), "stable", "warren");
   return rows;
 }
 
 bool is_feature_flag(std::string_view name) {
-  return std::ranges::find(kFlags, name, &FeatureFlag::name) != std::end(kFlags);
+  return std::ranges::find(kFlags, name, &FeatureFlag::name) != std::end(kFlags) ||
+         std::ranges::find(kFeatures, name, &Feature::name) != std::end(kFeatures);
 }
 
 JsonList deprecated_feature_rows(const broker::Catalog& catalog, bool used_only,

@@ -7,11 +7,16 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/protocol/json.hpp"
+#include "manage/protocol/request.hpp"
+#include "manage/protocol/status.hpp"
 
 namespace warren::manage {
 
-// The flags whose features Warren has. They are always enabled.
-JsonList feature_flag_rows(const std::vector<std::string>& columns);
+// Returns an error that names the running members whose version lacks the feature.
+std::optional<AdminError> check_supported(const Feature& feature, const ClusterStatus& cluster);
+
+// RabbitMQ's flags whose features Warren has, which are always enabled, and those of manage/protocol/features.
+JsonList feature_flag_rows(const std::vector<std::string>& columns, const ClusterStatus& cluster = {});
 bool is_feature_flag(std::string_view name);
 
 // `used_only`: without those that this cluster does not use, as far as its definitions show.

@@ -98,4 +98,22 @@ JsonMap message_cells(const AmqpReply& reply, bool as_base64, std::int64_t trunc
                  {"payload_encoding", encode ? "base64" : "string"}};
 }
 
+JsonMap message_cells(const broker::Message& message, bool redelivered, std::size_t payload_bytes) {
+  const Result<Properties, amqp::DecodeError> properties = amqp::decode_properties(message.properties());
+  std::string_view payload = message.body().substr(0, payload_bytes);
+  // A text that is cut within a character is still a text.
+  for (int cut = 0; cut < 3 && !payload.empty() && payload.size() < message.body_bytes() &&
+                    (message.body()[payload.size()] & 0xc0) == 0x80;
+       ++cut)
+    payload.remove_suffix(1);
+  const bool encode = !amqp::is_utf8(payload);
+  return JsonMap{{"payload_bytes", message.body_bytes()},
+                 {"redelivered", redelivered},
+                 {"exchange", message.exchange()},
+                 {"routing_key", message.routing_key()},
+                 {"properties", properties ? property_cells(*properties) : JsonMap{}},
+                 {"payload", encode ? encode_base64(payload) : std::string(payload)},
+                 {"payload_encoding", encode ? "base64" : "string"}};
+}
+
 }  // namespace warren::manage

@@ -7,6 +7,7 @@
 
 #include "amqp/properties.hpp"
 #include "base/result.hpp"
+#include "broker/message.hpp"
 #include "manage/client/amqp_task.hpp"
 #include "manage/protocol/json.hpp"
 
@@ -18,5 +19,8 @@ Result<amqp::Properties, std::string> read_properties(std::string_view text);
 // The message of a basic.get-ok. Without `as_base64` only payloads that are no text are encoded. `truncate`: bytes of
 // the payload to show; negative: all.
 JsonMap message_cells(const AmqpReply& reply, bool as_base64, std::int64_t truncate);
+
+// A message that is still in its queue, with the same cells except "message_count".
+JsonMap message_cells(const broker::Message& message, bool redelivered, std::size_t payload_bytes);
 
 }  // namespace warren::manage

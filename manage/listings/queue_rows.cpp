@@ -108,6 +108,15 @@ JsonValue in_sync_mirrors(const Facts& facts) {
   return pids;
 }
 
+// Null if the queue is not mirrored.
+template <std::vector<NodeId> broker::QueueDefinition::*nodes>
+JsonValue node_names(const Facts& facts) {
+  if (!facts.catalog.has_mirror_policy(facts.definition.ref.id)) return {};
+  JsonList names;
+  for (const NodeId node : facts.definition.*nodes) names.emplace_back(node_name(facts.catalog, node));
+  return names;
+}
+
 // The connection of an exclusive queue, with the same opaque pid as in list_connections.
 JsonValue owner_pid(const Facts& facts) {
   const SessionRef& owner = facts.definition.exclusive_owner;
@@ -165,6 +174,8 @@ const Column<Facts> kColumns[] = {
     {"online", nothing},
     {"slave_pids", mirrors},
     {"synchronised_slave_pids", in_sync_mirrors},
+    {"slave_nodes", node_names<&broker::QueueDefinition::mirrors>},
+    {"synchronised_slave_nodes", node_names<&broker::QueueDefinition::in_sync>},
     {"vhost", [](const Facts& facts) { return vhost_name(facts.catalog, facts.definition.vhost); }},
     {"node", [](const Facts& facts) { return node_name(facts.catalog, facts.definition.owner); }},
 };
@@ -188,7 +199,9 @@ bool needs_stats(std::string_view column) {
                                                     "pid",
                                                     "owner_pid",
                                                     "slave_pids",
-                                                    "synchronised_slave_pids"};
+                                                    "synchronised_slave_pids",
+                                                    "slave_nodes",
+                                                    "synchronised_slave_nodes"};
   return std::ranges::find(kOfCatalog, column) == std::end(kOfCatalog);
 }
 

@@ -55,6 +55,8 @@ std::vector<Operation> queue_listings() {
                            "online",
                            "slave_pids",
                            "synchronised_slave_pids",
+                           "slave_nodes",
+                           "synchronised_slave_nodes",
                            "vhost",
                            "node"},
                    .shown = {"name", "messages"}}},

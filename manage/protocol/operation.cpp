@@ -31,9 +31,10 @@ bool accepts_value(const Operation& operation, std::string_view name, const Json
 }  // namespace
 
 const std::vector<Operation>& operations() {
-  static const std::vector<Operation> kAll = join(
-      {cluster_operations(), health_operations(), tenant_operations(), policy_operations(), definition_operations(),
-       mirror_operations(), listing_operations(), topology_operations(), diagnostic_operations()});
+  static const std::vector<Operation> kAll =
+      join({cluster_operations(), health_operations(), tenant_operations(), policy_operations(),
+            definition_operations(), mirror_operations(), listing_operations(), topology_operations(),
+            inspection_operations(), diagnostic_operations()});
   return kAll;
 }
 

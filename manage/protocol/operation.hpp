@@ -21,7 +21,8 @@ enum class AppState : std::uint8_t { any, running, stopped };
 enum class ResultShape : std::uint8_t {
   nothing,         // null
   text,            // text
-  report,          // a map with text for people in "message"
+  report,          // a map with text for people in "message"; warrenctl fails if it has "failed": true
+  job,             // a row of list_message_jobs; warrenctl waits for the end of the job
   rows,            // a list of maps with the requested columns
   tables,          // a map from titles to such lists
   cluster_status,  // ClusterStatus

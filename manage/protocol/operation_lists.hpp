@@ -17,6 +17,7 @@ std::vector<Operation> mirror_operations();
 std::vector<Operation> listing_operations();
 std::vector<Operation> topology_operations();
 std::vector<Operation> diagnostic_operations();
+std::vector<Operation> inspection_operations();
 
 std::vector<Operation> join(std::initializer_list<std::vector<Operation>> parts);
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "manage/protocol/features.hpp"
 #include "manage/protocol/json.hpp"
 
 namespace warren::manage {
@@ -23,10 +24,13 @@ struct MemberStatus {
   std::string kind;  // "disc", "ram", "witness"
   bool running = false;
   bool draining = false;
-  std::string version;                  // empty: unknown
-  std::vector<Listener> listeners;      // for running members whose listeners are known
-  std::vector<std::string> alarms;      // "memory", "disk"
-  std::vector<std::string> cannot_see;  // running members without a connection to this one
+  std::string version;                             // empty: unknown
+  std::vector<Listener> listeners;                 // for running members whose listeners are known
+  std::vector<std::string> alarms;                 // "memory", "disk"
+  std::vector<std::string> cannot_see;             // running members without a connection to this one
+  bool is_reachable = false;                       // the responding node receives its heartbeats
+  std::vector<std::string> hears = {};             // members whose heartbeats it receives; empty if it is unreachable
+  std::optional<FeatureLevel> feature_level = {};  // none: unknown
 };
 
 struct ClusterStatus {
@@ -36,6 +40,7 @@ struct ClusterStatus {
   std::vector<MemberStatus> members;
   std::string waits_for = {};    // why the responding node does not serve clients yet; empty: it does
   std::string no_majority = {};  // missing members, as text; empty: the responding node reaches a majority
+  bool pauses_minority = false;  // cluster_partition_handling may pause a node without a majority
 };
 
 // "Memory alarm on node w1@localhost"
@@ -87,6 +92,7 @@ struct ProcessStatus {
   std::vector<Listener> listeners;
   std::vector<ListenerCertificates> certificates = {};
   std::int64_t time_s = 0;  // Unix time of this status
+  bool has_suspended_listeners = false;
 };
 
 JsonValue value_of(const ProcessStatus& facts);

@@ -1,5 +1,6 @@
 #include "manage/protocol/utf8.hpp"
 
+#include <fmt/format.h>
 #include <cstdint>
 
 namespace warren::manage::utf8 {
@@ -16,6 +17,17 @@ std::size_t sequence_bytes(std::string_view text) {
   const bool longer_than_needed = (first == 0xe0 && second < 0xa0) || (first == 0xf0 && second < 0x90);
   const bool beyond = (first == 0xed && second >= 0xa0) || (first == 0xf4 && second >= 0x90);
   return longer_than_needed || beyond ? 0 : bytes;
+}
+
+std::string printable_text(std::string_view text) {
+  std::string printable;
+  for (const char c : text) {
+    if (static_cast<unsigned char>(c) < ' ' || c == '\x7f')
+      printable += fmt::format("\\x{:02x}", int{c});
+    else
+      printable += c;
+  }
+  return printable;
 }
 
 }  // namespace warren::manage::utf8

@@ -54,12 +54,15 @@ RequestStep set_log_level(const JsonMap& arguments, const AdminContext&) {
 
 // ---- features ----
 
-RequestStep list_feature_flags(const JsonMap& arguments, const AdminContext&) {
-  return AdminResult(feature_flag_rows(columns_in(arguments)));
+RequestStep list_feature_flags(const JsonMap& arguments, const AdminContext& facts) {
+  return AdminResult(feature_flag_rows(columns_in(arguments), facts.cluster_status()));
 }
 
-RequestStep enable_feature_flag(const JsonMap& arguments, const AdminContext&) {
+RequestStep enable_feature_flag(const JsonMap& arguments, const AdminContext& facts) {
   const std::string_view name = text_of(arguments, "name");
+  for (const Feature& feature : kFeatures)
+    if (name == "all" || name == feature.name)
+      if (auto error = check_supported(feature, facts.cluster_status())) return AdminResult(*std::move(error));
   if (name == "all" || is_feature_flag(name)) return AdminResult(JsonValue());
   return AdminResult(AdminError{
       fmt::format("The feature flag '{}' is not supported by this node", name), kUnavailable, "unsupported", {}});
@@ -67,6 +70,16 @@ RequestStep enable_feature_flag(const JsonMap& arguments, const AdminContext&) {
 
 RequestStep list_deprecated_features(const JsonMap& arguments, const AdminContext& facts) {
   return AdminResult(deprecated_feature_rows(facts.catalog, flag_of(arguments, "used"), columns_in(arguments)));
+}
+
+// The node creates the folder with its own rights, which users of the HTTP API do not have.
+RequestStep backup(const JsonMap& arguments, const AdminContext& facts) {
+  if (!facts.user.empty())
+    return AdminResult(
+        AdminError{"backups are made on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
+  const std::string folder = text_in(arguments, "directory");
+  if (!folder.starts_with('/')) return AdminResult(invalid_argument("the directory must be an absolute path"));
+  return NodeCommandStep{WriteBackup{folder}};
 }
 
 // ---- queues ----
@@ -136,6 +149,7 @@ constexpr Handler kDiagnosticHandlers[] = {
     {"list_deprecated_features", list_deprecated_features},
     {"list_unresponsive_queues", list_unresponsive_queues},
     {"post_upgrade", post_upgrade},
+    {"backup", backup},
 };
 
 }  // namespace

@@ -69,6 +69,11 @@ struct SetSetting {
   std::string value;
 };
 
+// Copies the data of this node to a new or empty folder.
+struct WriteBackup {
+  std::string folder;
+};
+
 // ---- commands that concern only the process ----
 
 // Opens the log file again.
@@ -106,7 +111,7 @@ struct GetProcessStatus {};
 
 using NodeCommand = std::variant<ChangeCatalog, JoinCluster, Reset, ForgetNode, ChangeNodeType, StartApp, StopApp,
                                  StopProcess, ForceBoot, SetMaintenance, SetSetting, GetClusterStatus, GetProcessStatus,
-                                 ImportDefinitions, ImportFile, ProcessCommand>;
+                                 ImportDefinitions, ImportFile, ProcessCommand, WriteBackup>;
 
 // Whether the command changes nothing.
 inline bool is_read_only(const NodeCommand& command) {

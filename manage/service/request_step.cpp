@@ -21,7 +21,7 @@ const std::multimap<std::string_view, const Handler*>& all_handlers() {
     for (const std::span<const Handler> part :
          {cluster_handlers(), health_handlers(), node_check_handlers(), tenant_handlers(), policy_handlers(),
           definition_handlers(), mirror_handlers(), listing_handlers(), topology_handlers(), message_handlers(),
-          diagnostic_handlers()})
+          diagnostic_handlers(), inspection_handlers(), doctor_handlers()})
       for (const Handler& handler : part) all.emplace(handler.operation, &handler);
     return all;
   }();

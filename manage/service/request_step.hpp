@@ -35,6 +35,8 @@ struct AdminContext {
   std::uint32_t salt = 0;  // random, for a password hash
   NodeCondition condition = {};
   std::string_view user = {};  // of the HTTP API; empty: an operator on the control socket, who may do everything
+  WallSeconds now_s = 0;
+  std::function<ClusterStatus()> cluster_status = [] { return ClusterStatus(); };
 };
 
 struct NodeCommandStep {
@@ -104,6 +106,8 @@ std::span<const Handler> listing_handlers();
 std::span<const Handler> topology_handlers();
 std::span<const Handler> message_handlers();
 std::span<const Handler> diagnostic_handlers();
+std::span<const Handler> inspection_handlers();
+std::span<const Handler> doctor_handlers();
 RequestStep rebalance(const JsonMap& arguments, const AdminContext& facts);
 
 // Returns the names of operations of a node without exactly one handler, and of handlers without an operation.

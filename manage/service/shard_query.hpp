@@ -10,6 +10,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "broker/counts/history.hpp"
+#include "broker/queue/browse/message_filter.hpp"
 #include "manage/protocol/json.hpp"
 #include "manage/protocol/limits.hpp"
 
@@ -31,7 +32,14 @@ enum class QueryKind : std::uint8_t {
   process,
   vhost_counts,
   exchange_counts,
-  history_reset
+  history_reset,
+  // Since feature level 1.
+  browsing,    // one row with the messages of `queue` that `messages` selects
+  job_start,   // of a job on these messages; its row, or one with kQueryError
+  job_cancel,  // the row of the job of `queue`
+  jobs,        // a row for each queue's last job
+  problems,    // see manage/doctor/problem.hpp
+  timeline,    // a row for each recent event of the cluster
 };
 
 // The samples to add to counters, by the kinds of the HTTP API (management.md 1.5).
@@ -62,13 +70,48 @@ struct QueueTransfer {
   }
 };
 
+enum class JobAction : std::uint8_t { move, redrive, purge };
+
+// Selects ready messages of a queue.
+struct MessageQuery {
+  broker::MessageFilter filter = {};
+  std::uint64_t count = 0;  // at most; 0: all
+
+  // For `browsing`.
+  std::uint8_t after_level = 0;
+  Position after_position = 0;      // 0: from the start
+  std::uint32_t payload_bytes = 0;  // longer bodies are cut
+
+  // For `job_start`.
+  JobAction action = JobAction::move;
+  QueueId destination = {};
+  std::uint32_t rate = 0;  // messages per second; 0: no limit
+  bool is_dry_run = false;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.record(1, self.filter);
+    visit.number(2, self.count);
+    visit.number(3, self.after_level);
+    visit.number(4, self.after_position);
+    visit.number(5, self.payload_bytes);
+    visit.choice(6, self.action, JobAction::purge);
+    visit.number(7, self.destination.value);
+    visit.number(8, self.rate);
+    visit.flag(9, self.is_dry_run);
+  }
+};
+
+// The only cell of a row that says why a query has failed.
+inline constexpr std::string_view kQueryError = "query_error";
+
 struct ShardQuery {
   QueryKind kind = QueryKind::queues;
   std::string vhost;                 // empty: all
   std::vector<std::string> columns;  // existing columns only
   std::vector<QueueTransfer> transfers = {};
   QueueId queue = {};            // for `verification`, and for `consumers`: only those of this queue; none: all
-  std::uint32_t timeout_ms = 0;  // time limit of a comparison
+  std::uint32_t timeout_ms = 0;  // time limit of a comparison or of browsing
   std::string name = {};         // of the only queue or connection; empty: all
   std::string user = {};         // only connections of this user; empty: all
   std::string reason = {};       // for `closing`: sent to the clients
@@ -76,10 +119,11 @@ struct ShardQuery {
   SampleRanges samples = {};
   // For `queues`: only these. Only their owners are queried, and the sort key of a row is the id of its queue.
   std::vector<QueueId> only = {};
+  MessageQuery messages = {};
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
-    visit.choice(1, self.kind, QueryKind::history_reset);
+    visit.choice(1, self.kind, QueryKind::timeline);
     visit.text(2, self.vhost);
     visit.texts(3, self.columns);
     visit.records(4, self.transfers, limits::kTransfersMax);
@@ -90,6 +134,7 @@ struct ShardQuery {
     visit.text(9, self.reason);
     visit.record(10, self.samples);
     visit.numbers(20, self.only, limits::kQueriedQueuesMax);
+    visit.record(21, self.messages);
   }
 };
 

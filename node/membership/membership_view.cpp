@@ -88,6 +88,8 @@ manage::ClusterStatus MembershipView::status(bool lost_majority) const {
   if (const broker::NodeDefinition* leader = catalog_.node(controller_.status().leader)) status.leader = leader->name;
   status.waits_for = waits_for();
   status.no_majority = no_majority();
+  const PartitionMode mode = controller_.view().handling.mode;
+  status.pauses_minority = mode == PartitionMode::pause_minority || mode == PartitionMode::pause_if_all_down;
   const std::vector<NodeId> missing = lost_majority ? unreachable_peers() : std::vector<NodeId>{};
   catalog_.for_each_node([&](const broker::NodeDefinition& node) {
     manage::MemberStatus member = status_of(node);
@@ -105,10 +107,20 @@ manage::MemberStatus MembershipView::status_of(const broker::NodeDefinition& nod
   member.draining = node.draining;
   if (const NodeStatus* state = controller_.status_of(node.id)) {
     member.version = state->version;
+    member.feature_level = state->feature_level;
     member.alarms = alarm_names(state->alarms);
     for (const ListenerInfo& listener : state->listeners)
       member.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   }
+  const cluster::FailureDetector& detector = controller_.detector();
+  member.is_reachable = node.id == self_.self || !detector.is_unreachable(node.id);
+  catalog_.for_each_node([&](const broker::NodeDefinition& other) {
+    if (!member.is_reachable || other.id == node.id) return;
+    const bool is_silent = node.id == self_.self
+                               ? detector.is_unreachable(other.id)
+                               : detector.reachability(node.id, other.id) == cluster::Reachability::unreachable;
+    if (!is_silent) member.hears.push_back(other.name);
+  });
   if (node.running) member.cannot_see = unseen_by(node);
   return member;
 }

@@ -121,6 +121,14 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
   return true;
 }
 
+std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
+                                    const Now& now, HostEffects effects) {
+  LocalQueue& hosted = *find(id);
+  broker::QueueEffects out = queue_effects(hosted, effects);
+  mark_dirty(hosted);
+  return hosted.queue->remove_ready(level, removals, now, out);
+}
+
 void QueueHost::mark_dirty(LocalQueue& hosted) {
   if (!std::exchange(hosted.dirty, true)) dirty_.push_back(hosted.ref.id);
 }

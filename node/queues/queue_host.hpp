@@ -60,6 +60,9 @@ class QueueHost {
   // Gives commands to their queue, or drops those whose epoch is over. False: the queue is not here. Requires: all are
   // for the same queue.
   bool step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects);
+  // See Queue::remove_ready(). end_batch must follow. Requires: the queue is here.
+  std::size_t remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals, const Now& now,
+                           HostEffects effects);
   // Ends the batch for every queue with input since the last call, and routes dead letters.
   void end_batch(const Now& now, Rng& rng, HostEffects effects);
   void tick(QueueId id, const Now& now, HostEffects effects);
@@ -105,7 +108,11 @@ class QueueHost {
 
   // Whether messages of purged or deleted queues still have to be freed.
   bool has_dropped() const { return !dropped_.empty(); }
-  void free_dropped(WorkBudget& work) { dropped_.free_some(work); }
+  void free_dropped(std::int64_t work_units) {
+    WorkBudget work;
+    work.refill(work_units);
+    if (has_dropped()) dropped_.free_some(work);
+  }
 
   // ---- comparing a queue with its mirrors ----
 

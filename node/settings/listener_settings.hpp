@@ -47,9 +47,10 @@ struct HttpListenerSettings {
   int requests_per_connection = 100;         // then the connection closes
   std::vector<std::string> allowed_origins;  // cors.allow_origins: "https://example.com" or "*"
   int cors_max_age_s = 1800;
-  std::string content_security_policy = "default-src 'self'";  // csp.policy
-  std::string transport_security;                              // hsts.policy; empty: none
-  std::map<std::string, std::string> headers;                  // headers.*, by the name of the HTTP header
+  std::string content_security_policy =
+      "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";  // csp.policy
+  std::string transport_security;                                                         // hsts.policy; empty: none
+  std::map<std::string, std::string> headers;  // headers.*, by the name of the HTTP header
 };
 
 // Other keys of prometheus.*.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/session/connection_counts.hpp"
+#include "manage/protocol/features.hpp"
 #include "node/status/client_totals.hpp"
 
 namespace warren::node {
@@ -34,6 +35,7 @@ struct NodeStatus {
   std::vector<ListenerInfo> listeners = {};
   broker::session::ClientTotals connections = {};  // of vhosts and users with a limit
   bool serves = false;                             // accepts clients (start_app)
+  manage::FeatureLevel feature_level = 0;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -42,6 +44,7 @@ struct NodeStatus {
     visit.records(3, self.listeners, kListenersMax);
     visit.records(4, self.connections, kClientCountsMax);
     visit.flag(5, self.serves);
+    visit.number(6, self.feature_level);
   }
 };
 

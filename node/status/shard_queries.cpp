@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/work_budget.hpp"
+#include "manage/doctor/rules.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/listings/session_rows.hpp"
 
@@ -28,6 +29,13 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
   if (manage::matches_query(query, facts)) rows.push_back(manage::queue_row(query, facts));
 }
 
+void examine_queue(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, broker::StatsInterval now,
+                   manage::ProblemList& problems) {
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  if (queue != nullptr && queues.has(id))
+    manage::find_queue_problems({catalog, *queue, queues.queue(id), queues.traffic(id), now}, problems);
+}
+
 void close_sessions(const manage::ShardQuery& query, SessionHost& sessions, manage::Rows& rows) {
   sessions.close(query.reason, [&](const broker::session::SessionState& session) {
     const bool matches = manage::matches_query(query, session);
@@ -47,7 +55,9 @@ void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, 
   if (query.kind == manage::QueryKind::transfers)
     return transfer_requests_.start(input.query_id, query.transfers, queues, now);
   if (query.kind == manage::QueryKind::verification) return verify_requests_.start(input.query_id, query, queues, now);
-  if (query.kind <= manage::QueryKind::consumers)
+  if (query.kind >= manage::QueryKind::browsing && query.kind <= manage::QueryKind::jobs)
+    return messages_.start(input, catalog, queues, now);
+  if (query.kind <= manage::QueryKind::consumers || query.kind == manage::QueryKind::problems)
     return start_listing(input.query_id, std::move(query), queues, sessions);
   results_.push_back({input.query_id, rows_of(query, catalog, queues, sessions, now)});
 }
@@ -57,7 +67,7 @@ void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, 
 void ShardQueries::start_listing(std::uint64_t query_id, manage::ShardQuery query, const QueueHost& queues,
                                  const SessionHost& sessions) {
   Listing& listing = listings_.emplace_back(Listing{query_id, std::move(query), {}, {}, {}});
-  if (listing.query.kind != manage::QueryKind::queues) {
+  if (listing.query.kind != manage::QueryKind::queues && listing.query.kind != manage::QueryKind::problems) {
     sessions.inspect([&](const broker::session::Session& session) {
       const broker::session::SessionState& state = session.session_state();
       if (manage::matches_query(listing.query, state)) listing.sessions.push_back(state.self.id);
@@ -77,7 +87,10 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
     Listing& listing = listings_.front();
     const std::size_t before = listing.rows.size();
     if (!listing.queues.empty()) {
-      add_queue_row(listing.query, catalog, listing.queues.back(), queues, listing.rows);
+      if (listing.query.kind == manage::QueryKind::problems)
+        examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.problems);
+      else
+        add_queue_row(listing.query, catalog, listing.queues.back(), queues, listing.rows);
       listing.queues.pop_back();
     } else if (!listing.sessions.empty()) {
       if (const broker::session::Session* session = sessions.session(listing.sessions.back()))
@@ -85,6 +98,7 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
             listing.query, {catalog, *session, {}, sessions.consumer_timeout_ms(), sessions.has_alarm()}, listing.rows);
       listing.sessions.pop_back();
     } else {
+      listing.problems.append_rows(listing.rows);
       results_.push_back({listing.query_id, std::move(listing.rows)});
       listings_.pop_front();
       continue;
@@ -110,6 +124,7 @@ manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const broker
     case QueryKind::history_reset:
       if (query.name.empty() || query.name == sessions.node_name()) history_start_ = broker::interval_at(now.wall_s);
       return rows;
+    case QueryKind::timeline: return timeline_.rows();
     default: return rows;
   }
 }
@@ -117,6 +132,7 @@ manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const broker
 void ShardQueries::collect_results(const broker::Catalog& catalog, QueueHost& queues, const SessionHost& sessions,
                                    std::vector<QueryResult>& results) {
   continue_listings(catalog, queues, sessions);
+  messages_.take_results(results);
   for (QueryResult& result : std::exchange(results_, {})) results.push_back(std::move(result));
   for (TransferRequests::Finished& ended : transfer_requests_.take_finished(queues, catalog))
     results.push_back({ended.query_id, std::move(ended.rows)});

@@ -6,7 +6,10 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
+#include "manage/doctor/problem.hpp"
 #include "manage/listings/node_cells.hpp"
+#include "node/events/timeline.hpp"
+#include "node/messages/message_inspector.hpp"
 #include "node/queues/queue_host.hpp"
 #include "node/queues/transfer_requests.hpp"
 #include "node/queues/verify_requests.hpp"
@@ -28,8 +31,11 @@ class ShardQueries {
   // Continues a listing for about 0.3 ms, and returns the results of queries that have ended.
   void collect_results(const broker::Catalog& catalog, QueueHost& queues, const SessionHost& sessions,
                        std::vector<QueryResult>& results);
-  // Whether collect_results() must be called soon.
-  bool is_listing() const { return !listings_.empty(); }
+  // The time when collect_results() or a step of messages() is due.
+  Instant deadline(Instant now) const { return listings_.empty() ? std::max(now, messages_.deadline()) : now; }
+
+  MessageInspector& messages() { return messages_; }
+  Timeline& timeline() { return timeline_; }
 
  private:
   // The queues or sessions that a listing has not visited yet, and the rows of visited ones. Objects that are created
@@ -40,6 +46,7 @@ class ShardQueries {
     std::vector<QueueId> queues;
     std::vector<SessionId> sessions;
     manage::Rows rows;
+    manage::ProblemList problems = {};
   };
 
   void start_listing(std::uint64_t query_id, manage::ShardQuery query, const QueueHost& queues,
@@ -54,6 +61,8 @@ class ShardQueries {
   broker::StatsInterval history_start_ = 0;  // earlier values of counters are not shown
   TransferRequests transfer_requests_;
   VerifyRequests verify_requests_;
+  MessageInspector messages_;
+  Timeline timeline_;
 };
 
 }  // namespace warren::node

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/record_tags.hpp"
+#include "broker/queue/browse/message_filter.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 #include "broker/queue/storage/varint.hpp"
 
@@ -191,7 +192,8 @@ bool read_chunked_message(VarintReader& reader, Position& position, ChunkedMessa
   return broker::read_message_parts(reader, one.message);
 }
 
-bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages, const BodyFetch& fetch) {
+bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages, const BodyFetch& fetch,
+                     const broker::MessageFilter* filter) {
   VarintReader reader(value);
   Position position = 0;
   bool complete = true;
@@ -207,6 +209,7 @@ bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>&
       if (!fetched) continue;
       parts.body = shared_body.view();
     }
+    if (filter != nullptr && !filter->matches(parts.routing_key, parts.properties, parts.body)) continue;
     messages.push_back(
         {broker::make_message(parts.exchange, parts.routing_key, parts.properties, parts.body, parts.traits),
          one.position, one.deadline, one.redelivered, false, parts.shared_body});

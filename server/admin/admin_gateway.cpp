@@ -90,7 +90,8 @@ void AdminGateway::run(manage::RequestStep step, std::string user, std::string c
 
 manage::AdminContext AdminGateway::context(std::string_view user) const {
   std::random_device device;
-  return {admin_.catalog(), node_, admin_.app_running(), device(), admin_.condition(), user};
+  return {admin_.catalog(),   node_, admin_.app_running(), device(),
+          admin_.condition(), user,  read_clocks().wall_s, [this] { return admin_.cluster_status(); }};
 }
 
 void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
@@ -117,6 +118,7 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   if (auto* rows = std::get_if<manage::ShardQueryStep>(&step)) {
     const manage::ShardQuery query = rows->query;
     const bool local_only = rows->local_only;
+    found->second.changes_something |= query.kind == manage::QueryKind::job_start && !query.messages.is_dry_run;
     const auto on_rows = [this, id, step = std::move(*rows)](manage::Rows found) {
       const auto request = pending_.find(id);
       const std::string user = request == pending_.end() ? std::string() : request->second.user;

@@ -9,6 +9,7 @@
 #include <set>
 #include <variant>
 
+#include "manage/doctor/rules.hpp"
 #include "manage/listings/node_cells.hpp"
 #include "manage/service/errors.hpp"
 #include "node/status/alarm_text.hpp"
@@ -178,13 +179,13 @@ void NodeAdmin::on(manage::SetSetting& request, ReplyHandler& answer) {
   answer(manage::AdminError{set.error(), manage::kDataError, "bad_argument", {}});
 }
 
-void NodeAdmin::on(manage::GetClusterStatus&, ReplyHandler& answer) {
+manage::ClusterStatus NodeAdmin::cluster_status() const {
   manage::ClusterStatus status = view().status(membership_check_.has_lost_majority(read_clocks().instant_ms));
   if (status.cluster_name.empty()) status.cluster_name = settings_.session.cluster_name;
-  answer(std::move(status));
+  return status;
 }
 
-void NodeAdmin::on(manage::GetProcessStatus&, ReplyHandler& answer) {
+manage::ProcessStatus NodeAdmin::process_status() const {
   manage::ProcessStatus facts = process_.process_status();
   const broker::NodeDefinition* self = catalog().node(identity_.self);
   if (!app_running()) facts.waits_for = view().waits_for();
@@ -197,7 +198,7 @@ void NodeAdmin::on(manage::GetProcessStatus&, ReplyHandler& answer) {
   facts.alarms = node::alarm_names(shard().own_alarms());
   facts.queues = catalog().queue_count();
   catalog().for_each_vhost([&](const broker::VhostDefinition&) { ++facts.vhosts; });
-  answer(std::move(facts));
+  return facts;
 }
 
 // ---- membership ----
@@ -293,7 +294,8 @@ void NodeAdmin::run(const manage::ShardQuery& query, RowsHandler found) {
   std::vector<const broker::NodeDefinition*> others;
   const std::set<NodeId> owners = owners_of(query.only, catalog());
   catalog().for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.id != identity_.self && node.running && (query.only.empty() || owners.contains(node.id)) &&
+    const bool has_rows = node.running || query.kind == manage::QueryKind::problems;
+    if (node.id != identity_.self && has_rows && (query.only.empty() || owners.contains(node.id)) &&
         !view().controller().detector().is_unreachable(node.id))
       others.push_back(&node);
   });
@@ -316,6 +318,11 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
   if (query.kind == manage::QueryKind::process) return found({{identity_.name, node_cells(process_.process_status())}});
   const std::uint64_t number = ++last_id_;
   pending_listings_[number] = {std::move(found), {}, threads_.size()};
+  if (query.kind == manage::QueryKind::problems) {
+    manage::ProblemList problems;
+    manage::find_node_problems(process_status(), catalog(), problems);
+    problems.append_rows(pending_listings_[number].rows);
+  }
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(node::RunQuery{number, query});
 }
 

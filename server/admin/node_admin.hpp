@@ -33,8 +33,9 @@ struct ProcessControl {
   std::function<void(std::string why)> stop_with_error;   // ends the process with this error
   std::function<manage::ProcessStatus()> process_status;  // the process's part of the status
   std::function<Result<Done, std::string>(const manage::SetSetting&)> apply_setting;
-  // Calls `answer` later, on the NodeAdmin's thread.
+  // Both call `answer` later, on the NodeAdmin's thread.
   std::function<void(manage::ProcessCommand, std::function<void(manage::NodeReply)> answer)> run;
+  std::function<void(std::string folder, std::function<void(manage::NodeReply)> answer)> write_backup;
 };
 
 // Drives node/membership. Runs on the thread of the first shard, where it also calls its handlers. Requires: the
@@ -62,6 +63,7 @@ class NodeAdmin {
   const broker::Catalog& catalog() const;
   bool app_running() const { return view().is_app_running(); }
   manage::NodeCondition condition() const;
+  manage::ClusterStatus cluster_status() const;
 
   // Effects of shards that answer requests. Findings may come from any shard.
   void on_replies(std::vector<node::AdminReply>& answers);
@@ -92,8 +94,12 @@ class NodeAdmin {
   void on(manage::ProcessCommand& request, ReplyHandler& answer) {
     process_.run(std::move(request), std::move(answer));
   }
-  void on(manage::GetClusterStatus& request, ReplyHandler& answer);
-  void on(manage::GetProcessStatus& request, ReplyHandler& answer);
+  void on(manage::WriteBackup& request, ReplyHandler& answer) {
+    process_.write_backup(std::move(request.folder), std::move(answer));
+  }
+  void on(manage::GetClusterStatus&, ReplyHandler& answer) { answer(cluster_status()); }
+  void on(manage::GetProcessStatus&, ReplyHandler& answer) { answer(process_status()); }
+  manage::ProcessStatus process_status() const;
 
   const node::Shard& shard() const;
   node::MembershipView view() const { return {identity_, catalog(), *shard().controller()}; }

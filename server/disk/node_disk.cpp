@@ -12,6 +12,7 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "cluster/raft/persistent_state.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
@@ -82,6 +83,7 @@ NodeDisk::NodeDisk(const node::Settings& settings) : settings_(settings) {
   syncer_ = std::make_unique<DiskThread>();
   writer_ = std::make_unique<DiskThread>();
   reader_ = std::make_unique<DiskThread>();
+  backups_ = std::make_unique<BackupRunner>(folder, *store_, *writer_);
 }
 
 NodeDisk::~NodeDisk() = default;
@@ -95,7 +97,20 @@ node::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
 }
 
 node::RecoveredNode NodeDisk::recover(ShardIndex shards) {
-  return or_throw(node::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks()));
+  node::RecoveredNode recovered =
+      or_throw(node::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks()));
+  // The node may have voted and acknowledged entries since the backup. Without a hard state it takes a new member id.
+  if (std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker)) {
+    recovered.raft_state.erase(raft::record_key({}, RaftStateTag::hard_state));
+    recovered.log.emplace_back(
+        "recovery: the data comes from a backup; a member of a cluster waits for its peers, or for force_boot");
+  }
+  return recovered;
+}
+
+void NodeDisk::finish_restore() {
+  std::error_code ignored;
+  std::filesystem::remove(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker, ignored);
 }
 
 persist::WalWriter NodeDisk::open_wal(ShardIndex shard, persist::WalTail tail) {

@@ -11,6 +11,7 @@
 #include "persist/disk/disk_folder.hpp"
 #include "persist/store/file_store.hpp"
 #include "persist/wal/writer.hpp"
+#include "server/disk/backup_runner.hpp"
 #include "server/disk/disk_thread.hpp"
 
 namespace warren::server {
@@ -36,6 +37,9 @@ class NodeDisk {
   DiskThread& syncer() { return *syncer_; }
   DiskThread& writer() { return *writer_; }
   DiskThread& reader() { return *reader_; }
+  BackupRunner& backups() { return *backups_; }
+  // The node has rejoined its cluster, so later starts may trust the Raft state of a restored directory.
+  void finish_restore();
   // Messages about the opening of the store, for the log.
   const std::vector<std::string>& open_messages() const { return store_->messages(); }
 
@@ -48,6 +52,7 @@ class NodeDisk {
   std::unique_ptr<DiskThread> syncer_;
   std::unique_ptr<DiskThread> writer_;
   std::unique_ptr<DiskThread> reader_;
+  std::unique_ptr<BackupRunner> backups_;  // last, because it uses the store and its writer
 };
 
 }  // namespace warren::server

@@ -34,6 +34,7 @@ class ShardDisk {
   bool short_sync() const;
   // Starts one sync of all earlier writes, unless one is running. Later writes wait for the next call.
   void sync_now();
+  const persist::WalWriter& wal() const { return wal_; }
   // All writes are durable, and no job or read is running.
   bool idle() const { return !wal_.has_unsynced() && !wal_.sync_running() && running_jobs_ == 0; }
 

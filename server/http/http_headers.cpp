@@ -78,10 +78,12 @@ ResponseHeader response_header(const manage::HttpResponse& response, const Reque
   const auto now = std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
   header.set(http::field::date, fmt::format("{:%a, %d %b %Y %H:%M:%S GMT}", fmt::gmtime(now)));
   header.set(http::field::server, "Warren");
-  header.set(http::field::cache_control, "no-cache");
+  header.set(http::field::cache_control, response.is_immutable ? "max-age=31536000, immutable" : "no-cache");
   header.set(http::field::vary, "accept, accept-encoding, origin");
   if (!response.content_type.empty()) header.set(http::field::content_type, response.content_type);
-  if (response.asks_for_login) header.set(http::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
+  // The web interface has its own form, so the browser must not ask.
+  if (response.asks_for_login && request["x-requested-with"] != "warren")
+    header.set(http::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
   if (!response.allow.empty()) header.set(http::field::allow, response.allow);
   if (!response.location.empty()) header.set(http::field::location, response.location);
   if (!response.file_name.empty())

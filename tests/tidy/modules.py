@@ -12,6 +12,8 @@ MAY_INCLUDE = {
     | {"broker", "amqp", "base"},
     "manage/listings": {"manage/service", "manage/listings", "manage/client", "manage/protocol", "broker", "cluster", "amqp", "base"},
     "manage/metrics": {"manage/metrics", "manage/listings", "manage/protocol", "broker", "cluster", "base"},
+    "manage/doctor": {"manage/doctor", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},
+    "manage/messages": {"manage/messages", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},
     "manage/local": {"manage/local", "base"},
     "manage/http": {"manage", "broker", "base"},
     "base": {"base"},
@@ -20,7 +22,7 @@ MAY_INCLUDE = {
     "cluster": {"cluster", "base"},
     "persist": {"persist", "base"},
     "broker": {"broker", "amqp", "base"},
-    "node": {"node", "manage/protocol", "manage/client", "manage/service", "manage/listings", "manage/metrics"}
+    "node": {"node", "manage/protocol", "manage/client", "manage/service", "manage/listings", "manage/metrics", "manage/doctor"}
     | {"broker", "mirror", "cluster", "persist", "amqp", "base"},
     "server": {"server", "node", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"},
     "tools/logdump": {"tools/logdump", "node/storage", "broker", "persist", "amqp", "base"},

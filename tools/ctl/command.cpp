@@ -36,6 +36,7 @@ int CommandRun::run() {
   if (is("await_online_nodes")) return await_online_nodes();
   if (is("await_online_synchronized_mirror")) return await_in_sync_mirrors();
   if (is("sync_queue")) return sync_queue();
+  if (invocation_.operation->shape == ResultShape::job) return run_job();
   if (is("check_port_connectivity")) return check_port_connectivity();
   if (is("export_definitions")) return export_definitions();
   if (is("import_definitions")) return import_definitions();
@@ -65,7 +66,8 @@ int CommandRun::request_and_print() {
     return print_error(failure);
   }
   print(**answer);
-  return manage::kOk;
+  const JsonMap* report = invocation_.operation->shape == ResultShape::report ? (*answer)->if_object() : nullptr;
+  return report != nullptr && manage::flag_of(*report, "failed") ? manage::kUnavailable : manage::kOk;
 }
 
 void CommandRun::print_banner() {
@@ -104,7 +106,7 @@ void CommandRun::print_plain(const JsonValue& value) {
   if (shape == ResultShape::cluster_status && map != nullptr) return environment_.out(print_cluster_status(*map));
   if (shape == ResultShape::status && map != nullptr)
     return environment_.out(print_status(*map, manage::text_of(invocation_.arguments, "unit")));
-  if (shape == ResultShape::report && map != nullptr)
+  if ((shape == ResultShape::report || shape == ResultShape::job) && map != nullptr)
     return environment_.out(std::string(manage::text_of(*map, "message")) + '\n');
   if (const auto* text = value.if_string()) environment_.out(std::string(*text) + '\n');
 }

@@ -27,6 +27,7 @@ class CommandRun {
   int await_online_nodes();
   int await_in_sync_mirrors();
   int sync_queue();
+  int run_job();
   int check_port_connectivity();
   int export_definitions();
   int import_definitions();

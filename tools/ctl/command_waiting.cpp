@@ -174,4 +174,33 @@ int CommandRun::sync_queue() {
   return manage::kOk;
 }
 
+// The job runs on the queue's owner, and continues if this process ends.
+int CommandRun::run_job() {
+  auto started =
+      client_.send_request({std::string(invocation_.operation->name), invocation_.arguments}, remaining_ms());
+  if (!started) return print_error(started.error());
+  if (!*started) return print_error(started->error());
+  JsonMap job = (*started)->as_object();
+  JsonMap queue;
+  for (const char* name : {"queue", "vhost"})
+    if (const manage::JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
+  for (int polls = 0; !flag("no_wait") && manage::text_of(job, "state") == "running"; ++polls) {
+    if (is_timed_out()) return print_timeout();
+    if (polls % 5 == 4) print_progress(manage::text_of(job, "message"));
+    if (polls != 0) client_.pause_ms(kPollInterval_ms);
+    auto answer = client_.send_request({"list_message_jobs", queue}, remaining_ms());
+    if (!answer) return print_error(answer.error());
+    if (!*answer) return print_error(answer->error());
+    const manage::JsonList& jobs = (*answer)->as_array();
+    const auto found =
+        std::ranges::find_if(jobs, [&](const manage::JsonValue& one) { return one.at("id") == job["id"]; });
+    if (found == jobs.end())
+      return print_error("Error:\nthe queue or its node is gone; when it is back, the same command continues the job",
+                         manage::kUnavailable);
+    job = found->as_object();
+  }
+  print(job);
+  return flag("no_wait") || manage::text_of(job, "state") == "finished" ? manage::kOk : manage::kUnavailable;
+}
+
 }  // namespace warren::ctl

@@ -11,9 +11,11 @@
 #include <string_view>
 
 #include "base/password.hpp"
+#include "persist/disk/backup.hpp"
 #include "tools/ctl/banner.hpp"
 #include "tools/ctl/completion.hpp"
 #include "tools/ctl/plugins.hpp"
+#include "tools/ctl/usage.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -53,6 +55,17 @@ TextOrError addresses(const Invocation& invocation) {
   return text;
 }
 
+TextOrError restore(const Invocation& invocation) {
+  const std::string folder(text_of(invocation.arguments, "directory"));
+  const std::string data_dir(text_of(invocation.arguments, "data_directory"));
+  const bool only_checks = data_dir.empty() || invocation.common.is_dry_run;
+  const persist::IoResult outcome =
+      only_checks ? persist::check_backup(folder) : persist::restore_backup(folder, data_dir);
+  if (!outcome) return bad_argument(outcome.error().message);
+  if (only_checks) return fmt::format("The backup in {} is intact. Nothing was restored.", folder);
+  return fmt::format("The backup is restored to {}. Start the node with its former name.", data_dir);
+}
+
 TextOrError completion(const Invocation& invocation) {
   if (text_of(invocation.arguments, "shell") == "bash") return bash_completion();
   return bad_argument("there is a completion for bash only");
@@ -73,6 +86,10 @@ std::optional<int> run_offline(const Invocation& invocation, const ToolEnvironme
     text = std::string("none: Warren does not run on Erlang");
   } else if (name == "autocomplete") {
     text = commands_with_prefix(environment.program, text_of(invocation.arguments, "prefix"));
+  } else if (name == "restore") {
+    text = restore(invocation);
+  } else if (name == "manual") {
+    text = manual_page(environment.program, environment.version);
   } else if (name == "completion") {
     text = completion(invocation);
   } else {

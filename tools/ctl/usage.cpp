@@ -37,6 +37,20 @@ std::string option_help(const Operation& operation) {
   return fmt::format("    {:<26}  {}\n", operation.name, operation.meaning);
 }
 
+std::string roff(std::string_view text) {
+  std::string escaped = "\\&";
+  for (const char c : text) escaped += c == '\\' ? "\\e" : c == '-' ? "\\-" : std::string(1, c);
+  return escaped;
+}
+
+std::string roff_options(const std::vector<Option>& options) {
+  std::string text;
+  for (const Option& option : options)
+    text += fmt::format(".TP\n.B {}{}\n{}\n", roff(form(option)),
+                        option.letter == 0 ? "" : fmt::format(", \\-{}", option.letter), roff(option.meaning));
+  return text;
+}
+
 // Levenshtein distance.
 std::size_t distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);
@@ -94,6 +108,20 @@ std::string usage(std::string_view program) {
   text += "\nOptions of all commands\n\n";
   for (const Option& option : common_options()) text += option_help(option);
   return text;
+}
+
+std::string manual_page(std::string_view program, std::string_view version) {
+  std::string text = fmt::format(
+      ".TH {0} 8 \"\" \"Warren {1}\"\n.ad l\n.nh\n.SH NAME\n{0} \\- administer a Warren node\n"
+      ".SH SYNOPSIS\n.B {0}\n[options] command [arguments]\n.SH OPTIONS\n{2}.SH COMMANDS\n",
+      program, version, roff_options(common_options()));
+  for (const Operation& operation : commands_of(program)) {
+    text += fmt::format(".SS {}\n{}\n.PP\n{}.\n{}", operation.name, roff(usage_line(program, operation)),
+                        roff(operation.meaning), roff_options(operation.options));
+    if (!operation.columns.all.empty())
+      text += fmt::format(".PP\nColumns: {}.\n", fmt::join(operation.columns.all, ", "));
+  }
+  return text + ".SH SEE ALSO\n.BR warren (8)\n";
 }
 
 std::string command_list(std::string_view program) {

@@ -15,6 +15,9 @@ std::string usage_line(std::string_view program, const manage::Operation& operat
 std::string usage(std::string_view program, const manage::Operation& operation);
 std::string usage(std::string_view program);
 
+// Returns the help of all commands in the format of man(7).
+std::string manual_page(std::string_view program, std::string_view version);
+
 // Returns one name per line.
 std::string command_list(std::string_view program);
 

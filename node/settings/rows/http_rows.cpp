@@ -88,7 +88,8 @@ constexpr SettingRow kHttpListenerRows[] = {
     ignored("ssl.max_connections", kHttpTimes),
 };
 
-constexpr std::string_view kNoPages = "Warren's HTTP interface has no pages for browsers";
+constexpr std::string_view kNoPageSetting =
+    "Warren's web interface keeps a login only as long as its tab, and has no such setting";
 constexpr std::string_view kFixedSamples = "Warren samples every 5 seconds, and keeps samples for fixed times";
 constexpr std::string_view kAlwaysCounts = "Warren always counts";
 constexpr std::string_view kNoOauth = "Warren has no OAuth";
@@ -151,7 +152,7 @@ constexpr SettingRow kHttpRows[] = {
     ignored("management.http.hide_allow_header", kHttpTimes),
     ignored("management.http_log_dir", "Warren does not log HTTP requests"),
     ignored("http_dispatch.access_log_dir", "Warren does not log HTTP requests"),
-    ignored("management.login_session_timeout", kNoPages),
+    ignored("management.login_session_timeout", kNoPageSetting),
     {"management.cors.allow_origins", "none", {}, is_none},
     {"management.cors.allow_origins.N", "origin", "web site whose scripts may use the HTTP API; *: all",
      [](V v, S s) {
@@ -160,7 +161,7 @@ constexpr SettingRow kHttpRows[] = {
      }},
     {"management.cors.max_age", "seconds", "how long browsers remember that (1800)",
      [](V v, S s) { return parse_number(v.text, 0, std::numeric_limits<int>::max(), s.management.cors_max_age_s); }},
-    {"management.csp.policy", "string", "header Content-Security-Policy (default-src 'self')",
+    {"management.csp.policy", "string", "header Content-Security-Policy (only this site)",
      [](V v, S s) { return parse_text(v.text, s.management.content_security_policy); }},
     {"management.hsts.policy", "string", "header Strict-Transport-Security",
      [](V v, S s) { return parse_text(v.text, s.management.transport_security); }},
@@ -172,9 +173,9 @@ constexpr SettingRow kHttpRows[] = {
      [](V v, S s) { return parse_text(v.text, s.management.headers["X-Frame-Options"]); }},
     {"management.headers.referrer_policy", "string", "header Referrer-Policy",
      [](V v, S s) { return parse_text(v.text, s.management.headers["Referrer-Policy"]); }},
-    ignored("management.credential_encryption_secret", kNoPages),
-    ignored("management.require_auth_for_api_reference", kNoPages),
-    ignored("management.definitions.require_json_extension", kNoPages),
+    ignored("management.credential_encryption_secret", kNoPageSetting),
+    ignored("management.require_auth_for_api_reference", kNoPageSetting),
+    ignored("management.definitions.require_json_extension", kNoPageSetting),
     ignored("management.disable_stats", kAlwaysCounts),
     ignored("management.enable_queue_totals", kAlwaysCounts),
     {"management.rates_mode", "basic or none", "message rates in the HTTP API (basic)", set_rates_mode},

@@ -57,6 +57,8 @@ constexpr Requirement kRequirements[] = {
     {"", "/api/operations", RequiredTag::administrator},
     {"GET", "/api/cluster-name", RequiredTag::management},
     {"", "/api/cluster-name", RequiredTag::administrator},
+    {"", "/api/cluster", RequiredTag::monitoring},
+    {"", "/api/doctor", RequiredTag::monitoring},
     {"", "/api/nodes", RequiredTag::monitoring},
     {"", "/api/vhosts/{vhost}/connections", RequiredTag::management},
     {"", "/api/vhosts/{vhost}/channels", RequiredTag::management},

@@ -1,0 +1,129 @@
+#include "manage/doctor/cluster_report.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/catalog/assignment/mirror_spec.hpp"
+
+namespace warren::manage {
+namespace {
+
+void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                 std::map<NodeId, NodeHoldings>& all) {
+  const auto may_be_truncated = [&] {
+    const auto policy = catalog.policy_of(queue.ref.id);
+    return broker::allows_unsynced_owner(policy.get(), true) || broker::allows_unsynced_owner(policy.get(), false);
+  };
+  NodeHoldings& owner = all[queue.owner];
+  owner.durable += queue.survives_restart();
+  if (!queue.in_sync.empty())
+    ++owner.failing_over;
+  else if (!queue.mirrors.empty() && may_be_truncated())
+    ++owner.truncated;
+  else
+    ++(queue.survives_restart() ? owner.unavailable : owner.deleted);
+  for (const NodeId node : queue.mirrors) ++all[node].mirrors;
+  for (const NodeId node : queue.in_sync) ++all[node].mirrors_in_sync;
+  if (queue.in_sync.size() == 1) ++all[queue.in_sync.front()].only_mirrors;
+}
+
+struct StopEffects {
+  bool is_safe = true;  // all messages stay available, and definitions can be changed
+  std::vector<std::string> texts;
+
+  void add(bool is_harmless, std::string text) {
+    is_safe &= is_harmless;
+    texts.push_back(std::move(text));
+  }
+};
+
+// Returns why the other members could not change the catalog; null: they could.
+const char* why_stuck_without(const MemberStatus& stopped, const ClusterStatus& cluster) {
+  std::size_t others = 0;
+  bool has_disc_node = false;
+  for (const MemberStatus& member : cluster.members) {
+    if (&member == &stopped || !member.is_reachable) continue;
+    ++others;
+    has_disc_node |= member.kind == "disc";
+  }
+  if (others == 0) return "No node is left.";
+  if (2 * others > cluster.members.size())
+    return has_disc_node ? nullptr : "No disc node is left, so definitions cannot be changed.";
+  // A disc node continues alone if it has only one peer.
+  if (cluster.members.size() == 2 && has_disc_node && !cluster.pauses_minority) return nullptr;
+  return "No majority is left, so definitions cannot be changed and queues may not fail over.";
+}
+
+StopEffects effects_of_stop(const MemberStatus& member, const NodeHoldings& held, const ClusterStatus& cluster) {
+  StopEffects effects;
+  const char* why = why_stuck_without(member, cluster);
+  if (why != nullptr) effects.add(false, why);
+  const auto add = [&](bool is_harmless, std::size_t queues, std::string_view text) {
+    if (queues != 0) effects.add(is_harmless, fmt::format("{} {} {}.", queues, queues == 1 ? "queue" : "queues", text));
+  };
+  add(false, held.truncated, "may lose messages, because no mirror is in sync");
+  add(false, held.unavailable, "will be unavailable until the node is back, and will keep only persistent messages");
+  add(false, held.deleted, "will be deleted (transient or exclusive)");
+  add(true, held.failing_over,
+      why == nullptr ? "will move to an in-sync mirror" : "may be unavailable despite an in-sync mirror");
+  add(true, held.only_mirrors, "will have no in-sync mirror");
+  if (effects.texts.empty()) effects.add(true, "No queue is affected.");
+  return effects;
+}
+
+std::string_view member_state(const MemberStatus& member) {
+  if (!member.is_reachable) return "down";
+  if (!member.running) return "not serving";
+  return member.draining ? "maintenance" : "running";
+}
+
+}  // namespace
+
+std::map<NodeId, NodeHoldings> count_holdings(const broker::Catalog& catalog) {
+  std::map<NodeId, NodeHoldings> all;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) { all[node.id]; });
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) { count_queue(catalog, queue, all); });
+  });
+  return all;
+}
+
+JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline) {
+  const std::map<NodeId, NodeHoldings> holdings = count_holdings(catalog);
+  JsonList nodes;
+  std::string text;
+  for (const MemberStatus& member : cluster.members) {
+    const NodeHoldings& held = holdings.at(catalog.find_node(member.name)->id);
+    JsonMap node{{"name", member.name},
+                 {"type", member.kind},
+                 {"state", member_state(member)},
+                 {"version", member.version},
+                 {"hears", JsonList(member.hears.begin(), member.hears.end())},
+                 {"queues", held.queues()},
+                 {"mirrors", held.mirrors},
+                 {"mirrors_in_sync", held.mirrors_in_sync}};
+    text += fmt::format("{} ({}, {}): {} queues, {} mirrors, {} in sync\n", member.name, member.kind,
+                        member_state(member), held.queues(), held.mirrors, held.mirrors_in_sync);
+    if (!member.hears.empty()) text += fmt::format("  gets heartbeats from {}\n", fmt::join(member.hears, ", "));
+    if (member.is_reachable) {
+      const StopEffects effects = effects_of_stop(member, held, cluster);
+      node["if_stopped"] =
+          JsonMap{{"safe", effects.is_safe}, {"effects", JsonList(effects.texts.begin(), effects.texts.end())}};
+      text += fmt::format("  {} to stop: {}\n", effects.is_safe ? "safe" : "NOT safe", fmt::join(effects.texts, " "));
+    }
+    nodes.emplace_back(std::move(node));
+  }
+  text += fmt::format("\nEvents since the start of {}, newest first (UTC):", cluster.node);
+  for (const JsonValue& event : timeline)
+    text += fmt::format("\n  {:%F %T}  {}", fmt::gmtime(integer_of(event.get_object(), "time").value_or(0) / 1000),
+                        text_of(event.get_object(), "text"));
+  return {{"node", cluster.node},
+          {"leader", cluster.leader},
+          {"nodes", std::move(nodes)},
+          {"timeline", std::move(timeline)},
+          {"message", text}};
+}
+
+}  // namespace warren::manage

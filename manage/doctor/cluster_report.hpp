@@ -1,0 +1,33 @@
+// Describes the members of a cluster, and what would happen if one of them stopped.
+#pragma once
+
+#include <map>
+
+#include "broker/catalog/catalog.hpp"
+#include "manage/protocol/status.hpp"
+
+namespace warren::manage {
+
+// The queues of one node.
+struct NodeHoldings {
+  // Its own ones, by what happens to them when it stops.
+  std::size_t failing_over = 0;  // an in-sync mirror takes over
+  std::size_t truncated = 0;     // a mirror that is not in sync may take over
+  std::size_t unavailable = 0;   // they wait for the node
+  std::size_t deleted = 0;       // transient and exclusive ones
+
+  std::size_t durable = 0;  // of all of these
+  std::size_t mirrors = 0;
+  std::size_t mirrors_in_sync = 0;
+  std::size_t only_mirrors = 0;  // no other mirror of their queues is in sync
+
+  std::size_t queues() const { return failing_over + truncated + unavailable + deleted; }
+};
+
+// Has an entry for each member, and for former members that still own queues. Visits every queue.
+std::map<NodeId, NodeHoldings> count_holdings(const broker::Catalog& catalog);
+
+// Returns "node", "leader", "nodes", "timeline" and "message". `timeline`: maps of "time" and "text".
+JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline);
+
+}  // namespace warren::manage

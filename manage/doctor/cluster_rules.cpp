@@ -1,0 +1,203 @@
+// Problems of members, of their links, and of the placement of queues.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "manage/doctor/cluster_report.hpp"
+#include "manage/doctor/rules.hpp"
+
+namespace warren::manage {
+namespace {
+
+// Fewer queues are not worth their transfers.
+constexpr std::size_t kUnbalancedMin = 10;
+
+bool hears(const MemberStatus& one, const MemberStatus& other) {
+  return std::ranges::count(one.hears, other.name) != 0;
+}
+
+Remedy start_node(const MemberStatus& member) {
+  return {"Start the node. If it runs, repair the network to its cluster port.",
+          {"systemctl start warren"},
+          {},
+          member.name};
+}
+
+class ClusterRules {
+ public:
+  ClusterRules(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems)
+      : cluster_(cluster), catalog_(catalog), problems_(problems), holdings_(count_holdings(catalog)) {}
+
+  void examine_members() {
+    const auto& members = cluster_.members;
+    const bool has_disc_node =
+        std::ranges::any_of(members, [](const MemberStatus& one) { return one.kind == "disc" && one.is_reachable; });
+    const auto disc = std::ranges::find(members, "disc", &MemberStatus::kind);
+    if (!has_disc_node && disc != members.end())
+      problems_.add("no_disc_node", Severity::critical, [&] {
+        return Problem{"No disc node is running, so definitions cannot be changed.", {start_node(*disc)}};
+      });
+    if (!cluster_.no_majority.empty()) problems_.add("no_majority", Severity::critical, [&] { return no_majority(); });
+    for (const MemberStatus& member : members) {
+      if (member.is_reachable ||
+          std::ranges::any_of(members, [&](const MemberStatus& other) { return hears(other, member); }))
+        continue;
+      problems_.add("node_down", Severity::critical,
+                    [&] { return node_down(member, has_disc_node && cluster_.no_majority.empty()); });
+    }
+  }
+
+  void examine_links() {
+    for (const MemberStatus& one : cluster_.members)
+      for (const MemberStatus& other : cluster_.members) {
+        if (&one == &other || !one.is_reachable) continue;
+        const bool is_alive =
+            std::ranges::any_of(cluster_.members, [&](const MemberStatus& third) { return hears(third, other); });
+        if (!hears(one, other) && (is_alive || other.is_reachable))
+          problems_.add("link_down", Severity::critical, [&] {
+            return Problem{
+                fmt::format("Node {} gets no heartbeats from node {}, which runs.", one.name, other.name),
+                {{fmt::format("Repair the network between their cluster ports {} and {}. They reconnect by themselves.",
+                              definition(one).cluster_port, definition(other).cluster_port)}}};
+          });
+        else if (one.name == cluster_.node && hears(one, other) && std::ranges::count(one.cannot_see, other.name) != 0)
+          problems_.add("partitioned", Severity::critical, [&] {
+            return Problem{
+                fmt::format("Node {} has continued separately from node {} since a network partition.", other.name,
+                            one.name),
+                {{fmt::format("To keep the state of {}, restart the other side. To keep that side, run doctor there.",
+                              one.name),
+                  {"systemctl restart warren"},
+                  fmt::format("the definitions and messages that only {} has accepted since the partition, and its "
+                              "transient messages",
+                              other.name),
+                  other.name}}};
+          });
+      }
+  }
+
+  void examine_node_types() {
+    const auto& members = cluster_.members;
+    if (std::ranges::count(members, "disc", &MemberStatus::kind) != 1 ||
+        std::ranges::count(members, "ram", &MemberStatus::kind) == 0)
+      return;
+    problems_.add("single_disc_node", Severity::notice, [&] {
+      Problem problem{"Only one node is a disc node. Without it, definitions cannot be changed.",
+                      {{"Add a disc node."}}};
+      const auto spare = std::ranges::find_if(members, [&](const MemberStatus& one) {
+        return one.kind == "ram" && one.running && held_by(one).queues() + held_by(one).only_mirrors == 0;
+      });
+      if (spare == members.end() || !std::ranges::all_of(members, &MemberStatus::running)) return problem;
+      const std::string& node = spare->name;
+      problem.remedies.push_back(
+          {"Or convert a ram node that has no queues. Its clients must reconnect.",
+           {ctl_command({"-n", node, "stop_app"}), ctl_command({"-n", node, "change_cluster_node_type", "disc"}),
+            ctl_command({"-n", node, "start_app"})},
+           {},
+           node});
+      return problem;
+    });
+  }
+
+  void examine_versions() {
+    std::set<std::string_view> versions;
+    for (const MemberStatus& member : cluster_.members)
+      if (!member.version.empty()) versions.insert(member.version);
+    if (versions.size() > 1)
+      problems_.add("mixed_versions", Severity::notice, [&] {
+        return Problem{fmt::format("Nodes run the versions {}. New features are not active, and older nodes may not "
+                                   "report their problems.",
+                                   fmt::join(versions, " and ")),
+                       {{"Finish the upgrade, one node at a time."}}};
+      });
+  }
+
+  void examine_balance() {
+    const MemberStatus* most = nullptr;
+    const MemberStatus* least = nullptr;
+    for (const MemberStatus& one : cluster_.members) {
+      if (!one.running || one.draining) continue;
+      const NodeHoldings& held = held_by(one);
+      if (most == nullptr || held.failing_over > held_by(*most).failing_over) most = &one;
+      if (held.mirrors_in_sync >= kUnbalancedMin &&
+          (least == nullptr || held.failing_over < held_by(*least).failing_over))
+        least = &one;
+    }
+    if (least == nullptr || held_by(*most).failing_over < 2 * held_by(*least).failing_over + kUnbalancedMin) return;
+    problems_.add("owners_unbalanced", Severity::notice, [&] {
+      return Problem{fmt::format("Node {} owns {} mirrored queues, and node {} owns {}.", most->name,
+                                 held_by(*most).failing_over, least->name, held_by(*least).failing_over),
+                     {{"Transfer queues to their in-sync mirrors.", {ctl_command({"rebalance", "all"})}}}};
+    });
+  }
+
+  void examine_owners() {
+    if (holdings_.size() == catalog_.node_count()) return;
+    catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+      catalog_.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
+        if (catalog_.node(queue.owner) != nullptr) return;
+        problems_.add("queue_without_node", Severity::critical, [&] {
+          return Problem{fmt::format("Queue '{}' in vhost '{}' is unavailable: its node has returned without its data.",
+                                     queue.name, vhost.name),
+                         {{"Delete the queue, so that clients can declare it again.",
+                           {ctl_command({"delete_queue", "-p", vhost.name}, {queue.name})},
+                           "the bindings of the queue; its messages are already lost"}},
+                         vhost.name};
+        });
+      });
+    });
+  }
+
+ private:
+  const broker::NodeDefinition& definition(const MemberStatus& member) const {
+    return *catalog_.find_node(member.name);
+  }
+  const NodeHoldings& held_by(const MemberStatus& member) const { return holdings_.at(definition(member).id); }
+
+  Problem no_majority() const {
+    Problem problem{
+        fmt::format("Node {} has no majority: {}. Definitions cannot be changed, and queues do not fail over.",
+                    cluster_.node, cluster_.no_majority),
+        {{"Start the missing nodes, or repair the network."}}};
+    const broker::NodeDefinition* self = catalog_.find_node(cluster_.node);
+    if (self != nullptr && self->kind == broker::NodeKind::disc)
+      problem.remedies.push_back({"Only if they are lost for good and do not run, continue without them.",
+                                  {ctl_command({"-n", cluster_.node, "force_boot"})},
+                                  "the definitions and messages that only the missing nodes have"});
+    return problem;
+  }
+
+  Problem node_down(const MemberStatus& member, bool can_remove) const {
+    const NodeHoldings& held = held_by(member);
+    Problem problem{fmt::format("Node {} is down or unreachable.", member.name), {start_node(member)}};
+    if (held.queues() != 0) problem.text += fmt::format(" {} queue(s) are unavailable.", held.queues());
+    if (!can_remove || member.running) return problem;
+    problem.remedies.push_back(
+        {"If it will never return, remove it.",
+         {held.durable == 0 ? ctl_command({"forget_cluster_node"}, {member.name})
+                            : ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})},
+         held.queues() == 0 ? ""
+                            : fmt::format("its {} queue(s), with the messages that no mirror has", held.queues())});
+    return problem;
+  }
+
+  const ClusterStatus& cluster_;
+  const broker::Catalog& catalog_;
+  ProblemList& problems_;
+  const std::map<NodeId, NodeHoldings> holdings_;
+};
+
+}  // namespace
+
+void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems) {
+  ClusterRules rules(cluster, catalog, problems);
+  rules.examine_members();
+  rules.examine_links();
+  rules.examine_node_types();
+  rules.examine_versions();
+  rules.examine_balance();
+  rules.examine_owners();
+}
+
+}  // namespace warren::manage

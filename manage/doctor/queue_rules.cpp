@@ -1,0 +1,174 @@
+// Problems of one queue.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+
+#include "broker/catalog/assignment/mirror_spec.hpp"
+#include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/queue/arguments.hpp"
+#include "manage/doctor/rules.hpp"
+#include "manage/listings/columns.hpp"
+
+namespace warren::manage {
+namespace {
+
+constexpr std::uint64_t kBacklogMin = 1000;
+constexpr broker::StatsInterval kStalledIntervals = 6;
+
+std::string exact_pattern(std::string_view name) {
+  std::string pattern = "^";
+  for (const char c : name) {
+    if (std::ispunct(static_cast<unsigned char>(c)) != 0 && c != '_' && c != '-') pattern += '\\';
+    pattern += c;
+  }
+  return pattern + '$';
+}
+
+class QueueRules {
+ public:
+  QueueRules(const ExaminedQueue& examined, ProblemList& problems)
+      : examined_(examined),
+        catalog_(examined.catalog),
+        queue_(examined.definition),
+        problems_(problems),
+        stats_(examined.queue.stats()),
+        policy_(catalog_.policy_of(queue_.ref.id)),
+        settings_(broker::settings_of(queue_, policy_ ? &policy_->settings : nullptr)) {}
+
+  void examine_mirrors() {
+    const amqp::Value* mode = policy_ ? policy_->settings.find("ha-sync-mode") : nullptr;
+    const bool syncs = queue_.syncing || (mode != nullptr && *mode == amqp::Value("automatic"));
+    if (queue_.in_sync.size() < queue_.mirrors.size() && !syncs && stats_.ready + stats_.unacked != 0)
+      add("mirror_not_in_sync", Severity::warning, [&] {
+        return Problem{
+            fmt::format("has only {} of its {} mirrors in sync.", queue_.in_sync.size(), queue_.mirrors.size()),
+            {{"Copy the older messages to the mirrors. The queue keeps working.", {command("sync_queue")}}}};
+      });
+    if (queue_.survives_restart() && stats_.ready != 0 && !broker::is_mirrored(policy_.get()) && has_second_node())
+      add("queue_not_mirrored", Severity::notice, [&] {
+        return Problem{fmt::format("has its messages only on node {}.", node_name(catalog_, queue_.owner)),
+                       {{"Keep a mirror on a second node.", {set_policy_command(vhost(), mirror_policy())}}}};
+      });
+  }
+
+  void examine_consumers() {
+    const bool is_full = settings_.max_length > 0 && static_cast<std::int64_t>(stats_.ready) >= *settings_.max_length;
+    if (is_full && settings_.overflow != broker::Overflow::drop_head)
+      add("queue_full", Severity::warning, [&] {
+        return Problem{
+            fmt::format("has reached its limit of {} messages, and rejects new ones.", *settings_.max_length),
+            {{"Add consumers."}, purge()}};
+      });
+    if (stats_.ready != 0 && stats_.consumers != 0 && !examined_.queue.can_deliver() && is_stalled())
+      add("consumers_stalled", Severity::warning, [&] {
+        return Problem{fmt::format("has ready messages, but its consumers have taken none for {} s.",
+                                   kStalledIntervals * broker::kStatsInterval_s),
+                       {{"Restart the consuming application if it hangs. Its unacked messages return to the queue."}}};
+      });
+    // Messages in a queue for delayed retries wait on purpose.
+    if (stats_.consumers != 0 || examined_.queue.next_deadline() != kNever || settings_.message_ttl_ms) return;
+    const broker::Message* next = examined_.queue.next_message();
+    if (next != nullptr && next->traits().dead_lettered)
+      add("dead_letters_waiting", Severity::notice, [&] {
+        return Problem{"has dead letters and no consumer.",
+                       {{"Return them to their queues when the cause is repaired.", {command("redrive")}}}};
+      });
+    else if (stats_.ready >= kBacklogMin)
+      add("no_consumers", Severity::notice, [&] {
+        return Problem{fmt::format("has {} messages and no consumer.", stats_.ready),
+                       {{"Start its consumers."}, purge()}};
+      });
+  }
+
+  void examine_dead_letter_target() {
+    if (!settings_.dead_letter) return;
+    const std::string& name = settings_.dead_letter->exchange;
+    const std::optional<std::string>& key = settings_.dead_letter->routing_key;
+    const broker::Exchange* exchange = catalog_.find_exchange(queue_.vhost, name);
+    if (name.empty() && key && catalog_.find_queue(queue_.vhost, *key) == nullptr)
+      add("dead_letter_queue_missing", Severity::warning, [&] {
+        return Problem{fmt::format("drops its dead letters, because queue '{}' does not exist.", *key),
+                       {{"Declare that queue.", {ctl_command({"declare_queue", "-p", vhost()}, {*key})}}}};
+      });
+    if (name.empty() || (exchange != nullptr && (!exchange->outgoing.empty() || exchange->has_alternate))) return;
+    add(exchange == nullptr ? "dead_letter_exchange_missing" : "dead_letter_exchange_unbound", Severity::warning, [&] {
+      const bool needs_key = exchange != nullptr && exchange->definition.type == "direct" && !key;
+      return Problem{fmt::format("drops its dead letters, because exchange '{}' {}.", name,
+                                 exchange == nullptr ? "does not exist" : "has no bindings"),
+                     {needs_key ? Remedy{"Bind a queue to that exchange with each routing key of the messages."}
+                                : collect_in_queue(catalog_, queue_.vhost, name, key.value_or("#"))}};
+    });
+  }
+
+ private:
+  // The text of the problem continues a sentence whose subject is the queue.
+  template <class Describe>
+  void add(std::string_view rule, Severity severity, const Describe& describe) {
+    problems_.add(rule, severity, [&] { return with_subject(describe()); });
+  }
+  Problem with_subject(Problem problem) const {
+    problem.text = fmt::format("Queue '{}' in vhost '{}' {}", queue_.name, vhost(), problem.text);
+    problem.vhost = vhost();
+    return problem;
+  }
+
+  std::string_view vhost() const { return vhost_name(catalog_, queue_.vhost); }
+  std::string command(std::string_view name) const { return ctl_command({name, "-p", vhost()}, {queue_.name}); }
+  Remedy purge() const {
+    return {
+        "If the messages are not needed, remove them.", {command("purge_queue")}, "the ready messages of the queue"};
+  }
+
+  bool has_second_node() const {
+    bool found = false;
+    catalog_.for_each_node([&](const broker::NodeDefinition& node) {
+      found |= node.id != queue_.owner && node.kind != broker::NodeKind::witness;
+    });
+    return found;
+  }
+
+  bool is_stalled() const {
+    if (examined_.traffic == nullptr || examined_.now == 0) return false;
+    const broker::MessageCounts& now = examined_.traffic->counts.now;
+    const broker::MessageCounts before = examined_.traffic->counts.at(examined_.now - kStalledIntervals);
+    return now.deliver + now.deliver_no_ack != 0 &&
+           now.deliver + now.deliver_no_ack == before.deliver + before.deliver_no_ack;
+  }
+
+  // Only one policy applies to a queue, so the new one repeats the settings of the present one.
+  broker::PolicyDefinition mirror_policy() const {
+    broker::PolicyDefinition policy;
+    if (const auto* present =
+            policy_ ? catalog_.find_policy(queue_.vhost, broker::PolicyKind::user, policy_->user) : nullptr) {
+      policy.definition = present->definition;
+      policy.priority = present->priority + (present->priority < INT64_MAX ? 1 : 0);
+    }
+    policy.name = fmt::format("mirror-queue-{}", queue_.ref.id.value);
+    policy.pattern = exact_pattern(queue_.name);
+    policy.apply_to = broker::ApplyTo::queues;
+    policy.definition.set(broker::kMirrorModeKey, "exactly");
+    policy.definition.set(broker::kMirrorParamsKey, std::int64_t{2});
+    policy.definition.set("ha-sync-mode", "automatic");
+    return policy;
+  }
+
+  const ExaminedQueue& examined_;
+  const broker::Catalog& catalog_;
+  const broker::QueueDefinition& queue_;
+  ProblemList& problems_;
+  const broker::QueueStats stats_;
+  const broker::PolicyList::EffectivePolicyPtr policy_;
+  const broker::QueueSettings settings_;
+};
+
+}  // namespace
+
+void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
+  QueueRules rules(examined, problems);
+  rules.examine_mirrors();
+  rules.examine_consumers();
+  rules.examine_dead_letter_target();
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,35 @@
+// The rules that find problems. Each group runs where its facts are.
+#pragma once
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/counts/queue_traffic.hpp"
+#include "broker/queue/queue.hpp"
+#include "manage/doctor/problem.hpp"
+#include "manage/protocol/status.hpp"
+
+namespace warren::manage {
+
+struct ExaminedQueue {
+  const broker::Catalog& catalog;
+  const broker::QueueDefinition& definition;
+  const broker::Queue& queue;
+  const broker::QueueTraffic* traffic;  // null: there was no message
+  broker::StatsInterval now;            // 0: no history is kept
+};
+
+// On the owner of the queue.
+void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
+// On each reachable node.
+void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
+// These three run on the node that was asked.
+void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
+void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
+void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);
+
+// Returns the command that sets this policy.
+std::string set_policy_command(std::string_view vhost, const broker::PolicyDefinition& policy);
+// Returns a remedy that keeps the messages for an exchange, which may be missing, in a new queue.
+Remedy collect_in_queue(const broker::Catalog& catalog, VhostId vhost, const std::string& exchange,
+                        std::string_view binding_key);
+
+}  // namespace warren::manage

@@ -1,0 +1,148 @@
+// Operations that browse, move and purge messages. This node checks them, and the queue's owner runs them
+// (node/messages).
+#include <fmt/format.h>
+
+#include "broker/session/checks/permissions.hpp"
+#include "manage/listings/feature_rows.hpp"
+#include "manage/messages/message_arguments.hpp"
+#include "manage/messages/route_explanation.hpp"
+#include "manage/protocol/url_encoding.hpp"
+#include "manage/service/errors.hpp"
+#include "manage/service/request_step.hpp"
+
+namespace warren::manage {
+namespace {
+
+using broker::session::Permission;
+
+constexpr std::uint64_t kBrowsedByDefault = 20;
+constexpr std::uint64_t kBrowsedMax = 1000;
+constexpr std::uint32_t kBrowseTimeout_ms = 60'000;
+
+AdminError missing_object(std::string_view kind, std::string_view name, const JsonMap& arguments) {
+  return {fmt::format("no {} '{}' in vhost '{}'", kind, name, vhost_in(arguments)), kUnavailable, "not_found", {}};
+}
+
+// Requires: the vhost exists.
+VhostId vhost_id_in(const JsonMap& arguments, const AdminContext& facts) {
+  return facts.catalog.find_vhost(vhost_in(arguments))->id;
+}
+
+std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& facts, Permission right,
+                                           std::string_view name) {
+  if (broker::session::UserPermissions().is_allowed(facts.catalog, vhost_id_in(arguments, facts), facts.user, right,
+                                                    name))
+    return std::nullopt;
+  return AdminError{
+      fmt::format("access to '{}' refused for user '{}'", name, facts.user), kUnavailable, "access_refused", {}};
+}
+
+RequestStep owners_row(const Rows& rows, const JsonMap&, const AdminContext&) {
+  if (rows.empty())
+    return AdminResult(AdminError{"the owner of the queue did not respond; try again", kTemporary, "timed_out", {}});
+  const JsonMap& cells = rows.front().cells;
+  if (cells.contains(kQueryError))
+    return AdminResult(AdminError{text_in(cells, kQueryError), kUnavailable, "refused", {}});
+  return AdminResult(JsonValue(cells));
+}
+
+// Returns a query to the owner of the queue. The user needs the rights of a consumer.
+Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& arguments, const AdminContext& facts) {
+  const std::string_view name = text_of(arguments, "queue");
+  if (auto error = unknown_vhost(arguments, facts)) return *std::move(error);
+  if (auto error = check_permission(arguments, facts, Permission::read, name)) return *std::move(error);
+  if (auto error = check_supported(kMessageInspection, facts.cluster_status())) return *std::move(error);
+  const broker::QueueDefinition* queue = facts.catalog.find_queue(vhost_id_in(arguments, facts), name);
+  if (queue == nullptr) return missing_object("queue", name, arguments);
+  if (queue->exclusive() && !facts.user.empty())
+    return AdminError{fmt::format("queue '{}' is exclusive to its connection", name), kUnavailable, "refused", {}};
+  if (!facts.catalog.node_reachable(queue->owner))
+    return AdminError{fmt::format("the node of queue '{}' is down", name), kTemporary, "node_down", {}};
+  Result<MessageQuery, AdminError> messages = read_message_query(arguments, facts.now_s);
+  if (!messages) return std::move(messages.error());
+  return ShardQueryStep{.query = {.kind = kind,
+                                  .vhost = {},
+                                  .columns = {},
+                                  .queue = queue->ref.id,
+                                  .only = {queue->ref.id},
+                                  .messages = *std::move(messages)},
+                        .next_step = owners_row};
+}
+
+RequestStep browse_queue(const JsonMap& arguments, const AdminContext& facts) {
+  auto step = owner_query(QueryKind::browsing, arguments, facts);
+  if (!step) return AdminResult(std::move(step.error()));
+  std::uint64_t& count = step->query.messages.count;
+  if (count > kBrowsedMax) return AdminResult(invalid_argument(fmt::format("'count' must be at most {}", kBrowsedMax)));
+  if (count == 0) count = kBrowsedByDefault;
+  step->query.timeout_ms = kBrowseTimeout_ms;
+  return *std::move(step);
+}
+
+std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& arguments, const AdminContext& facts) {
+  MessageQuery& job = query.messages;
+  if (job.action == JobAction::purge) {
+    if (!job.filter.empty() || job.count != 0) return std::nullopt;
+    return invalid_argument("give a filter or a count; purge_queue removes all messages");
+  }
+  // A client reaches any queue by its name through the default exchange.
+  if (auto error = check_permission(arguments, facts, Permission::write, kDefaultExchangeName)) return error;
+  if (job.action == JobAction::redrive) return std::nullopt;
+  const std::string_view name = text_of(arguments, "destination");
+  const broker::QueueDefinition* destination = facts.catalog.find_queue(vhost_id_in(arguments, facts), name);
+  if (destination == nullptr) return missing_object("queue", name, arguments);
+  if (destination->ref.id == query.queue) return invalid_argument("the destination must be another queue");
+  job.destination = destination->ref.id;
+  return std::nullopt;
+}
+
+template <JobAction action>
+RequestStep start_job(const JsonMap& arguments, const AdminContext& facts) {
+  auto step = owner_query(QueryKind::job_start, arguments, facts);
+  if (!step) return AdminResult(std::move(step.error()));
+  step->query.messages.action = action;
+  if (auto error = complete_job(step->query, arguments, facts)) return AdminResult(*std::move(error));
+  return *std::move(step);
+}
+
+RequestStep cancel_message_job(const JsonMap& arguments, const AdminContext& facts) {
+  auto step = owner_query(QueryKind::job_cancel, arguments, facts);
+  return step ? RequestStep(*std::move(step)) : AdminResult(std::move(step.error()));
+}
+
+RequestStep list_message_jobs(const JsonMap& arguments, const AdminContext& facts) {
+  if (auto error = unknown_vhost(arguments, facts)) return AdminResult(*std::move(error));
+  return ShardQueryStep{
+      {.kind = QueryKind::jobs, .vhost = vhost_in(arguments), .columns = {}, .name = text_in(arguments, "queue")}};
+}
+
+RequestStep explain(const JsonMap& arguments, const AdminContext& facts) {
+  if (auto error = unknown_vhost(arguments, facts)) return AdminResult(*std::move(error));
+  const std::string_view name = text_of(arguments, "exchange");
+  const broker::Exchange* exchange =
+      facts.catalog.find_exchange(vhost_id_in(arguments, facts), name == kDefaultExchangeName ? "" : name);
+  if (exchange == nullptr) return AdminResult(missing_object("exchange", name, arguments));
+  Result<amqp::Table, AdminError> headers = read_headers(text_of(arguments, "headers"));
+  if (!headers) return AdminResult(std::move(headers.error()));
+  const broker::NodeDefinition* self = facts.catalog.find_node(facts.node);
+  return AdminResult(
+      JsonValue(explain_route(facts.catalog, *exchange,
+                              {text_of(arguments, "routing_key"), *std::move(headers), text_of(arguments, "queue"),
+                               self == nullptr ? NodeId() : self->id, facts.salt})));
+}
+
+constexpr Handler kInspectionHandlers[] = {
+    {"browse_queue", browse_queue},
+    {"explain_route", explain},
+    {"redrive", start_job<JobAction::redrive>},
+    {"move_messages", start_job<JobAction::move>},
+    {"purge_messages", start_job<JobAction::purge>},
+    {"list_message_jobs", list_message_jobs},
+    {"cancel_message_job", cancel_message_job},
+};
+
+}  // namespace
+
+std::span<const Handler> inspection_handlers() { return kInspectionHandlers; }
+
+}  // namespace warren::manage

@@ -1,0 +1,102 @@
+#include "manage/messages/message_arguments.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "manage/service/amqp_values.hpp"
+#include "manage/service/errors.hpp"
+
+namespace warren::manage {
+namespace {
+
+constexpr std::uint32_t kShownPayloadBytes = 4096;
+constexpr std::uint32_t kShownPayloadBytesMax = 1 << 20;
+constexpr std::size_t kFilterBytesMax = 16 << 10;
+
+template <class Number>
+bool parse_whole(std::string_view text, Number& number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size();
+}
+
+template <class Number>
+bool parse_positive(std::string_view text, Number& number) {
+  return parse_whole(text, number) && number != 0;
+}
+
+// Reads an age, and returns the time that long ago.
+bool parse_age(std::string_view text, WallSeconds now_s, std::uint64_t& time_s) {
+  constexpr std::string_view kUnits = "smhd";
+  constexpr WallSeconds kUnit_s[] = {1, 60, 3600, 86400};
+  const std::size_t unit = text.empty() ? kUnits.npos : kUnits.find(text.back());
+  if (unit != kUnits.npos) text.remove_suffix(1);
+  std::uint32_t number = 0;
+  if (!parse_whole(text, number)) return false;
+  time_s =
+      static_cast<std::uint64_t>(std::max<WallSeconds>(now_s - number * (unit == kUnits.npos ? 1 : kUnit_s[unit]), 1));
+  return true;
+}
+
+// "level.position"
+bool parse_cursor(std::string_view text, MessageQuery& query) {
+  const std::size_t dot = text.find('.');
+  return dot != text.npos && parse_whole(text.substr(0, dot), query.after_level) &&
+         parse_positive(text.substr(dot + 1), query.after_position);
+}
+
+bool parse_conditions(std::string_view text, std::vector<broker::HeaderCondition>& conditions) {
+  const Result<amqp::Table, AdminError> headers = read_headers(text);
+  if (!headers || headers->size() > broker::MessageFilter::kHeadersMax) return false;
+  for (const auto& [name, value] : headers->entries)
+    conditions.push_back({name, value.text() != nullptr ? *value.text() : amqp::print(value)});
+  return true;
+}
+
+}  // namespace
+
+Result<amqp::Table, AdminError> read_headers(std::string_view text) {
+  amqp::Table headers;
+  const std::size_t equals = text.find('=');
+  if (text.starts_with('{')) {
+    const Result<JsonValue, std::string> value = read_json(text);
+    if (!value) return invalid_argument("'headers' is not valid JSON: " + value.error());
+    headers = amqp_table(*value->if_object());
+  } else if (equals != text.npos) {
+    headers.set(text.substr(0, equals), text.substr(equals + 1));
+  } else if (!text.empty()) {
+    return invalid_argument("'headers' must be name=value or a JSON object");
+  }
+  if (!amqp::is_encodable(headers)) return invalid_argument("the headers are nested too deep, or a name is too long");
+  return headers;
+}
+
+Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, WallSeconds now_s) {
+  MessageQuery query{.payload_bytes = kShownPayloadBytes, .is_dry_run = flag_of(arguments, "dry_run")};
+  broker::MessageFilter& filter = query.filter;
+  std::string error;
+  // An empty value is an error: an unset variable in a script must not select all messages.
+  const auto read = [&](std::string_view name, std::string_view expected, const auto& parse) {
+    const std::string_view text = text_of(arguments, name);
+    if (arguments.contains(name) && (text.empty() || text.size() > kFilterBytesMax || !parse(text)))
+      error = fmt::format("'{}' must be {}", name, expected);
+  };
+  constexpr std::string_view kAge = "an age such as 90s, 15m, 2h or 7d";
+  read("headers", "name=value, or a JSON object with up to 16 names",
+       [&](auto text) { return parse_conditions(text, filter.headers); });
+  read("routing_key", "a key that is not empty", [&](auto text) { return filter.routing_key = text, true; });
+  read("body", "a text of 1 to 16384 bytes", [&](auto text) { return filter.body_text = text, true; });
+  read("older_than", kAge, [&](auto text) { return parse_age(text, now_s, filter.before_s); });
+  read("newer_than", kAge, [&](auto text) { return parse_age(text, now_s, filter.since_s); });
+  read("count", "a positive number", [&](auto text) { return parse_positive(text, query.count); });
+  read("rate", "a positive number", [&](auto text) { return parse_positive(text, query.rate); });
+  read("after", "the cursor of a message", [&](auto text) { return parse_cursor(text, query); });
+  read("truncate", "a number of up to 1048576", [&](auto text) {
+    return parse_whole(text, query.payload_bytes) && query.payload_bytes <= kShownPayloadBytesMax;
+  });
+  if (!error.empty()) return invalid_argument(std::move(error));
+  return query;
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,23 @@
+// Explains how a message would be routed. The exchange types decide, as they do for a published message.
+#pragma once
+
+#include <string_view>
+
+#include "broker/catalog/catalog.hpp"
+#include "manage/protocol/json.hpp"
+
+namespace warren::manage {
+
+struct RouteQuestion {
+  std::string_view routing_key;
+  amqp::Table headers = {};     // encodable; CC and BCC add routing keys
+  std::string_view queue = {};  // bindings to other queues are left out; empty: none is
+  NodeId node = {};             // of the publisher
+  std::uint64_t seed = 0;       // for exchanges that choose at random
+};
+
+// Returns "queues" (names), "bindings" (source, destination, destination_type, routing_key, arguments, matches,
+// reason), "omitted" (the number of bindings beyond the limit) and "message" (all of it as text).
+JsonMap explain_route(const broker::Catalog& catalog, const broker::Exchange& start, const RouteQuestion& question);
+
+}  // namespace warren::manage

@@ -1,0 +1,54 @@
+// Requests to the HTTP API, and the login, which lasts as long as the browser's tab.
+
+const LOGIN = "warren.login";
+
+export class ApiError extends Error {
+  /** @param {number} status @param {{error?: string, reason?: string}} body */
+  constructor(status, body) {
+    super(body.reason ?? `HTTP status ${status}`);
+    this.status = status;
+    this.kind = body.error;
+  }
+}
+
+export const hasLogin = () => sessionStorage.getItem(LOGIN) !== null;
+export const forgetLogin = () => sessionStorage.removeItem(LOGIN);
+
+/** @param {string} user @param {string} password */
+export function storeLogin(user, password) {
+  sessionStorage.setItem(LOGIN, btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`))));
+}
+
+/**
+ * Joins names to a path.
+ * @param {string[]} names
+ */
+export function path(...names) {
+  // Browsers resolve these names even if they are encoded, so the request would reach another object.
+  if (names.some((name) => name === "." || name === "..")) {
+    throw new Error("A browser cannot address an object with this name. Use warrenctl.");
+  }
+  return names.map(encodeURIComponent).join("/");
+}
+
+/**
+ * Throws an ApiError.
+ * @param {string} method @param {string} target @param {object} [body] @returns {Promise<any>}
+ */
+export async function send(method, target, body) {
+  const headers = {
+    authorization: `Basic ${sessionStorage.getItem(LOGIN)}`,
+    "content-type": "application/json",
+    "x-requested-with": "warren",
+  };
+  const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body: body && JSON.stringify(body) })
+    .catch(() => Promise.reject(new Error("The node does not respond.")));
+  const value = response.headers.get("content-type")?.includes("json") ? await response.json() : {};
+  if (!response.ok) throw new ApiError(response.status, value);
+  return value;
+}
+
+/** @param {string} target @param {Record<string, string | number | boolean>} query */
+export function get(target, query = {}) {
+  return send("GET", `${target}?${new URLSearchParams(Object.entries(query).map(([name, value]) => [name, `${value}`]))}`);
+}

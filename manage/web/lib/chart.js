@@ -1,0 +1,119 @@
+// Charts of the samples in the API. Chart.js is loaded with the first one.
+import m from "mithril";
+import { count, time } from "./format.js";
+import { refresh } from "./state.js";
+import { section } from "./widgets.js";
+
+// Ages and steps in seconds, as a node keeps its samples.
+const RANGES = [
+  { label: "Minute", age: 60, step: 5 },
+  { label: "10 minutes", age: 600, step: 5 },
+  { label: "Hour", age: 3600, step: 60 },
+  { label: "Day", age: 86400, step: 1800 },
+];
+const COLOURS = ["#14a38b", "#4f8df0", "#e0912f", "#d2588f"];
+
+/** The time range of a page's charts. */
+export class Range {
+  current = RANGES[0];
+
+  /** @param {number} ageMax in seconds: queues and connections have samples of an hour */
+  constructor(ageMax = Infinity) {
+    this.offered = RANGES.filter((range) => range.age <= ageMax);
+  }
+
+  /** @param {string[]} kinds of samples */
+  query(...kinds) {
+    return Object.fromEntries(kinds.flatMap((kind) => [[`${kind}_age`, this.current.age], [`${kind}_incr`, this.current.step]]));
+  }
+
+  view() {
+    return m(".toolbar[role=group][aria-label=Time range]", this.offered.map((range) => {
+      const onclick = () => {
+        this.current = range;
+        refresh();
+      };
+      return m("button", { "aria-pressed": `${range === this.current}`, onclick }, range.label);
+    }));
+  }
+}
+
+/** @param {string} label @param {Details | undefined} details @returns {Series} */
+export function levels(label, details) {
+  return { label, points: (details?.samples ?? []).map((one) => ({ x: one.timestamp, y: one.sample })).reverse() };
+}
+
+/**
+ * The growth of a counter per second.
+ * @param {string} label @param {Details | undefined} details @returns {Series}
+ */
+export function rates(label, details) {
+  const { points } = levels(label, details);
+  return { label, points: points.slice(1).map(({ x, y }, i) => ({ x, y: Math.max(0, (1000 * (y - points[i].y)) / (x - points[i].x)) })) };
+}
+
+/** @type {Promise<unknown> | undefined} */ let library;
+
+function loadLibrary() {
+  const src = document.querySelector("meta[name=chart-script]")?.getAttribute("content");
+  library ??= new Promise((onload) => document.head.append(Object.assign(document.createElement("script"), { src, onload })));
+  return library;
+}
+
+/** @param {(value: number) => string} format */
+function options(format) {
+  const style = getComputedStyle(document.body);
+  const color = style.getPropertyValue("--muted");
+  const clock = (/** @type {number} */ ms) => time(ms).slice(11);
+  /** @typedef {{parsed: {x: number, y: number}, dataset: {label: string}}} Item */
+  const callbacks = {
+    title: (/** @type {Item[]} */ items) => time(items[0].parsed.x),
+    label: (/** @type {Item} */ item) => `${item.dataset.label}: ${format(item.parsed.y)}`,
+  };
+  return {
+    animation: false,
+    maintainAspectRatio: false,
+    interaction: { mode: "index", intersect: false },
+    elements: { point: { radius: 0 }, line: { borderWidth: 2 } },
+    plugins: { legend: { position: "bottom", labels: { color, boxWidth: 8, boxHeight: 8 } }, tooltip: { callbacks } },
+    scales: {
+      x: { type: "linear", bounds: "data", grid: { display: false }, ticks: { color, maxTicksLimit: 5, maxRotation: 0, includeBounds: false, callback: clock } },
+      y: { min: 0, grid: { color: style.getPropertyValue("--line") }, ticks: { color, maxTicksLimit: 5, precision: 0, callback: format } },
+    },
+  };
+}
+
+/** @typedef {{title: string, series: Series[], format: (value: number) => string}} Drawing */
+
+/** @returns {Component<Drawing>} */
+function Canvas() {
+  /** @type {Chart | undefined} */ let drawn;
+  let shown = "";
+  /** @param {Vnode<Drawing>} vnode */
+  async function draw({ dom, attrs }) {
+    await loadLibrary();
+    const wanted = JSON.stringify([attrs.series, document.documentElement.dataset.theme]);
+    if (!dom.isConnected || wanted === shown) return;
+    shown = wanted;
+    drawn ??= new Chart(dom, { type: "line", options: options(attrs.format) });
+    drawn.options = options(attrs.format);
+    drawn.data = { datasets: attrs.series.map(({ label, points }, i) => ({ label, data: points, borderColor: COLOURS[i], backgroundColor: COLOURS[i] })) };
+    drawn.update();
+  }
+  return { oncreate: draw, onupdate: draw, onremove: () => drawn?.destroy(), view: ({ attrs }) => m("canvas[role=img]", { "aria-label": attrs.title }) };
+}
+
+/** @param {string} title @param {Series[]} series @param {(value: number) => string} format */
+export const chart = (title, series, format = count) => section(title, m(".chart", m(Canvas, { title, series, format })));
+
+/** @param {Depth} depth @param {MessageStats | undefined} stats */
+export function messageCharts(depth, stats) {
+  return m(".columns",
+    chart("Queued messages", [levels("Ready", depth.messages_ready_details), levels("Unacked", depth.messages_unacknowledged_details)]),
+    chart("Messages per second", [
+      rates("Publish", stats?.publish_details),
+      rates("Deliver", stats?.deliver_get_details),
+      rates("Ack", stats?.ack_details),
+      rates("Redeliver", stats?.redeliver_details),
+    ]));
+}

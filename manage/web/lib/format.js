@@ -1,0 +1,41 @@
+// Values as text.
+
+const NONE = "–";
+// Control characters except line feed and tab, invisible characters, and marks that change the direction of text.
+const HIDDEN = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
+
+/**
+ * Makes any value from a client safe to show, so that one name cannot look like another.
+ * @param {unknown} value
+ */
+export function text(value) {
+  const plain = typeof value === "string" ? value : JSON.stringify(value) ?? "";
+  return plain.replace(HIDDEN, (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
+/** @param {number | undefined} value */
+export const count = (value) => value?.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 }) ?? NONE;
+
+/** @param {Details | undefined} details */
+export const rate = (details) => `${count(details?.rate ?? 0)}/s`;
+
+/** @param {number | undefined} value */
+export function bytes(value) {
+  if (typeof value !== "number") return NONE;
+  const unit = Math.min(4, Math.floor(Math.log2(Math.max(value, 1)) / 10));
+  return `${count(value / 1024 ** unit)} ${["B", "KiB", "MiB", "GiB", "TiB"][unit]}`;
+}
+
+/** @param {number} ms */
+export function duration(ms) {
+  const minutes = Math.floor(ms / 60000);
+  if (minutes < 60) return `${minutes} min ${Math.floor(ms / 1000) % 60} s`;
+  const hours = Math.floor(minutes / 60);
+  return hours < 24 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} d ${hours % 24} h`;
+}
+
+/**
+ * Local time as 2026-01-31 09:05:00.
+ * @param {number} ms since 1970
+ */
+export const time = (ms) => new Date(ms).toLocaleString("sv");

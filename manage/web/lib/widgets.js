@@ -1,0 +1,62 @@
+// Small views that several pages use.
+import m from "mithril";
+import { text } from "./format.js";
+
+/** @param {unknown} value */
+export const name = (value) => m("bdi", text(value));
+
+/** @param {string[]} segments */
+export const address = (...segments) => `#/${segments.map(encodeURIComponent).join("/")}`;
+
+/**
+ * A link whose text is its last segment.
+ * @param {string[]} segments
+ */
+export const link = (...segments) => m("a", { href: address(...segments) }, name(segments[segments.length - 1]));
+
+/** @param {string} label @param {string} [tone] good, notice, warning or critical */
+export const badge = (label, tone = "") => m("span.badge", { class: tone }, text(label));
+
+/** @param {string} value */
+export function stateBadge(value) {
+  return badge(value, value === "running" ? "good" : ["down", "unreachable", "blocked"].includes(value) ? "critical" : "warning");
+}
+
+/** @param {string} title @param {View[]} content */
+export const section = (title, ...content) => m("section.card", m("h2", title), content);
+
+/**
+ * A section that is closed at first.
+ * @param {string} title @param {View[]} content
+ */
+export const folded = (title, ...content) => m("details.card", m("summary", title), content);
+
+/** @param {Record<string, View>} values by label */
+export function tiles(values) {
+  return m("dl.tiles", Object.entries(values).map(([label, value]) => m(".card", m("dt", label), m("dd", value))));
+}
+
+/** @param {Record<string, View>} values by label */
+export function facts(values) {
+  return m("dl.facts", Object.entries(values).map(([label, value]) => [m("dt", label), m("dd", value || "–")]));
+}
+
+/**
+ * Arguments, headers or properties.
+ * @param {Table | undefined} values @returns {View}
+ */
+export function pairs(values) {
+  /** @param {unknown} value */
+  const show = (value) => (value instanceof Object && !Array.isArray(value) ? pairs({ ...value }) : name(value));
+  const entries = Object.entries(values ?? {});
+  return entries.length > 0 && m("ul.pairs", entries.map(([key, value]) => m("li", m("span.muted", name(key), ": "), show(value))));
+}
+
+/** @param {Declared} object */
+export function features(object) {
+  const flags = { durable: object.durable, "auto-delete": object.auto_delete, exclusive: object.exclusive, internal: object.internal };
+  return [
+    Object.entries(flags).map(([label, isSet]) => isSet && badge(label)),
+    [object.policy, object.operator_policy].map((policy) => policy && badge(`policy ${policy}`, "notice")),
+  ];
+}

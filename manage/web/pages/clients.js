@@ -1,0 +1,152 @@
+// Connections, channels and consumers, by the names that applications give their connections.
+import m from "mithril";
+import { get, path } from "../lib/api.js";
+import { chart, Range, rates } from "../lib/chart.js";
+import { bytes, count, text, time } from "../lib/format.js";
+import { deleteButton } from "../lib/forms.js";
+import { inVhost, state } from "../lib/state.js";
+import { LocalTable } from "../lib/table.js";
+import { address, badge, facts, link, name, pairs, section, stateBadge } from "../lib/widgets.js";
+
+const NAME_FIELDS = "name,client_properties.connection_name,client_properties.product";
+const LIST_FIELDS = `${NAME_FIELDS},vhost,user,node,state,ssl,channels,recv_oct_details,send_oct_details`;
+
+/** @param {Connection} connection */
+const applicationOf = ({ client_properties: given }) => text(given?.connection_name ?? given?.product ?? "unnamed");
+
+/** @param {string} list */
+const ofVhost = (list) => (state.vhost ? path("vhosts", state.vhost, list) : list);
+
+/** @template {{application: string}} Row @param {Row[]} rows */
+const byApplication = (rows) => rows.sort((one, other) => one.application.localeCompare(other.application));
+
+/** @param {string} connection @param {string} label */
+const connectionLink = (connection, label) => m("a", { href: address("connections", connection) }, name(label));
+
+/** @param {Connection[]} connections @param {"recv_oct_details" | "send_oct_details"} counter */
+const traffic = (connections, counter) => `${bytes(connections.reduce((sum, one) => sum + (one[counter]?.rate ?? 0), 0))}/s`;
+
+/** @type {Column<{application: string}>} */
+const APPLICATION = { title: "Application", cell: (row) => name(row.application) };
+
+/** @type {Column<{application: string, connections: Connection[]}>[]} */
+const APPLICATION_COLUMNS = [
+  APPLICATION,
+  { title: "Connections", numeric: true, cell: ({ connections }) => count(connections.length) },
+  { title: "Channels", numeric: true, cell: ({ connections }) => count(connections.reduce((sum, one) => sum + one.channels, 0)) },
+  { title: "From client", numeric: true, optional: true, cell: ({ connections }) => traffic(connections, "recv_oct_details") },
+  { title: "To client", numeric: true, optional: true, cell: ({ connections }) => traffic(connections, "send_oct_details") },
+];
+
+/** @type {Column<Connection & {application: string}>[]} */
+const CONNECTION_COLUMNS = [
+  APPLICATION,
+  { title: "Connection", cell: (connection) => link("connections", connection.name) },
+  { title: "User", optional: true, cell: (connection) => name(connection.user) },
+  { title: "Vhost", optional: true, cell: (connection) => name(connection.vhost) },
+  { title: "Node", optional: true, cell: (connection) => name(connection.node) },
+  { title: "State", cell: (connection) => [stateBadge(connection.state), connection.ssl && badge("TLS")] },
+  { title: "Channels", numeric: true, optional: true, cell: (connection) => count(connection.channels) },
+];
+
+/** @type {Column<Channel>[]} */
+const CHANNEL_COLUMNS = [
+  { title: "Channel", cell: (channel) => connectionLink(channel.connection_details.name, channel.name) },
+  { title: "Mode", optional: true, cell: (channel) => [channel.confirm && badge("confirm"), channel.transactional && badge("transactional")] },
+  { title: "Consumers", numeric: true, optional: true, cell: (channel) => count(channel.consumer_count) },
+  { title: "Prefetch", numeric: true, optional: true, cell: (channel) => count(channel.prefetch_count) },
+  { title: "Unacked", numeric: true, cell: (channel) => count(channel.messages_unacknowledged) },
+  { title: "Publish/s", numeric: true, optional: true, cell: (channel) => count(channel.message_stats?.publish_details?.rate) },
+  { title: "Deliver/s", numeric: true, optional: true, cell: (channel) => count(channel.message_stats?.deliver_get_details?.rate) },
+];
+
+/** @type {Column<Consumer>[]} */
+export const CONSUMER_COLUMNS = [
+  { title: "Queue", cell: ({ queue }) => link("queues", queue.vhost, queue.name) },
+  { title: "Tag", optional: true, cell: (consumer) => name(consumer.consumer_tag) },
+  { title: "Channel", cell: ({ channel_details: channel }) => connectionLink(channel.connection_name, channel.name) },
+  { title: "Mode", optional: true, cell: (consumer) => [badge(consumer.ack_required ? "ack" : "no ack"), !consumer.active && badge("waiting")] },
+  { title: "Prefetch", numeric: true, optional: true, cell: (consumer) => consumer.prefetch_count || "no limit" },
+];
+
+/** @returns {Page} */
+export function connectionsPage() {
+  const [applicationTable, connectionTable] = [new LocalTable(), new LocalTable()];
+  /** @type {(Connection & {application: string})[]} */ let all;
+  /** @type {{application: string, connections: Connection[]}[]} */ let groups;
+  return {
+    title: "Connections",
+    async load() {
+      /** @type {Connection[]} */ const connections = await get(ofVhost("connections"), { columns: LIST_FIELDS });
+      all = byApplication(connections.map((connection) => ({ ...connection, application: applicationOf(connection) })));
+      groups = [];
+      for (const one of all) {
+        if (groups[groups.length - 1]?.application !== one.application) groups.push({ application: one.application, connections: [] });
+        groups[groups.length - 1].connections.push(one);
+      }
+    },
+    view: () => [
+      section("Applications", applicationTable.view(APPLICATION_COLUMNS, groups)),
+      section("All connections", connectionTable.view(CONNECTION_COLUMNS, all)),
+    ],
+  };
+}
+
+/** @param {string} connectionName @returns {Page} */
+export function connectionPage(connectionName) {
+  const target = () => path("connections", connectionName);
+  const range = new Range(3600);
+  const channelTable = new LocalTable();
+  /** @type {Connection} */ let connection;
+  /** @type {Channel[]} */ let channels;
+  return {
+    title: `Connection ${connectionName}`,
+    load: async () => ([connection, channels] = await Promise.all([get(target(), range.query("data_rates")), get(`${target()}/channels`)])),
+    view: () => [
+      section("Details", facts({
+        Application: name(applicationOf(connection)),
+        State: [stateBadge(connection.state), connection.ssl && badge("TLS")],
+        User: name(connection.user),
+        "Virtual host": name(connection.vhost),
+        Node: name(connection.node),
+        "Connected at": time(connection.connected_at),
+        Heartbeat: connection.timeout && `${connection.timeout} s`,
+        "Client properties": pairs(connection.client_properties),
+      })),
+      range.view(),
+      chart("Bytes per second", [rates("From client", connection.recv_oct_details), rates("To client", connection.send_oct_details)], bytes),
+      section("Channels", channelTable.view(CHANNEL_COLUMNS, channels)),
+      m(".buttons", deleteButton("Close connection", `Close ${connectionName}?`, target, address("connections"))),
+    ],
+  };
+}
+
+/**
+ * A list of objects that belong to connections.
+ * @template Row
+ * @param {string} title @param {() => string} target @param {Column<Row>[]} columns @param {(row: Row) => string} connectionOf
+ * @returns {Page}
+ */
+function listByApplication(title, target, columns, connectionOf) {
+  const list = new LocalTable();
+  /** @type {Column<Row & {application: string}>[]} */ const all = [APPLICATION, ...columns];
+  /** @type {(Row & {application: string})[]} */ let named;
+  return {
+    title,
+    async load() {
+      /** @type {[Row[], Connection[]]} */
+      const [rows, connections] = await Promise.all([get(target()), get(ofVhost("connections"), { columns: NAME_FIELDS })]);
+      const names = new Map(connections.map((connection) => [connection.name, applicationOf(connection)]));
+      named = byApplication(rows.map((row) => ({ ...row, application: names.get(connectionOf(row)) ?? "" })));
+    },
+    view: () => m(".card", list.view(all, named)),
+  };
+}
+
+export function channelsPage() {
+  return listByApplication("Channels", () => ofVhost("channels"), CHANNEL_COLUMNS, (channel) => channel.connection_details.name);
+}
+
+export function consumersPage() {
+  return listByApplication("Consumers", () => inVhost("consumers"), CONSUMER_COLUMNS, (consumer) => consumer.channel_details.connection_name);
+}

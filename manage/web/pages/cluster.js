@@ -1,0 +1,87 @@
+// The members of the cluster, their links and queues, and the advice of the command doctor.
+import m from "mithril";
+import { get } from "../lib/api.js";
+import { count, text, time } from "../lib/format.js";
+import { inVhost } from "../lib/state.js";
+import { RemoteTable, table } from "../lib/table.js";
+import { badge, link, name, section, stateBadge } from "../lib/widgets.js";
+import { mirrorsOf } from "./queues.js";
+
+/** @param {Remedy} remedy */
+function remedyView(remedy) {
+  return m("li", text(remedy.text),
+    remedy.loss && m("strong.loss", ` This destroys ${text(remedy.loss)}.`),
+    remedy.node && m("span.muted", ` On the host of ${text(remedy.node)}:`),
+    remedy.commands.length > 0 && m("pre", remedy.commands.join("\n")));
+}
+
+/** @param {Diagnosis} diagnosis @param {boolean} isDetailed otherwise only the worst problems, with closed advice */
+export function problemsView({ problems, omitted }, isDetailed) {
+  const shown = isDetailed ? problems : problems.slice(0, 5);
+  const more = Object.values(omitted).reduce((sum, one) => sum + one, problems.length - shown.length);
+  return section("Problems",
+    shown.length + more === 0 && m("p", badge("healthy", "good"), "No problems found."),
+    shown.map((problem) => m("details.problem", { open: isDetailed && problem.severity !== "notice" },
+      m("summary", badge(problem.severity, problem.severity), text(problem.text)),
+      m("ul", problem.remedies.map(remedyView)))),
+    more > 0 && m("p.muted", `And ${count(more)} more.`));
+}
+
+/** @param {Member} member @param {string} leader */
+function memberView(member, leader) {
+  const stop = member.if_stopped;
+  return m("section.card",
+    m("h2", link("nodes", member.name)),
+    m("p", stateBadge(member.state), badge(member.type), member.version && badge(member.version), member.name === leader && badge("leader", "notice")),
+    m("p", `Queues: ${count(member.queues)}. Mirrors in sync: ${count(member.mirrors_in_sync)} of ${count(member.mirrors)}.`),
+    stop && [
+      m("h3", "If it stops ", stop.safe ? badge("safe", "good") : badge("not safe", "warning")),
+      m("ul", stop.effects.map((effect) => m("li", effect))),
+    ]);
+}
+
+/** @param {Member[]} members */
+function linksView(members) {
+  /** @param {Member} other @returns {Column<Member>} */
+  const column = (other) => ({
+    title: text(other.name),
+    cell(member) {
+      if (member === other) return "";
+      if (member.state === "down") return badge("unknown");
+      return member.hears.includes(other.name) ? badge("yes", "good") : badge("no", "critical");
+    },
+  });
+  return table([{ title: "Node hears", cell: (member) => name(member.name) }, ...members.map(column)], members);
+}
+
+/** @returns {Page} */
+export function clusterPage() {
+  /** @type {RemoteTable<Queue>} */
+  const queues = new RemoteTable([
+    { title: "Queue", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
+    { title: "Owner", sort: "node", cell: (queue) => name(queue.node) },
+    { title: "Mirrors", cell: mirrorsOf },
+    { title: "State", sort: "state", optional: true, cell: (queue) => stateBadge(queue.state) },
+  ]);
+  /** @type {ClusterReport} */ let report;
+  /** @type {Diagnosis} */ let diagnosis;
+  let hasQueues = false;
+  return {
+    title: "Cluster",
+    async load() {
+      // The advice matters most when the node cannot list its queues.
+      const listed = queues.load(inVhost("queues")).then(() => true, () => queues.filter !== "");
+      [report, diagnosis, hasQueues] = await Promise.all([get("cluster"), get("doctor"), listed]);
+    },
+    view: () => [
+      problemsView(diagnosis, true),
+      m(".columns.narrow", report.nodes.map((member) => memberView(member, report.leader))),
+      m(".columns",
+        section("Heartbeats", linksView(report.nodes)),
+        section(`Timeline of ${text(report.node)}`, m("ul.timeline[tabindex=0]",
+          report.timeline.length === 0 && m("li.muted", "Nothing has happened since its start."),
+          report.timeline.map((event) => m("li", m("time.muted", time(event.time)), text(event.text)))))),
+      section("Owners and mirrors", hasQueues ? queues.view() : m("p.muted", "This node cannot list the queues now.")),
+    ],
+  };
+}

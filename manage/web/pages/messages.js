@@ -1,0 +1,121 @@
+// Publishes messages, and browses, redrives, moves and purges those of a queue.
+import m from "mithril";
+import { get, path, send } from "../lib/api.js";
+import { bytes, count, text } from "../lib/format.js";
+import { area, checkbox, filled, form, input, jsonObject } from "../lib/forms.js";
+import { act, refreshAfter } from "../lib/state.js";
+import { badge, facts, folded, name, pairs, section } from "../lib/widgets.js";
+
+const SHOWN_BYTES = 16384;
+
+/** @param {string} vhost @param {string} exchange @param {string} [routingKey] none: the user enters it */
+export function publishForm(vhost, exchange, routingKey) {
+  /** @param {Fields} fields */
+  async function publish(fields) {
+    const { routed } = await send("POST", path("exchanges", vhost, exchange, "publish"), {
+      routing_key: routingKey ?? fields.routing_key,
+      properties: { delivery_mode: "persistent" in fields ? 2 : 1, headers: jsonObject(fields.headers), ...jsonObject(fields.properties) },
+      payload: fields.payload,
+      payload_encoding: "string",
+    });
+    if (!routed) throw new Error("Message published, but not routed.");
+    return "Message published.";
+  }
+  return folded("Publish a message", form({ "Publish message": publish },
+    routingKey === undefined && input("Routing key", "routing_key"),
+    input("Headers", "headers", { placeholder: '{"tenant": "acme"}' }),
+    input("Properties", "properties", { placeholder: '{"priority": 5}' }),
+    checkbox("Persistent", "persistent", true),
+    area("Payload", "payload")));
+}
+
+/** @param {Message} message */
+function messageView(message) {
+  const isBinary = message.payload_encoding === "base64";
+  return m("details.message",
+    m("summary", badge(message.routing_key || "no key"), message.redelivered && badge("redelivered", "warning"),
+      m("code", isBinary ? `${bytes(message.payload_bytes)} of binary data` : text(message.payload.slice(0, 200)))),
+    facts({
+      Exchange: name(message.exchange || "amq.default"),
+      Properties: pairs(message.properties),
+      Payload: [bytes(message.payload_bytes), isBinary && ", in base64", message.payload_bytes > SHOWN_BYTES && `; the first ${bytes(SHOWN_BYTES)}`],
+    }),
+    m("pre", text(message.payload)));
+}
+
+/** @param {Fields} fields */
+const filterOf = ({ headers, routing_key, body, older_than, newer_than }) => filled({ headers, routing_key, body, older_than, newer_than });
+
+export class MessageTools {
+  /** @type {{messages: Message[], scanned: number, next: string | null} | null} */ found = null;
+  /**
+   * The filter of `found`.
+   * @type {Fields}
+   */
+  filter = {};
+  /** @type {Job | undefined} */ job;
+
+  /** @param {string} vhost @param {string} queue */
+  constructor(vhost, queue) {
+    this.names = [vhost, queue];
+  }
+
+  async load() {
+    this.job = (await get(path("message-jobs", ...this.names))).pop();
+    if (this.job?.state === "running") refreshAfter(500);
+  }
+
+  /** @param {Fields} filter @param {string | null} [after] */
+  async browse(filter, after) {
+    this.found = await send("POST", path("queues", ...this.names, "browse"), { ...filter, after, truncate: SHOWN_BYTES });
+    this.filter = filter;
+  }
+
+  /** @param {"redrive" | "move" | "purge"} action @param {Fields} fields */
+  async start(action, fields) {
+    const filter = filterOf(fields);
+    const isDryRun = "dry_run" in fields;
+    const which = `${fields.count ? `up to ${fields.count}` : "all"} ${Object.keys(filter).length > 0 ? "matching" : "ready"} messages`;
+    if (action === "move" && !fields.destination) throw new Error("Enter the queue to which the messages move.");
+    if (!isDryRun && !confirm(text(`Really ${action} ${which} of '${this.names[1]}'?`))) return;
+    const options = filled({ count: fields.count, rate: fields.rate, destination: action === "move" ? fields.destination : "" });
+    this.job = await send("POST", path("queues", ...this.names, action), { ...filter, ...options, dry_run: isDryRun });
+    if (!isDryRun) this.found = null;
+  }
+
+  formView() {
+    return form(
+      {
+        Browse: (fields) => this.browse(filterOf(fields)),
+        Redrive: (fields) => this.start("redrive", fields),
+        Move: (fields) => this.start("move", fields),
+        "Purge matching": (fields) => this.start("purge", fields),
+      },
+      input("Header", "headers", { placeholder: "name=value" }),
+      input("Routing key", "routing_key"),
+      input("Body contains", "body"),
+      input("Older than", "older_than", { placeholder: "2h" }),
+      input("Newer than", "newer_than", { placeholder: "15m" }),
+      m("details.wide", m("summary.muted", "Options of redrive, move and purge"), m(".fields",
+        input("Move to queue", "destination"),
+        input("At most", "count", { type: "number", min: 1 }),
+        input("Per second", "rate", { type: "number", min: 1 }),
+        checkbox("Dry run: only count", "dry_run"))));
+  }
+
+  view() {
+    const { found, job } = this;
+    const cancel = async () => void (await send("DELETE", path("message-jobs", ...this.names)));
+    return section("Messages",
+      m("p.muted", "Browsing shows ready messages and changes nothing. Redrive returns dead letters to the queues in which they died."),
+      this.formView(),
+      job && m("p.toolbar[role=status]", m("span", `Job ${text(job.message)}`), job.state === "running" && [
+        m("progress", { max: job.total || 1, value: job.scanned }), m("button", { onclick: () => act(cancel) }, "Cancel"),
+      ]),
+      found && [
+        m("p.toolbar", m("span.muted", `${count(found.messages.length)} shown, ${count(found.scanned)} examined`),
+          found.next && m("button", { onclick: () => act(() => this.browse(this.filter, found.next)) }, "Next messages")),
+        found.messages.map(messageView),
+      ]);
+  }
+}

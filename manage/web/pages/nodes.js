@@ -1,0 +1,47 @@
+// The resources of the nodes.
+import m from "mithril";
+import { get, path } from "../lib/api.js";
+import { chart, levels, Range } from "../lib/chart.js";
+import { bytes, count, duration } from "../lib/format.js";
+import { table } from "../lib/table.js";
+import { badge, facts, link, name, section, stateBadge } from "../lib/widgets.js";
+
+/** @param {BrokerNode[]} nodes */
+export function nodesTable(nodes) {
+  /** @param {string} value @param {string} limit */
+  const usage = (value, limit) => [value, m("span.muted.optional", ` ${limit}`)];
+  /** @param {BrokerNode} node */
+  const alarms = (node) => [node.mem_alarm && badge("memory alarm", "critical"), node.disk_free_alarm && badge("disk alarm", "critical")];
+  return table([
+    { title: "Name", cell: (node) => link("nodes", node.name) },
+    { title: "State", cell: (node) => [stateBadge(node.running ? "running" : "down"), badge(node.type), alarms(node)] },
+    { title: "Memory", numeric: true, cell: (node) => node.running && usage(bytes(node.mem_used), `of ${bytes(node.mem_limit)}`) },
+    { title: "Free disk", numeric: true, optional: true, cell: (node) => node.running && usage(bytes(node.disk_free), `limit ${bytes(node.disk_free_limit)}`) },
+    { title: "File descriptors", numeric: true, optional: true, cell: (node) => node.running && usage(count(node.fd_used), `of ${count(node.fd_total)}`) },
+    { title: "Uptime", numeric: true, optional: true, cell: (node) => node.uptime >= 0 && duration(node.uptime) },
+  ], nodes);
+}
+
+/** @returns {Page} */
+export function nodesPage() {
+  /** @type {BrokerNode[]} */ let nodes;
+  return { title: "Nodes", load: async () => (nodes = await get("nodes")), view: () => m(".card", nodesTable(nodes)) };
+}
+
+/** @param {string} nodeName @returns {Page} */
+export function nodePage(nodeName) {
+  const range = new Range();
+  /** @type {BrokerNode} */ let node;
+  return {
+    title: `Node ${nodeName}`,
+    load: async () => (node = await get(path("nodes", nodeName), range.query("node_stats"))),
+    view: () => [
+      m(".card", nodesTable([node])),
+      range.view(),
+      m(".columns",
+        chart("Memory", [levels("Resident", node.mem_used_details)], bytes),
+        chart("Disk", [levels("Free", node.disk_free_details)], bytes)),
+      section("Details", facts({ Shards: count(node.processors), "Data directory": name(node.db_dir) })),
+    ],
+  };
+}

@@ -1,0 +1,96 @@
+// The used parts of Mithril and Chart.js, and the objects of the HTTP API.
+
+interface Vnode<Attributes = {}> { tag: unknown; attrs: Attributes; dom: Element }
+// Never an object from the API: Mithril would take it for attributes or for an element.
+type View = Vnode | string | number | boolean | null | undefined | View[];
+interface Component<Attributes = {}> {
+  view(vnode: Vnode<Attributes>): View;
+  oncreate?(vnode: Vnode<Attributes>): void;
+  onupdate?(vnode: Vnode<Attributes>): void;
+  onremove?(): void;
+}
+
+declare module "mithril" {
+  const m: {
+    (selector: string, ...children: View[]): Vnode;
+    (selector: string, attributes: Record<string, unknown>, ...children: View[]): Vnode;
+    <Attributes>(component: () => Component<Attributes>, attributes: Attributes): Vnode;
+    mount(root: Element, component: Component): void;
+    redraw(): void;
+  };
+  export default m;
+}
+
+declare class Chart {
+  constructor(canvas: Element, configuration: object);
+  data: object;
+  options: object;
+  update(): void;
+  destroy(): void;
+}
+
+/** load() runs before the first view(), and then periodically. */
+interface Page { title: string; load(): Promise<unknown>; view(): View }
+/** `sort`: the field by which the API sorts. `optional`: hidden on narrow screens. */
+interface Column<Row> { title: string; cell(row: Row): View; sort?: string; numeric?: boolean; optional?: boolean }
+interface Series { label: string; points: { x: number; y: number }[] }
+type Table = Record<string, unknown>;
+type Fields = Record<string, string>;
+
+interface Paged<Row> { items: Row[]; page_count: number; filtered_count: number; total_count: number }
+interface Details { rate: number; samples?: { sample: number; timestamp: number }[] }
+type Counters<Name extends string> = { [Key in Name]?: number } & { [Key in `${Name}_details`]?: Details };
+type Depth = Counters<"messages" | "messages_ready" | "messages_unacknowledged">;
+type MessageStats = Counters<"publish" | "deliver_get" | "ack" | "redeliver" | "publish_in" | "publish_out">;
+
+interface Named { vhost: string; name: string }
+interface Declared extends Named {
+  durable: boolean; auto_delete: boolean; exclusive?: boolean; internal?: boolean; arguments: Table;
+  policy?: string; operator_policy?: string; message_stats?: MessageStats;
+}
+interface Exchange extends Declared { type: string }
+interface Queue extends Declared, Depth {
+  node: string; state: string; consumers?: number; memory?: number; effective_policy_definition?: Table;
+  slave_nodes?: string[]; synchronised_slave_nodes?: string[]; consumer_details?: Consumer[];
+}
+interface Binding {
+  source: string; destination: string; destination_type: "queue" | "exchange"; routing_key: string; arguments: Table;
+  properties_key?: string; matches?: boolean; reason?: string;
+}
+interface Connection extends Named, Counters<"recv_oct" | "send_oct"> {
+  user: string; node: string; state: string; channels: number; ssl: boolean; timeout: number; connected_at: number;
+  client_properties?: Table;
+}
+interface Channel extends Named {
+  user: string; confirm: boolean; transactional: boolean; prefetch_count: number; consumer_count: number;
+  messages_unacknowledged: number; message_stats?: MessageStats; connection_details: { name: string };
+}
+interface Consumer {
+  queue: Named; consumer_tag: string; ack_required: boolean; prefetch_count: number; active: boolean;
+  channel_details: { name: string; connection_name: string };
+}
+interface Overview {
+  cluster_name: string; queue_totals: Depth; message_stats: MessageStats; object_totals: Record<string, number>;
+}
+interface BrokerNode extends Counters<"mem_used" | "disk_free"> {
+  name: string; type: string; running: boolean; mem_limit: number; disk_free_limit: number; mem_alarm: boolean;
+  disk_free_alarm: boolean; fd_used: number; fd_total: number; uptime: number; processors: number; db_dir: string;
+}
+interface User { name: string; tags: string[] }
+interface Permission { user: string; vhost: string; configure: string; write: string; read: string }
+interface Policy extends Named { pattern: string; "apply-to": string; priority: number; definition: Table }
+interface Message {
+  exchange: string; routing_key: string; redelivered: boolean; properties: Table; payload: string;
+  payload_bytes: number; payload_encoding: string;
+}
+interface Job { id: number; state: string; total: number; scanned: number; message: string }
+interface Remedy { text: string; commands: string[]; loss: string; node: string }
+interface Diagnosis {
+  problems: { rule: string; severity: string; text: string; remedies: Remedy[] }[];
+  omitted: Record<string, number>;
+}
+interface Member {
+  name: string; type: string; state: string; version: string; hears: string[]; queues: number; mirrors: number;
+  mirrors_in_sync: number; if_stopped?: { safe: boolean; effects: string[] };
+}
+interface ClusterReport { node: string; leader: string; nodes: Member[]; timeline: { time: number; text: string }[] }
