@@ -1,0 +1,75 @@
+# Three nodes. Push the image to a registry, name it below, and then:
+#
+#   kubectl create secret generic warren --from-literal=cookie="$(openssl rand -hex 24)" --from-literal=password=PASSWORD
+#   kubectl apply -f kubernetes.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: warren}
+data:
+  rabbitmq.conf: |
+    cluster_formation.classic_config.nodes.1 = rabbit@warren-0.warren-nodes
+    cluster_formation.classic_config.nodes.2 = rabbit@warren-1.warren-nodes
+    cluster_formation.classic_config.nodes.3 = rabbit@warren-2.warren-nodes
+    cluster_formation.target_cluster_size_hint = 3
+---
+apiVersion: v1
+kind: Service
+metadata: {name: warren-nodes}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true  # a node is ready only when it has found its peers
+  selector: {app: warren}
+  ports: [{name: cluster, port: 25672}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: warren}
+spec:
+  selector: {app: warren}
+  ports: [{name: amqp, port: 5672}, {name: http, port: 15672}, {name: metrics, port: 15692}]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: warren}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: warren}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: warren}
+spec:
+  serviceName: warren-nodes
+  replicas: 3
+  podManagementPolicy: Parallel  # a node waits for a majority
+  selector: {matchLabels: {app: warren}}
+  template:
+    metadata: {labels: {app: warren}}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 150
+      securityContext: {runAsNonRoot: true, fsGroup: 999, seccompProfile: {type: RuntimeDefault}}
+      topologySpreadConstraints:
+        - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: warren}}}
+      containers:
+        - name: warren
+          image: warren:0.2.0
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: RABBITMQ_NODENAME, value: "rabbit@$(POD).warren-nodes"}
+            - {name: RABBITMQ_ERLANG_COOKIE, valueFrom: {secretKeyRef: {name: warren, key: cookie}}}
+            - {name: RABBITMQ_DEFAULT_USER, value: admin}
+            - {name: RABBITMQ_DEFAULT_PASS, valueFrom: {secretKeyRef: {name: warren, key: password}}}
+          ports: [{name: amqp, containerPort: 5672}, {name: http, containerPort: 15672}, {name: metrics, containerPort: 15692}]
+          readinessProbe: {exec: {command: [warrenctl, -q, check_running]}, periodSeconds: 2, timeoutSeconds: 2}
+          lifecycle: {preStop: {exec: {command: [warrenctl, -t, "120", await_online_synchronized_mirror]}}}
+          resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
+          securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/rabbitmq}
+            - {name: config, mountPath: /etc/rabbitmq/rabbitmq.conf, subPath: rabbitmq.conf}
+      volumes: [{name: config, configMap: {name: warren}}]
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}

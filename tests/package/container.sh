@@ -1,0 +1,14 @@
+# Uses the image as a compose file would, with RabbitMQ's variables. The second start must find the queue of the first.
+set -eux
+[ "$(id -u)" = 999 ]
+[ ! -w /etc/rabbitmq ]
+export RABBITMQ_DEFAULT_USER=app RABBITMQ_DEFAULT_PASS=secret RABBITMQ_DEFAULT_VHOST=shop RABBITMQ_ERLANG_COOKIE=cookie
+for command in declare_queue purge_queue; do
+  docker-entrypoint.sh rabbitmq-server &
+  rabbitmqctl wait --pid $!
+  rabbitmq-diagnostics -q check_running
+  warrenctl --url http://app:secret@127.0.0.1:15672 "$command" -p shop q
+  kill $!
+  wait $!
+done
+test -e /var/lib/rabbitmq/mnesia/rabbit@broker/node
