@@ -60,6 +60,7 @@ class Node:
     host = "localhost"
     address = "127.0.0.1"  # for clients
     prefix = ()  # the command that starts the program
+    version = None  # the directory of another build of the program
     named = True  # whether the command line has --name
 
     def __init__(self, cluster, name, options):
@@ -78,7 +79,7 @@ class Node:
 
     def launch(self, *options):
         """Starts the process without waiting for it."""
-        command = [*self.prefix, str(programs / "warren"), "--data-dir", str(self.folder / "data")]
+        command = [*self.prefix, str((self.version or programs) / "warren"), "--data-dir", str(self.folder / "data")]
         command += ["--name", self.name] if self.named else []
         command += [*self.ports, *self.options, *options]
         with open(self.folder / "log", "ab") as log:

@@ -29,12 +29,12 @@ def host_name():
 HOST = host_name()
 
 
-def operated(cluster, names=("rabbit", "b", "c"), settings=""):
+def operated(cluster, names=("rabbit", "b", "c"), settings="", host=HOST, options=()):
     """Forms a cluster of nodes with these names on this host. Each node has an `http_port` and a `metrics_port`."""
     cluster.environment["PATH"] = link_tools(cluster.folder / "bin")
-    members = [cluster.node(name) for name in names]
+    members = [cluster.node(name, *options) for name in names]
     for node in members:
-        node.name = f"{node.short}@{HOST}"
+        node.name = f"{node.short}@{host}"
         node.http_port, node.metrics_port = nodes.free_port(), nodes.free_port()
         # Tools find only this node, as on a host with one node.
         run = node.folder / "run"
@@ -46,7 +46,7 @@ def operated(cluster, names=("rabbit", "b", "c"), settings=""):
     first, *others = members
     first.start()
     for node in others:
-        node.start("--join", f"{HOST}:{first.cluster_port}")
+        node.start("--join", f"{host}:{first.cluster_port}")
     return cluster.await_running(*members)
 
 

@@ -1,0 +1,73 @@
+"""Backups of running nodes, and their restoration."""
+
+import shutil
+
+from inspecting import PAGED, backlog, depth
+from load import History, Publisher
+from mirrored import await_mirrors, drained, fill, mirrored, numbered
+from nodes import same, wait_for
+from operated import operated
+
+
+def restore(node, backup):
+    node.end()
+    shutil.rmtree(node.folder / "data")
+    node.ctl("restore", backup, node.folder / "data")
+    return node
+
+
+def backups_under_load_are_consistent(cluster):
+    """while messages are published and move between shards, each backup has all that were confirmed before it"""
+    (node,) = operated(cluster, "a", PAGED, options=("--shards", "2"))
+    for queue in ("from", "to", "m"):
+        node.channel().call("queue.declare", queue=queue, durable=True)
+    backlog(node, "from", 20_000, 1000)
+    history, confirmed = History(), []
+    publisher = Publisher(history, [node], "m", 1, rate=2000)
+    publisher.start()
+    node.ctl("move_messages", "from", "to", "--rate", "8000", "--no-wait")
+    for number in range(3):
+        wait_for(lambda number=number: depth(node, "to") > 1000 + 5000 * number, what="the move")
+        confirmed.append(set(history.confirmed.copy()))
+        node.ctl("backup", cluster.folder / f"backup{number}", output="is complete")
+    publisher.finish()
+    node.ctl("restore", cluster.folder / "backup0", node.folder / "data", exit_code=65)
+    for number, bodies in enumerate(confirmed):
+        restore(node, cluster.folder / f"backup{number}").start()
+        same({int(body) for queue in ("from", "to") for body in drained(node, queue)}, set(range(20_000)))
+        assert bodies <= set(drained(node)) and "corrupt" not in node.log() and "damaged" not in node.log()
+    node.declare(queue="later", durable=True)
+    assert "later" in node.restart().queues()
+
+
+def a_restored_member_rejoins(cluster):
+    """a member returns from an old backup with its own queues; definitions and mirrored queues stay current"""
+    a, b, c = mirrored(cluster)
+    a.declare(queue="own", durable=True)
+    fill(a, numbered(5), "own")
+    fill(a, [b"old"])
+    a.ctl("backup", cluster.folder / "backup")
+    drained(a)
+    fill(b, [b"new"])
+    b.declare(queue="later", durable=True)
+    restore(a, cluster.folder / "backup").start()
+    cluster.await_running(a, b, c)
+    await_mirrors(a, "b", "ac")
+    a.ctl("verify_queue", "m")
+    same((a.queues(), drained(c, "own"), drained(a)), (["later", "m", "own"], numbered(5), [b"new"]))
+
+
+def a_cluster_is_restored_from_backups_of_different_times(cluster):
+    """force_boot on the node with the newest backup restores a lost cluster, and the other nodes bring their queues"""
+    a, b, c = members = mirrored(cluster)
+    for node in members:
+        node.declare(queue=node.short, durable=True)
+        for queue in (node.short, "m"):
+            fill(node, [node.short.encode()], queue)
+        node.ctl("backup", cluster.folder / f"backup-{node.short}")
+    for node in members:
+        restore(node, cluster.folder / f"backup-{node.short}")
+    c.launch().await_operators()
+    wait_for(lambda: c.ctl_code("force_boot") == 0, what="force_boot")
+    cluster.await_running(c.await_serving(), a.start(), b.start())
+    same([drained(a, queue) for queue in "abcm"], [[b"a"], [b"b"], [b"c"], [b"a", b"b", b"c"]])

@@ -1,0 +1,212 @@
+"""Broken queues and definitions, and their repair by the advice of doctor."""
+
+import json
+
+from advice import healthy, repair
+from clients import confirming
+from inspecting import dead_letters, depth
+from mirrored import await_mirrors, drained, fill, numbered
+from nodes import same, wait_for
+
+AWKWARD = "-it's $(reboot) \\ \u202e.*"
+AUTOMATIC = {"ha-sync-mode": "automatic"}
+
+
+def set_policy(node, definition, pattern="^q"):
+    node.ctl("set_policy", "p", pattern, json.dumps(definition))
+
+
+def expect_dead_letter(node, queue):
+    confirming(node.channel()).publish_confirmed("q", b"x", expiration="0")
+    wait_for(lambda: depth(node, queue) == 1, what="the dead letter")
+
+
+def mirror_not_in_sync(cluster):
+    """the mirror gets the old messages"""
+    a, _ = healthy(cluster, "disc", "disc")
+    a.declare(queue="q", durable=True)
+    fill(a, [b"x"], "q")
+    set_policy(a, {"ha-mode": "all"})
+    repair(a, "mirror_not_in_sync")
+    await_mirrors(a, "a", "b", queue="q")
+
+
+def queue_not_mirrored(cluster):
+    """a queue with an awkward name gets a mirror, and keeps the settings of its policy"""
+    a, _ = healthy(cluster, "disc", "disc")
+    a.declare(queue=AWKWARD, durable=True)
+    set_policy(a, {"max-length": 1}, "^-")
+    fill(a, [b"old"], AWKWARD)
+    repair(a, "queue_not_mirrored")
+    await_mirrors(a, "a", "b", queue=AWKWARD)
+    fill(a, [b"new"], AWKWARD)
+    same(drained(a, AWKWARD), [b"new"])
+
+
+def policy_names_unknown_node(cluster):
+    """the queue gets its mirror"""
+    a, _ = healthy(cluster, "disc", "disc")
+    a.declare(queue="q", durable=True)
+    set_policy(a, {"ha-mode": "nodes", "ha-params": [a.name, "rabbit@old"], **AUTOMATIC})
+    repair(a, "policy_names_unknown_node")
+    await_mirrors(a, "a", "b", queue="q")
+
+
+def too_few_nodes_for_policy(cluster):
+    """the queue keeps its mirror"""
+    a, _ = healthy(cluster, "disc", "disc")
+    a.declare(queue="q", durable=True)
+    set_policy(a, {"ha-mode": "exactly", "ha-params": 3, **AUTOMATIC})
+    repair(a, "too_few_nodes_for_policy")
+    await_mirrors(a, "a", "b", queue="q")
+
+
+def unsafe_promotion(cluster):
+    """the policy promotes only in-sync mirrors"""
+    (a,) = healthy(cluster)
+    set_policy(a, {"ha-mode": "all", "ha-promote-on-failure": "always"})
+    repair(a, "unsafe_promotion")
+    a.ctl("list_policies", output="when-synced")
+
+
+def owners_unbalanced(cluster):
+    """queues move to the other node"""
+    a, _ = healthy(cluster, "disc", "disc")
+    set_policy(a, {"ha-mode": "all"})
+    for number in range(12):
+        a.declare(queue=f"q{number}", durable=True)
+    repair(a, "owners_unbalanced")
+
+
+def dead_letter_exchange_missing(cluster):
+    """dead letters reach a queue"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True)
+    set_policy(a, {"dead-letter-exchange": AWKWARD})
+    repair(a, "dead_letter_exchange_missing")
+    expect_dead_letter(a, f"from.{AWKWARD}")
+
+
+def dead_letter_exchange_unbound(cluster):
+    """dead letters reach a queue"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True)
+    set_policy(a, {"dead-letter-exchange": "amq.topic"})
+    repair(a, "dead_letter_exchange_unbound")
+    expect_dead_letter(a, "from.amq.topic")
+
+
+def dead_letter_queue_missing(cluster):
+    """dead letters reach their queue"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True)
+    set_policy(a, {"dead-letter-exchange": "", "dead-letter-routing-key": "dead"})
+    repair(a, "dead_letter_queue_missing")
+    expect_dead_letter(a, "dead")
+
+
+def dead_letters_waiting(cluster):
+    """the dead letters return"""
+    (a,) = healthy(cluster)
+    dead_letters(a, 5)
+    repair(a, "dead_letters_waiting")
+    same(drained(a, "orders"), numbered(5))
+
+
+def alternate_exchange_missing(cluster):
+    """unroutable messages reach a queue"""
+    (a,) = healthy(cluster)
+    channel = confirming(a.channel())
+    exchange = channel.exchange("direct", arguments={"alternate-exchange": "lost"})
+    repair(a, "alternate_exchange_missing")
+    channel.publish_confirmed("key", b"x", exchange)
+    same(drained(a, "from.lost"), [b"x"])
+
+
+def queue_full(cluster):
+    """a purge makes room, and its loss is announced"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True)
+    set_policy(a, {"max-length": 2, "overflow": "reject-publish"})
+    fill(a, numbered(2), "q")
+    repair(a, "queue_full", 1, loses=True)
+    fill(a, [b"x"], "q")
+
+
+def no_consumers(cluster):
+    """a consumer gets the backlog"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True)
+    fill(a, numbered(1000), "q")
+    repair(a, "no_consumers", by_hand=lambda: same(drained(a, "q"), numbered(1000)))
+
+
+def consumers_stalled(cluster):
+    """the messages of the hanging consumer return"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True)
+    fill(a, numbered(3), "q")
+    channel = a.channel()
+    channel.call("basic.qos", prefetch_count=1)
+    channel.consume("q")
+    repair(a, "consumers_stalled", by_hand=channel.connection.close_socket, within=50)
+    same(drained(a, "q"), numbered(3))
+
+
+def vhost_closed(cluster):
+    """clients connect again, and the other limit stays"""
+    (a,) = healthy(cluster)
+    a.ctl("set_vhost_limits", '{"max-connections": 0, "max-queues": 77}')
+    repair(a, "vhost_closed")
+    a.ctl("list_vhost_limits", output="77")
+
+
+def vhost_queue_limit(cluster):
+    """queues can be declared again"""
+    (a,) = healthy(cluster)
+    a.ctl("set_vhost_limits", '{"max-queues": 1}')
+    repair(a, "vhost_queue_limit")
+
+
+def tracing_on(cluster):
+    """tracing ends"""
+    (a,) = healthy(cluster)
+    a.ctl("trace_on")
+    repair(a, "tracing_on")
+
+
+def parameter_without_effect(cluster):
+    """the shovel is removed, and this is announced"""
+    (a,) = healthy(cluster)
+    a.ctl("set_parameter", "shovel", "s", '{"src-uri": "amqp://", "src-queue": "a", "dest-uri": "amqp://", "dest-queue": "b"}')
+    repair(a, "parameter_without_effect", loses=True)
+
+
+def vhost_without_users(cluster):
+    """a user connects to the vhost"""
+    (a,) = healthy(cluster)
+    a.ctl("add_vhost", "new one")
+    repair(a, "vhost_without_users")
+    a.connect(vhost="new one")
+
+
+def user_without_permissions(cluster):
+    """the user connects"""
+    (a,) = healthy(cluster)
+    a.ctl("add_user", "app", "secret")
+    repair(a, "user_without_permissions")
+    a.connect(response=b"\0app\0secret")
+
+
+def user_locked_out(cluster):
+    """the user connects again"""
+    (a,) = healthy(cluster)
+    a.ctl("set_user_limits", "guest", '{"max-connections": 0}')
+    repair(a, "user_locked_out")
+
+
+def no_administrator(cluster):
+    """a user becomes the administrator"""
+    (a,) = healthy(cluster)
+    a.ctl("set_user_tags", "guest")
+    repair(a, "no_administrator")

@@ -1,0 +1,180 @@
+"""Browsing, redriving, moving and purging messages."""
+
+import collections
+import statistics
+import threading
+import time
+
+from api import Api, single
+from clients import confirming
+from fast import Client
+from mirrored import await_owner, declared, drained, fill, numbered
+from nodes import PATIENCE, same, wait_for
+from operated import operated
+
+PAGED = "queue_hot_memory.absolute = 64KiB\n"
+
+
+def backlog(node, queue, count, body_bytes=16):
+    """Publishes persistent messages whose body and header `id` begin with their number, in seven digits."""
+    client = Client(node)
+    channel = client.channel(1)
+    frames = client.content(1, "", queue, b"NUMBER.".ljust(body_bytes), {"delivery_mode": 2, "headers": {"tenant": "acme", "id": "NUMBER."}})
+    client.socket.settimeout(60)
+    for first in range(0, count, 1000):
+        client.socket.sendall(b"".join(frames.replace(b"NUMBER.", b"%07d" % number) for number in range(first, min(first + 1000, count))))
+    wait_for(lambda: channel.ready(queue) >= count, 60, "the backlog")
+    client.close()
+
+
+def depth(node, queue):
+    return dict(node.queues(columns=("name", "messages")))[queue]
+
+
+def dead_letters(node, count, origin="orders", dead="dead"):
+    """Lets numbered messages expire in their origin, whose later messages do not."""
+    node.declare(queue=dead, durable=True)
+    node.declare(queue=origin, durable=True, arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead})
+    channel = confirming(node.channel())
+    channel.bind(origin, "amq.topic", "order.#")
+    for body in numbered(count):
+        channel.publish("order.new", body, "amq.topic", delivery_mode=2, expiration="0")
+    channel.outcomes(count)
+    wait_for(lambda: (depth(node, dead), depth(node, origin)) == (count, 0), what="the dead letters")
+
+
+def browsing_pages_through_a_remote_queue(cluster):
+    """cursors lead through requeued and paged-out messages of another node, in the order of their later delivery"""
+    a, b = operated(cluster, "ab", PAGED, options=("--shards", "2"))
+    a.declare(queue="q", durable=True)
+    backlog(a, "q", 5000, 200)
+    channel = a.channel()
+    channel.get("q", no_ack=False)
+    channel.close()
+    wait_for(lambda: Api(a).get("queues/%2F/q")["messages_ram"] < 2000, what="paging")
+    seen, page = [], {"next": None}
+    while not seen or page["next"]:
+        page = Api(b).post("queues/%2F/q/browse", {"count": 999, "after": page["next"]}).json
+        seen += page["messages"]
+    same([message["redelivered"] for message in seen[:2]], [True, False])
+    b.ctl("browse_queue", "q", "--headers", "id=0002500", "--body", "25", "--routing-key", "q", output="0002500")
+    same([message["payload"].encode() for message in seen], drained(a, "q"))
+
+
+def browsing_finds_one_of_a_million(cluster):
+    """the last of 1,000,000 messages is found by a header within 300 ms, and an active consumer gets all in order, unflagged"""
+    api = single(cluster)
+    api.node.declare(queue="q", durable=True)
+    backlog(api.node, "q", 1_100_000, 100)
+    client, received, done = Client(api.node), [], threading.Event()
+    client.channel(1).call("basic.qos", prefetch_count=20)
+    client.send_method(1, "basic.consume", queue="q")
+
+    def consume():
+        while not done.wait(0.002):
+            for delivery in (event for event in client.receive(0.1) if hasattr(event, "tag")):
+                received.append((int(delivery.body), delivery.redelivered, time.monotonic()))
+                client.send_method(1, "basic.ack", delivery_tag=delivery.tag)
+
+    consumer, times = threading.Thread(target=consume, daemon=True), []
+    consumer.start()
+    for _ in range(5):
+        began = time.monotonic()
+        found = api.post("queues/%2F/q/browse", {"headers": {"id": "1099999"}}).json
+        times.append(time.monotonic() - began)
+        same([int(message["payload"]) for message in found["messages"]], [1099999])
+        assert found["scanned"] >= 1_000_000, found["scanned"]
+    done.set()
+    consumer.join()
+    same([one[:2] for one in received], [(number, 0) for number in range(max(len(received), 100))], "the deliveries")
+    pause = max(later[2] - earlier[2] for earlier, later in zip(received, received[1:]))
+    print(f"search: {statistics.median(times) * 1000:.0f} ms; longest pause of the consumer: {pause * 1000:.0f} ms")
+    assert statistics.median(times) < 0.3 * PATIENCE and pause < 0.1 * PATIENCE
+
+
+def purge_by_filter_reaches_mirrors_and_disk(cluster):
+    """messages that are purged from the middle of a paged-out queue stay away after a failover and a restart"""
+    a, b = declared(operated(cluster, "ab", PAGED))
+    bodies = [body.ljust(300) for body in numbered(3000)]
+    fill(a, bodies)
+    kept = [body for body in bodies if b"7" not in body]
+    b.ctl("purge_messages", "m", "--body", "7", "--dry-run", output=f"{3000 - len(kept)} messages would be purged")
+    same(depth(a, "m"), 3000)
+    b.ctl("purge_messages", "m", "--body", "7", output=f"{3000 - len(kept)} messages purged")
+    a.ctl("verify_queue", "m")
+    a.kill()
+    await_owner(b, b)
+    same(drained(b.restart()), kept)
+
+
+def redrive_returns_dead_letters_to_their_queue_only(cluster):
+    """dead letters return with their exchange and key; other bound queues get no copy, and other messages stay"""
+    (node,) = cluster.form("disc")
+    dead_letters(node, 30)
+    fill(node, [b"never died"], "dead")
+    channel = node.channel()
+    channel.bind(other := channel.queue(), "amq.topic", "#")
+    node.ctl("redrive", "dead", "--older-than", "1h", output=" 0 messages redriven")
+    node.ctl("redrive", "dead", "--newer-than", "1h", "--count", "10", output=" 10 messages redriven")
+    node.ctl("redrive", "dead", output="1 skipped")
+    first = channel.get("orders")
+    same((first.exchange, first.routing_key), ("amq.topic", "order.new"))
+    same(([first.body, *drained(node, "orders")], drained(node, "dead"), channel.ready(other)), (numbered(30), [b"never died"], 0))
+
+
+def redrive_survives_kills(cluster):
+    """kill -9 of either node during a redrive loses nothing, and the same command continues"""
+    a, b, c = operated(cluster, "abc", PAGED)
+    b.declare(queue="dead", durable=True)
+    dead_letters(a, 6000)
+    for victim in (b, a, b, a):
+        before = depth(c, "dead")
+        c.ctl("redrive", "dead", "--rate", "1000", "--no-wait")
+        wait_for(lambda before=before: depth(c, "dead") < before - 200, what="progress")
+        victim.kill()
+        wait_for(lambda: all(job["state"] == "failed" for job in c.rows("list_message_jobs")), what="the end of the job")
+        victim.start()
+        cluster.await_running(a, b, c)
+    c.ctl("redrive", "dead")
+    arrived = collections.Counter(drained(c, "orders"))
+    same((set(arrived), depth(c, "dead")), (set(numbered(6000)), 0))
+    assert arrived.total() <= 6000 + 4 * 100, arrived.total()
+
+
+def move_stops_at_a_full_queue(cluster):
+    """messages that the destination rejects stay in their queue, in order"""
+    (node,) = cluster.form("disc")
+    node.declare(queue="m", durable=True)
+    node.declare(queue="small", durable=True, arguments={"x-max-length": 3, "x-overflow": "reject-publish"})
+    fill(node, numbered(10))
+    node.ctl("move_messages", "m", "small", exit_code=69, output="did not accept")
+    same((drained(node, "small"), drained(node)), (numbered(3), numbered(10)[3:]))
+
+
+def inspection_needs_permissions_and_known_arguments(cluster):
+    """browsing needs the read permission, moving also the write permission, and a mistyped filter is refused"""
+    api = single(cluster)
+    dead_letters(api.node, 3)
+    reader = api.user("reader", "management", {"configure": "", "write": "", "read": "^dead$"})
+    reader.post("queues/%2F/dead/browse")
+    for path in ("orders/browse", "orders/purge", "dead/redrive"):
+        reader.post(f"queues/%2F/{path}", {"count": 1}, 401)
+    api.fails("POST", "queues/%2F/dead/redrive", {"header": "a=b"}, 400, "unknown argument 'header'")
+    api.fails("POST", "queues/%2F/dead/redrive?body=x", {}, 400, "unknown argument")
+    api.post("operations", {"operation": "backup", "arguments": {"directory": str(cluster.folder / "x")}}, 401)
+    same(depth(api.node, "dead"), 3)
+
+
+def explained_routes_are_the_real_ones(cluster):
+    """explain_route names the queues that a published message reaches, through cycles and alternate exchanges"""
+    (node,) = cluster.form("disc")
+    channel = confirming(node.channel())
+    start = channel.exchange("topic", arguments={"alternate-exchange": "amq.fanout"})
+    for source, destination, key in ((start, "amq.direct", "a.#"), ("amq.direct", start, "a.b")):
+        channel.call("exchange.bind", source=source, destination=destination, routing_key=key)
+    queues = [channel.queue() for _ in range(3)]
+    for queue, (exchange, key) in zip(queues, ((start, "*.b"), ("amq.direct", "a.b"), ("amq.fanout", ""))):
+        channel.bind(queue, exchange, key)
+    for key in ("a.b", "a.c", "x.b", "x", ""):
+        channel.publish_confirmed(key, b"", start)
+        same(node.rows("explain_route", start, key)["queues"], [queue for queue in queues if channel.drain(queue)], key)

@@ -1,0 +1,94 @@
+"""Debian's Chromium, used as a person would: by labels and texts."""
+
+import os
+import shutil
+
+from nodes import same, wait_for
+from selenium import webdriver
+from selenium.common.exceptions import WebDriverException
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+from selenium.webdriver.support.select import Select
+
+QUIET = "headless disable-gpu disable-quic no-first-run disable-background-networking disable-component-update disable-sync"
+PAGES = ("Overview", "Queues", "Exchanges", "Connections", "Channels", "Consumers", "Cluster", "Nodes", "Policies", "Users", "Virtual hosts")
+
+
+class Browser:
+    def __init__(self, node, prefix=""):
+        options = webdriver.ChromeOptions()
+        options.binary_location = shutil.which("chromium")
+        for flag in [*QUIET.split(), "disable-dev-shm-usage", *(["no-sandbox"] if os.geteuid() == 0 else [])]:
+            options.add_argument(f"--{flag}")
+        options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
+        self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        node.cluster.cleanup.callback(self.driver.quit)
+        self.script = self.driver.execute_script
+        self.resize(1280, 860)
+        self.driver.get(f"http://127.0.0.1:{node.http_port}{prefix}")
+
+    def resize(self, width, height):
+        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False})
+
+    def text(self):
+        return self.script("return document.body.innerText")
+
+    def see(self, *texts):
+        try:
+            wait_for(lambda: all(text in self.text() for text in texts))
+        except AssertionError:
+            raise AssertionError(f"the page lacks one of {texts}: {self.text()[-1500:]!r}") from None
+
+    def find(self, xpath):
+        return wait_for(lambda: self.driver.find_elements(By.XPATH, xpath), what=xpath)[0]
+
+    def click(self, label, confirm=False):
+        def clicked():
+            try:
+                return self.find(f"//*[self::a or self::button or self::summary][normalize-space()='{label}' or text()='{label}']").click() is None
+            except WebDriverException:  # a notice covers it, or the page has replaced it
+                return False
+
+        wait_for(clicked, what=f"a click on {label}")
+        if confirm:
+            self.driver.switch_to.alert.accept()
+
+    def loaded(self, title):
+        self.find(f"//main[@aria-busy='false']/h1[starts-with(., '{title}')]")
+
+    def open(self, page, link=None):
+        """Goes to a page of the menu, and from there to an object."""
+        self.click(page)
+        self.loaded(page)
+        if link:
+            self.click(link)
+            self.loaded(f"{page[:-1]} ")
+
+    def submit(self, button, confirm=False, **fields):
+        """Fills in the form that has this button, and presses it."""
+        form = f"//form[.//button[.='{button}']]"
+        self.find(form)
+        for closed in self.driver.find_elements(By.XPATH, f"({form}/parent::details | {form}//details)[not(@open)]/summary"):
+            closed.click()
+        for name, value in fields.items():
+            field = self.find(f"{form}//*[@name='{name}']")
+            if field.tag_name == "select":
+                Select(field).select_by_value(value)
+            elif not isinstance(value, bool):
+                field.clear()
+                field.send_keys(value)
+            elif field.is_selected() != value:
+                field.click()
+        self.click(button, confirm)
+
+    def log_in(self, user="guest"):
+        self.submit("Log in", username=user, password=user)
+        self.loaded("Overview")
+        return self
+
+    def press(self, keys):
+        webdriver.ActionChains(self.driver).send_keys(keys).perform()
+
+    def check_console(self):
+        """No script has failed, and nothing has violated the Content-Security-Policy."""
+        same([entry["message"] for entry in self.driver.get_log("browser") if entry["source"] != "network"], [], "the console")

@@ -1,0 +1,168 @@
+"""The web interface in a real browser."""
+
+import re
+import statistics
+import time
+
+from api import quote, single
+from browser import PAGES, Browser
+from clients import confirming
+from inspecting import depth
+from nodes import PATIENCE, same, wait_for
+from shop import shop
+
+HOSTILE = "<img src=x onerror=alert(1)>\"'/%2F?#\u202egnp"
+SHOWN = HOSTILE.replace("\u202e", "\\u202e")
+
+
+def an_operator_works_on_a_loaded_cluster(cluster):
+    """create a queue, bind, publish, browse, redrive, move, kill a node and read the advice"""
+    a, _, c = shop(cluster)
+    browser = Browser(a).log_in()
+    for period in ("Hour", "Day"):
+        browser.click(period)
+        wait_for(lambda period=period: browser.script("return window.Chart?.getChart(document.querySelector('canvas'))?.data.datasets[0].data.length") == {"Hour": 61, "Day": 49}[period])
+    browser.open("Queues")
+    browser.submit("Add queue", name="fresh", arguments='{"x-max-length": 5}')
+    browser.open("Queues", "fresh")
+    browser.submit("Bind", source="shop", routing_key="fresh.*")
+    browser.see("x-max-length", "fresh.*")
+    browser.open("Exchanges", "shop")
+    browser.submit("Explain route", routing_key="fresh.fish")
+    browser.see("word 1 is 'fresh', not 'order'")
+    same(browser.script("return document.querySelectorAll('.edge.match').length"), 2)
+    browser.submit("Publish message", routing_key="fresh.fish", payload="a trout")
+    browser.see("Message published.")
+    browser.open("Queues", "fresh")
+    browser.submit("Browse")
+    browser.see("a trout")
+    browser.open("Queues", "orders.dead")
+    browser.submit("Redrive", headers="tenant=acme", dry_run=True)
+    browser.see("finished: 4 messages would be redriven")
+    browser.submit("Redrive", confirm=True, dry_run=False)
+    browser.see("finished: 4 messages redriven")
+    browser.submit("Move", confirm=True, headers="tenant=globex", destination="fresh")
+    browser.see("finished: 4 messages moved")
+    browser.submit("Purge matching", confirm=True, headers="", body="7002")
+    browser.see("finished: 1 messages purged")
+    same([depth(a, queue) for queue in ("orders.billing", "fresh", "orders.dead")], [4, 5, 3])
+    for page, text in (("Connections", "checkout"), ("Channels", "checkout"), ("Consumers", "mailer")):
+        browser.open(page)
+        browser.see(text)
+    browser.open("Nodes", c.name)
+    browser.open("Cluster")
+    browser.see(f"{c.name} in sync", "will be unavailable")
+    c.kill()
+    browser.see(f"Node {c.name} is down", "systemctl start warren", "This destroys its 1 queue", f"failed over from {c.name}")
+    browser.resize(375, 740)
+    for page, link in [*((page, None) for page in PAGES), ("Queues", "audit"), ("Exchanges", "shop"), ("Nodes", c.name)]:
+        browser.open(page, link)
+        wait_for(lambda: browser.script("return document.documentElement.scrollWidth") <= 375, what=f"{page} fits on a phone")
+    a.kill()
+    browser.see("The node does not respond.")
+    browser.check_console()
+
+
+def an_administrator_sets_up_a_tenant(cluster):
+    """vhosts, users, permissions, exchanges and policies, behind a path prefix; then the new user's view, by keyboard"""
+    node = single(cluster, "management.path_prefix = /mq").node
+    node.declare(queue="logs"), node.declare(queue="Logs")
+    browser = Browser(node, "/mq")
+    browser.submit("Log in", username="guest", password="wrong")
+    browser.see("Login failed")
+    browser.log_in().open("Virtual hosts")
+    browser.submit("Add virtual host", name="tenant")
+    browser.see("tenant")
+    browser.open("Exchanges")
+    browser.submit("Add exchange", vhost="tenant", name="events", type="topic")
+    browser.see("Exchange added.")
+    browser.open("Users")
+    browser.submit("Set user", name="ann", password="ann")
+    browser.find("//td[.='ann']")
+    browser.submit("Set user", password="", management=True)
+    browser.find("//td[.='management']")
+    browser.submit("Set permission", user="ann", vhost="tenant")
+    browser.see("Permission set.")
+    browser.open("Policies")
+    browser.submit("Set policy", name="short", pattern="^logs", definition='{"max-length": 9}')
+    browser.click("Edit")
+    browser.see("has this policy")
+    browser.submit("Preview", name="stronger", priority="1")
+    browser.see("Matches 1 of 2 queues", "loses the settings of short")
+    browser.click("Log out")
+    browser.driver.get(browser.driver.current_url.split("#")[0])
+    browser.log_in("ann").press("ge")
+    browser.loaded("Exchanges")
+    browser.press("/events")
+    browser.see("1 in all")
+    assert "Users" not in browser.text()
+    browser.click("Theme")
+    browser.driver.refresh()
+    browser.loaded("Exchanges")
+    same(browser.script("return getComputedStyle(document.body).colorScheme"), "dark")
+    browser.check_console()
+
+
+def hostile_names_are_harmless(cluster):
+    """HTML, quotes, marks of direction and forged elements are shown as text, and the policy stops inline scripts"""
+    api, name = single(cluster), quote(HOSTILE)
+    forged = {"tag": "<", "children": HOSTILE, "innerHTML": HOSTILE}
+    api.put(f"vhosts/{name}")
+    api.put(f"users/{name}", {"password": "x", "tags": [HOSTILE]})
+    api.put(f"policies/{name}/{name}", {"pattern": ".", "definition": {"dead-letter-exchange": HOSTILE + "!"}})
+    channel = confirming(api.node.connect(vhost=HOSTILE, properties={"connection_name": forged, HOSTILE: HOSTILE}).channel())
+    for queue in (HOSTILE, "other"):
+        channel.call("queue.declare", queue=queue, arguments={HOSTILE: forged})
+    channel.call("exchange.declare", exchange=HOSTILE, type="direct")
+    channel.bind(HOSTILE, HOSTILE, HOSTILE)
+    channel.consume("other", consumer_tag=HOSTILE)
+    channel.publish_confirmed(HOSTILE, HOSTILE.encode(), HOSTILE, headers=forged)
+    browser = Browser(api.node).log_in()
+
+    def check(text="<img src=x"):
+        browser.see(text)
+        assert "\u202e" not in browser.script("return document.documentElement.textContent")
+        same(browser.script("return document.images.length"), 0, "injected elements")
+
+    for page in PAGES:
+        browser.open(page)
+        check()
+    for page, link in (("Connections", "->"), ("Exchanges", "<img"), ("Queues", "<img")):
+        browser.open(page)
+        browser.find(f"//td/a[contains(., '{link}')]").click()
+        browser.loaded(f"{page[:-1]} ")
+        check(SHOWN)
+    browser.submit("Browse")
+    check("1 shown")
+    browser.click("Unbind", confirm=True)
+    wait_for(lambda: len(api.get(f"queues/{name}/{name}/bindings")) == 1, what="the binding is deleted")
+    browser.click("Delete queue", confirm=True)
+    browser.see("1 in all")
+    browser.check_console()
+    assert "unsafe" not in api.send("GET", "/").headers["Content-Security-Policy"]
+    browser.script("document.body.append(Object.assign(document.createElement('script'), {text: 'window.ran = true'}))")
+    same(browser.script("return window.ran"), None)
+
+
+def the_interface_is_small_and_fast(cluster):
+    """at most 400 KB, first paint within 200 ms, and 100,000 queues are paged, sorted and filtered in half a second on average"""
+    api = single(cluster)
+    paths = ["", *re.findall(r'"(assets/[^"]+)"', api.send("GET", "/").body.decode())]
+    size = sum(len(api.send("GET", f"/{path}", status=200, Accept_Encoding="gzip").body) for path in paths)
+    queues = [{"name": f"q{number:05}", "vhost": "/", "durable": True, "auto_delete": False} for number in range(100_000)]
+    for first in range(0, len(queues), 20_000):
+        api.post("definitions", {"queues": queues[first : first + 20_000]}, 204)
+    api.publish("q77777")
+    browser, paints, times = Browser(api.node).log_in(), [], []
+    for _ in range(5):
+        browser.driver.execute_cdp_cmd("Network.clearBrowserCache", {})
+        browser.driver.refresh()
+        paints.append(wait_for(lambda: browser.script("return performance.getEntriesByName('first-contentful-paint')[0]?.startTime")))
+        browser.loaded("Overview")
+    for action, what, text in ((browser.click, "Queues", "q00049"), (browser.click, "Next", "q00099"), (browser.click, "Ready", "q77777"), (browser.press, "/4242", "q94242")):
+        began = time.monotonic()
+        action(what)
+        browser.see(text)
+        times.append(round((time.monotonic() - began) * 1000))
+    print(f"assets: {size} bytes; first paint: {statistics.median(paints):.0f} ms; list, next page, sort, filter: {times} ms")
+    assert size < 400_000 and statistics.median(paints) < 200 * PATIENCE and statistics.median(times) < 500 * PATIENCE
