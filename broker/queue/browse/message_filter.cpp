@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstring>
 #include <optional>
 
@@ -21,11 +22,18 @@ constexpr std::pair<std::string_view, std::string_view PropertiesView::*> kSearc
     {"user_id", &PropertiesView::user_id},
     {"content_type", &PropertiesView::content_type}};
 
+// Whether a flag, a fraction, an array or a table is printed like this.
+bool may_be_of_other_type(std::string_view text) {
+  if (text.empty() || text == "true" || text == "false" || text.front() == '[' || text.front() == '{') return true;
+  return text.front() <= '9' && text.find('.') != text.npos;
+}
+
 bool is_printed_as(const amqp::Value& value, std::string_view text) {
   if (const std::string* bytes = value.text()) return *bytes == text;
   if (const auto* array = value.get<amqp::ByteArray>()) return array->bytes == text;
   if (const auto number = amqp::as_integer(value)) return fmt::format_int(*number).c_str() == text;
-  return amqp::print(value) == text;
+  if (const auto* time = value.get<amqp::Timestamp>()) return fmt::format_int(time->seconds).c_str() == text;
+  return may_be_of_other_type(text) && amqp::print(value) == text;
 }
 
 bool meets(const PropertiesView& properties, const HeaderCondition& wanted) {
@@ -49,10 +57,22 @@ bool has_part(std::string_view text, std::string_view part) {
   return part.empty() || (!text.empty() && ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr);
 }
 
+// Excludes most messages without decoding: the value must occur as a text, or as the last bytes of an integer.
+bool may_have(std::string_view properties, std::string_view value) {
+  if (has_part(properties, value) || may_be_of_other_type(value)) return true;
+  std::int64_t number = 0;
+  const char* end = value.data() + value.size();
+  if (std::from_chars(value.data(), end, number).ptr != end) return false;
+  const char last_bytes[] = {static_cast<char>(number >> 8), static_cast<char>(number)};
+  return properties.find(std::string_view(last_bytes, 2).substr(number < 256 ? 1 : 0)) != properties.npos;
+}
+
 }  // namespace
 
 bool MessageFilter::matches(std::string_view key, std::string_view properties, std::string_view body) const {
   if (!routing_key.empty() && key != routing_key) return false;
+  if (!std::ranges::all_of(headers, [&](const HeaderCondition& wanted) { return may_have(properties, wanted.value); }))
+    return false;
   const bool needs_time = before_s != 0 || since_s != 0;
   PropertiesView view;
   if ((needs_time || !headers.empty()) && !amqp::scan_properties(properties, view)) return false;

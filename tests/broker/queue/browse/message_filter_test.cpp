@@ -25,6 +25,20 @@ TEST_CASE("a message must meet every condition of a filter") {
   CHECK_FALSE(passes({.body_text = "bodyx"}, order));
 }
 
+TEST_CASE("a header of each type is found by its text") {
+  const amqp::Table values{{{"-3", std::int8_t{-3}},
+                            {"200", std::uint8_t{200}},
+                            {"70000", 70000},
+                            {"-70000", std::int64_t{-70000}},
+                            {"true", true},
+                            {"1.5", 1.5},
+                            {"999", amqp::Timestamp{999}},
+                            {"x", amqp::ByteArray{"x"}},
+                            {"", ""}}};
+  for (const auto& [text, value] : values.entries)
+    CHECK(passes({{{"h", text}}}, {.has_headers = true, .headers = {{{"h", value}}}}));
+}
+
 TEST_CASE("the age of a message is that of its death, or of its timestamp, or unknown") {
   const amqp::Array deaths{amqp::Value(amqp::Table{{{"time", amqp::Timestamp{200}}}})};
   CHECK(passes({.before_s = 101, .since_s = 100}, {.timestamp = 100}));
