@@ -101,6 +101,7 @@ node_sources = files(
   'events/timeline.cpp',
   'messages/message_inspector.cpp',
   'messages/message_job.cpp',
+  'membership/restored_member.cpp',
 )
 node_lib = static_library('node', node_sources, include_directories: root_include, cpp_pch: 'pch/node.hpp', dependencies: [broker_dep, mirror_dep, manage_dep,
   cluster_dep, persist_dep])

@@ -438,6 +438,7 @@ node_test_sources = files(
   'node/messages/message_job_test.cpp',
   'node/messages/message_inspector_test.cpp',
   'node/events/timeline_test.cpp',
+  'node/membership/restored_member_test.cpp',
 )
 
 # These folders list their own sources and tests.

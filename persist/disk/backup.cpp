@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <sys/statvfs.h>
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
@@ -23,6 +24,8 @@ constexpr std::string_view kManifestHead = "warren-backup 1";
 constexpr std::size_t kCopyBytes = 1 << 20;
 // Unsynced copies would delay the syncs of the WAL.
 constexpr std::uint64_t kSyncEveryBytes = 8 * kCopyBytes;
+// A copy leaves this much of its source's disk to the running node.
+constexpr std::uint64_t kSparedBytes = 256 << 20;
 constexpr const char* kDataParts[] = {"store", "journal", "node.spare", "node"};
 
 struct FileSum {
@@ -54,6 +57,13 @@ bool write_at(int file, std::string_view bytes, std::uint64_t offset) {
   return true;
 }
 
+bool fills_disk_of(const struct stat& source, int target) {
+  struct stat about {};
+  struct statvfs disk {};
+  return ::fstat(target, &about) == 0 && about.st_dev == source.st_dev && ::fstatvfs(target, &disk) == 0 &&
+         disk.f_bavail * disk.f_frsize < kSparedBytes;
+}
+
 // Reads a file, and copies it unless `to` is empty.
 Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, std::uint64_t valid_bytes,
                                      const std::atomic<bool>& is_cancelled) {
@@ -72,6 +82,7 @@ Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, s
     if (read != static_cast<ssize_t>(valid)) return path_error("read", from, read < 0 ? errno : EIO);
     sum.crc = crc32c(sum.crc, block);
     if (to.empty() || valid == 0) continue;
+    if (fills_disk_of(about, target.number())) return path_error("keep 256 MiB free beside", to, ENOSPC);
     const bool must_sync = (sum.bytes + block.size()) % kSyncEveryBytes == 0;
     if (!write_at(target.number(), block, sum.bytes) || (must_sync && ::fdatasync(target.number()) != 0))
       return path_error("write", to);

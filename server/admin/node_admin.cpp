@@ -12,7 +12,9 @@
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/node_cells.hpp"
 #include "manage/service/errors.hpp"
+#include "node/membership/restored_member.hpp"
 #include "node/status/alarm_text.hpp"
+#include "persist/disk/backup.hpp"
 #include "server/admin/task_connection.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
@@ -189,6 +191,8 @@ manage::ProcessStatus NodeAdmin::process_status() const {
   manage::ProcessStatus facts = process_.process_status();
   const broker::NodeDefinition* self = catalog().node(identity_.self);
   if (!app_running()) facts.waits_for = view().waits_for();
+  if (is_restoring())
+    facts.waits_for = "its cluster and the mirrors of its queues, because it has the data of a backup";
   facts.app_running = app_running() && facts.waits_for.empty();
   // The broker accepts AMQP clients only while it runs.
   if (!facts.app_running)
@@ -244,6 +248,23 @@ void NodeAdmin::report_queue_loss(node::QueueLossReply loss) {
             });
 }
 
+bool NodeAdmin::is_restoring() const {
+  std::error_code ignored;
+  return !view().controller().serves() &&
+         std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker, ignored);
+}
+
+void NodeAdmin::continue_restore() {
+  const node::ClusterView cluster = view().controller().view();
+  const bool is_admitted =
+      cluster.is_voter() && cluster.raft.leader && cluster.raft.configuration == cluster.applied_configuration;
+  if (!is_admitted || cluster.raft.applied != cluster.raft.commit || !pending_replies_.empty()) return;
+  node::Resignation resignation = node::resign_from_queues(catalog(), identity_.self);
+  if (resignation.is_complete) return threads_.front()->run_input(node::SetServing{true});
+  for (broker::Command& command : resignation.commands)
+    run(manage::ChangeCatalog{std::move(command)}, {}, [](const manage::NodeReply&) {});
+}
+
 void NodeAdmin::schedule_check() {
   check_timer_.expires_after(std::chrono::milliseconds(node::MembershipCheck::kInterval_ms));
   check_timer_.async_wait([this](boost::system::error_code error) {
@@ -251,6 +272,7 @@ void NodeAdmin::schedule_check() {
     node::MembershipCheckEffects effects;
     membership_check_.step(view(), read_clocks().instant_ms, effects);
     apply_effects(std::move(effects));
+    if (is_restoring()) continue_restore();
     schedule_check();
   });
 }

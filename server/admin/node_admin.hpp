@@ -120,6 +120,9 @@ class NodeAdmin {
   void step(const node::MembershipInput& input);
   void apply_effects(node::MembershipEffects effects);
   void report_queue_loss(node::QueueLossReply loss);
+  // The node has the data of a backup, and has not served since.
+  bool is_restoring() const;
+  void continue_restore();
   void schedule_check();
   void apply_effects(node::MembershipCheckEffects effects);
   void apply_effects(node::FormationServiceEffects effects);

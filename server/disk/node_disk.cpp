@@ -13,6 +13,7 @@
 #include <system_error>
 
 #include "cluster/raft/persistent_state.hpp"
+#include "node/storage/log_entries.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
@@ -63,6 +64,28 @@ std::uint64_t segment_bytes(const std::string& folder) {
   return std::clamp(share, kSegmentBytesMin, kSegmentBytesMax) / kPageBytes * kPageBytes;
 }
 
+// The cluster has continued since the backup.
+void distrust_backup(const std::string& folder, node::RecoveredNode& recovered) {
+  std::optional<IdentityOnDisk> stored = read_identity(folder);
+  if (!stored)
+    throw std::runtime_error(
+        fmt::format("the restore to {} was interrupted: empty that folder and restore again", folder));
+  broker::Catalog catalog;
+  recovered.catalog_image->restore(catalog);
+  if (catalog.node_count() == 1 && !node::has_other_members(recovered.raft_state)) {
+    // Nodes that have joined since must not take this one for their peer.
+    stored->identity.generation = random_identity();
+    recovered.log.emplace_back("recovery: the data comes from a backup of a single node, and begins a new cluster");
+  } else {
+    // The node may have voted and acknowledged entries since. Without a hard state it takes a new member id.
+    recovered.raft_state.erase(raft::record_key({}, RaftStateTag::hard_state));
+    stored->identity.serves = false;  // until NodeAdmin::continue_restore()
+    recovered.log.emplace_back(
+        "recovery: the data comes from a backup; this member waits for its peers, or for force_boot");
+  }
+  if (const auto written = write_identity(folder, *stored); !written) throw std::runtime_error(written.error());
+}
+
 }  // namespace
 
 NodeDisk::NodeDisk(const node::Settings& settings) : settings_(settings) {
@@ -71,7 +94,7 @@ NodeDisk::NodeDisk(const node::Settings& settings) : settings_(settings) {
   lock_ = std::make_unique<persist::FolderLock>(or_throw(persist::FolderLock::take(folder)));
   if (const std::optional<IdentityOnDisk> stored = read_identity(folder)) {
     if (!stored->error.empty()) log({stored->error, LogLevel::error});
-    if (stored->erase_data) erase_data_files(folder);
+    if (stored->erase_data) erase_data_files(folder), finish_restore();
     if (stored->erase_data || !stored->error.empty())
       if (const Result<Done, std::string> written = write_identity(folder, {stored->identity}); !written)
         throw std::runtime_error(written.error());
@@ -99,12 +122,8 @@ node::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
 node::RecoveredNode NodeDisk::recover(ShardIndex shards) {
   node::RecoveredNode recovered =
       or_throw(node::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks()));
-  // The node may have voted and acknowledged entries since the backup. Without a hard state it takes a new member id.
-  if (std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker)) {
-    recovered.raft_state.erase(raft::record_key({}, RaftStateTag::hard_state));
-    recovered.log.emplace_back(
-        "recovery: the data comes from a backup; a member of a cluster waits for its peers, or for force_boot");
-  }
+  if (std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker))
+    distrust_backup(settings_.data_dir, recovered);
   return recovered;
 }
 

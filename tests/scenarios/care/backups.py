@@ -4,7 +4,7 @@ import shutil
 
 from inspecting import PAGED, backlog, depth
 from load import History, Publisher
-from mirrored import await_mirrors, drained, fill, mirrored, numbered
+from mirrored import await_mirrors, declared, drained, fill, mirrored, numbered
 from nodes import same, wait_for
 from operated import operated
 
@@ -71,3 +71,31 @@ def a_cluster_is_restored_from_backups_of_different_times(cluster):
     wait_for(lambda: c.ctl_code("force_boot") == 0, what="force_boot")
     cluster.await_running(c.await_serving(), a.start(), b.start())
     same([drained(a, queue) for queue in "abcm"], [[b"a"], [b"b"], [b"c"], [b"a", b"b", b"c"]])
+
+
+def a_restored_member_replaces_no_newer_copy(cluster):
+    """after all nodes were killed at once, the old copies of one restored node lose against the intact ones"""
+    a, b, c = members = mirrored(cluster)
+    b.declare(queue="m2", durable=True)
+    a.ctl("backup", cluster.folder / "backup")
+    for queue in ("m", "m2"):
+        fill(a, numbered(10), queue)
+    for node in members:
+        node.freeze()
+    for node in members:
+        node.kill()
+    restore(a, cluster.folder / "backup")
+    for node in [node.launch() for node in members]:
+        node.await_serving()
+    same([drained(c, queue) for queue in ("m", "m2")], [numbered(10)] * 2)
+
+
+def a_backup_from_before_the_cluster_stays_alone(cluster):
+    """a node that was alone at its backup does not disturb the nodes that joined it later"""
+    a = cluster.node("a").start()
+    a.ctl("backup", cluster.folder / "backup")
+    b, c = (cluster.node(name).start("--join", f"localhost:{a.cluster_port}") for name in "bc")
+    fill(declared(cluster.await_running(a, b, c))[0], [b"x"])
+    restore(a, cluster.folder / "backup").start()
+    cluster.await_running(b, c)
+    same((drained(b), a.running(), a.queues()), ([b"x"], "a", []))
