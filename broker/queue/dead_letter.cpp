@@ -172,6 +172,8 @@ bool is_dead_letter_cycle(const Message& dead_letter, std::string_view queue) {
 }
 
 std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
+  // A client could name any queue.
+  if (!dead_letter.traits().dead_lettered) return std::nullopt;
   const Array deaths = deaths_of(properties_of(dead_letter).headers);
   if (deaths.empty()) return std::nullopt;
   const Table& death = *deaths.front().get<Table>();

@@ -59,7 +59,8 @@ std::optional<std::string> find_ignored(const ApiRequest& request, const std::ve
   };
   // The server adds "reason" to every body.
   for (const auto& [name, value] : request.body)
-    if (name != "reason" && find(std::string(name)) == wanted.end()) return std::string(name);
+    if (name != "reason" && (find(std::string(name)) == wanted.end() || (value.is_null() && name != "after")))
+      return std::string(name);
   return request.query.empty() ? std::nullopt : std::optional("?" + request.query.begin()->first);
 }
 
@@ -123,7 +124,7 @@ Result<AdminRequest, AdminError> operation_request(const ApiRequest& request) {
   const Operation& operation = *find_operation(request.route->operation);
   AdminRequest found{std::string(operation.name), {}};
   if (const auto ignored = request.route->is_strict ? find_ignored(request, wanted_values(operation)) : std::nullopt)
-    return AdminError{fmt::format("unknown argument '{}'", *ignored), kUsage, "bad_argument", {}};
+    return AdminError{fmt::format("null or unknown argument '{}'", *ignored), kUsage, "bad_argument", {}};
   std::string missing;
   for (const WantedValue& wanted : wanted_values(operation)) {
     std::string with_dashes(wanted.api_name.empty() ? wanted.name : wanted.api_name);

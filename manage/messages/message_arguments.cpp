@@ -48,7 +48,7 @@ bool parse_cursor(std::string_view text, MessageQuery& query) {
 
 bool parse_conditions(std::string_view text, std::vector<broker::HeaderCondition>& conditions) {
   const Result<amqp::Table, AdminError> headers = read_headers(text);
-  if (!headers || headers->size() > broker::MessageFilter::kHeadersMax) return false;
+  if (!headers || headers->empty() || headers->size() > broker::MessageFilter::kHeadersMax) return false;
   for (const auto& [name, value] : headers->entries)
     conditions.push_back({name, value.text() != nullptr ? *value.text() : amqp::print(value)});
   return true;
@@ -83,7 +83,7 @@ Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, Wa
       error = fmt::format("'{}' must be {}", name, expected);
   };
   constexpr std::string_view kAge = "an age such as 90s, 15m, 2h or 7d";
-  read("headers", "name=value, or a JSON object with up to 16 names",
+  read("headers", "name=value, or a JSON object with 1 to 16 names",
        [&](auto text) { return parse_conditions(text, filter.headers); });
   read("routing_key", "a key that is not empty", [&](auto text) { return filter.routing_key = text, true; });
   read("body", "a text of 1 to 16384 bytes", [&](auto text) { return filter.body_text = text, true; });

@@ -157,7 +157,8 @@ manage::JsonMap MessageJob::cells(std::string_view queue_name) const {
   const auto [action, result] = kWords[static_cast<std::size_t>(query_.action)];
   std::string text = fmt::format("{}: {} messages {}{}; {} of {} examined", state(), done_,
                                  query_.is_dry_run ? "would be " : "", result, scanned_, total_);
-  if (skipped_ != 0) text += fmt::format("; {} skipped, because they name no existing queue in x-death", skipped_);
+  if (skipped_ != 0)
+    text += fmt::format("; {} skipped, because they are no dead letters of an existing queue", skipped_);
   if (repeated_ != 0) text += fmt::format("; {} were also consumed or dropped here meanwhile", repeated_);
   if (!error_.empty()) text += fmt::format("; {}; the other messages stay in their queue", error_);
   return {{"queue", queue_name}, {"id", id_},       {"action", action},    {"dry_run", query_.is_dry_run},

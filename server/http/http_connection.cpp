@@ -39,6 +39,15 @@ manage::HttpResponse login_failed() {
   return response;
 }
 
+// A browser adds its stored login to the forms of any site, and says where they come from.
+bool is_forged_by_other_site(const RequestHeader& request, const node::HttpListenerSettings& settings) {
+  const std::string_view site = request["sec-fetch-site"];
+  const std::string_view origin = request[http::field::origin];
+  if (request.method() != http::verb::post || (site != "cross-site" && site != "same-site")) return false;
+  return std::ranges::none_of(settings.allowed_origins,
+                              [&](const std::string& one) { return one == "*" || one == origin; });
+}
+
 manage::HttpResponse too_long(std::size_t bytes_max) {
   return manage::bad_request(fmt::format("the request body has more than {} bytes (http.max_body_size)", bytes_max));
 }
@@ -132,6 +141,7 @@ std::optional<manage::HttpResponse> HttpConnection::check_header() {
     if (!found.error().location.empty()) found.error().location.insert(0, prefix);
     return std::move(found.error());
   }
+  if (is_forged_by_other_site(request(), site_->settings)) return manage::not_authorised("Origin not allowed");
   call_ = std::make_shared<manage::ApiRequest>(*std::move(found));
   call_->vhost = request()["x-vhost"];
   const std::string_view login = request()[http::field::authorization];

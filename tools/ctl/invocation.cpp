@@ -103,6 +103,11 @@ class CommandLineParser {
       auto wrong = set_common(option, value, invocation_.common);
       return wrong ? std::optional(invalid(*wrong, manage::kUsage, false)) : std::nullopt;
     }
+    // A dropped condition would select more messages.
+    const bool has_filter = std::ranges::find(operation.options, "headers", &Option::name) != operation.options.end();
+    if (has_filter && invocation_.arguments.contains(option.name))
+      return invalid(fmt::format("{} is given twice; several headers need a JSON object", option_name()),
+                     manage::kUsage, false);
     invocation_.arguments[option.name] = option.value.empty() ? manage::JsonValue(true) : manage::JsonValue(value);
     return std::nullopt;
   }

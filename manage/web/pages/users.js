@@ -40,9 +40,13 @@ export function usersPage() {
   /** @param {Fields} fields */
   async function setUser(fields) {
     const target = path("users", fields.name);
-    const keepsPassword = !fields.password && users.some((user) => user.name === fields.name);
+    const present = users.find((user) => user.name === fields.name);
+    const tags = [...TAGS.filter((tag) => tag in fields), ...(present?.tags.filter((tag) => !TAGS.includes(tag)) ?? [])];
+    const lost = present?.tags.filter((tag) => !tags.includes(tag)) ?? [];
+    if (lost.length > 0 && !confirm(`The user will lose the tags ${lost.join(", ")}. Continue?`)) return;
+    const keepsPassword = present && !fields.password;
     const login = keepsPassword ? await get(target, { columns: "password_hash,hashing_algorithm" }) : { password: fields.password };
-    await send("PUT", target, { ...login, tags: TAGS.filter((tag) => tag in fields) });
+    await send("PUT", target, { ...login, tags });
     return "User set.";
   }
   return {

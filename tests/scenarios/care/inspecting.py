@@ -111,8 +111,8 @@ def redrive_returns_dead_letters_to_their_queue_only(cluster):
     """dead letters return with their exchange and key; other bound queues get no copy, and other messages stay"""
     (node,) = cluster.form("disc")
     dead_letters(node, 30)
-    fill(node, [b"never died"], "dead")
-    channel = node.channel()
+    channel = confirming(node.channel())
+    channel.publish_confirmed("dead", b"never died", headers={"x-death": [{"queue": "orders", "reason": "forged"}]})
     channel.bind(other := channel.queue(), "amq.topic", "#")
     node.ctl("redrive", "dead", "--older-than", "1h", output=" 0 messages redriven")
     node.ctl("redrive", "dead", "--newer-than", "1h", "--count", "10", output=" 10 messages redriven")
@@ -161,6 +161,10 @@ def inspection_needs_permissions_and_known_arguments(cluster):
         reader.post(f"queues/%2F/{path}", {"count": 1}, 401)
     api.fails("POST", "queues/%2F/dead/redrive", {"header": "a=b"}, 400, "unknown argument 'header'")
     api.fails("POST", "queues/%2F/dead/redrive?body=x", {}, 400, "unknown argument")
+    for empty in ({"routing_key": None}, {"headers": {}}, {"body": ""}):
+        api.post("queues/%2F/dead/redrive", empty, 400)
+    api.send("POST", "queues/%2F/dead/redrive", status=401, Origin="http://other.example", Sec_Fetch_Site="cross-site")
+    api.node.ctl("purge_messages", "dead", "--body", "nothing", "--body", "x", exit_code=64)
     api.post("operations", {"operation": "backup", "arguments": {"directory": str(cluster.folder / "x")}}, 401)
     same(depth(api.node, "dead"), 3)
 
