@@ -73,17 +73,24 @@ std::uint64_t DiskFile::allocated_bytes() const {
 }
 
 IoResult DiskFile::fill(std::uint64_t bytes) {
-  // posix_fallocate() reports missing space at once. File systems without it report it during the writes below.
+  constexpr std::uint64_t kSmallFileBytes = 4 << 20;
   if (bytes == 0) return Done{};
   int error = 0;
   do error = ::posix_fallocate(file_.number(), 0, static_cast<off_t>(bytes));
   while (error == EINTR);
+  // File systems without posix_fallocate() allocate the space, or report its lack, during the writes.
   if (error != 0 && error != EOPNOTSUPP && error != EINVAL) return errno_error("allocate space for", path_, error);
-  const std::vector<char> zeros(std::min<std::uint64_t>(bytes, 1 << 16));
-  for (std::uint64_t done = 0; done < bytes;) {
-    const std::uint64_t step = std::min<std::uint64_t>(zeros.size(), bytes - done);
-    if (IoResult outcome = write(done, {zeros.data(), step}); !outcome) return outcome;
-    done += step;
+  return error != 0 || bytes <= kSmallFileBytes ? write_zeros(*this, bytes) : Done{};
+}
+
+IoResult write_zeros(File& file, std::uint64_t bytes) {
+  constexpr std::uint64_t kBytesPerWrite = 64 << 10;
+  constexpr std::uint64_t kBytesPerSync = 2 << 20;
+  const std::vector<char> zeros(std::min(bytes, kBytesPerWrite));
+  for (std::uint64_t done = 0; done < bytes; done += kBytesPerWrite) {
+    IoResult outcome = done != 0 && done % kBytesPerSync == 0 ? file.sync() : Done{};
+    if (outcome) outcome = file.write(done, {zeros.data(), std::min(kBytesPerWrite, bytes - done)});
+    if (!outcome) return outcome;
   }
   return Done{};
 }

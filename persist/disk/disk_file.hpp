@@ -52,12 +52,18 @@ class DiskFile : public File {
   void deallocate(std::uint64_t offset, std::uint64_t bytes) override;
   std::uint64_t allocated_bytes() const override;
 
-  // Allocates the space and fills it with zeros. Not durable before sync().
+  // Allocates the space, which reads as zeros. Only a small file gets write_zeros(), because the caller waits. Not
+  // durable before sync().
   IoResult fill(std::uint64_t bytes);
 
  private:
   std::string path_;
   FileDescriptor file_;
 };
+
+// Overwrites the first bytes of a file with zeros. A later sync of a few bytes then is faster, because the file system
+// has no extents to update. Syncs every 2 MiB, so that syncs of other files never wait for more; not after the last
+// ones.
+IoResult write_zeros(File& file, std::uint64_t bytes);
 
 }  // namespace warren::persist

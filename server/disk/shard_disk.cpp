@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/storage/run_store_job.hpp"
+#include "persist/disk/disk_file.hpp"
 
 namespace warren::server {
 
@@ -26,6 +27,11 @@ constexpr milliseconds kLateSyncDelay{50};
 constexpr std::uint64_t kLateSyncBytes = 256 << 10;
 // After this many syncs of one write each, the next write is expected to come alone too.
 constexpr std::size_t kSingleWriteSyncs = 4;
+
+// After an error the file is still usable.
+void prepare_for_short_syncs(persist::File& file, std::uint64_t bytes) {
+  if (persist::write_zeros(file, bytes)) (void)file.sync();
+}
 
 }  // namespace
 
@@ -89,6 +95,7 @@ bool ShardDisk::short_sync() const {
 
 persist::SyncTask ShardDisk::begin_sync() {
   single_write_syncs_ = unsynced_writes_ == 1 && short_sync() ? single_write_syncs_ + 1 : 0;
+  bytes_per_sync_ = (7 * bytes_per_sync_ + unsynced_bytes_) / 8;
   is_sync_due_ = false;
   unsynced_writes_ = 0;
   unsynced_bytes_ = 0;
@@ -124,8 +131,10 @@ void ShardDisk::preallocate_segment() {
   std::optional<persist::Preallocation> order = wal_.preallocation();
   if (!order) return;
   ++running_jobs_;
-  disk_.writer().post([this, order = *order] {
+  // Zeros help short syncs only, and would take half of the disk's bandwidth from long ones.
+  disk_.writer().post([this, order = *order, wants_zeros = bytes_per_sync_ <= kInlineSyncBytesMax] {
     auto made = std::make_shared<Result<persist::PooledFile, persist::IoError>>(order.create(disk_.wal_folder()));
+    if (made->ok() && wants_zeros) prepare_for_short_syncs(*made->value().file, order.bytes);
     asio::post(context_, [this, made] {
       --running_jobs_;
       wal_.add_preallocated(std::move(*made));

@@ -66,6 +66,7 @@ class ShardDisk {
   node::WriteNumber last_write_ = 0;
   std::uint64_t unsynced_bytes_ = 0;        // written since the last sync began
   std::size_t unsynced_writes_ = 0;         // as above, number of writes
+  std::uint64_t bytes_per_sync_ = 0;        // a moving average
   std::size_t single_write_syncs_ = 0;      // short syncs in a row, of one write each
   std::size_t running_jobs_ = 0;            // running jobs and reads
   std::chrono::microseconds sync_time_{0};  // of the last sync

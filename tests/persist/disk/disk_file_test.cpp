@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "tests/persist/disk/temporary_folder.hpp"
+#include "tests/persist/memory_folder.hpp"
 
 namespace warren::disk_file_test {
 
@@ -66,6 +67,31 @@ TEST_CASE("a full disk, a used up quota and a limited file size return no_space,
   CHECK(errno_error("write", "x", EFBIG).kind == IoErrorKind::no_space);
   CHECK(errno_error("write", "x", EIO).kind == IoErrorKind::failed);
   CHECK(errno_error("write", "x", EIO).message == "cannot write x: Input/output error");
+}
+
+TEST_CASE("zeros are written up to the given size, and synced in parts") {
+  constexpr std::size_t kSynced = 4 << 20;
+  constexpr std::size_t kBytes = kSynced + 100;
+  MemoryFolder folder;
+  const auto file = folder.create("file", kBytes + 1);
+  REQUIRE(file.value()->write(0, std::string(kBytes + 1, 'x')).ok());
+  REQUIRE(write_zeros(*file.value(), kBytes).ok());
+  CHECK(folder.bytes("file").find('x') == kBytes);
+  folder.lose_power();
+  CHECK(folder.bytes("file").find('x') == kSynced);
+}
+
+TEST_CASE("a large file gets all its space at once, and reads as zeros") {
+  constexpr std::uint64_t kBytes = 5 << 20;
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/file";
+  DiskFile file(path, FileDescriptor(::open(path.c_str(), O_RDWR | O_CREAT, 0600)));
+  REQUIRE(file.fill(kBytes).ok());
+  CHECK(file.size() == kBytes);
+  CHECK(file.allocated_bytes() >= kBytes);
+  std::string bytes(kBytes, 'x');
+  CHECK(file.read(0, bytes.data(), kBytes).value() == kBytes);
+  CHECK(bytes.find_first_not_of('\0') == std::string::npos);
 }
 
 TEST_CASE("an interrupted system call is repeated") {
