@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <climits>
 #include <utility>
 
 #include "server/clocks.hpp"
@@ -101,6 +102,7 @@ void LogWriter::run() {
     is_writing_ = true;
     lock.unlock();
     for (const TimedLine& line : lines) write(line, *outputs);
+    flush_console(*outputs);
     pause_in_burst(lines.size());
     lines.clear();
     lock.lock();
@@ -134,15 +136,23 @@ void LogWriter::write(const TimedLine& timed, Outputs& outputs) {
   const node::LogSettings& settings = outputs.settings;
   if (outputs.file && timed.line.level >= settings.file_level) write_to_file(timed, outputs);
   // Without its file, the log must be readable somewhere.
-  if ((settings.console && timed.line.level >= settings.console_level) || outputs.file_failed)
-    outputs.console.write(text_of(timed, settings.console_format));
+  if (!(settings.console && timed.line.level >= settings.console_level) && !outputs.file_failed) return;
+  const std::string text = text_of(timed, settings.console_format);
+  // A pipe keeps a write of this size apart from those of other processes.
+  if (outputs.for_console.size() + text.size() > PIPE_BUF) flush_console(outputs);
+  outputs.for_console += text;
+}
+
+void LogWriter::flush_console(Outputs& outputs) {
+  outputs.console.write(outputs.for_console);
+  outputs.for_console.clear();
 }
 
 void LogWriter::write_to_file(const TimedLine& timed, Outputs& outputs) {
   const bool failed = !outputs.file->write(text_of(timed, outputs.settings.file_format));
   if (failed && !outputs.file_failed)
-    outputs.console.write(
-        text_of({{"log: " + outputs.file->error(), LogLevel::error}, timed.time}, outputs.settings.console_format));
+    outputs.for_console +=
+        text_of({{"log: " + outputs.file->error(), LogLevel::error}, timed.time}, outputs.settings.console_format);
   outputs.file_failed = failed;
 }
 

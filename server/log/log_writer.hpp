@@ -50,12 +50,14 @@ class LogWriter {
 
     node::LogSettings settings;
     LogConsole console;
+    std::string for_console;  // whole lines that wait for one write
     std::optional<LogFile> file;
     bool file_failed = false;  // and that was logged
   };
 
   void run();
   void write(const TimedLine& timed, Outputs& outputs);
+  static void flush_console(Outputs& outputs);
   void write_to_file(const TimedLine& timed, Outputs& outputs);
   void pause_in_burst(std::size_t lines);
   void report_left_out(std::vector<TimedLine>& lines);
