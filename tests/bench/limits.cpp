@@ -1,13 +1,15 @@
-// bench-limits log|relay SECONDS: prints the messages per second that this machine reaches without a broker.
+// bench-limits log|relay|echo SECONDS: prints the operations per second that this machine reaches without a broker.
 #include <fcntl.h>
 #include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -81,11 +83,44 @@ double two_socket_relay(Seconds duration) {
   return bytes_per_s / kBodyBytes;
 }
 
+// One thread returns each request as it is. Four others make two round trips per cycle, as warren-perf does for a
+// channel.
+double echo_server(Seconds duration) {
+  constexpr int kClients = 4;
+  using Request = std::array<char, 16>;
+  static std::atomic<std::uint64_t> round_trips{0};
+  const int readable = ::epoll_create1(0);
+  for (int i = 0; i < kClients; ++i) {
+    const auto [client, server] = connected_sockets();
+    epoll_event wanted{EPOLLIN, {.fd = server}};
+    ::epoll_ctl(readable, EPOLL_CTL_ADD, server, &wanted);
+    std::thread([client = client] {
+      for (Request request{};; ++round_trips) {
+        pollfd response{client, POLLIN, 0};
+        ::send(client, request.data(), request.size(), MSG_NOSIGNAL);
+        ::poll(&response, 1, -1);
+        ::recv(client, request.data(), request.size(), 0);
+      }
+    }).detach();
+  }
+  return rate_of(duration, [&] {
+    std::array<epoll_event, kClients> events;
+    for (int left = ::epoll_wait(readable, events.data(), kClients, -1); left-- > 0;) {
+      Request request;
+      const ssize_t got = ::recv(events[left].data.fd, request.data(), request.size(), 0);
+      ::send(events[left].data.fd, request.data(), static_cast<std::size_t>(got), MSG_NOSIGNAL);
+    }
+    return static_cast<double>(round_trips.exchange(0)) / 2;
+  });
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::string_view name = argc == 3 ? argv[1] : "";
-  if (name != "log" && name != "relay") return fmt::print(stderr, "usage: bench-limits log|relay SECONDS\n"), 64;
-  const Seconds duration(std::atof(argv[2]));
-  fmt::print("{:.0f}\n", name == "log" ? append_only_log(duration) : two_socket_relay(duration));
+  constexpr std::pair<std::string_view, double (*)(Seconds)> kLimits[] = {
+      {"log", append_only_log}, {"relay", two_socket_relay}, {"echo", echo_server}};
+  for (const auto& [name, measure] : kLimits)
+    if (argc == 3 && argv[1] == name) return fmt::print("{:.0f}\n", measure(Seconds(std::atof(argv[2])))), 0;
+  fmt::print(stderr, "usage: bench-limits log|relay|echo SECONDS\n");
+  return 64;
 }

@@ -18,7 +18,11 @@ from scenarios import SCENARIOS, machine_limit
 SMALL_IS_GOOD = {"ns", "µs", "ms", "KiB", "MB"}
 # A measurement that takes this much longer than planned is not repeated.
 OVERRUN_MAX_S = 12
-LIMITS = {"log": "a log with one sync per 1,000 messages", "relay": "a relay between two sockets"}
+LIMITS = {
+    "log": "a log with one sync per 1,000 messages",
+    "relay": "a relay between two sockets",
+    "echo": "a server that only returns each request",
+}
 
 
 def show(value):

@@ -143,7 +143,7 @@ SCENARIOS = [
     Scenario("h_greedy", "p99 beside a greedy client", "µs", latency_beside_greedy_client),
     Scenario("i_conn", "sequential connects", "/s", load("connects_per_s", CONNECTIONS)),
     Scenario("k_conn", "connect and close", "cycles/s", load("cycles_per_s", "--churn connection")),
-    Scenario("k_chan", "open and close a channel", "cycles/s", load("cycles_per_s", "--churn channel")),
+    Scenario("k_chan", "open and close a channel", "cycles/s", load("cycles_per_s", "--churn channel"), limit="echo"),
     Scenario("k_excl", "declare and delete an exclusive queue", "cycles/s", load("cycles_per_s", "--churn queue --exclusive")),
     Scenario("j10k", "declare 10,000 exclusive queues", "/s", load("declares_per_s", f"{QUEUES} --exclusive")),
     Scenario("g_drain", "consume a backlog of 1,000,000", "delivered/s", drain),
