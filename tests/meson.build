@@ -172,6 +172,7 @@ light_test_sources = files(
   'server/metrics/metrics_site_test.cpp',
   'server/admin/process_commands_test.cpp',
   'server/admin/request_forwarder_test.cpp',
+  'server/admin/startup_socket_test.cpp',
   'server/amqp_listener_test.cpp',
   'server/client_connection_test.cpp',
   'server/client_handshakes_test.cpp',

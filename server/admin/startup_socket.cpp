@@ -116,11 +116,13 @@ NodeReply StartupSocket::reply_to(const manage::NodeCommand& request) {
     facts.config_file = config_file_;
     return facts;
   }
-  if (std::holds_alternative<manage::ForceBoot>(request)) is_forced_ = true;
-  const bool done = std::holds_alternative<manage::ForceBoot>(request) ||
-                    std::holds_alternative<manage::StopApp>(request) ||
-                    std::holds_alternative<manage::StopProcess>(request);
-  if (done) return Done{};
+  if (std::holds_alternative<manage::StopProcess>(request)) return Done{};
+  // A node that only reads its data would forget these two, and start as usual.
+  const bool forces_boot = std::holds_alternative<manage::ForceBoot>(request);
+  if (!ends_without_operator_ && (forces_boot || std::holds_alternative<manage::StopApp>(request))) {
+    if (forces_boot) is_forced_ = true;
+    return Done{};
+  }
   return manage::AdminError{
       fmt::format("node {} is still starting: it waits for {}", name_, waits_for_), manage::kTemporary, "waiting", {}};
 }
