@@ -52,9 +52,11 @@ std::optional<std::uint64_t> time_of(const PropertiesView& properties) {
   return properties.has(amqp::Property::timestamp) ? std::optional(properties.timestamp) : std::nullopt;
 }
 
-// Unlike std::string_view::find, memmem takes linear time for every input.
+// memmem takes linear time for every input, but first builds a table that costs more than the search of a short text.
 bool has_part(std::string_view text, std::string_view part) {
-  return part.empty() || (!text.empty() && ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr);
+  constexpr std::size_t kShortTextBytes = 256;
+  if (text.size() <= kShortTextBytes) return text.find(part) != text.npos;
+  return part.empty() || ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr;
 }
 
 // Excludes most messages without decoding: the value must occur as a text, or as the last bytes of an integer.
