@@ -7,6 +7,7 @@ import { act, hasTag, loadVhosts, logOut, refresh, state } from "./lib/state.js"
 import { address, name } from "./lib/widgets.js";
 import { channelsPage, connectionPage, connectionsPage, consumersPage } from "./pages/clients.js";
 import { clusterPage } from "./pages/cluster.js";
+import { definitionsPage } from "./pages/definitions.js";
 import { exchangePage, exchangesPage } from "./pages/exchanges.js";
 import { nodePage, nodesPage } from "./pages/nodes.js";
 import { overviewPage } from "./pages/overview.js";
@@ -27,6 +28,7 @@ const SECTIONS = [
   { path: "policies", label: "Policies", key: "p", list: policiesPage, tag: "policymaker" },
   { path: "users", label: "Users", key: "u", list: usersPage, tag: "administrator" },
   { path: "vhosts", label: "Virtual hosts", key: "v", list: vhostsPage, tag: "administrator" },
+  { path: "definitions", label: "Definitions", key: "d", list: definitionsPage, tag: "administrator" },
 ];
 const THEME = "warren.theme";
 

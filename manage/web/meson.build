@@ -12,6 +12,7 @@ web_files = files(
   'lib/widgets.js',
   'pages/clients.js',
   'pages/cluster.js',
+  'pages/definitions.js',
   'pages/exchanges.js',
   'pages/messages.js',
   'pages/nodes.js',

@@ -33,20 +33,28 @@ export function path(...names) {
 
 /**
  * Throws an ApiError.
- * @param {string} method @param {string} target @param {object} [body] @returns {Promise<any>}
+ * @param {string} method @param {string} target @param {BodyInit} [body] JSON
  */
-export async function send(method, target, body) {
+export async function request(method, target, body) {
   const headers = {
     authorization: `Basic ${sessionStorage.getItem(LOGIN)}`,
     "content-type": "application/json",
     "x-requested-with": "warren",
   };
-  const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body: body && JSON.stringify(body) })
+  const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body })
     .catch(() => Promise.reject(new Error("The node does not respond.")));
-  const value = response.headers.get("content-type")?.includes("json") ? await response.json() : {};
-  if (!response.ok) throw new ApiError(response.status, value);
-  return value;
+  if (!response.ok) throw new ApiError(response.status, await valueOf(response));
+  return response;
 }
+
+/** @param {Response} response */
+const valueOf = async (response) => (response.headers.get("content-type")?.includes("json") ? response.json() : {});
+
+/**
+ * Throws an ApiError.
+ * @param {string} method @param {string} target @param {object} [body] @returns {Promise<any>}
+ */
+export const send = async (method, target, body) => valueOf(await request(method, target, body && JSON.stringify(body)));
 
 /** @param {string} target @param {Record<string, string | number | boolean>} query */
 export function get(target, query = {}) {

@@ -103,6 +103,22 @@ def an_administrator_sets_up_a_tenant(cluster):
     browser.check_console()
 
 
+def definitions_are_exported_and_imported(cluster):
+    """an exported file restores a deleted queue, also with an argument that a JavaScript number cannot hold"""
+    api, arguments = single(cluster), {"serial": 2**62 + 1}
+    api.put("queues/%2F/q", {"durable": True, "arguments": arguments})
+    browser, saved = Browser(api.node).log_in(), cluster.folder / "definitions.json"
+    browser.driver.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(cluster.folder)})
+    browser.open("Definitions")
+    browser.submit("Export")
+    wait_for(lambda: saved.exists() and saved.stat().st_size > 0, what="the download")
+    api.send("DELETE", "/api/queues/%2F/q", status=204)
+    browser.submit("Import", file=str(saved))
+    browser.see("Definitions imported.")
+    same(api.get("queues/%2F/q")["arguments"], arguments)
+    browser.check_console()
+
+
 def hostile_names_are_harmless(cluster):
     """HTML, quotes, marks of direction and forged elements are shown as text, and the policy stops inline scripts"""
     api, name = single(cluster), quote(HOSTILE)
