@@ -32,17 +32,17 @@ void FailureDetector::step(const DetectorInput& input, Instant now, DetectorEffe
 // The detector asks to be woken for every heartbeat. A longer pause means that this process was stalled and could not
 // receive messages, so the pause does not count as silence of the peers.
 void FailureDetector::discount_own_stall() {
-  const Instant asleep_ms = now_ - last_step_at_ - settings_.heartbeat_ms;
-  if (asleep_ms <= settings_.heartbeat_ms) return;
+  const Instant stalled_ms = now_ - last_step_at_ - settings_.heartbeat_ms;
+  if (stalled_ms <= settings_.heartbeat_ms) return;
   for (auto& [id, peer] : peers_) {
-    if (!peer.is_unreachable) peer.last_received_at = std::min(now_, peer.last_received_at + asleep_ms);
-    if (peer.has_reported) peer.reported_at = std::min(now_, peer.reported_at + asleep_ms);
+    if (!peer.is_unreachable) peer.last_received_at = std::min(now_, peer.last_received_at + stalled_ms);
+    if (peer.has_reported) peer.reported_at = std::min(now_, peer.reported_at + stalled_ms);
   }
 }
 
 void FailureDetector::on(const ClusterMembers& input) {
   std::erase_if(peers_, [&](const auto& peer) { return !contains(input.members, peer.first); });
-  std::erase_if(committed_down_, [&](const auto& agreed) { return !contains(input.members, agreed.first); });
+  std::erase_if(committed_down_, [&](const auto& down) { return !contains(input.members, down.first); });
   for (const NodeId node : input.members) {
     if (peers_.size() + 1 >= limits::kMembersMax) break;
     if (node != self_)
@@ -104,8 +104,8 @@ void FailureDetector::mark_unreachable(NodeId node, Peer& peer) {
 
 void FailureDetector::propose() {
   for (auto& [node, peer] : peers_) {
-    const auto agreed = committed_down_.find(node);
-    const bool down = agreed != committed_down_.end() && agreed->second;
+    const auto committed = committed_down_.find(node);
+    const bool down = committed != committed_down_.end() && committed->second;
     if (!majority_reports(node, !down)) continue;
     if (peer.last_proposal.down == !down && now_ < peer.next_proposal_at) continue;
     peer.last_proposal = {node, !down};

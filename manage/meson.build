@@ -1,5 +1,5 @@
 # Shared by warrenctl and the node.
-manage_words_sources = files(
+manage_protocol_sources = files(
   'protocol/status.cpp',
   'protocol/json.cpp',
   'protocol/cluster_operations.cpp',
@@ -17,15 +17,15 @@ manage_words_sources = files(
   'protocol/request.cpp',
   'protocol/inspection_operations.cpp',
 )
-manage_words_lib = static_library('manage-words', manage_words_sources, override_options: cold_options,
+manage_protocol_lib = static_library('manage-protocol', manage_protocol_sources, override_options: cold_options,
   include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [base_dep, boost_json])
-manage_words_dep = declare_dependency(link_with: manage_words_lib, dependencies: [base_dep, boost_json])
+manage_protocol_dep = declare_dependency(link_with: manage_protocol_lib, dependencies: [base_dep, boost_json])
 
 manage_socket_lib = static_library('manage-socket', files('local/run_directory.cpp'), include_directories: root_include,
   dependencies: base_dep)
 manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), include_directories: root_include,
-  dependencies: manage_words_dep)
-manage_http_dep = declare_dependency(link_with: manage_http_lib, dependencies: manage_words_dep)
+  dependencies: manage_protocol_dep)
+manage_http_dep = declare_dependency(link_with: manage_http_lib, dependencies: manage_protocol_dep)
 
 manage_socket_dep = declare_dependency(link_with: manage_socket_lib, dependencies: base_dep)
 
@@ -107,5 +107,5 @@ manage_sources = files(
   'messages/route_explanation.cpp',
 )
 manage_lib = static_library('manage', manage_sources, override_options: cold_options,
-  include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: [broker_dep, manage_words_dep, manage_http_dep, web_dep])
-manage_dep = declare_dependency(link_with: manage_lib, dependencies: [broker_dep, manage_words_dep, manage_http_dep, web_dep])
+  include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: [broker_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_dep = declare_dependency(link_with: manage_lib, dependencies: [broker_dep, manage_protocol_dep, manage_http_dep, web_dep])

@@ -103,9 +103,9 @@ void Mirror::ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& r
 }
 
 bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effects) {
-  broker::WalRecordReader walk(records);
+  broker::WalRecordReader reader(records);
   last_bytes_ = {};
-  while (const broker::WalRecord* record = walk.next()) {
+  while (const broker::WalRecord* record = reader.next()) {
     if (record->queue != ref_.id) return false;
     switch (record->tag) {
       case broker::RecordTag::enqueue:
@@ -123,7 +123,7 @@ bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effe
     }
   }
   last_message_ = {};
-  return walk.ok();
+  return reader.ok();
 }
 
 bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffects& effects) {

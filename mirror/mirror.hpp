@@ -82,7 +82,7 @@ class Mirror final : public broker::QueueMessages {
   void on_chunk_written(broker::Level level, Position chunk) override;
   void take_changed_chunks(std::vector<broker::ChunkMeta>& changed, std::vector<broker::ChunkKey>& erased) override;
   // Erases all chunks and messages. The WAL records it, so that recovery does not restore them into a later mirror.
-  void drop(broker::WalRecordWriter& journal, std::vector<broker::ChunkKey>& erased_chunks);
+  void drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks);
 
  private:
   using ChunkStart = std::pair<broker::Level, Position>;

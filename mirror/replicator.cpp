@@ -114,8 +114,8 @@ void Replicator::hold_events(bool replicated, Instant now, ReplicatorEffects& ef
 // Removed messages are no longer missing on any mirror.
 void Replicator::drop_removed() {
   std::vector<broker::PositionRange> removed;
-  broker::WalRecordReader walk(records_.view());
-  while (const broker::WalRecord* record = walk.next())
+  broker::WalRecordReader reader(records_.view());
+  while (const broker::WalRecord* record = reader.next())
     if (record->tag == broker::RecordTag::removed) removed.push_back({record->first, record->last});
   if (removed.empty()) return;
   const broker::PositionSet ranges = broker::PositionSet::from_ranges(std::move(removed));

@@ -48,15 +48,15 @@ void Verification::start(const broker::QueueMessages& queue, const Replicator* r
       [this](const QueuedMessage& queued, bool) { in_memory_.emplace_back(queued.position, queued.message); });
   std::ranges::sort(in_memory_, std::greater{}, &InMemory::first);
   if (replicator == nullptr) return;
-  for (const MirrorProgress& follower : replicator->mirrors()) {
-    MirrorCheck& check = checks_.emplace_back(follower.node);
-    check.replication_id = follower.current_replication_id;
-    if (follower.state != MirrorProgress::State::caught_up) {
+  for (const MirrorProgress& progress : replicator->mirrors()) {
+    MirrorCheck& check = checks_.emplace_back(progress.node);
+    check.replication_id = progress.current_replication_id;
+    if (progress.state != MirrorProgress::State::caught_up) {
       check.state = MirrorState::not_in_sync;
       continue;
     }
     outbound.push_back(
-        {follower.node, {queue_, PositionsRequest{id_, follower.current_replication_id, follower.last_sent()}}});
+        {progress.node, {queue_, PositionsRequest{id_, progress.current_replication_id, progress.last_sent()}}});
   }
 }
 

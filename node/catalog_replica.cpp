@@ -148,9 +148,9 @@ CatalogActions CatalogReplica::set_unreachable(const std::vector<NodeId>& nodes)
 
 bool CatalogReplica::start_before(const broker::CatalogImage& next) {
   if (queues_run_) return false;
-  broker::Catalog coming;
-  (void)next.restore(coming);
-  queues_run_ = coming.counters().generations.ids != catalog_.counters().generations.ids;
+  broker::Catalog next_catalog;
+  (void)next.restore(next_catalog);
+  queues_run_ = next_catalog.counters().generations.ids != catalog_.counters().generations.ids;
   return queues_run_;
 }
 

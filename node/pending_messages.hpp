@@ -30,24 +30,24 @@ class HeldBatches {
   // Calls accept(from, batch), now or in a later release().
   template <class Accept>
   void receive(ShardAddress from, ShardBatch& batch, const broker::Catalog& catalog, const Accept& accept) {
-    Ring<ShardBatch>& line = batches_[from];
-    if (must_wait(from, batch, catalog) || !line.empty())
-      line.push_back(std::move(batch));
+    Ring<ShardBatch>& held = batches_[from];
+    if (must_wait(from, batch, catalog) || !held.empty())
+      held.push_back(std::move(batch));
     else
       accept(from, batch);
   }
   // Must be called when the catalog has changed.
   template <class Accept>
   void release(const broker::Catalog& catalog, const Accept& accept) {
-    for (auto& [from, line] : batches_)
-      while (!line.empty() && !must_wait(from, line.front(), catalog)) {
-        ShardBatch batch = line.pop_front();
+    for (auto& [from, held] : batches_)
+      while (!held.empty() && !must_wait(from, held.front(), catalog)) {
+        ShardBatch batch = held.pop_front();
         accept(from, batch);
       }
   }
   // Everything from that node is lost.
   void drop(NodeId node) {
-    std::erase_if(batches_, [node](const auto& line) { return line.first.node == node; });
+    std::erase_if(batches_, [node](const auto& held) { return held.first.node == node; });
   }
 
  private:

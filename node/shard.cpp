@@ -109,7 +109,7 @@ void Shard::on(Shutdown&) {
 }
 
 void Shard::on(WalDurable& input) {
-  for (ByteBuffer& blank : input.buffers) wal_tracker_.return_buffer(std::move(blank));
+  for (ByteBuffer& buffer : input.buffers) wal_tracker_.return_buffer(std::move(buffer));
   wal_tracker_.on_durable(input.write, pending_.session_events);
   queues_.on_wal_durable(host_effects());
   if (controller_) controller_->on_wal_durable(now_.instant_ms);

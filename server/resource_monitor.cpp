@@ -99,10 +99,11 @@ std::uint64_t ResourceMonitor::available_disk_bytes() const {
 // Returns free heap memory to the system after a backlog was paged out or consumed.
 void ResourceMonitor::trim_heap(std::uint64_t live_bytes) {
   constexpr std::uint64_t kWorthTrimming = 16 << 20;
-  constexpr std::uint64_t kNews = 4 << 20;
+  constexpr std::uint64_t kChangeBytesMin = 4 << 20;
   const std::uint64_t resident = memory_resident_bytes();
-  const bool news = resident > trimmed_resident_bytes_ + kNews || live_bytes + kNews < trimmed_live_bytes_;
-  if (resident < live_bytes + kWorthTrimming || !news) return;
+  const bool has_changed =
+      resident > trimmed_resident_bytes_ + kChangeBytesMin || live_bytes + kChangeBytesMin < trimmed_live_bytes_;
+  if (resident < live_bytes + kWorthTrimming || !has_changed) return;
   ::malloc_trim(0);
   trimmed_resident_bytes_ = memory_resident_bytes();
   trimmed_live_bytes_ = live_bytes;

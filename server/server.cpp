@@ -263,26 +263,26 @@ const TlsServer* Server::tls_of(const manage::Listener& listener) const {
 
 // Callable from any thread: reads only atomics and values that do not change while threads run.
 manage::ProcessStatus Server::process_status() const {
-  manage::ProcessStatus facts;
-  facts.node = settings_.name;
-  facts.version = WARREN_VERSION;
-  facts.pid = ::getpid();
-  facts.uptime_s = (read_clocks().instant_ms - started_ms_) / 1000;
-  facts.data_directory = std::filesystem::absolute(settings_.data_dir).lexically_normal().string();
-  facts.config_file = settings_.config_file;
-  facts.log_file = settings_.log.file;
-  facts.shards = static_cast<ShardIndex>(threads_.size());
-  resources_->describe(facts);
+  manage::ProcessStatus status;
+  status.node = settings_.name;
+  status.version = WARREN_VERSION;
+  status.pid = ::getpid();
+  status.uptime_s = (read_clocks().instant_ms - started_ms_) / 1000;
+  status.data_directory = std::filesystem::absolute(settings_.data_dir).lexically_normal().string();
+  status.config_file = settings_.config_file;
+  status.log_file = settings_.log.file;
+  status.shards = static_cast<ShardIndex>(threads_.size());
+  resources_->describe(status);
   for (const node::ListenerInfo& listener : listeners())
-    facts.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
-  facts.connection_limit = settings_.session.connection_max;
-  facts.has_suspended_listeners = amqp_listeners_->is_suspended();
-  facts.target_cluster_size = settings_.cluster.target_size;
-  for (const manage::Listener& listener : facts.listeners)
-    if (const TlsServer* tls = tls_of(listener)) facts.certificates.push_back(tls->expiries(listener));
-  if (file_import_ != FileImportState::done) facts.waits_for = "the import of " + settings_.definitions_file;
-  facts.time_s = std::time(nullptr);
-  return facts;
+    status.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
+  status.connection_limit = settings_.session.connection_max;
+  status.has_suspended_listeners = amqp_listeners_->is_suspended();
+  status.target_cluster_size = settings_.cluster.target_size;
+  for (const manage::Listener& listener : status.listeners)
+    if (const TlsServer* tls = tls_of(listener)) status.certificates.push_back(tls->expiries(listener));
+  if (file_import_ != FileImportState::done) status.waits_for = "the import of " + settings_.definitions_file;
+  status.time_s = std::time(nullptr);
+  return status;
 }
 
 // ---- run ----

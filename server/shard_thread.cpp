@@ -33,12 +33,12 @@ std::uint64_t random_first_session() {
 }  // namespace
 
 ShardThread::ShardThread(node::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
-                         persist::WalWriter journal)
+                         persist::WalWriter wal)
     : index_(settings.shard),
       threads_(all),
       work_(asio::make_work_guard(context_)),
       shard_(std::move(settings)),
-      disk_(disk, std::move(journal), context_, disk_calls_,
+      disk_(disk, std::move(wal), context_, disk_calls_,
             [this](node::ShardInput input) { run_input(std::move(input)); }),
       timer_(context_),
       last_session_(random_first_session()) {}
@@ -79,11 +79,11 @@ void ShardThread::accept_internal(int socket, broker::session::ClientAddress pee
 
 void ShardThread::start_connection(ByteStream stream, broker::session::ClientAddress address) {
   const SessionId id((static_cast<std::uint64_t>(index_) << kShardShift) | ++last_session_);
-  auto fresh = std::make_shared<ClientConnection>(*this, id, std::move(stream));
-  connections_.emplace(id.value, fresh);
+  auto created = std::make_shared<ClientConnection>(*this, id, std::move(stream));
+  connections_.emplace(id.value, created);
   client_count_ = connections_.size();
   run_input(node::ClientConnected{id, std::move(address)});
-  fresh->start();
+  created->start();
 }
 
 void ShardThread::post_input(node::ShardInput input) {
@@ -158,12 +158,12 @@ void ShardThread::apply_effects(node::ShardEffects& effects) {
   // First, because what a client is sent must be in the WAL.
   for (ByteBuffer& write : effects.wal_writes) disk_.append(std::move(write), effects.wal_needs_sync);
   disk_.apply_effects(effects);
-  for (node::SendToShard& post : effects.shard_batches) threads_[post.to]->post_batch(std::move(post.batch));
+  for (node::SendToShard& send : effects.shard_batches) threads_[send.to]->post_batch(std::move(send.batch));
   peer_driver_->apply_effects(index_, effects);
   for (node::WriteSocket& write : effects.writes)
     if (ClientConnection* to = connection(write.session)) to->write(std::move(write.output));
   for (const node::SetReading& reading : effects.readings)
-    if (ClientConnection* of = connection(reading.session)) of->set_reading(reading.on);
+    if (ClientConnection* client = connection(reading.session)) client->set_reading(reading.on);
   for (const node::CloseSocket& close : effects.closes) {
     const auto found = connections_.find(close.session.value);
     if (found == connections_.end()) continue;

@@ -27,12 +27,12 @@ class PeerDriver;
 class ShardThread final : public SessionThread {
  public:
   ShardThread(node::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
-              persist::WalWriter journal);
+              persist::WalWriter wal);
 
   // Callable from any thread, down to disk_calls(). `ended` is called on the shard's thread after its loop has ended.
   void start(std::chrono::microseconds poll_time, std::function<void()> ended);
   // Called before start().
-  void set_peer_driver(PeerDriver& cluster) { peer_driver_ = &cluster; }
+  void set_peer_driver(PeerDriver& peer_driver) { peer_driver_ = &peer_driver; }
   void join() { thread_.join(); }
   // A connection of this process, over one end of a socket pair.
   void accept_internal(int socket, broker::session::ClientAddress peer);

@@ -62,8 +62,8 @@ bool dump(const fs::path& path, std::size_t quote_max) {
     return logdump::dump_wal_file(folder, path.filename().string(), quote_max, print);
   }
   if (fs::is_directory(path / "journal", error)) {
-    const bool sound = dump(path / "store", quote_max);
-    return dump(path / "journal", quote_max) && sound;
+    const bool is_intact = dump(path / "store", quote_max);
+    return dump(path / "journal", quote_max) && is_intact;
   }
   logdump::ReadOnlyFolder folder(path.string());
   if (fs::weakly_canonical(path, error).filename() == "store") return logdump::dump_store(folder, quote_max, print);
@@ -88,7 +88,7 @@ int main(int count, char** words) {
     fmt::print(stderr, "logdump: there is no {}\n", path);
     return kNoInput;
   }
-  bool sound = true;
-  for (const std::string& path : options->paths) sound &= dump(path, options->quote_max);
-  return sound ? 0 : 1;
+  bool is_intact = true;
+  for (const std::string& path : options->paths) is_intact &= dump(path, options->quote_max);
+  return is_intact ? 0 : 1;
 }

@@ -74,9 +74,9 @@ ctl_sources = files(
   'ctl/usage.cpp',
 )
 ctl_lib = static_library('ctl', ctl_sources, override_options: cold_options,
-  include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_words_dep, manage_socket_dep,
+  include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
   manage_http_dep, persist_disk_dep, boost, threads])
-ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [manage_words_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads])
+ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [manage_protocol_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads])
 ctl_main = files('warren_ctl.cpp')
 ctl_test_sources = files(
   '../tests/tools/ctl/banner_test.cpp',

@@ -37,7 +37,7 @@ class TableWriter {
   }
 
   void put(Void) {}
-  void put(bool truth) { integer(static_cast<std::uint8_t>(truth ? 1 : 0)); }
+  void put(bool flag) { integer(static_cast<std::uint8_t>(flag ? 1 : 0)); }
   template <class Number>
   requires std::is_integral_v<Number>
   void put(Number number) { integer(number); }

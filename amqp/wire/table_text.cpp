@@ -19,7 +19,7 @@ class ValuePrinter {
   }
 
   void show(Void) { add("undefined"); }
-  void show(bool truth) { add(truth ? "true" : "false"); }
+  void show(bool flag) { add(flag ? "true" : "false"); }
   template <class Number>
   requires std::is_integral_v<Number>
   void show(Number number) { add(fmt::format("{}", +number)); }

@@ -57,7 +57,7 @@ Result<CatalogChanges, ClientError> Catalog::apply(const Command& command) {
         if constexpr (requires { tenants_.execute(known); }) {
           return tenants_.execute(known);
         } else if constexpr (requires(NodeCommands commands) { commands.execute(known); }) {
-          if (CheckError objection = NodeCommands(*this, applied.changes).execute(known)) return *std::move(objection);
+          if (CheckError error = NodeCommands(*this, applied.changes).execute(known)) return *std::move(error);
           return applied;
         } else {
           return execute(known);
@@ -167,13 +167,13 @@ Catalog::ApplyResult Catalog::execute(const DeclareExchange& command) {
   VhostRecord* vhost = tenants_.vhost(wanted.vhost);
   if (vhost == nullptr) return vhost_deleted();
   if (const Exchange* existing = topology_.exchange(wanted.vhost, wanted.name)) {
-    if (CheckError objection = check_exchange_type(wanted.type)) return *objection;
-    if (CheckError objection = check_not_default_exchange(wanted.name)) return *objection;
-    if (CheckError objection = check_exchange_equivalence(existing->definition, wanted, vhost->definition.name))
-      return *objection;
+    if (CheckError error = check_exchange_type(wanted.type)) return *error;
+    if (CheckError error = check_not_default_exchange(wanted.name)) return *error;
+    if (CheckError error = check_exchange_equivalence(existing->definition, wanted, vhost->definition.name))
+      return *error;
     return applied;
   }
-  if (CheckError objection = check_new_exchange(wanted, vhost->definition.name)) return *objection;
+  if (CheckError error = check_new_exchange(wanted, vhost->definition.name)) return *error;
   add_exchange(*vhost, wanted, applied.changes);
   return applied;
 }
@@ -189,11 +189,11 @@ Catalog::ApplyResult Catalog::execute(const DeleteExchange& command) {
   CatalogChanges applied;
   const VhostDefinition* vhost = this->vhost(command.vhost);
   if (vhost == nullptr) return applied;
-  if (CheckError objection = check_exchange_deletable(command.name, vhost->name)) return *objection;
+  if (CheckError error = check_exchange_deletable(command.name, vhost->name)) return *error;
   Exchange* exchange = topology_.exchange(command.vhost, command.name);
   if (exchange == nullptr) return applied;
   if (command.if_unused)
-    if (CheckError objection = check_exchange_unused(*exchange, vhost->name)) return *objection;
+    if (CheckError error = check_exchange_unused(*exchange, vhost->name)) return *error;
   if (exchange->incoming_count + exchange->outgoing_count <= limits::kRemovedPerCommandMax)
     topology_.remove(*exchange, applied.changes);
   else
@@ -209,8 +209,8 @@ Catalog::ApplyResult Catalog::execute(const DeclareQueue& command) {
   VhostRecord* vhost = tenants_.vhost(command.queue.vhost);
   if (vhost == nullptr) return vhost_deleted();
   if (topology_.queue(command.queue.vhost, command.queue.name) != nullptr) return applied;
-  if (CheckError objection = check_queue_limit(*this, command.queue)) return *objection;
-  if (CheckError objection = check_queue_owner(*this, command.queue)) return *objection;
+  if (CheckError error = check_queue_limit(*this, command.queue)) return *error;
+  if (CheckError error = check_queue_owner(*this, command.queue)) return *error;
   QueueDefinition definition = command.queue;
   definition.ref = {QueueId(++counters_.queue.value), kFirstEpoch};
   PolicyList::EffectivePolicyPtr policy = vhost->policies.for_queue(definition.name);
@@ -242,7 +242,7 @@ Catalog::ApplyResult Catalog::execute(const DeleteExclusiveQueues& command) {
 
 Catalog::ApplyResult Catalog::execute(const Bind& command) {
   if (vhost(command.vhost) == nullptr) return vhost_deleted();
-  if (CheckError objection = check_bind(*this, command)) return *objection;
+  if (CheckError error = check_bind(*this, command)) return *error;
   CatalogChanges applied;
   const Topology::Endpoints ends = topology_.endpoints_of(command);
   BindingDefinition definition = ends.define(command);
@@ -254,7 +254,7 @@ Catalog::ApplyResult Catalog::execute(const Bind& command) {
 
 Catalog::ApplyResult Catalog::execute(const Unbind& command) {
   CatalogChanges applied;
-  if (CheckError objection = check_binding_names(command.binding)) return *objection;
+  if (CheckError error = check_binding_names(command.binding)) return *error;
   Binding* binding = topology_.binding(command.binding);
   if (binding == nullptr) return applied;
   topology_.remove(*binding, applied.changes);

@@ -108,10 +108,10 @@ CheckError check_exchange_arguments(const ExchangeDefinition& wanted) {
 }
 
 CheckError check_new_exchange(const ExchangeDefinition& wanted, std::string_view vhost) {
-  if (CheckError objection = check_exchange_type(wanted.type)) return objection;
-  if (CheckError objection = check_not_default_exchange(wanted.name)) return objection;
-  if (CheckError objection = check_exchange_name_not_reserved(wanted.name)) return objection;
-  if (CheckError objection = check_alternate_exchange(wanted, vhost)) return objection;
+  if (CheckError error = check_exchange_type(wanted.type)) return error;
+  if (CheckError error = check_not_default_exchange(wanted.name)) return error;
+  if (CheckError error = check_exchange_name_not_reserved(wanted.name)) return error;
+  if (CheckError error = check_alternate_exchange(wanted, vhost)) return error;
   return check_exchange_arguments(wanted);
 }
 
@@ -134,7 +134,7 @@ CheckError check_exchange_equivalence(const ExchangeDefinition& existing, const 
 }
 
 CheckError check_exchange_deletable(std::string_view name, std::string_view vhost) {
-  if (CheckError objection = check_not_default_exchange(name)) return objection;
+  if (CheckError error = check_not_default_exchange(name)) return error;
   if (!name.starts_with(kReservedPrefix)) return {};
   return access_refused("deletion of system " + describe_exchange(name, vhost) + " not allowed");
 }
@@ -153,16 +153,17 @@ CheckError check_queue_limit(const Catalog& catalog, const QueueDefinition& want
 
 CheckError check_queue_owner(const Catalog& catalog, const QueueDefinition& wanted) {
   if (catalog.node_count() == 0) return {};
-  const bool sound = catalog.node(wanted.owner) != nullptr && (wanted.durable || catalog.node_running(wanted.owner)) &&
-                     (!wanted.exclusive() || catalog.node_running(wanted.exclusive_owner.node));
-  if (sound) return {};
+  const bool is_valid = catalog.node(wanted.owner) != nullptr &&
+                        (wanted.durable || catalog.node_running(wanted.owner)) &&
+                        (!wanted.exclusive() || catalog.node_running(wanted.exclusive_owner.node));
+  if (is_valid) return {};
   return precondition_failed("the node of " + describe_queue(wanted.name, vhost_name(catalog, wanted.vhost)) +
                              " is not running");
 }
 
 CheckError check_binding_names(const Bind& bind) {
   if (bind.kind == DestinationKind::exchange)
-    if (CheckError objection = check_not_default_exchange(bind.destination)) return objection;
+    if (CheckError error = check_not_default_exchange(bind.destination)) return error;
   return check_not_default_exchange(bind.source);
 }
 
@@ -186,8 +187,8 @@ CheckError check_binding_arguments(const Catalog& catalog, const Bind& bind) {
 }
 
 CheckError check_bind(const Catalog& catalog, const Bind& bind) {
-  if (CheckError objection = check_binding_names(bind)) return objection;
-  if (CheckError objection = check_binding_endpoints(catalog, bind)) return objection;
+  if (CheckError error = check_binding_names(bind)) return error;
+  if (CheckError error = check_binding_endpoints(catalog, bind)) return error;
   return check_binding_arguments(catalog, bind);
 }
 

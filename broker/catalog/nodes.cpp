@@ -26,8 +26,8 @@ CheckError check_name(std::string_view subject, std::string_view name) {
 CheckError check_new_node(const Catalog& catalog, const AddNode& wanted) {
   if (wanted.name.empty() || wanted.kind == NodeKind::none)
     return precondition_failed("a node needs a name and a type");
-  if (CheckError objection = check_name("name of a node", wanted.name)) return objection;
-  if (CheckError objection = check_name("host of a node", wanted.host)) return objection;
+  if (CheckError error = check_name("name of a node", wanted.name)) return error;
+  if (CheckError error = check_name("host of a node", wanted.host)) return error;
   if (catalog.node_count() < limits::kNodesMax) return {};
   return precondition_failed("a cluster has at most " + std::to_string(limits::kNodesMax) + " nodes");
 }
@@ -67,7 +67,7 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
     if ((*known)->running || (*known)->incarnation != command.replaces)
       return precondition_failed("node '" + command.name + "' is already a member and has run before");
   }
-  if (CheckError objection = check_new_node(catalog_, command)) return objection;
+  if (CheckError error = check_new_node(catalog_, command)) return error;
   if (known != catalog_.nodes_.end()) {
     // The node rejoins without its data. Durable queues that only it had stay defined, but have no node.
     NodeRemoved lost{std::move(**known)};
@@ -89,7 +89,7 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
 CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return unknown_node(command.node);
-  if (CheckError objection = check_name("host of a node", command.host)) return objection;
+  if (CheckError error = check_name("host of a node", command.host)) return error;
   if (command.incarnation == 0) return precondition_failed("the process of a node needs an incarnation");
   const bool another = node->incarnation != command.incarnation;
   const bool moved = node->host != command.host || node->cluster_port != command.cluster_port;
@@ -145,7 +145,7 @@ CheckError Catalog::NodeCommands::execute(const NodeDown& command) {
 CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
   const NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return {};
-  if (CheckError objection = check_process(*node, command.incarnation)) return objection;
+  if (CheckError error = check_process(*node, command.incarnation)) return error;
   const auto found =
       std::ranges::lower_bound(catalog_.nodes_, command.node, {}, [](const auto& held) { return held->id; });
   NodeRemoved removed{std::move(**found)};
@@ -161,7 +161,7 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
 CheckError Catalog::NodeCommands::execute(const SetDraining& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return unknown_node(command.node);
-  if (CheckError objection = check_process(*node, command.incarnation)) return objection;
+  if (CheckError error = check_process(*node, command.incarnation)) return error;
   if (node->draining == command.draining) return {};
   node->draining = command.draining;
   changes_.push_back(NodeDraining{node->id});
@@ -171,7 +171,7 @@ CheckError Catalog::NodeCommands::execute(const SetDraining& command) {
 }
 
 CheckError Catalog::NodeCommands::execute(const SetClusterName& command) {
-  if (CheckError objection = check_name("name of a cluster", command.name)) return objection;
+  if (CheckError error = check_name("name of a cluster", command.name)) return error;
   if (catalog_.cluster_name_ == command.name) return {};
   catalog_.cluster_name_ = command.name;
   changes_.push_back(ClusterNameChanged{});

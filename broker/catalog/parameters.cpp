@@ -51,7 +51,7 @@ Tenants::ApplyResult Tenants::execute(const SetParameter& command) {
   CatalogChanges applied;
   Parameters* parameters = parameters_of(command.vhost);
   if (parameters == nullptr) return unknown_vhost(command.vhost);
-  if (CheckError objection = check_parameter(command)) return *objection;
+  if (CheckError error = check_parameter(command)) return *error;
   const auto found = parameters->find({command.component, command.name});
   if (found != parameters->end() && found->second.value == command.value) return applied;
   if (found == parameters->end() && parameters->size() >= limits::kParametersMax)

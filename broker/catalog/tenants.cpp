@@ -73,18 +73,18 @@ const UserDefinition* Tenants::user(std::string_view name) const {
 }
 
 const PermissionDefinition* Tenants::permission(VhostId vhost, std::string_view user) const {
-  const VhostRecord* of = this->vhost(vhost);
-  if (of == nullptr) return nullptr;
-  const auto found = of->permissions.find(user);
-  return found == of->permissions.end() ? nullptr : &found->second;
+  const VhostRecord* record = this->vhost(vhost);
+  if (record == nullptr) return nullptr;
+  const auto found = record->permissions.find(user);
+  return found == record->permissions.end() ? nullptr : &found->second;
 }
 
 const TopicPermissionDefinition* Tenants::topic_permission(VhostId vhost, std::string_view user,
                                                            std::string_view exchange) const {
-  const VhostRecord* of = this->vhost(vhost);
-  if (of == nullptr) return nullptr;
-  const auto of_user = of->topic_permissions.find(user);
-  if (of_user == of->topic_permissions.end()) return nullptr;
+  const VhostRecord* record = this->vhost(vhost);
+  if (record == nullptr) return nullptr;
+  const auto of_user = record->topic_permissions.find(user);
+  if (of_user == record->topic_permissions.end()) return nullptr;
   const auto found = of_user->second.find(exchange);
   return found == of_user->second.end() ? nullptr : &found->second;
 }
@@ -143,7 +143,7 @@ Tenants::ApplyResult Tenants::execute(const SetPassword& command) {
 
 Tenants::ApplyResult Tenants::put_user(UserDefinition wanted) {
   CatalogChanges applied;
-  if (CheckError objection = check_user(wanted)) return *objection;
+  if (CheckError error = check_user(wanted)) return *error;
   const auto [held, added] = users_.try_emplace(wanted.name);
   const UserChanged put{wanted.name, added, added || held->second.password_hash != wanted.password_hash,
                         added || held->second.tags != wanted.tags};
@@ -233,7 +233,7 @@ Tenants::ApplyResult Tenants::execute(const SetVhostMetadata& command) {
   CatalogChanges applied;
   VhostRecord* vhost = this->vhost(command.vhost);
   if (vhost == nullptr) return unknown_vhost(command.vhost);
-  if (CheckError objection = check_vhost_metadata(command.metadata)) return *objection;
+  if (CheckError error = check_vhost_metadata(command.metadata)) return *error;
   if (vhost->definition.metadata == command.metadata) return applied;
   traced_vhosts_ += command.metadata.tracing ? 1 : 0;
   traced_vhosts_ -= vhost->definition.metadata.tracing ? 1 : 0;

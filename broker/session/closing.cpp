@@ -119,13 +119,13 @@ void Session::force_close(std::string_view reason, SessionContext& context) {
     wants_close_ = true;
 }
 
-void Session::fail_channel(Channel& channel, const ClientError& refusal, SessionContext& context) {
+void Session::fail_channel(Channel& channel, const ClientError& error, SessionContext& context) {
   MethodContext ctx{session_, channel, context};
   abandon_channel(ctx);
   channel.closing = true;
-  log_channel_error(session_, channel.ref.number, {refusal.code, refusal.text, channel.method_id}, context);
-  const std::string text = reply_text(refusal.code, refusal.text);
-  session_.send(channel.ref.number, amqp::ChannelClose{.reply_code = static_cast<std::uint16_t>(refusal.code),
+  log_channel_error(session_, channel.ref.number, {error.code, error.text, channel.method_id}, context);
+  const std::string text = reply_text(error.code, error.text);
+  session_.send(channel.ref.number, amqp::ChannelClose{.reply_code = static_cast<std::uint16_t>(error.code),
                                                        .reply_text = text,
                                                        .class_id = channel.method_id.class_id,
                                                        .method_id = channel.method_id.method_id});

@@ -105,7 +105,7 @@ class Session {
   void begin_close(SessionContext& context);
   void send_close_ok(SessionContext& context);
   void abandon_channels(SessionContext& context);
-  void fail_channel(Channel& channel, const ClientError& refusal, SessionContext& context);
+  void fail_channel(Channel& channel, const ClientError& error, SessionContext& context);
   bool close_channels(SessionContext& context);
   void close_channel(Channel& channel, SessionContext& context);
   void reopen_channel(Channel& closed, Ring<DeferredItem> later, SessionContext& context);

@@ -187,13 +187,13 @@ FormationRequest Formation::make_request() const {
           self_.name};
 }
 
-FormationResponse Formation::on_request(const FormationRequest& question) {
+FormationResponse Formation::on_request(const FormationRequest& request) {
   FormationResponse answer = self_;
   answer.is_forming = true;
   answer.seeds = seeds_text_;
   answer.acceptor = {};
   if (founder_vote_)
-    answer.acceptor = founder_vote_->on_request(question.seeds == seeds_text_ ? question.paxos : PaxosRequest());
+    answer.acceptor = founder_vote_->on_request(request.seeds == seeds_text_ ? request.paxos : PaxosRequest());
   return answer;
 }
 
@@ -207,12 +207,12 @@ std::vector<std::string> Formation::missing_seeds(Instant now) const {
 }
 
 std::string Formation::describe_missing(Instant now) const {
-  std::vector<std::string> troubles;
+  std::vector<std::string> errors;
   for (const std::string& seed : missing_seeds(now)) {
-    const std::string& trouble = peers_.at(seed).error;
-    troubles.push_back(fmt::format("{} ({})", seed, trouble.empty() ? kNoResponse : trouble));
+    const std::string& error = peers_.at(seed).error;
+    errors.push_back(fmt::format("{} ({})", seed, error.empty() ? kNoResponse : error));
   }
-  const std::string names = join_names(troubles);
+  const std::string names = join_names(errors);
   if (seeds_.empty()) return names.empty() ? "the node that started first, which bootstraps the cluster" : names;
   if (!founder_vote_)
     return "a member of a cluster to join: " + (names.empty() ? "the other nodes are new, too" : names);

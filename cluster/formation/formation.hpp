@@ -60,7 +60,7 @@ class Formation {
   std::optional<FormationResponse> vote() const;
 
   FormationRequest make_request() const;
-  FormationResponse on_request(const FormationRequest& question);
+  FormationResponse on_request(const FormationRequest& request);
 
   // Describes the missing nodes, as the end of a sentence ("waits for ...").
   std::string describe_missing(Instant now) const;

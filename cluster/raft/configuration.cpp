@@ -34,9 +34,9 @@ const Member* Configuration::find(NodeId id) const {
 
 Member* Configuration::find_mutable(NodeId id) { return const_cast<Member*>(std::as_const(*this).find(id)); }
 
-bool Configuration::is_voter(NodeId id, MemberId admission) const {
+bool Configuration::is_voter(NodeId id, MemberId member_id) const {
   const Member* member = find(id);
-  return member != nullptr && member->voter && member->member_id == admission;
+  return member != nullptr && member->voter && member->member_id == member_id;
 }
 
 std::size_t Configuration::voter_count() const {

@@ -59,7 +59,7 @@ class Configuration {
 
   const std::vector<Member>& members() const { return members_; }  // sorted by id
   const Member* find(NodeId id) const;
-  bool is_voter(NodeId id, MemberId admission) const;
+  bool is_voter(NodeId id, MemberId member_id) const;
   // Without voters it cannot be reached: it is one more than there are.
   std::size_t majority() const { return voter_count() / 2 + 1; }
   std::size_t voter_count() const;

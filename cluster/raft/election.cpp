@@ -66,34 +66,34 @@ void Raft::become_leader() {
 // A member votes even if its own configuration does not make it a voter (thesis, 4.2.1): the configuration entry that
 // does may not have arrived, and the candidate may need the vote. The response carries the member id, so the
 // candidate checks it.
-void Raft::handle(const MessageHeader& head, VoteRequest& request) {
-  const bool free = state_.vote == head.from || (!state_.vote && !leader_) || mutant("raft_vote_twice");
+void Raft::handle(const MessageHeader& header, VoteRequest& request) {
+  const bool free = state_.vote == header.from || (!state_.vote && !leader_) || mutant("raft_vote_twice");
   const bool allowed = request.pre_vote ? !has_live_leader() : free;
   const bool granted = allowed && (request.last >= min_log_for_vote() || mutant("raft_vote_for_short_log"));
   if (granted && !request.pre_vote) {
-    state_.vote = head.from;
+    state_.vote = header.from;
     reset_election_timer();
   }
-  send_after_persist(head.from, VoteResponse{request.pre_vote, granted});
-  if (request.pre_vote && !has_live_leader()) send_committed(head.from, request.commit);
+  send_after_persist(header.from, VoteResponse{request.pre_vote, granted});
+  if (request.pre_vote && !has_live_leader()) send_committed(header.from, request.commit);
 }
 
-void Raft::handle(const MessageHeader& head, VoteResponse& answer) {
-  const Role asked_as = answer.pre_vote ? Role::pre_candidate : Role::candidate;
+void Raft::handle(const MessageHeader& header, VoteResponse& response) {
+  const Role requested_as = response.pre_vote ? Role::pre_candidate : Role::candidate;
   // A member that lost its state has another member id: its vote does not count.
-  if (role_ != asked_as || !configuration().is_voter(head.from, head.member_id)) return;
-  votes_.record(head.from, answer.granted);
+  if (role_ != requested_as || !configuration().is_voter(header.from, header.member_id)) return;
+  votes_.record(header.from, response.granted);
   const Votes::VoteResult outcome = votes_.result(configuration());
   if (outcome == Votes::VoteResult::lost) return become_follower(state_.term, {});
   if (outcome != Votes::VoteResult::won) return;
-  if (answer.pre_vote)
+  if (response.pre_vote)
     campaign(false);
   else
     become_leader();
 }
 
-void Raft::handle(const MessageHeader& head, TimeoutNow&) {
-  if (role_ == Role::follower && leader_ == head.from && can_campaign()) campaign(true);
+void Raft::handle(const MessageHeader& header, TimeoutNow&) {
+  if (role_ == Role::follower && leader_ == header.from && can_campaign()) campaign(true);
 }
 
 }  // namespace warren::raft

@@ -6,24 +6,24 @@
 
 namespace warren::raft {
 
-void Raft::handle(const MessageHeader& head, AppendEntries& append) {
+void Raft::handle(const MessageHeader& header, AppendEntries& append) {
   if (role_ == Role::leader) return;  // a term has only one leader
-  accept_leader(head.from);
+  accept_leader(header.from);
   // The entries up to the base are committed, so they match.
   if (append.prev_log.index < log().base().index)
-    return send_after_persist(head.from, AppendResponse{true, commit_, {}});
+    return send_after_persist(header.from, AppendResponse{true, commit_, {}});
   const bool continues = mutant("raft_ignore_previous_term") ? log().term_at(append.prev_log.index).has_value()
                                                              : log().contains(append.prev_log);
   if (!continues) {
-    const LogId agreeing = log().find_conflict_by_term(append.prev_log.index, append.prev_log.term);
-    return send_after_persist(head.from, AppendResponse{false, append.prev_log.index, agreeing});
+    const LogId hint = log().find_conflict_by_term(append.prev_log.index, append.prev_log.term);
+    return send_after_persist(header.from, AppendResponse{false, append.prev_log.index, hint});
   }
   const Index matched = append.prev_log.index + append.entries.size();
   append_received(append.entries);
   // Paper, 5.3: never commit beyond the last entry that is known to match.
   commit_ = std::max(commit_, std::min(append.commit, matched));
   leader_idle_ = append.idle;
-  send_after_persist(head.from, AppendResponse{true, matched, {}});
+  send_after_persist(header.from, AppendResponse{true, matched, {}});
 }
 
 // Without a majority no leader would send these entries, and the members would keep different states for good. After a

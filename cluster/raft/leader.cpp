@@ -28,8 +28,8 @@ void Raft::on(Propose& input) {
 
 // Returns why the leader cannot accept an entry of this type now. `no_required_member` comes first, because no other
 // leader could accept it either.
-std::optional<ProposalError> Raft::rejection_reason(EntryType of, std::size_t bytes) const {
-  const bool guarded = of == EntryType::guarded_command || of == EntryType::configuration;
+std::optional<ProposalError> Raft::rejection_reason(EntryType type, std::size_t bytes) const {
+  const bool guarded = type == EntryType::guarded_command || type == EntryType::configuration;
   if (guarded && settings_.rule.required != MemberKind::none && !required_member_alive_ &&
       !mutant("raft_accept_without_disc"))
     return ProposalError::no_required_member;
@@ -41,9 +41,9 @@ std::optional<ProposalError> Raft::rejection_reason(EntryType of, std::size_t by
   return std::nullopt;
 }
 
-Index Raft::append_new(EntryType of, std::string command) {
+Index Raft::append_new(EntryType type, std::string command) {
   const LogId place{state_.term, log().last_index() + 1};
-  log_.append({place, of, std::move(command)});
+  log_.append({place, type, std::move(command)});
   return place.index;
 }
 
@@ -73,31 +73,30 @@ void Raft::send_entries(NodeId to, Peer& peer, bool heartbeat) {
 }
 
 // Returns the sender's peer if this member leads; otherwise null.
-Peer* Raft::on_response(const MessageHeader& head) {
-  Peer* peer = role_ == Role::leader ? peers_.find(head.from) : nullptr;
+Peer* Raft::on_response(const MessageHeader& header) {
+  Peer* peer = role_ == Role::leader ? peers_.find(header.from) : nullptr;
   if (peer == nullptr) return nullptr;
-  if (const auto rejoin = peers_.on_response(head, configuration(), log().last_index() + 1))
+  if (const auto rejoin = peers_.on_response(header, configuration(), log().last_index() + 1))
     effects_->events.emplace_back(*rejoin);
   return peer;
 }
 
-void Raft::handle(const MessageHeader& head, AppendResponse& answer) {
-  if (answer.index > log().last_index()) return;
-  Peer* found = on_response(head);
+void Raft::handle(const MessageHeader& header, AppendResponse& response) {
+  if (response.index > log().last_index()) return;
+  Peer* found = on_response(header);
   if (found == nullptr) return;
   Peer& peer = *found;
-  if (answer.accepted) {
-    peer.progress.on_match(answer.index);
+  if (response.accepted) {
+    peer.progress.on_match(response.index);
   } else {
     // A member whose log ends before the base needs a snapshot: skip the probing.
-    Index agreeing = answer.conflict_hint.index;
-    if (agreeing >= log().base().index)
-      agreeing = log().find_conflict_by_term(agreeing, answer.conflict_hint.term).index;
-    if (!peer.progress.on_reject(answer.index, agreeing)) return;
+    Index hint = response.conflict_hint.index;
+    if (hint >= log().base().index) hint = log().find_conflict_by_term(hint, response.conflict_hint.term).index;
+    if (!peer.progress.on_reject(response.index, hint)) return;
   }
   while (peer.progress.state() != Progress::State::snapshot && peer.progress.can_send() &&
          peer.progress.next() <= log().last_index()) {
-    send_entries(head.from, peer, false);
+    send_entries(header.from, peer, false);
   }
   try_transfer();
 }
@@ -108,9 +107,9 @@ void Raft::handle(const MessageHeader& head, AppendResponse& answer) {
 // them.
 void Raft::advance_commit_index() {
   peers_.on_self_stored(outbox_.durable_index());
-  const Index agreed = peers_.commit_index(log_.configurations(), commit_);
-  if (agreed > commit_ && log().term_at(agreed) == state_.term) {
-    commit_ = agreed;
+  const Index replicated = peers_.commit_index(log_.configurations(), commit_);
+  if (replicated > commit_ && log().term_at(replicated) == state_.term) {
+    commit_ = replicated;
     // Send the new commit index at once: a client of a follower may wait for it.
     for (auto& [id, peer] : peers_.all())
       if (peer.progress.state() != Progress::State::snapshot) send_entries(id, peer, true);

@@ -11,8 +11,9 @@ void Raft::on(ChangeMembership& input) {
   if (const auto why = rejection_reason(EntryType::configuration, 0)) return deny(*why);
   // One change at a time, and none before an entry of this term is committed. Otherwise two disjoint majorities could
   // exist.
-  const bool settled = log_.configurations().current_since() <= commit_ && log().term_at(commit_) == state_.term;
-  if (!settled && !mutant("raft_overlap_membership_changes")) return deny(ProposalError::membership_change_pending);
+  const bool is_committed = log_.configurations().current_since() <= commit_ && log().term_at(commit_) == state_.term;
+  if (!is_committed && !mutant("raft_overlap_membership_changes"))
+    return deny(ProposalError::membership_change_pending);
   Result<Configuration, MembershipError> next = configuration().with_change(input.change, settings_.rule.required);
   if (!next) return deny(ProposalError::not_allowed, next.error());
   if (input.change.op == MembershipChange::Op::promote) {

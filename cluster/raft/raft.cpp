@@ -91,24 +91,24 @@ void Raft::receive(RaftMessage& message) {
 // Paper, 5.1: a higher term makes this member a follower, and messages of a lower term are dropped. Returns whether
 // to handle the message.
 bool Raft::check_term(const RaftMessage& message) {
-  const MessageHeader& head = message.header;
+  const MessageHeader& header = message.header;
   const auto* request = std::get_if<VoteRequest>(&message.body);
-  if (head.term > state_.term) {
+  if (header.term > state_.term) {
     // Thesis, 4.2.3: a vote request does not disturb a follower that has a live leader.
     if (request != nullptr && !request->leadership_transfer && has_live_leader()) return false;
     const bool from_leader =
         std::holds_alternative<AppendEntries>(message.body) || std::holds_alternative<InstallSnapshot>(message.body);
-    become_follower(head.term, from_leader ? head.from : NodeId{});
+    become_follower(header.term, from_leader ? header.from : NodeId{});
     return true;
   }
-  if (head.term == state_.term) return true;
+  if (header.term == state_.term) return true;
   // Reply with the new term, so that an outdated leader or candidate steps down. A pre-candidate returning from a
   // partition would never learn it otherwise, because a pre-vote does not raise terms.
-  if (request != nullptr) send_after_persist(head.from, VoteResponse{request->pre_vote, false});
+  if (request != nullptr) send_after_persist(header.from, VoteResponse{request->pre_vote, false});
   if (const auto* append = std::get_if<AppendEntries>(&message.body))
-    send_after_persist(head.from, AppendResponse{false, append->prev_log.index, {}});
+    send_after_persist(header.from, AppendResponse{false, append->prev_log.index, {}});
   if (std::holds_alternative<InstallSnapshot>(message.body))
-    send_after_persist(head.from, AppendResponse{false, 0, {}});
+    send_after_persist(header.from, AppendResponse{false, 0, {}});
   return false;
 }
 

@@ -111,26 +111,26 @@ class Raft {
   void start_pre_vote();
   void campaign(bool leadership_transfer);
   void become_leader();
-  void handle(const MessageHeader& head, VoteRequest& request);
-  void handle(const MessageHeader& head, VoteResponse& answer);
-  void handle(const MessageHeader& head, TimeoutNow& now);
+  void handle(const MessageHeader& header, VoteRequest& request);
+  void handle(const MessageHeader& header, VoteResponse& response);
+  void handle(const MessageHeader& header, TimeoutNow& now);
 
   // follower.cpp
-  void handle(const MessageHeader& head, AppendEntries& append);
+  void handle(const MessageHeader& header, AppendEntries& append);
   void send_committed(NodeId to, Index known);
-  void handle(const MessageHeader& head, CommittedEntries& committed);
+  void handle(const MessageHeader& header, CommittedEntries& committed);
   void on(SharedHeartbeat& input);
   void append_received(std::vector<Entry>& entries);
   void truncate_after(Index index);
 
   // leader.cpp
   void on(Propose& input);
-  std::optional<ProposalError> rejection_reason(EntryType of, std::size_t bytes) const;
-  Index append_new(EntryType of, std::string command);
+  std::optional<ProposalError> rejection_reason(EntryType type, std::size_t bytes) const;
+  Index append_new(EntryType type, std::string command);
   void send_entries(NodeId to, Peer& peer, bool heartbeat);
   void send_to_all(bool heartbeat);
-  void handle(const MessageHeader& head, AppendResponse& answer);
-  Peer* on_response(const MessageHeader& head);
+  void handle(const MessageHeader& header, AppendResponse& response);
+  Peer* on_response(const MessageHeader& header);
   void advance_commit_index();
   void step_down();
 
@@ -144,8 +144,8 @@ class Raft {
   void on(SnapshotTaken& input);
   void start_snapshot(NodeId to, Peer& peer);
   void send_snapshot(NodeId to, Peer& peer, bool heartbeat);
-  void handle(const MessageHeader& head, InstallSnapshot& piece);
-  void handle(const MessageHeader& head, SnapshotResponse& answer);
+  void handle(const MessageHeader& header, InstallSnapshot& piece);
+  void handle(const MessageHeader& header, SnapshotResponse& response);
 
   const MessageHeader header_;  // of the messages that this process sends, without the term
   const RaftSettings settings_;

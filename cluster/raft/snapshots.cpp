@@ -33,31 +33,31 @@ void Raft::send_snapshot(NodeId to, Peer& peer, bool heartbeat) {
   send(to, std::move(piece));
 }
 
-void Raft::handle(const MessageHeader& head, SnapshotResponse& answer) {
-  Peer* found = on_response(head);
+void Raft::handle(const MessageHeader& header, SnapshotResponse& response) {
+  Peer* found = on_response(header);
   if (found == nullptr) return;
   Peer& peer = *found;
   Progress& progress = peer.progress;
-  const bool current = progress.state() == Progress::State::snapshot && answer.index == progress.snapshot_index();
-  if (!current || answer.received > peer.outgoing_snapshot.size()) return;
-  if (progress.on_snapshot_response(answer.received)) send_snapshot(head.from, peer, false);
+  const bool current = progress.state() == Progress::State::snapshot && response.index == progress.snapshot_index();
+  if (!current || response.received > peer.outgoing_snapshot.size()) return;
+  if (progress.on_snapshot_response(response.received)) send_snapshot(header.from, peer, false);
 }
 
-void Raft::handle(const MessageHeader& head, InstallSnapshot& piece) {
+void Raft::handle(const MessageHeader& header, InstallSnapshot& piece) {
   if (role_ == Role::leader) return;  // a term has only one leader
-  accept_leader(head.from);
+  accept_leader(header.from);
   if (log().contains(piece.last)) commit_ = std::max(commit_, piece.last.index);
   if (piece.last.index <= commit_) {
     incoming_snapshot_ = {};
-    return send_after_persist(head.from, AppendResponse{true, commit_, {}});
+    return send_after_persist(header.from, AppendResponse{true, commit_, {}});
   }
   if (!incoming_snapshot_.add(piece)) return;
   if (!incoming_snapshot_.is_complete())
-    return send_after_persist(head.from, SnapshotResponse{piece.last.index, incoming_snapshot_.received()});
+    return send_after_persist(header.from, SnapshotResponse{piece.last.index, incoming_snapshot_.received()});
   log_.install(incoming_snapshot_.take());
   outbox_.on_log_replaced();
   commit_ = piece.last.index;
-  send_after_persist(head.from, AppendResponse{true, commit_, {}});
+  send_after_persist(header.from, AppendResponse{true, commit_, {}});
 }
 
 }  // namespace warren::raft

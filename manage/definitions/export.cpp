@@ -54,8 +54,8 @@ class Exporter final : public TextSource {
     });
   }
 
-  TextProgress step(Rows, const AdminContext& facts, std::string& text) override {
-    return write_part(facts.catalog, text) ? TextProgress(TextContinues{}) : TextEnds{};
+  TextProgress step(Rows, const AdminContext& context, std::string& text) override {
+    return write_part(context.catalog, text) ? TextProgress(TextContinues{}) : TextEnds{};
   }
 
   // False: that was the last part.

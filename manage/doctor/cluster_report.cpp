@@ -11,12 +11,12 @@ namespace warren::manage {
 namespace {
 
 void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
-                 std::map<NodeId, NodeHoldings>& all) {
+                 std::map<NodeId, NodeQueues>& all) {
   const auto may_be_truncated = [&] {
     const auto policy = catalog.policy_of(queue.ref.id);
     return broker::allows_unsynced_owner(policy.get(), true) || broker::allows_unsynced_owner(policy.get(), false);
   };
-  NodeHoldings& owner = all[queue.owner];
+  NodeQueues& owner = all[queue.owner];
   owner.durable += queue.survives_restart();
   if (!queue.in_sync.empty())
     ++owner.failing_over;
@@ -56,7 +56,7 @@ const char* why_stuck_without(const MemberStatus& stopped, const ClusterStatus& 
   return "No majority is left, so definitions cannot be changed and queues may not fail over.";
 }
 
-StopEffects effects_of_stop(const MemberStatus& member, const NodeHoldings& held, const ClusterStatus& cluster) {
+StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, const ClusterStatus& cluster) {
   StopEffects effects;
   const char* why = why_stuck_without(member, cluster);
   if (why != nullptr) effects.add(false, why);
@@ -81,8 +81,8 @@ std::string_view member_state(const MemberStatus& member) {
 
 }  // namespace
 
-std::map<NodeId, NodeHoldings> count_holdings(const broker::Catalog& catalog) {
-  std::map<NodeId, NodeHoldings> all;
+std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog) {
+  std::map<NodeId, NodeQueues> all;
   catalog.for_each_node([&](const broker::NodeDefinition& node) { all[node.id]; });
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) { count_queue(catalog, queue, all); });
@@ -91,22 +91,22 @@ std::map<NodeId, NodeHoldings> count_holdings(const broker::Catalog& catalog) {
 }
 
 JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline) {
-  const std::map<NodeId, NodeHoldings> holdings = count_holdings(catalog);
+  const std::map<NodeId, NodeQueues> node_queues = count_node_queues(catalog);
   JsonList nodes;
   std::string text;
   for (const MemberStatus& member : cluster.members) {
-    const NodeHoldings& held = holdings.at(catalog.find_node(member.name)->id);
+    const NodeQueues& held = node_queues.at(catalog.find_node(member.name)->id);
     JsonMap node{{"name", member.name},
                  {"type", member.kind},
                  {"state", member_state(member)},
                  {"version", member.version},
-                 {"hears", JsonList(member.hears.begin(), member.hears.end())},
+                 {"reaches", JsonList(member.reaches.begin(), member.reaches.end())},
                  {"queues", held.queues()},
                  {"mirrors", held.mirrors},
                  {"mirrors_in_sync", held.mirrors_in_sync}};
     text += fmt::format("{} ({}, {}): {} queues, {} mirrors, {} in sync\n", member.name, member.kind,
                         member_state(member), held.queues(), held.mirrors, held.mirrors_in_sync);
-    if (!member.hears.empty()) text += fmt::format("  gets heartbeats from {}\n", fmt::join(member.hears, ", "));
+    if (!member.reaches.empty()) text += fmt::format("  gets heartbeats from {}\n", fmt::join(member.reaches, ", "));
     if (member.is_reachable) {
       const StopEffects effects = effects_of_stop(member, held, cluster);
       node["if_stopped"] =

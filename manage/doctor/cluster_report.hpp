@@ -9,7 +9,7 @@
 namespace warren::manage {
 
 // The queues of one node.
-struct NodeHoldings {
+struct NodeQueues {
   // Its own ones, by what happens to them when it stops.
   std::size_t failing_over = 0;  // an in-sync mirror takes over
   std::size_t truncated = 0;     // a mirror that is not in sync may take over
@@ -25,7 +25,7 @@ struct NodeHoldings {
 };
 
 // Has an entry for each member, and for former members that still own queues. Visits every queue.
-std::map<NodeId, NodeHoldings> count_holdings(const broker::Catalog& catalog);
+std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog);
 
 // Returns "node", "leader", "nodes", "timeline" and "message". `timeline`: maps of "time" and "text".
 JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline);

@@ -13,8 +13,8 @@ namespace {
 // Fewer queues are not worth their transfers.
 constexpr std::size_t kUnbalancedMin = 10;
 
-bool hears(const MemberStatus& one, const MemberStatus& other) {
-  return std::ranges::count(one.hears, other.name) != 0;
+bool reaches(const MemberStatus& one, const MemberStatus& other) {
+  return std::ranges::count(one.reaches, other.name) != 0;
 }
 
 Remedy start_node(const MemberStatus& member) {
@@ -27,7 +27,7 @@ Remedy start_node(const MemberStatus& member) {
 class ClusterRules {
  public:
   ClusterRules(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems)
-      : cluster_(cluster), catalog_(catalog), problems_(problems), holdings_(count_holdings(catalog)) {}
+      : cluster_(cluster), catalog_(catalog), problems_(problems), node_queues_(count_node_queues(catalog)) {}
 
   void examine_members() {
     const auto& members = cluster_.members;
@@ -41,7 +41,7 @@ class ClusterRules {
     if (!cluster_.no_majority.empty()) problems_.add("no_majority", Severity::critical, [&] { return no_majority(); });
     for (const MemberStatus& member : members) {
       if (member.is_reachable ||
-          std::ranges::any_of(members, [&](const MemberStatus& other) { return hears(other, member); }))
+          std::ranges::any_of(members, [&](const MemberStatus& other) { return reaches(other, member); }))
         continue;
       problems_.add("node_down", Severity::critical,
                     [&] { return node_down(member, has_disc_node && cluster_.no_majority.empty()); });
@@ -53,15 +53,16 @@ class ClusterRules {
       for (const MemberStatus& other : cluster_.members) {
         if (&one == &other || !one.is_reachable) continue;
         const bool is_alive =
-            std::ranges::any_of(cluster_.members, [&](const MemberStatus& third) { return hears(third, other); });
-        if (!hears(one, other) && (is_alive || other.is_reachable))
+            std::ranges::any_of(cluster_.members, [&](const MemberStatus& third) { return reaches(third, other); });
+        if (!reaches(one, other) && (is_alive || other.is_reachable))
           problems_.add("link_down", Severity::critical, [&] {
             return Problem{
                 fmt::format("Node {} gets no heartbeats from node {}, which runs.", one.name, other.name),
                 {{fmt::format("Repair the network between their cluster ports {} and {}. They reconnect by themselves.",
                               definition(one).cluster_port, definition(other).cluster_port)}}};
           });
-        else if (one.name == cluster_.node && hears(one, other) && std::ranges::count(one.cannot_see, other.name) != 0)
+        else if (one.name == cluster_.node && reaches(one, other) &&
+                 std::ranges::count(one.cannot_see, other.name) != 0)
           problems_.add("partitioned", Severity::critical, [&] {
             return Problem{
                 fmt::format("Node {} has continued separately from node {} since a network partition.", other.name,
@@ -118,7 +119,7 @@ class ClusterRules {
     const MemberStatus* least = nullptr;
     for (const MemberStatus& one : cluster_.members) {
       if (!one.running || one.draining) continue;
-      const NodeHoldings& held = held_by(one);
+      const NodeQueues& held = held_by(one);
       if (most == nullptr || held.failing_over > held_by(*most).failing_over) most = &one;
       if (held.mirrors_in_sync >= kUnbalancedMin &&
           (least == nullptr || held.failing_over < held_by(*least).failing_over))
@@ -133,7 +134,7 @@ class ClusterRules {
   }
 
   void examine_owners() {
-    if (holdings_.size() == catalog_.node_count()) return;
+    if (node_queues_.size() == catalog_.node_count()) return;
     catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
       catalog_.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
         if (catalog_.node(queue.owner) != nullptr) return;
@@ -153,7 +154,7 @@ class ClusterRules {
   const broker::NodeDefinition& definition(const MemberStatus& member) const {
     return *catalog_.find_node(member.name);
   }
-  const NodeHoldings& held_by(const MemberStatus& member) const { return holdings_.at(definition(member).id); }
+  const NodeQueues& held_by(const MemberStatus& member) const { return node_queues_.at(definition(member).id); }
 
   Problem no_majority() const {
     Problem problem{
@@ -169,23 +170,23 @@ class ClusterRules {
   }
 
   Problem node_down(const MemberStatus& member, bool can_remove) const {
-    const NodeHoldings& held = held_by(member);
+    const NodeQueues& held = held_by(member);
     Problem problem{fmt::format("Node {} is down or unreachable.", member.name), {start_node(member)}};
-    if (held.queues() != 0) problem.text += fmt::format(" {} queue(s) are unavailable.", held.queues());
+    if (held.queues() != 0) problem.text += fmt::format(" Unavailable queues: {}.", held.queues());
     if (!can_remove || member.running) return problem;
     problem.remedies.push_back(
         {"If it will never return, remove it.",
          {held.durable == 0 ? ctl_command({"forget_cluster_node"}, {member.name})
                             : ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})},
          held.queues() == 0 ? ""
-                            : fmt::format("its {} queue(s), with the messages that no mirror has", held.queues())});
+                            : fmt::format("its queues ({}), with the messages that no mirror has", held.queues())});
     return problem;
   }
 
   const ClusterStatus& cluster_;
   const broker::Catalog& catalog_;
   ProblemList& problems_;
-  const std::map<NodeId, NodeHoldings> holdings_;
+  const std::map<NodeId, NodeQueues> node_queues_;
 };
 
 }  // namespace

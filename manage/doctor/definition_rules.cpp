@@ -43,7 +43,7 @@ void examine_policy(const broker::Catalog& catalog, const std::string& vhost, co
   const std::int64_t hosts = count_queue_hosts(catalog);
   if (const auto copies = amqp::as_integer(*params); copies > hosts)
     problems.add("too_few_nodes_for_policy", Severity::notice, [&] {
-      return changed(fmt::format("wants {} copies, but only {} node(s) can have queues", *copies, hosts),
+      return changed(fmt::format("wants {} copies, but only {} of the nodes can have queues", *copies, hosts),
                      "Add nodes, or ask for the copies that exist.", with_copies(hosts));
     });
   const auto* names = params->get<amqp::Array>();

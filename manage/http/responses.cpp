@@ -142,14 +142,14 @@ HttpResponse respond_health(const ApiRequest& request, const AdminResult& result
     if (const JsonValue* port = request.path.if_contains("port"))
       response["port"] = std::atoi(std::string(*port->if_string()).c_str());
     if (const JsonValue* protocol = request.path.if_contains("protocol")) response["protocol"] = *protocol;
-    if (const JsonMap* facts = result->if_object()) add_to(response, *facts);
+    if (const JsonMap* cells = result->if_object()) add_to(response, *cells);
     return json_response(response);
   }
   const AdminError& error = result.error();
   const bool is_invalid = error.code == kUsage || error.code == kDataError || error.kind.starts_with("not_found");
   if (is_invalid && error.kind != "app_not_running") return failure_response(error);
   response["reason"] = error.message;
-  if (const JsonMap* facts = error.details.if_object()) add_to(response, *facts);
+  if (const JsonMap* cells = error.details.if_object()) add_to(response, *cells);
   return {503, to_json(response)};
 }
 

@@ -101,15 +101,15 @@ Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::
   return HttpResponse{.status = method == "OPTIONS" ? 200u : 405u, .allow = allow + ", OPTIONS"};
 }
 
-RequestStep first_step(const ApiRequest& request, const AdminContext& facts) {
-  if (request.route->run != nullptr) return request.route->run(request, facts);
+RequestStep first_step(const ApiRequest& request, const AdminContext& context) {
+  if (request.route->run != nullptr) return request.route->run(request, context);
   Result<AdminRequest, AdminError> found = operation_request(request);
   if (!found) return AdminResult(std::move(found.error()));
   const Operation& operation = *find_operation(request.route->operation);
   if (has_columns_argument(operation)) found->arguments["columns"] = columns_of(*request.route, operation);
   if (has_option(operation, "global") && (!request.path.contains("vhost") || !has_columns_argument(operation)))
     found->arguments["global"] = true;
-  return counted_step(request, *std::move(found), facts);
+  return counted_step(request, *std::move(found), context);
 }
 
 HttpResponse respond(const ApiRequest& request, const AdminResult& result) {

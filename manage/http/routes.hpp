@@ -52,7 +52,7 @@ Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::
                                             std::string_view target);
 
 // The first step of the request. Lists ask for the columns of the route's fields. Requires: authorize() permits it.
-RequestStep first_step(const ApiRequest& request, const AdminContext& facts);
+RequestStep first_step(const ApiRequest& request, const AdminContext& context);
 HttpResponse respond(const ApiRequest& request, const AdminResult& result);
 
 }  // namespace warren::manage

@@ -211,16 +211,16 @@ bool needs_breakdown(const std::vector<std::string>& columns) {
   });
 }
 
-bool matches_query(const ShardQuery& query, const QueueListing& facts) {
-  return (query.name.empty() || facts.definition.name == query.name) &&
-         (query.vhost.empty() || vhost_name(facts.catalog, facts.definition.vhost) == query.vhost);
+bool matches_query(const ShardQuery& query, const QueueListing& listing) {
+  return (query.name.empty() || listing.definition.name == query.name) &&
+         (query.vhost.empty() || vhost_name(listing.catalog, listing.definition.vhost) == query.vhost);
 }
 
-Row queue_row(const ShardQuery& query, const QueueListing& facts) {
+Row queue_row(const ShardQuery& query, const QueueListing& listing) {
   return {query.only.empty()
-              ? fmt::format("{} {}", vhost_name(facts.catalog, facts.definition.vhost), facts.definition.name)
-              : std::to_string(facts.definition.ref.id.value),
-          select_columns(queue_columns(), query.columns, facts)};
+              ? fmt::format("{} {}", vhost_name(listing.catalog, listing.definition.vhost), listing.definition.name)
+              : std::to_string(listing.definition.ref.id.value),
+          select_columns(queue_columns(), query.columns, listing)};
 }
 
 }  // namespace warren::manage

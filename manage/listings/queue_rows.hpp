@@ -39,7 +39,7 @@ bool needs_stats(std::string_view column);
 bool needs_breakdown(const std::vector<std::string>& columns);
 
 // Whether the query includes this queue.
-bool matches_query(const ShardQuery& query, const QueueListing& facts);
-Row queue_row(const ShardQuery& query, const QueueListing& facts);
+bool matches_query(const ShardQuery& query, const QueueListing& listing);
+Row queue_row(const ShardQuery& query, const QueueListing& listing);
 
 }  // namespace warren::manage

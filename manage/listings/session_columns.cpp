@@ -62,47 +62,49 @@ JsonValue vhost(const Facts& facts) {
   return JsonValue(session_state(facts).vhost_name);
 }
 
-JsonValue state(const SessionListing& facts) {
-  if (!facts.session.running()) return session_state(facts).vhost_name.empty() ? "starting" : "closing";
-  if (facts.session.blocked()) return "blocked";
-  return facts.has_alarm ? "blocking" : "running";
+JsonValue state(const SessionListing& listing) {
+  if (!listing.session.running()) return session_state(listing).vhost_name.empty() ? "starting" : "closing";
+  if (listing.session.blocked()) return "blocked";
+  return listing.has_alarm ? "blocking" : "running";
 }
 
 template <std::uint64_t broker::SocketCounts::*member>
-JsonValue socket_counter(const SessionListing& facts) {
-  return counter_cell(values_at(&session_state(facts).sockets, facts.samples.data_rates),
+JsonValue socket_counter(const SessionListing& listing) {
+  return counter_cell(values_at(&session_state(listing).sockets, listing.samples.data_rates),
                       [](const broker::SocketCounts& counts) { return counts.*member; });
 }
 
 // Empty for a connection in plain text.
 template <std::string ClientTls::*member>
-JsonValue tls_text(const SessionListing& facts) {
-  const ClientTls* const tls = session_state(facts).client.tls.get();
+JsonValue tls_text(const SessionListing& listing) {
+  const ClientTls* const tls = session_state(listing).client.tls.get();
   return tls == nullptr ? JsonValue("") : JsonValue(tls->*member);
 }
 
 // Empty for a client without a certificate.
 template <std::string ClientCertificate::*member>
-JsonValue certificate_text(const SessionListing& facts) {
-  const ClientTls* const tls = session_state(facts).client.tls.get();
+JsonValue certificate_text(const SessionListing& listing) {
+  const ClientTls* const tls = session_state(listing).client.tls.get();
   return tls == nullptr || !tls->certificate ? JsonValue("") : JsonValue((*tls->certificate).*member);
 }
 
-JsonValue client_properties(const SessionListing& facts) {
-  if (session_state(facts).client_properties == nullptr) return JsonMap();
-  const auto table = amqp::decode_table(*session_state(facts).client_properties);
+JsonValue client_properties(const SessionListing& listing) {
+  if (session_state(listing).client_properties == nullptr) return JsonMap();
+  const auto table = amqp::decode_table(*session_state(listing).client_properties);
   return table ? value_of(*table) : JsonValue(JsonMap());
 }
 
 const Column<SessionListing> kConnectionRows[] = {
     {"pid", connection_pid<SessionListing>},
-    {"name", [](const SessionListing& facts) { return session_state(facts).client.name; }},
+    {"name", [](const SessionListing& listing) { return session_state(listing).client.name; }},
     {"node", node<SessionListing>},
-    {"port", [](const SessionListing& facts) { return address_in(session_state(facts).client.name, false).port; }},
-    {"host", [](const SessionListing& facts) { return address_in(session_state(facts).client.name, false).host; }},
-    {"peer_port", [](const SessionListing& facts) { return address_in(session_state(facts).client.name, true).port; }},
-    {"peer_host", [](const SessionListing& facts) { return address_in(session_state(facts).client.name, true).host; }},
-    {"ssl", [](const SessionListing& facts) { return session_state(facts).client.tls != nullptr; }},
+    {"port", [](const SessionListing& listing) { return address_in(session_state(listing).client.name, false).port; }},
+    {"host", [](const SessionListing& listing) { return address_in(session_state(listing).client.name, false).host; }},
+    {"peer_port",
+     [](const SessionListing& listing) { return address_in(session_state(listing).client.name, true).port; }},
+    {"peer_host",
+     [](const SessionListing& listing) { return address_in(session_state(listing).client.name, true).host; }},
+    {"ssl", [](const SessionListing& listing) { return session_state(listing).client.tls != nullptr; }},
     {"ssl_protocol", tls_text<&ClientTls::protocol>},
     {"ssl_key_exchange", tls_text<&ClientTls::key_exchange>},
     {"ssl_cipher", tls_text<&ClientTls::cipher>},
@@ -111,21 +113,21 @@ const Column<SessionListing> kConnectionRows[] = {
     {"peer_cert_issuer", certificate_text<&ClientCertificate::issuer>},
     {"peer_cert_validity", certificate_text<&ClientCertificate::validity>},
     {"state", state},
-    {"channels", [](const SessionListing& facts) { return facts.session.channels(); }},
+    {"channels", [](const SessionListing& listing) { return listing.session.channels(); }},
     {"protocol", [](const SessionListing&) { return "{0,9,1}"; }},
-    {"auth_mechanism", [](const SessionListing& facts) { return session_state(facts).mechanism; }},
+    {"auth_mechanism", [](const SessionListing& listing) { return session_state(listing).mechanism; }},
     {"user", user<SessionListing>},
     {"vhost", vhost<SessionListing>},
-    {"timeout", [](const SessionListing& facts) { return session_state(facts).heartbeat_s; }},
-    {"frame_max", [](const SessionListing& facts) { return session_state(facts).frame_max; }},
-    {"channel_max", [](const SessionListing& facts) { return session_state(facts).channel_max; }},
+    {"timeout", [](const SessionListing& listing) { return session_state(listing).heartbeat_s; }},
+    {"frame_max", [](const SessionListing& listing) { return session_state(listing).frame_max; }},
+    {"channel_max", [](const SessionListing& listing) { return session_state(listing).channel_max; }},
     {"client_properties", client_properties},
-    {"connected_at", [](const SessionListing& facts) { return session_state(facts).connected_at_ms; }},
+    {"connected_at", [](const SessionListing& listing) { return session_state(listing).connected_at_ms; }},
     {"recv_oct", socket_counter<&broker::SocketCounts::recv_oct>},
-    {"recv_cnt", [](const SessionListing& facts) { return session_state(facts).sockets.now.recv_cnt; }},
+    {"recv_cnt", [](const SessionListing& listing) { return session_state(listing).sockets.now.recv_cnt; }},
     {"send_oct", socket_counter<&broker::SocketCounts::send_oct>},
-    {"send_cnt", [](const SessionListing& facts) { return session_state(facts).sockets.now.send_cnt; }},
-    {"send_pend", [](const SessionListing& facts) { return session_state(facts).pending_output_bytes(); }},
+    {"send_cnt", [](const SessionListing& listing) { return session_state(listing).sockets.now.send_cnt; }},
+    {"send_pend", [](const SessionListing& listing) { return session_state(listing).pending_output_bytes(); }},
 };
 
 // ---- channels ----
@@ -165,35 +167,35 @@ const Column<ChannelListing> kChannelRows[] = {
     {"peer_port", peer_port<ChannelListing>},
     {"name", channel_name<ChannelListing>},
     {"node", node<ChannelListing>},
-    {"state", [](const ChannelListing& facts) { return facts.channel.closing ? "closing" : "running"; }},
-    {"number", [](const ChannelListing& facts) { return facts.channel.ref.number; }},
+    {"state", [](const ChannelListing& listing) { return listing.channel.closing ? "closing" : "running"; }},
+    {"number", [](const ChannelListing& listing) { return listing.channel.ref.number; }},
     {"user", user<ChannelListing>},
     {"vhost", vhost<ChannelListing>},
-    {"transactional", [](const ChannelListing& facts) { return facts.channel.mode == ChannelMode::transactional; }},
-    {"confirm", [](const ChannelListing& facts) { return facts.channel.mode == ChannelMode::confirming; }},
-    {"consumer_count", [](const ChannelListing& facts) { return facts.channel.consumers.size(); }},
-    {"messages_unacknowledged", [](const ChannelListing& facts) { return facts.channel.unacked.size(); }},
-    {"messages_uncommitted", [](const ChannelListing& facts) { return uncommitted_publishes(facts.channel); }},
-    {"acks_uncommitted", [](const ChannelListing& facts) { return uncommitted_acks(facts.channel); }},
-    {"messages_unconfirmed", [](const ChannelListing& facts) { return facts.channel.unconfirmed.open(); }},
-    {"prefetch_count", [](const ChannelListing& facts) { return facts.channel.prefetch; }},
-    {"global_prefetch_count", [](const ChannelListing& facts) { return facts.channel.shared_prefetch.limit; }},
+    {"transactional", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::transactional; }},
+    {"confirm", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::confirming; }},
+    {"consumer_count", [](const ChannelListing& listing) { return listing.channel.consumers.size(); }},
+    {"messages_unacknowledged", [](const ChannelListing& listing) { return listing.channel.unacked.size(); }},
+    {"messages_uncommitted", [](const ChannelListing& listing) { return uncommitted_publishes(listing.channel); }},
+    {"acks_uncommitted", [](const ChannelListing& listing) { return uncommitted_acks(listing.channel); }},
+    {"messages_unconfirmed", [](const ChannelListing& listing) { return listing.channel.unconfirmed.open(); }},
+    {"prefetch_count", [](const ChannelListing& listing) { return listing.channel.prefetch; }},
+    {"global_prefetch_count", [](const ChannelListing& listing) { return listing.channel.shared_prefetch.limit; }},
     {"message_stats",
-     [](const ChannelListing& facts) {
-       return client_counts(values_at(facts.channel.counts.get(), facts.samples.msg_rates));
+     [](const ChannelListing& listing) {
+       return client_counts(values_at(listing.channel.counts.get(), listing.samples.msg_rates));
      }},
 };
 
 // ---- consumers ----
 
 // Null if the queue was just deleted.
-const broker::QueueDefinition* queue_of(const ConsumerListing& facts) {
-  return facts.catalog.queue(facts.consumer.queue.id);
+const broker::QueueDefinition* queue_of(const ConsumerListing& listing) {
+  return listing.catalog.queue(listing.consumer.queue.id);
 }
 
 // Only the queue knows its single active consumer, so the cell stays empty (see kSingleActiveQueue).
-bool has_single_active_consumer(const ConsumerListing& facts) {
-  const broker::QueueDefinition* queue = queue_of(facts);
+bool has_single_active_consumer(const ConsumerListing& listing) {
+  const broker::QueueDefinition* queue = queue_of(listing);
   const amqp::Value* single = queue == nullptr ? nullptr : queue->arguments.find("x-single-active-consumer");
   const bool* on = single == nullptr ? nullptr : single->get<bool>();
   return on != nullptr && *on;
@@ -201,29 +203,33 @@ bool has_single_active_consumer(const ConsumerListing& facts) {
 
 const Column<ConsumerListing> kConsumerRows[] = {
     {"queue_name",
-     [](const ConsumerListing& facts) {
-       return queue_of(facts) == nullptr ? JsonValue() : JsonValue(queue_of(facts)->name);
+     [](const ConsumerListing& listing) {
+       return queue_of(listing) == nullptr ? JsonValue() : JsonValue(queue_of(listing)->name);
      }},
     {"channel_pid", channel_pid<ConsumerListing>},
-    {"consumer_tag", [](const ConsumerListing& facts) { return facts.consumer.tag; }},
-    {"ack_required", [](const ConsumerListing& facts) { return !facts.consumer.no_ack; }},
-    {"prefetch_count", [](const ConsumerListing& facts) { return facts.consumer.prefetch; }},
+    {"consumer_tag", [](const ConsumerListing& listing) { return listing.consumer.tag; }},
+    {"ack_required", [](const ConsumerListing& listing) { return !listing.consumer.no_ack; }},
+    {"prefetch_count", [](const ConsumerListing& listing) { return listing.consumer.prefetch; }},
     {"active",
-     [](const ConsumerListing& facts) { return has_single_active_consumer(facts) ? JsonValue() : JsonValue(true); }},
+     [](const ConsumerListing& listing) {
+       return has_single_active_consumer(listing) ? JsonValue() : JsonValue(true);
+     }},
     {"activity_status",
-     [](const ConsumerListing& facts) { return has_single_active_consumer(facts) ? JsonValue() : JsonValue("up"); }},
+     [](const ConsumerListing& listing) {
+       return has_single_active_consumer(listing) ? JsonValue() : JsonValue("up");
+     }},
     {kSingleActiveQueue,
-     [](const ConsumerListing& facts) {
-       return has_single_active_consumer(facts) ? JsonValue(facts.consumer.queue.id.value) : JsonValue();
+     [](const ConsumerListing& listing) {
+       return has_single_active_consumer(listing) ? JsonValue(listing.consumer.queue.id.value) : JsonValue();
      }},
-    {"exclusive", [](const ConsumerListing& facts) { return facts.consumer.exclusive; }},
+    {"exclusive", [](const ConsumerListing& listing) { return listing.consumer.exclusive; }},
     {"consumer_timeout",
-     [](const ConsumerListing& facts) {
-       return broker::session::ack_limit_ms(facts.consumer.queue.id, facts.catalog, facts.consumer_timeout_ms);
+     [](const ConsumerListing& listing) {
+       return broker::session::ack_limit_ms(listing.consumer.queue.id, listing.catalog, listing.consumer_timeout_ms);
      }},
-    {"arguments", [](const ConsumerListing& facts) { return value_of(facts.consumer.arguments); }},
+    {"arguments", [](const ConsumerListing& listing) { return value_of(listing.consumer.arguments); }},
     {"vhost", vhost<ConsumerListing>},
-    {"channel_number", [](const ConsumerListing& facts) { return facts.channel.ref.number; }},
+    {"channel_number", [](const ConsumerListing& listing) { return listing.channel.ref.number; }},
     {"peer_host", peer_host<ConsumerListing>},
     {"peer_port", peer_port<ConsumerListing>},
     {"channel_name", channel_name<ConsumerListing>},

@@ -8,25 +8,26 @@ namespace {
 using broker::session::Channel;
 using broker::session::ChannelConsumer;
 
-std::string sort_key_of(const SessionListing& facts, ChannelNumber channel = 0) {
-  return consumer_key(facts.session.session_state().self, channel, {});
+std::string sort_key_of(const SessionListing& listing, ChannelNumber channel = 0) {
+  return consumer_key(listing.session.session_state().self, channel, {});
 }
 
-void add_channel_rows(const ShardQuery& query, const SessionListing& facts, Rows& rows) {
-  facts.session.for_each_channel([&](const Channel& channel) {
+void add_channel_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows) {
+  listing.session.for_each_channel([&](const Channel& channel) {
     rows.push_back(
-        {sort_key_of(facts, channel.ref.number),
-         select_columns(channel_columns(), query.columns, {facts.catalog, facts.session, channel, query.samples})});
+        {sort_key_of(listing, channel.ref.number),
+         select_columns(channel_columns(), query.columns, {listing.catalog, listing.session, channel, query.samples})});
   });
 }
 
-void add_consumer_rows(const ShardQuery& query, const SessionListing& facts, Rows& rows) {
-  facts.session.for_each_channel([&](const Channel& channel) {
+void add_consumer_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows) {
+  listing.session.for_each_channel([&](const Channel& channel) {
     channel.consumers.for_each([&](broker::ConsumerId id, const ChannelConsumer& consumer) {
       if (query.queue && consumer.queue.id != query.queue) return;
-      rows.push_back({consumer_key(facts.session.session_state().self, channel.ref.number, id),
-                      select_columns(consumer_columns(), query.columns,
-                                     {facts.catalog, facts.session, channel, consumer, facts.consumer_timeout_ms})});
+      rows.push_back(
+          {consumer_key(listing.session.session_state().self, channel.ref.number, id),
+           select_columns(consumer_columns(), query.columns,
+                          {listing.catalog, listing.session, channel, consumer, listing.consumer_timeout_ms})});
     });
   });
 }
@@ -50,16 +51,16 @@ bool matches_query(const ShardQuery& query, const broker::session::SessionState&
          (query.name.empty() || session.client.name == query.name || is_pid_of(query.name, session.self));
 }
 
-void add_session_rows(const ShardQuery& query, const SessionListing& facts, Rows& rows) {
-  if (!matches_query(query, facts.session.session_state())) return;
+void add_session_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows) {
+  if (!matches_query(query, listing.session.session_state())) return;
   switch (query.kind) {
     case QueryKind::connections:
-      rows.push_back(
-          {sort_key_of(facts), select_columns(connection_columns(), query.columns,
-                                              {facts.catalog, facts.session, query.samples, 0, facts.has_alarm})});
+      rows.push_back({sort_key_of(listing),
+                      select_columns(connection_columns(), query.columns,
+                                     {listing.catalog, listing.session, query.samples, 0, listing.has_alarm})});
       return;
-    case QueryKind::channels: return add_channel_rows(query, facts, rows);
-    case QueryKind::consumers: return add_consumer_rows(query, facts, rows);
+    case QueryKind::channels: return add_channel_rows(query, listing, rows);
+    case QueryKind::consumers: return add_consumer_rows(query, listing, rows);
     default: return;
   }
 }

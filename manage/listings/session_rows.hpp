@@ -46,6 +46,6 @@ std::span<const Column<ConsumerListing>> consumer_columns();
 // Whether the query includes this session.
 bool matches_query(const ShardQuery& query, const broker::session::SessionState& session);
 // Adds the rows of a session. Requires: the query is for connections, channels or consumers.
-void add_session_rows(const ShardQuery& query, const SessionListing& facts, Rows& rows);
+void add_session_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows);
 
 }  // namespace warren::manage

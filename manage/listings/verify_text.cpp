@@ -23,9 +23,9 @@ struct MirrorLine {
 };
 
 MirrorLine describe(NodeId node, const VerifiedMirror* mirror, const broker::Catalog& catalog) {
-  const VerifyState verdict = mirror == nullptr ? VerifyState::not_in_sync : mirror->state;
-  const bool known = verdict == VerifyState::same || verdict == VerifyState::differs;
-  const std::string_view state = known || catalog.node_running(node) ? verify_state_name(verdict) : "not_running";
+  const VerifyState mirror_state = mirror == nullptr ? VerifyState::not_in_sync : mirror->state;
+  const bool known = mirror_state == VerifyState::same || mirror_state == VerifyState::differs;
+  const std::string_view state = known || catalog.node_running(node) ? verify_state_name(mirror_state) : "not_running";
   return {std::string(node_name(catalog, node)), std::string(state), mirror};
 }
 
@@ -40,7 +40,7 @@ std::vector<MirrorLine> describe(const VerifyResult& compared, const QueueDefini
   return all;
 }
 
-bool is(const MirrorLine& line, VerifyState verdict) { return line.state == verify_state_name(verdict); }
+bool is(const MirrorLine& line, VerifyState state) { return line.state == verify_state_name(state); }
 
 std::string difference_kind_text(VerifyDifferenceKind fault) {
   switch (fault) {
@@ -112,16 +112,16 @@ AdminResult describe_verification(const VerifyResult& compared, const QueueDefin
   std::string message = fmt::format("{} {}{}", phrase, summary(all, compared), remarks(all, compared));
   const auto is_silent = [](const MirrorLine& one) { return is(one, VerifyState::no_response); };
   if (std::ranges::any_of(all, is_silent)) return AdminError{std::move(message), kTemporary, "no_answer", details(all)};
-  JsonMap verdict;
-  verdict["queue"] = queue.name;
-  verdict["vhost"] = vhost_name(catalog, queue.vhost);
-  verdict["node"] = node_name(catalog, queue.owner);
-  verdict["messages"] = compared.messages;
-  verdict["compared_by_content"] = compared.compared_by_content;
-  verdict["digest"] = digest_text(compared.digest);
-  verdict["mirrors"] = details(all);
-  verdict["message"] = std::move(message);
-  return JsonValue(std::move(verdict));
+  JsonMap state;
+  state["queue"] = queue.name;
+  state["vhost"] = vhost_name(catalog, queue.vhost);
+  state["node"] = node_name(catalog, queue.owner);
+  state["messages"] = compared.messages;
+  state["compared_by_content"] = compared.compared_by_content;
+  state["digest"] = digest_text(compared.digest);
+  state["mirrors"] = details(all);
+  state["message"] = std::move(message);
+  return JsonValue(std::move(state));
 }
 
 }  // namespace warren::manage

@@ -42,10 +42,10 @@ std::vector<std::string> run_directories(GetEnv environment) {
 }
 
 bool is_private(const std::string& directory) {
-  struct stat facts;
-  if (::lstat(directory.c_str(), &facts) != 0) return false;
+  struct stat status;
+  if (::lstat(directory.c_str(), &status) != 0) return false;
   if (!directory.starts_with(fmt::format("{}warren-", kWorldWritable))) return true;
-  return S_ISDIR(facts.st_mode) && facts.st_uid == ::getuid() && (facts.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+  return S_ISDIR(status.st_mode) && status.st_uid == ::getuid() && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
 std::string make_run_directory(const std::vector<std::string>& candidates) {

@@ -24,17 +24,17 @@ AdminError missing_object(std::string_view kind, std::string_view name, const Js
 }
 
 // Requires: the vhost exists.
-VhostId vhost_id_in(const JsonMap& arguments, const AdminContext& facts) {
-  return facts.catalog.find_vhost(vhost_in(arguments))->id;
+VhostId vhost_id_in(const JsonMap& arguments, const AdminContext& context) {
+  return context.catalog.find_vhost(vhost_in(arguments))->id;
 }
 
-std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& facts, Permission right,
+std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& context, Permission right,
                                            std::string_view name) {
-  if (broker::session::UserPermissions().is_allowed(facts.catalog, vhost_id_in(arguments, facts), facts.user, right,
-                                                    name))
+  if (broker::session::UserPermissions().is_allowed(context.catalog, vhost_id_in(arguments, context), context.user,
+                                                    right, name))
     return std::nullopt;
   return AdminError{
-      fmt::format("access to '{}' refused for user '{}'", name, facts.user), kUnavailable, "access_refused", {}};
+      fmt::format("access to '{}' refused for user '{}'", name, context.user), kUnavailable, "access_refused", {}};
 }
 
 RequestStep owners_row(const Rows& rows, const JsonMap&, const AdminContext&) {
@@ -47,18 +47,18 @@ RequestStep owners_row(const Rows& rows, const JsonMap&, const AdminContext&) {
 }
 
 // Returns a query to the owner of the queue. The user needs the rights of a consumer.
-Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& arguments, const AdminContext& facts) {
+Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& arguments, const AdminContext& context) {
   const std::string_view name = text_of(arguments, "queue");
-  if (auto error = unknown_vhost(arguments, facts)) return *std::move(error);
-  if (auto error = check_permission(arguments, facts, Permission::read, name)) return *std::move(error);
-  if (auto error = check_supported(kMessageInspection, facts.cluster_status())) return *std::move(error);
-  const broker::QueueDefinition* queue = facts.catalog.find_queue(vhost_id_in(arguments, facts), name);
+  if (auto error = unknown_vhost(arguments, context)) return *std::move(error);
+  if (auto error = check_permission(arguments, context, Permission::read, name)) return *std::move(error);
+  if (auto error = check_supported(kMessageInspection, context.cluster_status())) return *std::move(error);
+  const broker::QueueDefinition* queue = context.catalog.find_queue(vhost_id_in(arguments, context), name);
   if (queue == nullptr) return missing_object("queue", name, arguments);
-  if (queue->exclusive() && !facts.user.empty())
+  if (queue->exclusive() && !context.user.empty())
     return AdminError{fmt::format("queue '{}' is exclusive to its connection", name), kUnavailable, "refused", {}};
-  if (!facts.catalog.node_reachable(queue->owner))
+  if (!context.catalog.node_reachable(queue->owner))
     return AdminError{fmt::format("the node of queue '{}' is down", name), kTemporary, "node_down", {}};
-  Result<MessageQuery, AdminError> messages = read_message_query(arguments, facts.now_s);
+  Result<MessageQuery, AdminError> messages = read_message_query(arguments, context.now_s);
   if (!messages) return std::move(messages.error());
   return ShardQueryStep{.query = {.kind = kind,
                                   .vhost = {},
@@ -69,8 +69,8 @@ Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& ar
                         .next_step = owners_row};
 }
 
-RequestStep browse_queue(const JsonMap& arguments, const AdminContext& facts) {
-  auto step = owner_query(QueryKind::browsing, arguments, facts);
+RequestStep browse_queue(const JsonMap& arguments, const AdminContext& context) {
+  auto step = owner_query(QueryKind::browsing, arguments, context);
   if (!step) return AdminResult(std::move(step.error()));
   std::uint64_t& count = step->query.messages.count;
   if (count > kBrowsedMax) return AdminResult(invalid_argument(fmt::format("'count' must be at most {}", kBrowsedMax)));
@@ -79,17 +79,17 @@ RequestStep browse_queue(const JsonMap& arguments, const AdminContext& facts) {
   return *std::move(step);
 }
 
-std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& arguments, const AdminContext& facts) {
+std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& arguments, const AdminContext& context) {
   MessageQuery& job = query.messages;
   if (job.action == JobAction::purge) {
     if (!job.filter.empty() || job.count != 0) return std::nullopt;
     return invalid_argument("give a filter or a count; purge_queue removes all messages");
   }
   // A client reaches any queue by its name through the default exchange.
-  if (auto error = check_permission(arguments, facts, Permission::write, kDefaultExchangeName)) return error;
+  if (auto error = check_permission(arguments, context, Permission::write, kDefaultExchangeName)) return error;
   if (job.action == JobAction::redrive) return std::nullopt;
   const std::string_view name = text_of(arguments, "destination");
-  const broker::QueueDefinition* destination = facts.catalog.find_queue(vhost_id_in(arguments, facts), name);
+  const broker::QueueDefinition* destination = context.catalog.find_queue(vhost_id_in(arguments, context), name);
   if (destination == nullptr) return missing_object("queue", name, arguments);
   if (destination->ref.id == query.queue) return invalid_argument("the destination must be another queue");
   job.destination = destination->ref.id;
@@ -97,38 +97,38 @@ std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& argumen
 }
 
 template <JobAction action>
-RequestStep start_job(const JsonMap& arguments, const AdminContext& facts) {
-  auto step = owner_query(QueryKind::job_start, arguments, facts);
+RequestStep start_job(const JsonMap& arguments, const AdminContext& context) {
+  auto step = owner_query(QueryKind::job_start, arguments, context);
   if (!step) return AdminResult(std::move(step.error()));
   step->query.messages.action = action;
-  if (auto error = complete_job(step->query, arguments, facts)) return AdminResult(*std::move(error));
+  if (auto error = complete_job(step->query, arguments, context)) return AdminResult(*std::move(error));
   return *std::move(step);
 }
 
-RequestStep cancel_message_job(const JsonMap& arguments, const AdminContext& facts) {
-  auto step = owner_query(QueryKind::job_cancel, arguments, facts);
+RequestStep cancel_message_job(const JsonMap& arguments, const AdminContext& context) {
+  auto step = owner_query(QueryKind::job_cancel, arguments, context);
   return step ? RequestStep(*std::move(step)) : AdminResult(std::move(step.error()));
 }
 
-RequestStep list_message_jobs(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto error = unknown_vhost(arguments, facts)) return AdminResult(*std::move(error));
+RequestStep list_message_jobs(const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = unknown_vhost(arguments, context)) return AdminResult(*std::move(error));
   return ShardQueryStep{
       {.kind = QueryKind::jobs, .vhost = vhost_in(arguments), .columns = {}, .name = text_in(arguments, "queue")}};
 }
 
-RequestStep explain(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto error = unknown_vhost(arguments, facts)) return AdminResult(*std::move(error));
+RequestStep explain(const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = unknown_vhost(arguments, context)) return AdminResult(*std::move(error));
   const std::string_view name = text_of(arguments, "exchange");
   const broker::Exchange* exchange =
-      facts.catalog.find_exchange(vhost_id_in(arguments, facts), name == kDefaultExchangeName ? "" : name);
+      context.catalog.find_exchange(vhost_id_in(arguments, context), name == kDefaultExchangeName ? "" : name);
   if (exchange == nullptr) return AdminResult(missing_object("exchange", name, arguments));
   Result<amqp::Table, AdminError> headers = read_headers(text_of(arguments, "headers"));
   if (!headers) return AdminResult(std::move(headers.error()));
-  const broker::NodeDefinition* self = facts.catalog.find_node(facts.node);
+  const broker::NodeDefinition* self = context.catalog.find_node(context.node);
   return AdminResult(
-      JsonValue(explain_route(facts.catalog, *exchange,
+      JsonValue(explain_route(context.catalog, *exchange,
                               {text_of(arguments, "routing_key"), *std::move(headers), text_of(arguments, "queue"),
-                               self == nullptr ? NodeId() : self->id, facts.salt})));
+                               self == nullptr ? NodeId() : self->id, context.salt})));
 }
 
 constexpr Handler kInspectionHandlers[] = {

@@ -34,7 +34,7 @@ class RouteExplainer {
       names.emplace_back(catalog_.queue(queues_[i].id)->name);
     if (omitted_ != 0) text_ += fmt::format("... and {} more bindings; --queue selects some\n", omitted_);
     text_ += queues_.empty() ? "The message reaches no queue."
-                             : fmt::format("The message reaches {} queue(s): {}", queues_.size(), to_json(names));
+                             : fmt::format("The message reaches these queues: {}", to_json(names));
     return {{"queues", std::move(names)}, {"bindings", std::move(rows_)}, {"omitted", omitted_}, {"message", text_}};
   }
 

@@ -63,47 +63,48 @@ std::string alarm_message(std::string_view resource, std::string_view node) {
   return fmt::format("{} alarm on node {}", title, node);
 }
 
-JsonValue value_of(const ClusterStatus& facts) {
+JsonValue value_of(const ClusterStatus& status) {
   MembersByState sorted;
-  for (const MemberStatus& member : facts.members) sorted.add(member);
-  return JsonMap{{"cluster_name", facts.cluster_name},         {"disk_nodes", std::move(sorted.disc)},
+  for (const MemberStatus& member : status.members) sorted.add(member);
+  return JsonMap{{"cluster_name", status.cluster_name},        {"disk_nodes", std::move(sorted.disc)},
                  {"ram_nodes", std::move(sorted.ram)},         {"witness_nodes", std::move(sorted.witnesses)},
                  {"running_nodes", std::move(sorted.running)}, {"missing_nodes", std::move(sorted.missing)},
-                 {"majority", facts.no_majority.empty()},      {"waits_for", text_or_null(facts.waits_for)},
+                 {"majority", status.no_majority.empty()},     {"waits_for", text_or_null(status.waits_for)},
                  {"versions", std::move(sorted.versions)},     {"maintenance_status", std::move(sorted.maintenance)},
                  {"alarms", std::move(sorted.alarms)},         {"partitions", std::move(sorted.partitions)},
                  {"listeners", std::move(sorted.listeners)},   {"feature_flags", JsonList{}},
-                 {"leader", text_or_null(facts.leader)}};
+                 {"leader", text_or_null(status.leader)}};
 }
 
-JsonValue value_of(const ProcessStatus& facts) {
+JsonValue value_of(const ProcessStatus& status) {
   JsonList alarms;
-  for (const std::string& alarm : facts.alarms) alarms.emplace_back(JsonMap{{"node", facts.node}, {"resource", alarm}});
+  for (const std::string& alarm : status.alarms)
+    alarms.emplace_back(JsonMap{{"node", status.node}, {"resource", alarm}});
   return JsonMap{
-      {"node", facts.node},
+      {"node", status.node},
       {"product_name", kProduct},
-      {"product_version", facts.version},
+      {"product_version", status.version},
       {"rabbitmq_version", kEmulatedRelease},
-      {"pid", facts.pid},
-      {"uptime", facts.uptime_s},
-      {"app_running", facts.app_running},
-      {"waits_for", text_or_null(facts.waits_for)},
-      {"is_paused", facts.paused},
-      {"is_under_maintenance", facts.draining},
-      {"shards", facts.shards},
-      {"data_directory", facts.data_directory},
-      {"config_files", facts.config_file.empty() ? JsonList{} : JsonList{facts.config_file}},
-      {"log_files", JsonList{facts.log_file.empty() ? JsonValue("<stdout>") : JsonValue(facts.log_file)}},
+      {"pid", status.pid},
+      {"uptime", status.uptime_s},
+      {"app_running", status.app_running},
+      {"waits_for", text_or_null(status.waits_for)},
+      {"is_paused", status.paused},
+      {"is_under_maintenance", status.draining},
+      {"shards", status.shards},
+      {"data_directory", status.data_directory},
+      {"config_files", status.config_file.empty() ? JsonList{} : JsonList{status.config_file}},
+      {"log_files", JsonList{status.log_file.empty() ? JsonValue("<stdout>") : JsonValue(status.log_file)}},
       {"alarms", std::move(alarms)},
-      {"memory", JsonMap{{"total", facts.memory_used_bytes}, {"rss", facts.memory_resident_bytes}}},
-      {"vm_memory_limit", facts.memory_limit_bytes},
-      {"disk_free", facts.disk_free_bytes},
-      {"disk_free_limit", facts.disk_free_limit_bytes},
-      {"file_descriptors", JsonMap{{"total_used", facts.descriptors_used}, {"total_limit", facts.descriptors_limit}}},
-      {"totals", JsonMap{{"connection_count", facts.connections},
-                         {"queue_count", facts.queues},
-                         {"virtual_host_count", facts.vhosts}}},
-      {"listeners", value_of(facts.listeners, facts.node)}};
+      {"memory", JsonMap{{"total", status.memory_used_bytes}, {"rss", status.memory_resident_bytes}}},
+      {"vm_memory_limit", status.memory_limit_bytes},
+      {"disk_free", status.disk_free_bytes},
+      {"disk_free_limit", status.disk_free_limit_bytes},
+      {"file_descriptors", JsonMap{{"total_used", status.descriptors_used}, {"total_limit", status.descriptors_limit}}},
+      {"totals", JsonMap{{"connection_count", status.connections},
+                         {"queue_count", status.queues},
+                         {"virtual_host_count", status.vhosts}}},
+      {"listeners", value_of(status.listeners, status.node)}};
 }
 
 }  // namespace warren::manage

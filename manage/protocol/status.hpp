@@ -29,7 +29,7 @@ struct MemberStatus {
   std::vector<std::string> alarms;                 // "memory", "disk"
   std::vector<std::string> cannot_see;             // running members without a connection to this one
   bool is_reachable = false;                       // the responding node receives its heartbeats
-  std::vector<std::string> hears = {};             // members whose heartbeats it receives; empty if it is unreachable
+  std::vector<std::string> reaches = {};           // members whose heartbeats it receives; empty if it is unreachable
   std::optional<FeatureLevel> feature_level = {};  // none: unknown
 };
 
@@ -47,7 +47,7 @@ struct ClusterStatus {
 std::string alarm_message(std::string_view resource, std::string_view node);
 
 // Has the keys of `rabbitmqctl cluster_status --formatter json`, and "leader" (clustering.md 2.11).
-JsonValue value_of(const ClusterStatus& facts);
+JsonValue value_of(const ClusterStatus& status);
 
 struct CertificateExpiry {
   std::int64_t time_s = 0;  // Unix time
@@ -95,6 +95,6 @@ struct ProcessStatus {
   bool has_suspended_listeners = false;
 };
 
-JsonValue value_of(const ProcessStatus& facts);
+JsonValue value_of(const ProcessStatus& status);
 
 }  // namespace warren::manage

@@ -13,12 +13,12 @@ bool accepts_loss(const JsonMap& arguments) { return flag_of(arguments, "accept_
 
 RequestStep ping(const JsonMap&, const AdminContext&) { return AdminResult(JsonValue("Ping succeeded")); }
 
-RequestStep join_cluster(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep join_cluster(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view member = text_of(arguments, "member");
   const bool ram = flag_of(arguments, "ram");
   if (ram && flag_of(arguments, "disc"))
     return AdminResult(AdminError{fmt::format("Bad argument: {}", kBadNodeKind), kDataError, "bad_argument", {}});
-  if (member == facts.node) return AdminResult(admin_error(AdminErrorKind::with_itself, member));
+  if (member == context.node) return AdminResult(admin_error(AdminErrorKind::with_itself, member));
   return command_step(
       JoinCluster{std::string(member), ram ? broker::NodeKind::ram : broker::NodeKind::disc, accepts_loss(arguments)});
 }
@@ -32,21 +32,21 @@ RequestStep change_kind(const JsonMap& arguments, const AdminContext&) {
 }
 
 // A node with a stopped broker has an outdated catalog, so only the controller checks the member.
-RequestStep forget(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep forget(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view member = text_of(arguments, "member");
   const bool offline = flag_of(arguments, "offline");
-  if (facts.app_running && offline) return AdminResult(admin_error(AdminErrorKind::online_node_offline_flag));
-  if (!facts.app_running && !offline) return AdminResult(admin_error(AdminErrorKind::offline_node_no_offline_flag));
-  if (facts.app_running) {
-    const broker::NodeDefinition* node = facts.catalog.find_node(member);
+  if (context.app_running && offline) return AdminResult(admin_error(AdminErrorKind::online_node_offline_flag));
+  if (!context.app_running && !offline) return AdminResult(admin_error(AdminErrorKind::offline_node_no_offline_flag));
+  if (context.app_running) {
+    const broker::NodeDefinition* node = context.catalog.find_node(member);
     if (node == nullptr) return AdminResult(admin_error(AdminErrorKind::not_a_cluster_node));
-    if (member == facts.node) return AdminResult(admin_error(AdminErrorKind::still_running, member));
+    if (member == context.node) return AdminResult(admin_error(AdminErrorKind::still_running, member));
   }
   return command_step(ForgetNode{std::string(member), offline, accepts_loss(arguments)});
 }
 
-RequestStep force_boot(const JsonMap&, const AdminContext& facts) {
-  if (facts.app_running && facts.condition.no_majority.empty())
+RequestStep force_boot(const JsonMap&, const AdminContext& context) {
+  if (context.app_running && context.condition.no_majority.empty())
     return AdminResult(admin_error(AdminErrorKind::app_must_stop));
   return command_step(ForceBoot{});
 }

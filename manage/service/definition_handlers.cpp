@@ -31,8 +31,8 @@ RequestStep propose_clear(const broker::Parameters& parameters, broker::ClearPar
   return propose(std::move(parameter));
 }
 
-RequestStep set_parameter(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto failure = unknown_vhost(arguments, facts)) return AdminResult(std::move(*failure));
+RequestStep set_parameter(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   const std::string component = text_in(arguments, "component");
   if (std::ranges::find(kComponents, component) == std::end(kComponents))
     return AdminResult(admin_error(broker::validation_failed(fmt::format("component {} not found", component))));
@@ -40,17 +40,17 @@ RequestStep set_parameter(const JsonMap& arguments, const AdminContext& facts) {
                            text_of(arguments, "value"));
 }
 
-RequestStep clear_parameter(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto failure = unknown_vhost(arguments, facts)) return AdminResult(std::move(*failure));
+RequestStep clear_parameter(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   const std::string vhost = vhost_in(arguments);
-  return propose_clear(facts.catalog.parameters(facts.catalog.find_vhost(vhost)->id),
+  return propose_clear(context.catalog.parameters(context.catalog.find_vhost(vhost)->id),
                        {vhost, text_in(arguments, "component"), text_in(arguments, "name")});
 }
 
-RequestStep list_parameters(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto failure = unknown_vhost(arguments, facts)) return AdminResult(std::move(*failure));
-  return AdminResult(rows_of_vhosts(arguments, facts, [&facts](std::string_view vhost) {
-    return parameter_rows(facts.catalog, facts.catalog.find_vhost(vhost)->id);
+RequestStep list_parameters(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
+  return AdminResult(rows_of_vhosts(arguments, context, [&context](std::string_view vhost) {
+    return parameter_rows(context.catalog, context.catalog.find_vhost(vhost)->id);
   }));
 }
 
@@ -58,12 +58,12 @@ RequestStep set_global_parameter(const JsonMap& arguments, const AdminContext&) 
   return propose_parameter({{}, {}, text_in(arguments, "name"), {}}, text_of(arguments, "value"));
 }
 
-RequestStep clear_global_parameter(const JsonMap& arguments, const AdminContext& facts) {
-  return propose_clear(facts.catalog.parameters(VhostId()), {{}, {}, text_in(arguments, "name")});
+RequestStep clear_global_parameter(const JsonMap& arguments, const AdminContext& context) {
+  return propose_clear(context.catalog.parameters(VhostId()), {{}, {}, text_in(arguments, "name")});
 }
 
-RequestStep list_global_parameters(const JsonMap&, const AdminContext& facts) {
-  return AdminResult(parameter_rows(facts.catalog, VhostId()));
+RequestStep list_global_parameters(const JsonMap&, const AdminContext& context) {
+  return AdminResult(parameter_rows(context.catalog, VhostId()));
 }
 
 std::optional<AdminError> check_format(const JsonMap& arguments) {
@@ -72,18 +72,18 @@ std::optional<AdminError> check_format(const JsonMap& arguments) {
   return AdminError{fmt::format("definitions have the format json, not {}", format), kUsage, "bad_argument", {}};
 }
 
-RequestStep run_export(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep run_export(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = check_format(arguments)) return AdminResult(std::move(*failure));
   const std::string_view name = text_of(arguments, "vhost");
-  if (!name.empty() && facts.catalog.find_vhost(name) == nullptr) return AdminResult(no_such_vhost(name));
-  return TextStep{export_source(facts.catalog, std::string(name))};
+  if (!name.empty() && context.catalog.find_vhost(name) == nullptr) return AdminResult(no_such_vhost(name));
+  return TextStep{export_source(context.catalog, std::string(name))};
 }
 
-RequestStep run_import(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep run_import(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = check_format(arguments)) return AdminResult(std::move(*failure));
   const std::string_view vhost = text_of(arguments, "vhost");
-  if (!vhost.empty() && facts.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
-  return NodeCommandStep{ImportFile{text_in(arguments, "definitions"), std::string(vhost), facts.salt}};
+  if (!vhost.empty() && context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
+  return NodeCommandStep{ImportFile{text_in(arguments, "definitions"), std::string(vhost), context.salt}};
 }
 
 constexpr Handler kDefinitionHandlers[] = {

@@ -54,27 +54,27 @@ RequestStep set_log_level(const JsonMap& arguments, const AdminContext&) {
 
 // ---- features ----
 
-RequestStep list_feature_flags(const JsonMap& arguments, const AdminContext& facts) {
-  return AdminResult(feature_flag_rows(columns_in(arguments), facts.cluster_status()));
+RequestStep list_feature_flags(const JsonMap& arguments, const AdminContext& context) {
+  return AdminResult(feature_flag_rows(columns_in(arguments), context.cluster_status()));
 }
 
-RequestStep enable_feature_flag(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep enable_feature_flag(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view name = text_of(arguments, "name");
   for (const Feature& feature : kFeatures)
     if (name == "all" || name == feature.name)
-      if (auto error = check_supported(feature, facts.cluster_status())) return AdminResult(*std::move(error));
+      if (auto error = check_supported(feature, context.cluster_status())) return AdminResult(*std::move(error));
   if (name == "all" || is_feature_flag(name)) return AdminResult(JsonValue());
   return AdminResult(AdminError{
       fmt::format("The feature flag '{}' is not supported by this node", name), kUnavailable, "unsupported", {}});
 }
 
-RequestStep list_deprecated_features(const JsonMap& arguments, const AdminContext& facts) {
-  return AdminResult(deprecated_feature_rows(facts.catalog, flag_of(arguments, "used"), columns_in(arguments)));
+RequestStep list_deprecated_features(const JsonMap& arguments, const AdminContext& context) {
+  return AdminResult(deprecated_feature_rows(context.catalog, flag_of(arguments, "used"), columns_in(arguments)));
 }
 
 // The node creates the folder with its own rights, which users of the HTTP API do not have.
-RequestStep backup(const JsonMap& arguments, const AdminContext& facts) {
-  if (!facts.user.empty())
+RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
+  if (!context.user.empty())
     return AdminResult(
         AdminError{"backups are made on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
   const std::string folder = text_in(arguments, "directory");
@@ -85,19 +85,19 @@ RequestStep backup(const JsonMap& arguments, const AdminContext& facts) {
 // ---- queues ----
 
 // Queues of running nodes that are missing among the rows.
-RequestStep unresponsive_queues(const Rows& rows, const JsonMap& arguments, const AdminContext& facts) {
+RequestStep unresponsive_queues(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
   std::set<std::pair<std::string_view, std::string_view>> responsive;
   for (const Row& row : rows) responsive.emplace(text_of(row.cells, "vhost"), text_of(row.cells, "name"));
   const ShardQuery query{QueryKind::queues, vhost_in(arguments), columns_in(arguments)};
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(query.vhost);
-  const broker::NodeDefinition* self = facts.catalog.find_node(facts.node);
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(query.vhost);
+  const broker::NodeDefinition* self = context.catalog.find_node(context.node);
   JsonList missing;
   if (vhost == nullptr) return AdminResult(std::move(missing));
-  facts.catalog.for_each_queue(vhost->id, [&](const broker::QueueDefinition& queue) {
+  context.catalog.for_each_queue(vhost->id, [&](const broker::QueueDefinition& queue) {
     const bool is_local = self != nullptr && queue.owner == self->id;
-    if (!facts.catalog.node_running(queue.owner) || (flag_of(arguments, "local") && !is_local)) return;
+    if (!context.catalog.node_running(queue.owner) || (flag_of(arguments, "local") && !is_local)) return;
     if (!responsive.contains({vhost->name, queue.name}))
-      missing.emplace_back(queue_row(query, {facts.catalog, queue, nullptr}).cells);
+      missing.emplace_back(queue_row(query, {context.catalog, queue, nullptr}).cells);
   });
   return AdminResult(std::move(missing));
 }
@@ -110,8 +110,8 @@ RequestStep list_unresponsive_queues(const JsonMap& arguments, const AdminContex
   return step;
 }
 
-RequestStep post_upgrade(const JsonMap&, const AdminContext& facts) {
-  return rebalance(JsonMap{{"type", "all"}}, facts);
+RequestStep post_upgrade(const JsonMap&, const AdminContext& context) {
+  return rebalance(JsonMap{{"type", "all"}}, context);
 }
 
 // Adds the counters of the node's shards.
@@ -131,7 +131,7 @@ RequestStep add_attempts(const Rows& rows, const JsonMap& arguments, const Admin
 
 constexpr Handler kDiagnosticHandlers[] = {
     {"list_node_auth_attempt_stats",
-     [](const JsonMap&, const AdminContext& facts) { return auth_attempts_step(facts.node); }},
+     [](const JsonMap&, const AdminContext& context) { return auth_attempts_step(context.node); }},
     {"log_tail", log_tail},
     {"rotate_logs", [](const JsonMap&, const AdminContext&) { return process_step(RotateLogs{}); }},
     {"set_log_level", set_log_level},

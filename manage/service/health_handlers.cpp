@@ -10,10 +10,10 @@ namespace warren::manage {
 namespace {
 
 // The alarms of all nodes, or only of the responding one.
-JsonList alarms_in(const ClusterStatus& facts, bool local) {
+JsonList alarms_in(const ClusterStatus& status, bool local) {
   JsonList alarms;
-  for (const MemberStatus& member : facts.members)
-    if (!local || member.name == facts.node)
+  for (const MemberStatus& member : status.members)
+    if (!local || member.name == status.node)
       for (const std::string& resource : member.alarms)
         alarms.emplace_back(JsonMap{{"node", member.name}, {"resource", resource}});
   return alarms;
@@ -28,13 +28,13 @@ std::string lines(const JsonList& alarms) {
   return text;
 }
 
-std::string no_alarms(const ClusterStatus& facts) {
-  return fmt::format("Node {} reported no alarms, local or clusterwide", facts.node);
+std::string no_alarms(const ClusterStatus& status) {
+  return fmt::format("Node {} reported no alarms, local or clusterwide", status.node);
 }
 
-AdminResult list_alarms(const ClusterStatus& facts, const JsonMap&) {
-  const JsonList alarms = alarms_in(facts, false);
-  return JsonValue(alarms.empty() ? no_alarms(facts) : lines(alarms));
+AdminResult list_alarms(const ClusterStatus& status, const JsonMap&) {
+  const JsonList alarms = alarms_in(status, false);
+  return JsonValue(alarms.empty() ? no_alarms(status) : lines(alarms));
 }
 
 AdminResult check(JsonList alarms, std::string when_none, std::string_view place) {
@@ -45,15 +45,15 @@ AdminResult check(JsonList alarms, std::string when_none, std::string_view place
       JsonMap{{"reason", fmt::format("There are alarms in effect {}", place)}, {"alarms", std::move(alarms)}}};
 }
 
-AdminResult check_alarms(const ClusterStatus& facts, const JsonMap&) {
-  return check(alarms_in(facts, false), no_alarms(facts), "in the cluster");
+AdminResult check_alarms(const ClusterStatus& status, const JsonMap&) {
+  return check(alarms_in(status, false), no_alarms(status), "in the cluster");
 }
 
-AdminResult check_local_alarms(const ClusterStatus& facts, const JsonMap&) {
-  return check(alarms_in(facts, true), fmt::format("Node {} reported no local alarms", facts.node), "on the node");
+AdminResult check_local_alarms(const ClusterStatus& status, const JsonMap&) {
+  return check(alarms_in(status, true), fmt::format("Node {} reported no local alarms", status.node), "on the node");
 }
 
-using Read = AdminResult (*)(const ClusterStatus& facts, const JsonMap& arguments);
+using Read = AdminResult (*)(const ClusterStatus& status, const JsonMap& arguments);
 
 template <Read kRead>
 RequestStep cluster_status_step(const JsonMap& arguments, const AdminContext&) {
@@ -67,15 +67,15 @@ std::string plain_text(const JsonValue& value) {
   return text == nullptr ? to_json(value) : std::string(*text);
 }
 
-const std::vector<Listener>& own_listeners(const ClusterStatus& facts) {
+const std::vector<Listener>& own_listeners(const ClusterStatus& status) {
   static const std::vector<Listener> kNone;
-  const auto self = std::ranges::find(facts.members, facts.node, &MemberStatus::name);
-  return self == facts.members.end() ? kNone : self->listeners;
+  const auto self = std::ranges::find(status.members, status.node, &MemberStatus::name);
+  return self == status.members.end() ? kNone : self->listeners;
 }
 
-AdminResult list_listeners(const ClusterStatus& facts, const JsonMap&) {
+AdminResult list_listeners(const ClusterStatus& status, const JsonMap&) {
   std::string text;
-  for (const Listener& one : own_listeners(facts))
+  for (const Listener& one : own_listeners(status))
     text += fmt::format("{}Interface: {}, port: {}, protocol: {}, purpose: {}", text.empty() ? "" : "\n", one.interface,
                         one.port, one.protocol, one.purpose);
   return JsonValue(std::move(text));
@@ -83,34 +83,34 @@ AdminResult list_listeners(const ClusterStatus& facts, const JsonMap&) {
 
 // `wanted`: the requested port or protocol; `value_of`: returns that of a listener.
 template <class ValueOf>
-AdminResult check_listener(const ClusterStatus& facts, std::string_view kind, const JsonValue& wanted,
+AdminResult check_listener(const ClusterStatus& status, std::string_view kind, const JsonValue& wanted,
                            const ValueOf& value_of) {
   const std::string wanted_text = plain_text(wanted);
   std::string found_text;
   JsonList found;
-  for (const Listener& one : own_listeners(facts)) {
+  for (const Listener& one : own_listeners(status)) {
     JsonValue value(value_of(one));
     if (value == wanted)
-      return JsonValue(fmt::format("A listener for {} {} is running on node {}.", kind, wanted_text, facts.node));
+      return JsonValue(fmt::format("A listener for {} {} is running on node {}.", kind, wanted_text, status.node));
     (found_text += found_text.empty() ? "" : ", ") += plain_text(value);
     if (std::ranges::find(found, value) == found.end()) found.push_back(std::move(value));
   }
   const std::string_view others = kind == "port" ? "that use the following ports" : "for the following protocols";
   return AdminError{fmt::format("No listener for {} {} is active on node {}. Found listeners {}: {}", kind, wanted_text,
-                                facts.node, others, found_text),
+                                status.node, others, found_text),
                     kUnavailable, "no_listener",
                     JsonMap{{"reason", "No active listener"},
                             {"missing", wanted},
                             {kind == "port" ? "ports" : "protocols", std::move(found)}}};
 }
 
-AdminResult check_port_listener(const ClusterStatus& facts, const JsonMap& arguments) {
+AdminResult check_port_listener(const ClusterStatus& status, const JsonMap& arguments) {
   const std::string_view text = text_of(arguments, "port");
   std::uint16_t port = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
   if (text.empty() || error != std::errc() || end != text.data() + text.size())
     return invalid_argument(fmt::format("'{}' is not a port", text));
-  return check_listener(facts, "port", port, [](const Listener& one) { return one.port; });
+  return check_listener(status, "port", port, [](const Listener& one) { return one.port; });
 }
 
 // Other names of RabbitMQ for the protocols of listeners.
@@ -119,41 +119,43 @@ std::string_view protocol_named(std::string_view name) {
   return name == "amqps" ? "amqp/ssl" : name;
 }
 
-AdminResult check_protocol_listener(const ClusterStatus& facts, const JsonMap& arguments) {
-  return check_listener(facts, "protocol", JsonValue(protocol_named(text_of(arguments, "protocol"))),
+AdminResult check_protocol_listener(const ClusterStatus& status, const JsonMap& arguments) {
+  return check_listener(status, "protocol", JsonValue(protocol_named(text_of(arguments, "protocol"))),
                         [](const Listener& one) { return std::string_view(one.protocol); });
 }
 
 // ---- the broker ----
 
-std::string broker_state(const AdminContext& facts) {
-  const std::string_view state = facts.app_running ? "fully booted and running"
-                                                   : "not running or has not fully booted yet (check with is_running)";
-  const NodeCondition& condition = facts.condition;
-  std::string text = fmt::format("RabbitMQ on node {} is {}", facts.node, state);
+std::string broker_state(const AdminContext& context) {
+  const std::string_view state = context.app_running
+                                     ? "fully booted and running"
+                                     : "not running or has not fully booted yet (check with is_running)";
+  const NodeCondition& condition = context.condition;
+  std::string text = fmt::format("RabbitMQ on node {} is {}", context.node, state);
   if (!condition.waits_for.empty()) text += fmt::format("\nIt waits for {}", condition.waits_for);
-  if (facts.app_running && !condition.no_majority.empty())
+  if (context.app_running && !condition.no_majority.empty())
     text += fmt::format("\nIt reaches no majority of its cluster: {}", condition.no_majority);
   return text;
 }
 
-RequestStep check_majority(const JsonMap&, const AdminContext& facts) {
-  if (facts.condition.no_majority.empty())
-    return AdminResult(JsonValue(fmt::format("Node {} reaches a majority of its cluster", facts.node)));
-  return AdminResult(
-      AdminError{fmt::format("Node {} reaches no majority of its cluster: {}", facts.node, facts.condition.no_majority),
-                 kUnavailable,
-                 "no_majority",
-                 {}});
+RequestStep check_majority(const JsonMap&, const AdminContext& context) {
+  if (context.condition.no_majority.empty())
+    return AdminResult(JsonValue(fmt::format("Node {} reaches a majority of its cluster", context.node)));
+  return AdminResult(AdminError{
+      fmt::format("Node {} reaches no majority of its cluster: {}", context.node, context.condition.no_majority),
+      kUnavailable,
+      "no_majority",
+      {}});
 }
 
-RequestStep check_running(const JsonMap&, const AdminContext& facts) {
-  if (facts.app_running && facts.condition.no_majority.empty()) return AdminResult(JsonValue(broker_state(facts)));
-  return AdminResult(AdminError{broker_state(facts), kUnavailable, "app_not_running", {}});
+RequestStep check_running(const JsonMap&, const AdminContext& context) {
+  if (context.app_running && context.condition.no_majority.empty())
+    return AdminResult(JsonValue(broker_state(context)));
+  return AdminResult(AdminError{broker_state(context), kUnavailable, "app_not_running", {}});
 }
 
-RequestStep is_running(const JsonMap&, const AdminContext& facts) {
-  return AdminResult(JsonValue(broker_state(facts)));
+RequestStep is_running(const JsonMap&, const AdminContext& context) {
+  return AdminResult(JsonValue(broker_state(context)));
 }
 
 // ---- limits ----

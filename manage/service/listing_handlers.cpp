@@ -14,8 +14,8 @@
 namespace warren::manage {
 namespace {
 
-bool has_tag(const AdminContext& facts, std::string_view tag) {
-  const broker::UserDefinition* user = facts.catalog.find_user(facts.user);
+bool has_tag(const AdminContext& context, std::string_view tag) {
+  const broker::UserDefinition* user = context.catalog.find_user(context.user);
   return user != nullptr && std::ranges::find(user->tags, tag) != user->tags.end();
 }
 
@@ -24,27 +24,27 @@ std::string queried_vhost(const JsonMap& arguments) {
   return flag_of(arguments, "global") ? std::string() : vhost_in(arguments);
 }
 
-RequestStep list_queues(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep list_queues(const JsonMap& arguments, const AdminContext& context) {
   ShardQuery query{QueryKind::queues, queried_vhost(arguments), columns_in(arguments)};
-  if (!query.vhost.empty() && facts.catalog.find_vhost(query.vhost) == nullptr) return AdminResult(JsonList{});
+  if (!query.vhost.empty() && context.catalog.find_vhost(query.vhost) == nullptr) return AdminResult(JsonList{});
   const bool local = flag_of(arguments, "local");
   const bool online = flag_of(arguments, "online");
   const bool offline = flag_of(arguments, "offline");
   if (!offline || online) return ShardQueryStep{std::move(query), local, !local && online == offline};
   JsonList rows;
-  for (Row& row : down_queues(query, facts)) rows.emplace_back(std::move(row.cells));
+  for (Row& row : down_queues(query, context)) rows.emplace_back(std::move(row.cells));
   return AdminResult(std::move(rows));
 }
 
-RequestStep list_exchanges(const JsonMap& arguments, const AdminContext& facts) {
-  return AdminResult(rows_of_vhosts(arguments, facts, [&, columns = columns_in(arguments)](std::string_view vhost) {
-    return exchange_rows(facts.catalog, vhost, columns);
+RequestStep list_exchanges(const JsonMap& arguments, const AdminContext& context) {
+  return AdminResult(rows_of_vhosts(arguments, context, [&, columns = columns_in(arguments)](std::string_view vhost) {
+    return exchange_rows(context.catalog, vhost, columns);
   }));
 }
 
-RequestStep list_bindings(const JsonMap& arguments, const AdminContext& facts) {
-  return AdminResult(rows_of_vhosts(arguments, facts, [&, columns = columns_in(arguments)](std::string_view vhost) {
-    return binding_rows(facts.catalog, vhost, columns);
+RequestStep list_bindings(const JsonMap& arguments, const AdminContext& context) {
+  return AdminResult(rows_of_vhosts(arguments, context, [&, columns = columns_in(arguments)](std::string_view vhost) {
+    return binding_rows(context.catalog, vhost, columns);
   }));
 }
 
@@ -56,9 +56,9 @@ RequestStep list_channels(const JsonMap& arguments, const AdminContext&) {
   return ShardQueryStep{{QueryKind::channels, {}, columns_in(arguments)}};
 }
 
-RequestStep list_consumers(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep list_consumers(const JsonMap& arguments, const AdminContext& context) {
   ShardQuery query{QueryKind::consumers, queried_vhost(arguments), columns_in(arguments)};
-  if (!query.vhost.empty() && facts.catalog.find_vhost(query.vhost) == nullptr) return AdminResult(JsonList{});
+  if (!query.vhost.empty() && context.catalog.find_vhost(query.vhost) == nullptr) return AdminResult(JsonList{});
   return consumers_step(std::move(query));
 }
 
@@ -78,12 +78,12 @@ RequestStep why_not_closed(const Rows& found, const JsonMap&, const AdminContext
   return AdminResult(AdminError{"User not authorised to access object", kUnavailable, "not_authorised", {}});
 }
 
-RequestStep close_connection(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep close_connection(const JsonMap& arguments, const AdminContext& context) {
   // A query without a name matches all connections.
-  if (text_of(arguments, "name").empty()) return why_not_closed({}, arguments, facts);
-  const bool is_admin = facts.user.empty() || has_tag(facts, "administrator");
+  if (text_of(arguments, "name").empty()) return why_not_closed({}, arguments, context);
+  const bool is_admin = context.user.empty() || has_tag(context, "administrator");
   ShardQueryStep step =
-      closing_step({}, text_in(arguments, "name"), is_admin ? "" : std::string(facts.user), arguments);
+      closing_step({}, text_in(arguments, "name"), is_admin ? "" : std::string(context.user), arguments);
   step.arguments = arguments;
   step.next_step = [](const Rows& closed, const JsonMap& wanted, const AdminContext& now) -> RequestStep {
     if (!closed.empty()) return AdminResult(JsonValue());
@@ -105,8 +105,8 @@ RequestStep close_all_connections(const JsonMap& arguments, const AdminContext&)
   return step;
 }
 
-RequestStep close_all_user_connections(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto unknown = unknown_user(arguments, facts)) return AdminResult(std::move(*unknown));
+RequestStep close_all_user_connections(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_user(arguments, context)) return AdminResult(std::move(*unknown));
   ShardQueryStep step = closing_step({}, {}, text_in(arguments, "username"), arguments);
   step.next_step = report_closed;
   return step;
@@ -141,7 +141,7 @@ RequestStep mark_active(const Rows& rows, const JsonMap& arguments, const AdminC
   return consumer_list(std::move(consumers), arguments);
 }
 
-RequestStep ask_queues(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
+RequestStep query_queues(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
   ShardQueryStep step{{QueryKind::queues, {}, {std::string(kActiveConsumer)}}};
   JsonList consumers;
   JsonList keys;
@@ -183,17 +183,17 @@ ShardQueryStep consumers_step(ShardQuery query, std::optional<JsonMap> object) {
   query.columns.emplace_back(kSingleActiveQueue);
   ShardQueryStep step{std::move(query)};
   if (object) step.arguments["object"] = *std::move(object);
-  step.next_step = ask_queues;
+  step.next_step = query_queues;
   return step;
 }
 
-Rows down_queues(const ShardQuery& query, const AdminContext& facts) {
-  const broker::Catalog& catalog = facts.catalog;
+Rows down_queues(const ShardQuery& query, const AdminContext& context) {
+  const broker::Catalog& catalog = context.catalog;
   Rows rows;
   const auto add = [&](const broker::QueueDefinition& queue) {
     const bool down = !catalog.node_running(queue.owner);
     const bool unreachable =
-        std::ranges::find(facts.condition.unreachable, queue.owner) != facts.condition.unreachable.end();
+        std::ranges::find(context.condition.unreachable, queue.owner) != context.condition.unreachable.end();
     const QueueListing listing{catalog, queue, nullptr, {}, !down};
     if ((down || unreachable) && matches_query(query, listing)) rows.push_back(queue_row(query, listing));
   };

@@ -24,17 +24,17 @@ AdminError failure(std::string sentence, std::string kind, int code = kUnavailab
   return {std::move(sentence), code, std::move(kind), {}};
 }
 
-const QueueDefinition* queue_in(const JsonMap& arguments, const AdminContext& facts) {
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(vhost_in(arguments));
-  return vhost == nullptr ? nullptr : facts.catalog.find_queue(vhost->id, text_of(arguments, "queue"));
+const QueueDefinition* queue_in(const JsonMap& arguments, const AdminContext& context) {
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
+  return vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(arguments, "queue"));
 }
 
 // Returns an error if the named queue does not exist or is not mirrored.
-std::optional<AdminError> check_mirrored_queue(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto unknown = unknown_vhost(arguments, facts)) return unknown;
-  const QueueDefinition* queue = queue_in(arguments, facts);
+std::optional<AdminError> check_mirrored_queue(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return unknown;
+  const QueueDefinition* queue = queue_in(arguments, context);
   if (queue == nullptr) return failure("not_found", "not_found");
-  if (!facts.catalog.has_mirror_policy(queue->ref.id)) return failure("not_mirrored", "not_mirrored");
+  if (!context.catalog.has_mirror_policy(queue->ref.id)) return failure("not_mirrored", "not_mirrored");
   return std::nullopt;
 }
 
@@ -42,29 +42,29 @@ bool all_in_sync(const QueueDefinition& queue) { return queue.in_sync.size() == 
 
 // ---- synchronisation ----
 
-RequestStep sync_queue(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto error = check_mirrored_queue(arguments, facts)) return AdminResult(std::move(*error));
-  const QueueDefinition& queue = *queue_in(arguments, facts);
-  if (!facts.catalog.node_running(queue.owner))
+RequestStep sync_queue(const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
+  const QueueDefinition& queue = *queue_in(arguments, context);
+  if (!context.catalog.node_running(queue.owner))
     return AdminResult(
-        failure(fmt::format("the node that owns {} is down", phrase(queue, facts.catalog)), "queue_down"));
+        failure(fmt::format("the node that owns {} is down", phrase(queue, context.catalog)), "queue_down"));
   if (all_in_sync(queue)) return AdminResult(JsonValue());
   return propose(broker::SyncMirrors{queue.ref.id, true});
 }
 
-RequestStep cancel_sync_queue(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto error = check_mirrored_queue(arguments, facts)) return AdminResult(std::move(*error));
-  const QueueDefinition& queue = *queue_in(arguments, facts);
+RequestStep cancel_sync_queue(const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
+  const QueueDefinition& queue = *queue_in(arguments, context);
   if (!queue.syncing) return AdminResult(JsonValue("not_syncing"));
   return propose(broker::SyncMirrors{queue.ref.id, false});
 }
 
-RequestStep sync_state(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto error = check_mirrored_queue(arguments, facts)) return AdminResult(std::move(*error));
-  const QueueDefinition& queue = *queue_in(arguments, facts);
+RequestStep sync_state(const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
+  const QueueDefinition& queue = *queue_in(arguments, context);
   JsonMap row;
   row["name"] = queue.name;
-  row["node"] = node_name(facts.catalog, queue.owner);
+  row["node"] = node_name(context.catalog, queue.owner);
   row["mirrors"] = queue.mirrors.size();
   row["synchronised"] = queue.in_sync.size();
   row["syncing"] = queue.syncing;
@@ -87,25 +87,25 @@ std::optional<int> verify_timeout_ms(const JsonMap& arguments) {
   return seconds * kMillisecondsPerSecond;
 }
 
-RequestStep on_verified(const Rows& rows, const JsonMap& arguments, const AdminContext& facts) {
-  if (auto unknown = unknown_vhost(arguments, facts)) return AdminResult(std::move(*unknown));
-  const QueueDefinition* queue = queue_in(arguments, facts);
+RequestStep on_verified(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
+  const QueueDefinition* queue = queue_in(arguments, context);
   if (queue == nullptr) return AdminResult(failure("not_found", "not_found"));
   const std::optional<VerifyResult> compared = decode_verify_result(rows);
   if (!compared)
     return AdminResult(failure(fmt::format("node {}, the owner of {}, did not respond or is no longer the owner",
-                                           node_name(facts.catalog, queue->owner), phrase(*queue, facts.catalog)),
+                                           node_name(context.catalog, queue->owner), phrase(*queue, context.catalog)),
                                "not_compared", kTemporary));
-  return describe_verification(*compared, *queue, facts.catalog);
+  return describe_verification(*compared, *queue, context.catalog);
 }
 
-RequestStep verify_queue(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto unknown = unknown_vhost(arguments, facts)) return AdminResult(std::move(*unknown));
-  const QueueDefinition* queue = queue_in(arguments, facts);
+RequestStep verify_queue(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
+  const QueueDefinition* queue = queue_in(arguments, context);
   if (queue == nullptr) return AdminResult(failure("not_found", "not_found"));
-  if (!facts.catalog.node_running(queue->owner))
+  if (!context.catalog.node_running(queue->owner))
     return AdminResult(
-        failure(fmt::format("the node that owns {} is down", phrase(*queue, facts.catalog)), "queue_down"));
+        failure(fmt::format("the node that owns {} is down", phrase(*queue, context.catalog)), "queue_down"));
   const std::optional<int> within_ms = verify_timeout_ms(arguments);
   if (!within_ms)
     return AdminResult(failure(fmt::format("the time limit must be a number of seconds, at most {}",
@@ -116,21 +116,21 @@ RequestStep verify_queue(const JsonMap& arguments, const AdminContext& facts) {
 }
 
 // Fails if the node owns mirrored queues without an in-sync mirror.
-RequestStep check_mirror_sync_critical(const JsonMap&, const AdminContext& facts) {
-  if (facts.catalog.node_count() <= 1)
+RequestStep check_mirror_sync_critical(const JsonMap&, const AdminContext& context) {
+  if (context.catalog.node_count() <= 1)
     return AdminResult(JsonValue(fmt::format(
-        "Node {} seems to be the only one in a single node cluster, the check does not apply", facts.node)));
-  const NodeDefinition* self = facts.catalog.find_node(facts.node);
+        "Node {} seems to be the only one in a single node cluster, the check does not apply", context.node)));
+  const NodeDefinition* self = context.catalog.find_node(context.node);
   std::string lines;
   JsonList queues;
-  facts.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    facts.catalog.for_each_queue(vhost.id, [&](const QueueDefinition& queue) {
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    context.catalog.for_each_queue(vhost.id, [&](const QueueDefinition& queue) {
       if (self == nullptr || queue.owner != self->id || !queue.in_sync.empty()) return;
-      if (!facts.catalog.has_mirror_policy(queue.ref.id)) return;
+      if (!context.catalog.has_mirror_policy(queue.ref.id)) return;
       lines += fmt::format("{}{} would lose its only synchronised replica (master) if node {} is stopped",
-                           lines.empty() ? "" : "\n", phrase(queue, facts.catalog), facts.node);
+                           lines.empty() ? "" : "\n", phrase(queue, context.catalog), context.node);
       queues.emplace_back(JsonMap{{"name", queue.name},
-                                  {"readable_name", phrase(queue, facts.catalog)},
+                                  {"readable_name", phrase(queue, context.catalog)},
                                   {"type", "classic"},
                                   {"virtual_host", vhost.name}});
     });
@@ -141,7 +141,7 @@ RequestStep check_mirror_sync_critical(const JsonMap&, const AdminContext& facts
                    JsonMap{{"reason", "There are classic mirrored queues without online synchronised mirrors"},
                            {"queues", std::move(queues)}}});
   return AdminResult(JsonValue(
-      fmt::format("Node {} reported no classic mirrored queues without online synchronised mirrors", facts.node)));
+      fmt::format("Node {} reported no classic mirrored queues without online synchronised mirrors", context.node)));
 }
 
 // ---- ownership ----
@@ -156,32 +156,32 @@ std::optional<bool> transfer_outcome(const Rows& rows, QueueId queue) {
 }
 
 // The owner was asked to transfer the queue. If it did not respond, the controller changes the owner.
-RequestStep on_transferred(const Rows& rows, const JsonMap& arguments, const AdminContext& facts) {
-  if (auto error = check_mirrored_queue(arguments, facts)) return AdminResult(std::move(*error));
-  const QueueDefinition& queue = *queue_in(arguments, facts);
-  const NodeDefinition* node = facts.catalog.find_node(text_of(arguments, "member"));
+RequestStep on_transferred(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
+  const QueueDefinition& queue = *queue_in(arguments, context);
+  const NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
   if (node == nullptr) return AdminResult(admin_error(AdminErrorKind::not_a_cluster_node));
-  std::string done = fmt::format("{} is owned by node {} now", phrase(queue, facts.catalog), node->name);
+  std::string done = fmt::format("{} is owned by node {} now", phrase(queue, context.catalog), node->name);
   const std::optional<bool> moved = transfer_outcome(rows, queue.ref.id);
   if (moved == true) return AdminResult(JsonValue(std::move(done)));
   if (moved == false)
     return AdminResult(failure(fmt::format("the transfer of {} timed out; node {} still owns it",
-                                           phrase(queue, facts.catalog), node_name(facts.catalog, queue.owner)),
+                                           phrase(queue, context.catalog), node_name(context.catalog, queue.owner)),
                                "not_moved", kTemporary));
   return propose(broker::TransferOwner{queue.ref.id, queue.ref.epoch, node->id}, JsonValue(done));
 }
 
-RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto error = check_mirrored_queue(arguments, facts)) return AdminResult(std::move(*error));
-  const QueueDefinition& queue = *queue_in(arguments, facts);
-  const NodeDefinition* node = facts.catalog.find_node(text_of(arguments, "member"));
+RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
+  const QueueDefinition& queue = *queue_in(arguments, context);
+  const NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
   if (node == nullptr) return AdminResult(admin_error(AdminErrorKind::not_a_cluster_node));
   if (queue.owner == node->id)
     return AdminResult(
-        JsonValue(fmt::format("{} is owned by node {} already", phrase(queue, facts.catalog), node->name)));
+        JsonValue(fmt::format("{} is owned by node {} already", phrase(queue, context.catalog), node->name)));
   if (!contains(queue.in_sync, node->id))
     return AdminResult(
-        failure(fmt::format("node {} has no in-sync mirror of {}", node->name, phrase(queue, facts.catalog)),
+        failure(fmt::format("node {} has no in-sync mirror of {}", node->name, phrase(queue, context.catalog)),
                 "not_synchronised"));
   if (node->draining)
     return AdminResult(failure(fmt::format("node {} is in maintenance mode", node->name), "draining"));

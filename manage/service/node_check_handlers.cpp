@@ -33,13 +33,13 @@ JsonList dates_before(const std::vector<CertificateExpiry>& expiries, std::int64
 }
 
 // The listeners with a certificate that expires before `end_s`.
-JsonList expiring_listeners(const ProcessStatus& facts, std::int64_t end_s) {
+JsonList expiring_listeners(const ProcessStatus& status, std::int64_t end_s) {
   JsonList expiring;
-  for (const ListenerCertificates& one : facts.certificates) {
+  for (const ListenerCertificates& one : status.certificates) {
     JsonList own = dates_before(one.certificate_expiries, end_s);
     JsonList trusted = dates_before(one.ca_expiries, end_s);
     if (own.empty() && trusted.empty()) continue;
-    expiring.emplace_back(JsonMap{{"node", facts.node},
+    expiring.emplace_back(JsonMap{{"node", status.node},
                                   {"protocol", one.listener.protocol},
                                   {"interface", one.listener.interface},
                                   {"port", one.listener.port},
@@ -64,11 +64,11 @@ std::string describe_expiring(const JsonList& listeners) {
   return text;
 }
 
-AdminResult find_expiring(const ProcessStatus& facts, const JsonMap& arguments) {
+AdminResult find_expiring(const ProcessStatus& status, const JsonMap& arguments) {
   const std::int64_t within = integer_of(arguments, "within").value_or(0);
   const std::string_view unit = text_of(arguments, "unit");
   const auto* known = std::ranges::find(kTimeUnits, unit, &TimeUnit::name);
-  JsonList expiring = expiring_listeners(facts, facts.time_s + within * known->seconds);
+  JsonList expiring = expiring_listeners(status, status.time_s + within * known->seconds);
   if (expiring.empty())
     return JsonValue(fmt::format("No certificates are expiring within {} {}.", within,
                                  within == 1 ? unit.substr(0, unit.size() - 1) : unit));
@@ -101,8 +101,8 @@ RequestStep check_certificates(const JsonMap& arguments, const AdminContext&) {
 
 RequestStep list_certificates(const JsonMap&, const AdminContext&) {
   NodeCommandStep step{GetProcessStatus{}};
-  step.select_process_result = [](const ProcessStatus& facts, const JsonMap&) -> AdminResult {
-    const JsonList all = expiring_listeners(facts, std::numeric_limits<std::int64_t>::max());
+  step.select_process_result = [](const ProcessStatus& status, const JsonMap&) -> AdminResult {
+    const JsonList all = expiring_listeners(status, std::numeric_limits<std::int64_t>::max());
     return JsonValue(all.empty() ? "No listener uses TLS." : describe_expiring(all));
   };
   return step;
@@ -111,45 +111,46 @@ RequestStep list_certificates(const JsonMap&, const AdminContext&) {
 // ---- definitions ----
 
 // The broker runs only when it has the catalog.
-RequestStep check_catalog(const JsonMap&, const AdminContext& facts) {
-  return AdminResult(JsonValue(fmt::format("Metadata store on node {} has completed its initialization", facts.node)));
+RequestStep check_catalog(const JsonMap&, const AdminContext& context) {
+  return AdminResult(
+      JsonValue(fmt::format("Metadata store on node {} has completed its initialization", context.node)));
 }
 
-RequestStep check_catalog_has_data(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep check_catalog_has_data(const JsonMap& arguments, const AdminContext& context) {
   bool has_vhost = false;
-  facts.catalog.for_each_vhost([&](const broker::VhostDefinition&) { has_vhost = true; });
-  if (has_vhost) return check_catalog(arguments, facts);
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition&) { has_vhost = true; });
+  if (has_vhost) return check_catalog(arguments, context);
   return AdminResult(AdminError{"the cluster has no virtual host", kUnavailable, "check_failed", {}});
 }
 
-RequestStep check_deprecated_features(const JsonMap&, const AdminContext& facts) {
+RequestStep check_deprecated_features(const JsonMap&, const AdminContext& context) {
   std::string used;
-  for (const JsonValue& row : deprecated_feature_rows(facts.catalog, true, {"name"}))
+  for (const JsonValue& row : deprecated_feature_rows(context.catalog, true, {"name"}))
     (used += '\n') += text_of(row.as_object(), "name");
   if (used.empty()) return AdminResult(JsonValue("Cluster reported no deprecated features in use"));
   return AdminResult(AdminError{"Deprecated features in use:" + used, kUnavailable, "check_failed", {}});
 }
 
 // A vhost has no processes that could fail on their own.
-RequestStep check_virtual_hosts(const JsonMap&, const AdminContext& facts) {
-  return AdminResult(JsonValue(fmt::format("Node {} reported all vhosts as running", facts.node)));
+RequestStep check_virtual_hosts(const JsonMap&, const AdminContext& context) {
+  return AdminResult(JsonValue(fmt::format("Node {} reported all vhosts as running", context.node)));
 }
 
 // Quorum queues cannot be declared, so no node is critical for one.
-RequestStep check_quorum_critical(const JsonMap&, const AdminContext& facts) {
-  if (facts.catalog.node_count() <= 1)
+RequestStep check_quorum_critical(const JsonMap&, const AdminContext& context) {
+  if (context.catalog.node_count() <= 1)
     return AdminResult(JsonValue(fmt::format(
-        "Node {} seems to be the only one in a single node cluster, the check does not apply", facts.node)));
-  return AdminResult(JsonValue(fmt::format("Node {} reported no quorum queues with minimum quorum", facts.node)));
+        "Node {} seems to be the only one in a single node cluster, the check does not apply", context.node)));
+  return AdminResult(JsonValue(fmt::format("Node {} reported no quorum queues with minimum quorum", context.node)));
 }
 
 // ---- the older check of all ----
 
-AdminResult check_member(const ClusterStatus& facts, const JsonMap& arguments) {
+AdminResult check_member(const ClusterStatus& status, const JsonMap& arguments) {
   const std::string_view named = text_of(arguments, "member");
-  const std::string_view name = named.empty() ? facts.node : named;
-  const auto member = std::ranges::find(facts.members, name, &MemberStatus::name);
-  if (member == facts.members.end())
+  const std::string_view name = named.empty() ? status.node : named;
+  const auto member = std::ranges::find(status.members, name, &MemberStatus::name);
+  if (member == status.members.end())
     return AdminError{fmt::format("node {} is not in the cluster", name), kUnavailable, "not_found", {}};
   if (!member->running)
     return AdminError{fmt::format("node {} does not run", name), kUnavailable, "app_not_running", {}};

@@ -46,9 +46,9 @@ std::optional<AdminError> read_options(const JsonMap& arguments, broker::PolicyD
 // ---- the operations ----
 
 template <PolicyKind kKind>
-RequestStep set_policy(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep set_policy(const JsonMap& arguments, const AdminContext& context) {
   std::string vhost = vhost_in(arguments);
-  if (facts.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
+  if (context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
   broker::PolicyDefinition policy;
   policy.kind = kKind;
   policy.name = text_of(arguments, "name");
@@ -62,28 +62,28 @@ RequestStep set_policy(const JsonMap& arguments, const AdminContext& facts) {
 }
 
 template <PolicyKind kKind>
-RequestStep clear_policy(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep clear_policy(const JsonMap& arguments, const AdminContext& context) {
   std::string vhost = vhost_in(arguments);
-  const broker::VhostDefinition* found = facts.catalog.find_vhost(vhost);
+  const broker::VhostDefinition* found = context.catalog.find_vhost(vhost);
   if (found == nullptr) return AdminResult(no_such_vhost(vhost));
   const std::string name(text_of(arguments, "name"));
-  if (facts.catalog.find_policy(found->id, kKind, name) == nullptr)
+  if (context.catalog.find_policy(found->id, kKind, name) == nullptr)
     return AdminResult(AdminError{"Parameter does not exist", kUnavailable, "no_such_policy", {}});
   return propose(broker::ClearPolicy{std::move(vhost), kKind, name});
 }
 
 template <PolicyKind kKind>
-RequestStep list_policies(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep list_policies(const JsonMap& arguments, const AdminContext& context) {
   return AdminResult(rows_of_vhosts(
-      arguments, facts, [&facts](std::string_view vhost) { return policy_rows(facts.catalog, vhost, kKind); }));
+      arguments, context, [&context](std::string_view vhost) { return policy_rows(context.catalog, vhost, kKind); }));
 }
 
-RequestStep list_matching_policies(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep list_matching_policies(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view type = text_of(arguments, "object_type");
   if (!type.empty() && type != "queue" && type != "exchange")
     return AdminResult(invalid_argument(fmt::format("the object type must be queue or exchange, not '{}'", type)));
   JsonList rows;
-  for (JsonValue& row : policy_rows(facts.catalog, vhost_in(arguments), PolicyKind::user)) {
+  for (JsonValue& row : policy_rows(context.catalog, vhost_in(arguments), PolicyKind::user)) {
     const JsonMap& policy = *row.if_object();
     broker::ApplyTo apply_to{};
     const auto pattern = Regex::parse(text_of(policy, "pattern"));

@@ -98,20 +98,20 @@ JsonList node_table(const std::map<QueueId, NodeId>& arrived, const JsonMap& arg
 }
 
 // Builds the result: transferred queues, remaining ones, and queues per node.
-RequestStep report(const Rows& rows, const JsonMap& arguments, const AdminContext& facts) {
+RequestStep report(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
   const std::map<QueueId, NodeId> arrived = new_owners(rows);
   JsonList moved;
   JsonList left;
   const auto add_queue = [&](const JsonValue& number, const JsonValue* to) {
     const auto id = integer_in(number);
-    const QueueDefinition* queue = id ? facts.catalog.queue(QueueId(static_cast<std::uint64_t>(*id))) : nullptr;
+    const QueueDefinition* queue = id ? context.catalog.queue(QueueId(static_cast<std::uint64_t>(*id))) : nullptr;
     if (queue == nullptr) return;
     JsonMap row;
     row[kName] = queue->name;
-    row[kVhost] = vhost_name(facts.catalog, queue->vhost);
+    row[kVhost] = vhost_name(context.catalog, queue->vhost);
     const auto at = arrived.find(queue->ref.id);
     if (at != arrived.end()) {
-      row["moved to"] = node_name(facts.catalog, at->second);
+      row["moved to"] = node_name(context.catalog, at->second);
       moved.emplace_back(std::move(row));
       return;
     }
@@ -124,12 +124,12 @@ RequestStep report(const Rows& rows, const JsonMap& arguments, const AdminContex
   JsonMap tables;
   if (!moved.empty()) tables["moved"] = std::move(moved);
   if (!left.empty()) tables["left"] = std::move(left);
-  tables["nodes"] = node_table(arrived, arguments, facts.catalog);
+  tables["nodes"] = node_table(arrived, arguments, context.catalog);
   return AdminResult(JsonValue(std::move(tables)));
 }
 
-RequestStep on_planned(const Rows& rows, const JsonMap& arguments, const AdminContext& facts) {
-  Balance wanted = plan(rows, arguments, facts.catalog);
+RequestStep on_planned(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
+  Balance wanted = plan(rows, arguments, context.catalog);
   JsonList moves;
   JsonList stuck;
   for (const QueueTransfer& move : wanted.transfers) moves.emplace_back(move.queue.value);
@@ -137,7 +137,7 @@ RequestStep on_planned(const Rows& rows, const JsonMap& arguments, const AdminCo
   JsonMap kept = arguments;
   kept["moves"] = std::move(moves);
   kept["stuck"] = std::move(stuck);
-  if (wanted.transfers.empty()) return report({}, kept, facts);
+  if (wanted.transfers.empty()) return report({}, kept, context);
   ShardQuery query{QueryKind::transfers, {}, {}, std::move(wanted.transfers)};
   return ShardQueryStep{std::move(query), false, false, report, std::move(kept)};
 }

@@ -28,20 +28,20 @@ const std::multimap<std::string_view, const Handler*>& all_handlers() {
   return kAll;
 }
 
-AdminError still_starting(const AdminContext& facts) {
+AdminError still_starting(const AdminContext& context) {
   return {
       fmt::format("this command requires the 'rabbit' app to be running on the target node. Node {} is starting, and "
                   "waits for {}",
-                  facts.node, facts.condition.waits_for),
+                  context.node, context.condition.waits_for),
       kUsage,
       "app_not_running",
       {}};
 }
 
-std::optional<AdminError> check_state(AppState required, const AdminContext& facts) {
-  if (required == AppState::running && !facts.app_running)
-    return facts.condition.waits_for.empty() ? admin_error(AdminErrorKind::app_must_run) : still_starting(facts);
-  if (required == AppState::stopped && facts.app_running) return admin_error(AdminErrorKind::app_must_stop);
+std::optional<AdminError> check_state(AppState required, const AdminContext& context) {
+  if (required == AppState::running && !context.app_running)
+    return context.condition.waits_for.empty() ? admin_error(AdminErrorKind::app_must_run) : still_starting(context);
+  if (required == AppState::stopped && context.app_running) return admin_error(AdminErrorKind::app_must_stop);
   return std::nullopt;
 }
 
@@ -84,47 +84,47 @@ struct ResultBuilder {
 
   AdminResult operator()(Done) { return std::move(finished.result); }
   AdminResult operator()(std::string& sentence) { return JsonValue(std::move(sentence)); }
-  AdminResult operator()(const ClusterStatus& facts) {
-    return finished.select_result == nullptr ? value_of(facts) : finished.select_result(facts, finished.arguments);
+  AdminResult operator()(const ClusterStatus& status) {
+    return finished.select_result == nullptr ? value_of(status) : finished.select_result(status, finished.arguments);
   }
-  AdminResult operator()(const ProcessStatus& facts) {
-    return finished.select_process_result == nullptr ? value_of(facts)
-                                                     : finished.select_process_result(facts, finished.arguments);
+  AdminResult operator()(const ProcessStatus& status) {
+    return finished.select_process_result == nullptr ? value_of(status)
+                                                     : finished.select_process_result(status, finished.arguments);
   }
   AdminResult operator()(JsonReply& reply) { return std::move(reply.value); }
   AdminResult operator()(AdminError& failure) { return std::move(failure); }
-  AdminResult operator()(const broker::ClientError& refusal) { return admin_error(refusal); }
+  AdminResult operator()(const broker::ClientError& error) { return admin_error(error); }
 };
 
 }  // namespace
 
 // ---- steps ----
 
-RequestStep first_step(const AdminRequest& request, const AdminContext& facts) {
-  if (is_for_other_node(request, facts.node))
-    return AdminResult(not_forwarded(request.node, fmt::format("node {} does not pass requests on now", facts.node)));
+RequestStep first_step(const AdminRequest& request, const AdminContext& context) {
+  if (is_for_other_node(request, context.node))
+    return AdminResult(not_forwarded(request.node, fmt::format("node {} does not pass requests on now", context.node)));
   const Operation* operation = find_operation(request.operation);
   if (operation == nullptr)
     return AdminResult(
         AdminError{fmt::format("unknown operation '{}'", request.operation), kUsage, "unknown_operation", {}});
   if (auto error = check_arguments(*operation, request.arguments)) return AdminResult(std::move(*error));
   if (auto error = check_names(request.arguments)) return AdminResult(std::move(*error));
-  if (auto error = check_state(operation->app, facts)) return AdminResult(std::move(*error));
+  if (auto error = check_state(operation->app, context)) return AdminResult(std::move(*error));
   const auto handler = all_handlers().find(operation->name);
   if (handler == all_handlers().end())
     return AdminResult(AdminError{"this operation is run by warrenctl, not by a node", kUsage, "not_of_a_node", {}});
-  return handler->second->run(complete(*operation, request.arguments), facts);
+  return handler->second->run(complete(*operation, request.arguments), context);
 }
 
-RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& facts) {
-  if (finished.include_down) std::ranges::move(down_queues(finished.query, facts), std::back_inserter(rows));
+RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context) {
+  if (finished.include_down) std::ranges::move(down_queues(finished.query, context), std::back_inserter(rows));
   std::size_t bytes = 0;
   for (const Row& row : rows) bytes += bytes_of(row);
   if (bytes > limits::kResponseBytesMax)
     return AdminResult(
         AdminError{"the result is too large: request fewer columns or one virtual host", kUnavailable, "too_long", {}});
   std::ranges::sort(rows, {}, &Row::sort_key);
-  if (finished.next_step != nullptr) return finished.next_step(rows, finished.arguments, facts);
+  if (finished.next_step != nullptr) return finished.next_step(rows, finished.arguments, context);
   JsonList list;
   list.reserve(rows.size());
   for (Row& row : rows) list.emplace_back(std::move(row.cells));
@@ -175,11 +175,11 @@ std::string vhost_in(const JsonMap& arguments) {
   return std::string(named.empty() ? "/" : named);
 }
 
-JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& facts,
+JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& context,
                         const std::function<JsonList(std::string_view vhost)>& rows_of) {
   if (!flag_of(arguments, "global")) return rows_of(vhost_in(arguments));
   JsonList all;
-  facts.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     for (JsonValue& row : rows_of(vhost.name)) {
       (*row.if_object())["vhost"] = vhost.name;
       all.push_back(std::move(row));
@@ -195,15 +195,15 @@ std::vector<std::string> columns_in(const JsonMap& arguments) {
   return names;
 }
 
-std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& facts) {
+std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view user = text_of(arguments, "username");
-  if (facts.catalog.find_user(user) != nullptr) return std::nullopt;
+  if (context.catalog.find_user(user) != nullptr) return std::nullopt;
   return no_such_user(user);
 }
 
-std::optional<AdminError> unknown_vhost(const JsonMap& arguments, const AdminContext& facts) {
+std::optional<AdminError> unknown_vhost(const JsonMap& arguments, const AdminContext& context) {
   const std::string vhost = vhost_in(arguments);
-  if (facts.catalog.find_vhost(vhost) != nullptr) return std::nullopt;
+  if (context.catalog.find_vhost(vhost) != nullptr) return std::nullopt;
   return no_such_vhost(vhost);
 }
 

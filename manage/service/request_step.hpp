@@ -76,14 +76,14 @@ struct ShardQueryStep {
   bool local_only = false;    // otherwise of all running nodes
   bool include_down = false;  // add queues whose node is down
   // Computes the next step from the rows; null: the rows are the result.
-  RequestStep (*next_step)(const Rows& rows, const JsonMap& arguments, const AdminContext& facts) = nullptr;
+  RequestStep (*next_step)(const Rows& rows, const JsonMap& arguments, const AdminContext& context) = nullptr;
   JsonMap arguments = {};
 };
 
 // The result is an error if the request is invalid, or the broker does not have the state that the operation requires.
-RequestStep first_step(const AdminRequest& request, const AdminContext& facts);
+RequestStep first_step(const AdminRequest& request, const AdminContext& context);
 // The rows are those of all shards, in any order.
-RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& facts);
+RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context);
 // Ends the request.
 AdminResult next_step(NodeCommandStep finished, NodeReply reply);
 AdminResult next_step(const AmqpStep& finished, const AmqpTaskResult& result);
@@ -93,7 +93,7 @@ AdminResult next_step(const AmqpStep& finished, const AmqpTaskResult& result);
 struct Handler {
   std::string_view operation;
   // Requires: the arguments are valid; those of a listing have "columns".
-  RequestStep (*run)(const JsonMap& arguments, const AdminContext& facts);
+  RequestStep (*run)(const JsonMap& arguments, const AdminContext& context);
 };
 std::span<const Handler> cluster_handlers();
 std::span<const Handler> health_handlers();
@@ -108,7 +108,7 @@ std::span<const Handler> message_handlers();
 std::span<const Handler> diagnostic_handlers();
 std::span<const Handler> inspection_handlers();
 std::span<const Handler> doctor_handlers();
-RequestStep rebalance(const JsonMap& arguments, const AdminContext& facts);
+RequestStep rebalance(const JsonMap& arguments, const AdminContext& context);
 
 // Returns the names of operations of a node without exactly one handler, and of handlers without an operation.
 std::vector<std::string_view> unbound_operations();
@@ -122,20 +122,20 @@ inline constexpr std::string_view kConsumerDetails = "consumer_details";
 // The logins of AMQP clients at a node.
 RequestStep auth_attempts_step(std::string_view node);
 // Queues whose node is down or unreachable, with the columns of the query.
-Rows down_queues(const ShardQuery& query, const AdminContext& facts);
+Rows down_queues(const ShardQuery& query, const AdminContext& context);
 // Proposes a change of the catalog; `when_done` is the result after its commit.
 RequestStep propose(broker::Command command, JsonValue when_done = {});
 // Accepts "true" and "false". `name`: of the argument, for the error.
 Result<bool, AdminError> read_flag(std::string_view name, std::string_view text);
 std::string text_in(const JsonMap& arguments, std::string_view name);
 // The rows of the vhost that the arguments name. With the flag "global", those of all vhosts, with a cell "vhost".
-JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& facts,
+JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& context,
                         const std::function<JsonList(std::string_view vhost)>& rows_of);
 // "/" by default.
 std::string vhost_in(const JsonMap& arguments);
 std::vector<std::string> columns_in(const JsonMap& arguments);
-std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& facts);
-std::optional<AdminError> unknown_vhost(const JsonMap& arguments, const AdminContext& facts);
+std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& context);
+std::optional<AdminError> unknown_vhost(const JsonMap& arguments, const AdminContext& context);
 // Returns an error for the first of these arguments that is not a valid regular expression.
 std::optional<AdminError> check_patterns(const JsonMap& arguments, std::initializer_list<std::string_view> names);
 

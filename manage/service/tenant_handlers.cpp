@@ -22,8 +22,8 @@ RequestStep refuse(std::string message, int code, std::string kind) {
   return AdminResult(AdminError{std::move(message), code, std::move(kind), {}});
 }
 
-const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& facts) {
-  return facts.catalog.find_user(text_of(arguments, "username"));
+const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& context) {
+  return context.catalog.find_user(text_of(arguments, "username"));
 }
 
 RequestStep user_not_found(const JsonMap& arguments) {
@@ -34,42 +34,42 @@ bool good_name(std::string_view name, std::size_t bytes_max) { return !name.empt
 
 // ---- users ----
 
-RequestStep add_user(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep add_user(const JsonMap& arguments, const AdminContext& context) {
   const std::string name = text_in(arguments, "username");
   if (!good_name(name, warren::limits::kUserNameBytesMax))
     return refuse(fmt::format("a user name must have 1 to {} bytes", warren::limits::kUserNameBytesMax), kDataError,
                   "bad_argument");
-  if (user_in(arguments, facts) != nullptr)
+  if (user_in(arguments, context) != nullptr)
     return refuse(fmt::format("User \"{}\" already exists", name), kSoftware, "user_already_exists");
   const std::string_view password = text_of(arguments, "password");
   if (password.empty()) return refuse("the password must not be empty", kDataError, "bad_argument");
   const bool is_hash = flag_of(arguments, "pre_hashed_password");
   if (is_hash && hashing_algorithm(password).empty())
     return refuse("the password is no hash of hash_password", kDataError, "bad_argument");
-  return propose(broker::PutUser{{name, is_hash ? std::string(password) : hash_password(password, facts.salt), {}}},
+  return propose(broker::PutUser{{name, is_hash ? std::string(password) : hash_password(password, context.salt), {}}},
                  "Done. Don't forget to grant the user permissions to some virtual hosts! See 'warrenctl help "
                  "set_permissions' to learn more.");
 }
 
-RequestStep delete_user(const JsonMap& arguments, const AdminContext& facts) {
-  if (user_in(arguments, facts) == nullptr) return user_not_found(arguments);
+RequestStep delete_user(const JsonMap& arguments, const AdminContext& context) {
+  if (user_in(arguments, context) == nullptr) return user_not_found(arguments);
   return propose(broker::DeleteUser{text_in(arguments, "username")});
 }
 
-RequestStep change_password(const JsonMap& arguments, const AdminContext& facts) {
-  if (user_in(arguments, facts) == nullptr) return user_not_found(arguments);
+RequestStep change_password(const JsonMap& arguments, const AdminContext& context) {
+  if (user_in(arguments, context) == nullptr) return user_not_found(arguments);
   const std::string_view password = text_of(arguments, "password");
   if (password.empty()) return refuse("the password must not be empty", kDataError, "bad_argument");
-  return propose(broker::SetPassword{text_in(arguments, "username"), hash_password(password, facts.salt)});
+  return propose(broker::SetPassword{text_in(arguments, "username"), hash_password(password, context.salt)});
 }
 
-RequestStep clear_password(const JsonMap& arguments, const AdminContext& facts) {
-  if (user_in(arguments, facts) == nullptr) return user_not_found(arguments);
+RequestStep clear_password(const JsonMap& arguments, const AdminContext& context) {
+  if (user_in(arguments, context) == nullptr) return user_not_found(arguments);
   return propose(broker::SetPassword{text_in(arguments, "username"), {}});
 }
 
-RequestStep authenticate(const JsonMap& arguments, const AdminContext& facts) {
-  const broker::UserDefinition* user = user_in(arguments, facts);
+RequestStep authenticate(const JsonMap& arguments, const AdminContext& context) {
+  const broker::UserDefinition* user = user_in(arguments, context);
   if (user != nullptr && password_matches(user->password_hash, text_of(arguments, "password")))
     return AdminResult(JsonValue("Success"));
   const std::string name = text_in(arguments, "username");
@@ -77,8 +77,8 @@ RequestStep authenticate(const JsonMap& arguments, const AdminContext& facts) {
                 kDataError, "not_authenticated");
 }
 
-RequestStep set_tags(const JsonMap& arguments, const AdminContext& facts) {
-  if (user_in(arguments, facts) == nullptr) return user_not_found(arguments);
+RequestStep set_tags(const JsonMap& arguments, const AdminContext& context) {
+  if (user_in(arguments, context) == nullptr) return user_not_found(arguments);
   std::vector<std::string> tags;
   for (const JsonValue& tag : list_of(arguments, "tags")) {
     const auto* name = tag.if_string();
@@ -112,9 +112,9 @@ RequestStep add_vhost(const JsonMap& arguments, const AdminContext&) {
                                             {ImportStage::settings, {}, broker::SetVhostMetadata{name, metadata}}}}};
 }
 
-RequestStep set_tracing(const JsonMap& arguments, const AdminContext& facts, bool on) {
+RequestStep set_tracing(const JsonMap& arguments, const AdminContext& context, bool on) {
   const std::string name = vhost_in(arguments);
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(name);
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(name);
   if (vhost == nullptr) return AdminResult(no_such_vhost(name));
   broker::VhostMetadata metadata = vhost->metadata;
   metadata.tracing = on;
@@ -122,17 +122,17 @@ RequestStep set_tracing(const JsonMap& arguments, const AdminContext& facts, boo
                  JsonValue(fmt::format("Trace {} for vhost {}", on ? "enabled" : "disabled", name)));
 }
 
-RequestStep trace_on(const JsonMap& arguments, const AdminContext& facts) {
-  return set_tracing(arguments, facts, true);
+RequestStep trace_on(const JsonMap& arguments, const AdminContext& context) {
+  return set_tracing(arguments, context, true);
 }
 
-RequestStep trace_off(const JsonMap& arguments, const AdminContext& facts) {
-  return set_tracing(arguments, facts, false);
+RequestStep trace_off(const JsonMap& arguments, const AdminContext& context) {
+  return set_tracing(arguments, context, false);
 }
 
-RequestStep update_vhost_metadata(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep update_vhost_metadata(const JsonMap& arguments, const AdminContext& context) {
   const std::string name = text_in(arguments, "name");
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(name);
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(name);
   if (vhost == nullptr) return AdminResult(no_such_vhost(name));
   broker::VhostMetadata metadata = change_metadata(vhost->metadata, arguments);
   if (const auto error = broker::check_vhost_metadata(metadata)) return AdminResult(admin_error(*error));
@@ -140,32 +140,32 @@ RequestStep update_vhost_metadata(const JsonMap& arguments, const AdminContext& 
 }
 
 // Without tags, the arguments have none.
-RequestStep set_vhost_tags(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep set_vhost_tags(const JsonMap& arguments, const AdminContext& context) {
   JsonMap all = arguments;
   if (all.if_contains("tags") == nullptr) all["tags"] = JsonList{};
-  return update_vhost_metadata(all, facts);
+  return update_vhost_metadata(all, context);
 }
 
-RequestStep delete_vhost(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep delete_vhost(const JsonMap& arguments, const AdminContext& context) {
   const std::string name = text_in(arguments, "name");
-  if (facts.catalog.find_vhost(name) == nullptr) return AdminResult(no_such_vhost(name));
+  if (context.catalog.find_vhost(name) == nullptr) return AdminResult(no_such_vhost(name));
   return propose(broker::DeleteVhost{name});
 }
 
-RequestStep set_permissions(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep set_permissions(const JsonMap& arguments, const AdminContext& context) {
   const std::string vhost = vhost_in(arguments);
   if (auto failure = check_patterns(arguments, {"configure", "write", "read"})) return AdminResult(std::move(*failure));
-  if (user_in(arguments, facts) == nullptr) return user_not_found(arguments);
-  if (facts.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
+  if (user_in(arguments, context) == nullptr) return user_not_found(arguments);
+  if (context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
   return propose(broker::SetPermission{vhost, text_in(arguments, "username"), text_in(arguments, "configure"),
                                        text_in(arguments, "write"), text_in(arguments, "read")});
 }
 
-RequestStep set_permissions_globally(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep set_permissions_globally(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = check_patterns(arguments, {"configure", "write", "read"})) return AdminResult(std::move(*failure));
-  if (user_in(arguments, facts) == nullptr) return user_not_found(arguments);
+  if (user_in(arguments, context) == nullptr) return user_not_found(arguments);
   ImportDefinitions everywhere;
-  facts.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     everywhere.commands.push_back(
         {ImportStage::settings,
          {},
@@ -175,24 +175,24 @@ RequestStep set_permissions_globally(const JsonMap& arguments, const AdminContex
   return NodeCommandStep{std::move(everywhere)};
 }
 
-RequestStep clear_permissions(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep clear_permissions(const JsonMap& arguments, const AdminContext& context) {
   const std::string vhost = vhost_in(arguments);
-  if (user_in(arguments, facts) == nullptr) return user_not_found(arguments);
-  if (facts.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
+  if (user_in(arguments, context) == nullptr) return user_not_found(arguments);
+  if (context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
   return propose(broker::ClearPermission{vhost, text_in(arguments, "username")});
 }
 
-RequestStep list_user_permissions(const JsonMap& arguments, const AdminContext& facts) {
-  if (user_in(arguments, facts) == nullptr) return user_not_found(arguments);
-  return AdminResult(user_permission_rows(facts.catalog, text_of(arguments, "username")));
+RequestStep list_user_permissions(const JsonMap& arguments, const AdminContext& context) {
+  if (user_in(arguments, context) == nullptr) return user_not_found(arguments);
+  return AdminResult(user_permission_rows(context.catalog, text_of(arguments, "username")));
 }
 
 // ---- permissions for routing keys of topic exchanges ----
 
-RequestStep set_topic_permissions(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep set_topic_permissions(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = check_patterns(arguments, {"write", "read"})) return AdminResult(std::move(*failure));
-  if (auto failure = unknown_user(arguments, facts)) return AdminResult(std::move(*failure));
-  if (auto failure = unknown_vhost(arguments, facts)) return AdminResult(std::move(*failure));
+  if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
+  if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   const std::string exchange = text_in(arguments, "exchange");
   if (exchange.empty() || exchange.size() > warren::limits::kShortStringBytesMax)
     return AdminResult(AdminError{"an exchange name must have 1 to 255 bytes", kDataError, "bad_argument", {}});
@@ -200,21 +200,22 @@ RequestStep set_topic_permissions(const JsonMap& arguments, const AdminContext& 
                                             text_in(arguments, "write"), text_in(arguments, "read")});
 }
 
-RequestStep clear_topic_permissions(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto failure = unknown_user(arguments, facts)) return AdminResult(std::move(*failure));
-  if (auto failure = unknown_vhost(arguments, facts)) return AdminResult(std::move(*failure));
+RequestStep clear_topic_permissions(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
+  if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   return propose(broker::ClearTopicPermission{vhost_in(arguments), text_in(arguments, "username"),
                                               text_in(arguments, "exchange")});
 }
 
-RequestStep list_topic_permissions(const JsonMap& arguments, const AdminContext& facts) {
-  return AdminResult(rows_of_vhosts(
-      arguments, facts, [&facts](std::string_view vhost) { return topic_permission_rows(facts.catalog, vhost); }));
+RequestStep list_topic_permissions(const JsonMap& arguments, const AdminContext& context) {
+  return AdminResult(rows_of_vhosts(arguments, context, [&context](std::string_view vhost) {
+    return topic_permission_rows(context.catalog, vhost);
+  }));
 }
 
-RequestStep list_user_topic_permissions(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto failure = unknown_user(arguments, facts)) return AdminResult(std::move(*failure));
-  return AdminResult(user_topic_permission_rows(facts.catalog, text_of(arguments, "username")));
+RequestStep list_user_topic_permissions(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
+  return AdminResult(user_topic_permission_rows(context.catalog, text_of(arguments, "username")));
 }
 
 // ---- limits of vhosts ----
@@ -251,30 +252,30 @@ Result<Limits, std::string> read_limits(std::string_view definition, std::string
   return limits;
 }
 
-RequestStep set_vhost_limits(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep set_vhost_limits(const JsonMap& arguments, const AdminContext& context) {
   const auto limits = read_limits(text_of(arguments, "definition"), "virtual host", "max-queues");
   if (!limits) return refuse(limits.error(), kDataError, "bad_argument");
-  if (auto failure = unknown_vhost(arguments, facts)) return AdminResult(std::move(*failure));
+  if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   return propose(broker::SetVhostLimits{vhost_in(arguments), {limits->connections, limits->other}});
 }
 
-RequestStep clear_vhost_limits(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto failure = unknown_vhost(arguments, facts)) return AdminResult(std::move(*failure));
+RequestStep clear_vhost_limits(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   return propose(broker::SetVhostLimits{vhost_in(arguments), {}});
 }
 
-RequestStep list_vhost_limits(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep list_vhost_limits(const JsonMap& arguments, const AdminContext& context) {
   const bool all = flag_of(arguments, "global");
   if (!all)
-    if (auto failure = unknown_vhost(arguments, facts)) return AdminResult(std::move(*failure));
-  if (all) return AdminResult(vhost_limit_rows(facts.catalog));
-  return AdminResult(JsonValue(limits_map(facts.catalog.find_vhost(vhost_in(arguments))->limits)));
+    if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
+  if (all) return AdminResult(vhost_limit_rows(context.catalog));
+  return AdminResult(JsonValue(limits_map(context.catalog.find_vhost(vhost_in(arguments))->limits)));
 }
 
 // ---- limits of users ----
 
-RequestStep set_user_limits(const JsonMap& arguments, const AdminContext& facts) {
-  const broker::UserDefinition* user = user_in(arguments, facts);
+RequestStep set_user_limits(const JsonMap& arguments, const AdminContext& context) {
+  const broker::UserDefinition* user = user_in(arguments, context);
   const Limits before = user == nullptr ? Limits{} : Limits{user->limits.connections, user->limits.channels};
   const auto limits = read_limits(text_of(arguments, "definition"), "user", "max-channels", before);
   if (!limits) return refuse(limits.error(), kDataError, "bad_argument");
@@ -282,8 +283,8 @@ RequestStep set_user_limits(const JsonMap& arguments, const AdminContext& facts)
   return propose(broker::SetUserLimits{text_in(arguments, "username"), {limits->connections, limits->other}});
 }
 
-RequestStep clear_user_limits(const JsonMap& arguments, const AdminContext& facts) {
-  const broker::UserDefinition* user = user_in(arguments, facts);
+RequestStep clear_user_limits(const JsonMap& arguments, const AdminContext& context) {
+  const broker::UserDefinition* user = user_in(arguments, context);
   if (user == nullptr) return user_not_found(arguments);
   const std::string_view name = text_of(arguments, "limit");
   if (name != "all" && name != "max-connections" && name != "max-channels")
@@ -295,10 +296,10 @@ RequestStep clear_user_limits(const JsonMap& arguments, const AdminContext& fact
   return propose(broker::SetUserLimits{user->name, left});
 }
 
-RequestStep list_user_limits(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep list_user_limits(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view name = text_of(arguments, "user");
-  if (name.empty()) return AdminResult(user_limit_rows(facts.catalog));
-  const broker::UserDefinition* user = facts.catalog.find_user(name);
+  if (name.empty()) return AdminResult(user_limit_rows(context.catalog));
+  const broker::UserDefinition* user = context.catalog.find_user(name);
   if (user == nullptr) return AdminResult(no_such_user(name));
   return AdminResult(JsonValue(limits_map(user->limits)));
 }
@@ -311,8 +312,8 @@ constexpr Handler kTenantHandlers[] = {
     {"authenticate_user", authenticate},
     {"set_user_tags", set_tags},
     {"list_users",
-     [](const JsonMap& arguments, const AdminContext& facts) -> RequestStep {
-       return AdminResult(user_rows(facts.catalog, columns_in(arguments)));
+     [](const JsonMap& arguments, const AdminContext& context) -> RequestStep {
+       return AdminResult(user_rows(context.catalog, columns_in(arguments)));
      }},
     {"add_vhost", add_vhost},
     {"trace_on", trace_on},
@@ -324,19 +325,19 @@ constexpr Handler kTenantHandlers[] = {
     {"set_permissions_globally", set_permissions_globally},
     {"clear_permissions", clear_permissions},
     {"list_permissions",
-     [](const JsonMap& arguments, const AdminContext& facts) -> RequestStep {
+     [](const JsonMap& arguments, const AdminContext& context) -> RequestStep {
        return AdminResult(rows_of_vhosts(
-           arguments, facts, [&facts](std::string_view vhost) { return permission_rows(facts.catalog, vhost); }));
+           arguments, context, [&context](std::string_view vhost) { return permission_rows(context.catalog, vhost); }));
      }},
     {"list_user_permissions", list_user_permissions},
     {"restart_vhost",
-     [](const JsonMap& arguments, const AdminContext& facts) -> RequestStep {
-       if (auto unknown = unknown_vhost(arguments, facts)) return AdminResult(std::move(*unknown));
+     [](const JsonMap& arguments, const AdminContext& context) -> RequestStep {
+       if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
        return AdminResult(JsonValue());
      }},
     {"list_vhosts",
-     [](const JsonMap& arguments, const AdminContext& facts) -> RequestStep {
-       return AdminResult(vhost_rows(facts.catalog, columns_in(arguments)));
+     [](const JsonMap& arguments, const AdminContext& context) -> RequestStep {
+       return AdminResult(vhost_rows(context.catalog, columns_in(arguments)));
      }},
     {"set_topic_permissions", set_topic_permissions},
     {"clear_topic_permissions", clear_topic_permissions},

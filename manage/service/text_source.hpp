@@ -24,7 +24,7 @@ class TextSource {
   // Appends the next part of the text, if there is one already. Takes about a millisecond. `rows`: of the query that
   // the previous step returned. No further step follows TextEnds or an error. The client decides how soon the next step
   // follows, and may leave out the rest.
-  virtual TextProgress step(Rows rows, const AdminContext& facts, std::string& text) = 0;
+  virtual TextProgress step(Rows rows, const AdminContext& context, std::string& text) = 0;
 };
 
 }  // namespace warren::manage

@@ -58,16 +58,16 @@ RequestStep declare_exchange(const JsonMap& arguments, const AdminContext&) {
                     arguments);
 }
 
-RequestStep delete_exchange(const JsonMap& arguments, const AdminContext& facts) {
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(vhost_in(arguments));
+RequestStep delete_exchange(const JsonMap& arguments, const AdminContext& context) {
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
   const std::string_view name = text_of(arguments, "exchange");
   // The protocol has no error for an unknown exchange.
-  if (vhost == nullptr || facts.catalog.find_exchange(vhost->id, name) == nullptr)
+  if (vhost == nullptr || context.catalog.find_exchange(vhost->id, name) == nullptr)
     return AdminResult(AdminError{"No such exchange was found", kUnavailable, "not_found", {}});
   return run_method(amqp::ExchangeDelete{.exchange = name, .if_unused = flag_of(arguments, "if_unused")}, arguments);
 }
 
-RequestStep declare_queue(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep declare_queue(const JsonMap& arguments, const AdminContext& context) {
   Result<amqp::Table, AdminError> table = table_in(arguments);
   if (!table) return AdminResult(std::move(table.error()));
   const Result<bool, AdminError> durable = durable_in(arguments);
@@ -79,22 +79,22 @@ RequestStep declare_queue(const JsonMap& arguments, const AdminContext& facts) {
                              arguments);
   const std::string_view name = text_of(arguments, "owner");
   if (name.empty()) return step;
-  const broker::NodeDefinition* owner = facts.catalog.find_node(name);
+  const broker::NodeDefinition* owner = context.catalog.find_node(name);
   if (owner == nullptr || !broker::session::takes_new_queues(*owner))
     return AdminResult(invalid_argument(fmt::format("node {} is not a running member that takes new queues", name)));
   step.task.queue_owner = owner->id;
   return step;
 }
 
-RequestStep delete_queue(const JsonMap& arguments, const AdminContext& facts) {
-  if (auto unknown = unknown_vhost(arguments, facts)) return AdminResult(std::move(*unknown));
+RequestStep delete_queue(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
   const broker::QueueDefinition* queue =
-      facts.catalog.find_queue(facts.catalog.find_vhost(vhost_in(arguments))->id, text_of(arguments, "queue"));
+      context.catalog.find_queue(context.catalog.find_vhost(vhost_in(arguments))->id, text_of(arguments, "queue"));
   if (queue == nullptr) return AdminResult(AdminError{"No such queue was found", kUnavailable, "not_found", {}});
   const bool if_empty = flag_of(arguments, "if_empty");
   const bool if_unused = flag_of(arguments, "if_unused");
   // An operator can delete a queue whose owner does not respond.
-  if (facts.user.empty() && !if_empty && !if_unused) return propose(broker::DeleteQueue{queue->ref.id});
+  if (context.user.empty() && !if_empty && !if_unused) return propose(broker::DeleteQueue{queue->ref.id});
   return run_method(amqp::QueueDelete{.queue = queue->name, .if_unused = if_unused, .if_empty = if_empty}, arguments);
 }
 
@@ -133,30 +133,30 @@ RequestStep declare_binding(const JsonMap& arguments, const AdminContext&) {
 }
 
 // The binding that the arguments describe; null: there is none.
-const broker::Binding* find_binding(const JsonMap& arguments, const AdminContext& facts, const amqp::Table& table) {
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(vhost_in(arguments));
+const broker::Binding* find_binding(const JsonMap& arguments, const AdminContext& context, const amqp::Table& table) {
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
   if (vhost == nullptr) return nullptr;
-  const broker::QueueDefinition* queue = facts.catalog.find_queue(vhost->id, text_of(arguments, "queue"));
-  const broker::Exchange* exchange = facts.catalog.find_exchange(vhost->id, text_of(arguments, "exchange"));
+  const broker::QueueDefinition* queue = context.catalog.find_queue(vhost->id, text_of(arguments, "queue"));
+  const broker::Exchange* exchange = context.catalog.find_exchange(vhost->id, text_of(arguments, "exchange"));
   const bool to_queue = !text_of(arguments, "queue").empty();
   if (to_queue ? queue == nullptr : exchange == nullptr) return nullptr;
   const std::string_view wanted = text_of(arguments, "properties_key");
   const std::string key =
       wanted.empty() ? properties_key(text_of(arguments, "routing_key"), table) : std::string(wanted);
-  for (const broker::Binding& binding : to_queue ? facts.catalog.bindings_of(queue->ref.id) : exchange->incoming)
+  for (const broker::Binding& binding : to_queue ? context.catalog.bindings_of(queue->ref.id) : exchange->incoming)
     if (binding.source->definition.name == text_of(arguments, "source") &&
         is_same_key(properties_key(binding.definition.routing_key, binding.definition.arguments), key))
       return &binding;
   return nullptr;
 }
 
-RequestStep delete_binding(const JsonMap& arguments, const AdminContext& facts) {
+RequestStep delete_binding(const JsonMap& arguments, const AdminContext& context) {
   const Result<amqp::Table, AdminError> table = table_in(arguments);
   if (!table) return AdminResult(table.error());
   const std::string_view queue = text_of(arguments, "queue");
   const std::string_view exchange = text_of(arguments, "exchange");
   if (queue.empty() == exchange.empty()) return no_destination();
-  const broker::Binding* binding = find_binding(arguments, facts, *table);
+  const broker::Binding* binding = find_binding(arguments, context, *table);
   if (binding == nullptr) return AdminResult(AdminError{"No such binding was found", kUnavailable, "not_found", {}});
   const broker::BindingDefinition& definition = binding->definition;
   if (!queue.empty())

@@ -38,10 +38,10 @@ std::optional<VerifyResult> read_owner(const JsonMap& cells) {
 }
 
 std::optional<VerifiedMirror> read_mirror(const JsonMap& cells) {
-  const auto verdict = kind_of<VerifyState>(kVerifyStates, text_of(cells, "state"));
+  const auto state = kind_of<VerifyState>(kVerifyStates, text_of(cells, "state"));
   const std::uint64_t node = number_of(cells, "node");
-  if (!verdict || node == 0 || node > std::numeric_limits<std::uint32_t>::max()) return std::nullopt;
-  VerifiedMirror mirror{NodeId(static_cast<std::uint32_t>(node)), *verdict, number_of(cells, "compared_by_content")};
+  if (!state || node == 0 || node > std::numeric_limits<std::uint32_t>::max()) return std::nullopt;
+  VerifiedMirror mirror{NodeId(static_cast<std::uint32_t>(node)), *state, number_of(cells, "compared_by_content")};
   if (mirror.state != VerifyState::differs) return mirror;
   const auto fault = kind_of<VerifyDifferenceKind>(kDifferenceKinds, text_of(cells, "difference"));
   if (!fault) return std::nullopt;
@@ -51,7 +51,7 @@ std::optional<VerifiedMirror> read_mirror(const JsonMap& cells) {
 
 }  // namespace
 
-std::string_view verify_state_name(VerifyState verdict) { return kVerifyStates[static_cast<std::size_t>(verdict)]; }
+std::string_view verify_state_name(VerifyState state) { return kVerifyStates[static_cast<std::size_t>(state)]; }
 
 std::string digest_text(std::uint64_t digest) { return fmt::format("{:016x}", digest); }
 

@@ -48,7 +48,7 @@ Rows encode_verify_result(const VerifyResult& compared);
 // Returns none if the rows are malformed. The first row is the owner's.
 std::optional<VerifyResult> decode_verify_result(const Rows& rows);
 // The name of a state in rows.
-std::string_view verify_state_name(VerifyState verdict);
+std::string_view verify_state_name(VerifyState state);
 
 // Sixteen hexadecimal digits.
 std::string digest_text(std::uint64_t digest);

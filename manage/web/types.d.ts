@@ -90,7 +90,7 @@ interface Diagnosis {
   omitted: Record<string, number>;
 }
 interface Member {
-  name: string; type: string; state: string; version: string; hears: string[]; queues: number; mirrors: number;
+  name: string; type: string; state: string; version: string; reaches: string[]; queues: number; mirrors: number;
   mirrors_in_sync: number; if_stopped?: { safe: boolean; effects: string[] };
 }
 interface ClusterReport { node: string; leader: string; nodes: Member[]; timeline: { time: number; text: string }[] }

@@ -115,8 +115,8 @@ class Controller {
   std::uint8_t peer_alarms() const { return liveness_.peer_alarms(catalog_); }
   broker::session::ClientTotals peer_connections() const { return liveness_.peer_connections(catalog_); }
   // Why entries of this type cannot be committed at present; none: they can.
-  std::optional<broker::ClientError> rejection_reason(raft::EntryType of = kDefinitions) const {
-    return proposals_.rejection_reason(of, view());
+  std::optional<broker::ClientError> rejection_reason(raft::EntryType type = kDefinitions) const {
+    return proposals_.rejection_reason(type, view());
   }
 
   bool serves() const { return announcements_.serves(); }

@@ -172,22 +172,23 @@ void ControllerHost::on_catalog_ready() {
 
 // If a second snapshot comes before the first one is applied, the disk has the definitions of the first.
 void ControllerHost::write_all_definitions(const broker::CatalogImage& image, raft::Index index) {
-  broker::Catalog coming;
-  (void)image.restore(coming);
+  broker::Catalog next_catalog;
+  (void)image.restore(next_catalog);
   write_all_definitions(pending_snapshot_ ? std::move(*pending_snapshot_) : broker::all_definition_writes(catalog_),
-                        coming);
-  pending_snapshot_ = broker::all_definition_writes(coming);
+                        next_catalog);
+  pending_snapshot_ = broker::all_definition_writes(next_catalog);
   pending_snapshot_index_ = index;
 }
 
 // Replaces the stored definitions.
-void ControllerHost::write_all_definitions(std::vector<broker::DefinitionWrite> stored, const broker::Catalog& coming) {
+void ControllerHost::write_all_definitions(std::vector<broker::DefinitionWrite> stored,
+                                           const broker::Catalog& next_catalog) {
   for (broker::DefinitionWrite& write : stored) {
     write.value.clear();
     write.erased = true;
     wal_tracker_.write_definition(write);
   }
-  write(broker::all_definition_writes(coming));
+  write(broker::all_definition_writes(next_catalog));
 }
 
 // ---- the end of a step ----

@@ -115,7 +115,7 @@ class ControllerHost {
   void persist_snapshot(const raft::Snapshot& snapshot);
   void persist_applied(raft::LogId id);
   void write_all_definitions(const broker::CatalogImage& image, raft::Index index);
-  void write_all_definitions(std::vector<broker::DefinitionWrite> stored, const broker::Catalog& coming);
+  void write_all_definitions(std::vector<broker::DefinitionWrite> stored, const broker::Catalog& next_catalog);
 
   const ShardSettings& settings_;
   const broker::Catalog& catalog_;

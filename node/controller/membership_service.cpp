@@ -23,10 +23,10 @@ std::vector<NodeInfo> node_infos(const broker::Catalog& catalog) {
 
 AdminRequestId MembershipService::next() { return kServiceRequests | ++last_request_; }
 
-std::optional<AdminRequest> MembershipService::on_request(std::uint64_t ask, std::string_view request, bool serves) {
+std::optional<AdminRequest> MembershipService::on_request(std::uint64_t rpc_id, std::string_view request, bool serves) {
   RpcMessage message;
-  if (decode(request, message)) return std::visit([&](auto& any) { return on(ask, any, serves); }, message);
-  replies_.push_back({ask, {}});
+  if (decode(request, message)) return std::visit([&](auto& any) { return on(rpc_id, any, serves); }, message);
+  replies_.push_back({rpc_id, {}});
   return std::nullopt;
 }
 
@@ -40,7 +40,7 @@ JoinResponse MembershipService::join_response(std::string_view name) const {
   return answer;
 }
 
-std::optional<AdminRequest> MembershipService::on(std::uint64_t ask, const JoinRequest& request, bool serves) {
+std::optional<AdminRequest> MembershipService::on(std::uint64_t rpc_id, const JoinRequest& request, bool serves) {
   JoinResponse answer;
   const broker::NodeDefinition* known = catalog_.find_node(request.name);
   // A node that was added but never started may ask again. Any other would join without the state it should have.
@@ -48,23 +48,23 @@ std::optional<AdminRequest> MembershipService::on(std::uint64_t ask, const JoinR
     answer.error =
         fmt::format("{{:inconsistent_cluster, 'Node {} thinks it\\'s clustered with node {}, but {} disagrees'}}",
                     identity_.name, request.name, request.name);
-    return reply(ask, answer);
+    return reply(rpc_id, answer);
   }
   if (catalog_.node_count() >= limits::kMembersMax) {
     answer.error = fmt::format("the cluster already has the maximum of {} nodes", catalog_.node_count());
-    return reply(ask, answer);
+    return reply(rpc_id, answer);
   }
   if (!serves) {
     answer.error = "mnesia_not_running";
-    return reply(ask, answer);
+    return reply(rpc_id, answer);
   }
   const AdminRequestId number = next();
-  pending_requests_[number] = {ask, request.name, {}};
+  pending_requests_[number] = {rpc_id, request.name, {}};
   return AdminRequest{number, {}, broker::AddNode{request.name, request.kind, request.host, request.port}};
 }
 
-std::optional<AdminRequest> MembershipService::on(std::uint64_t ask, const LeaveRequest& request, bool) {
-  if (request.generation != identity_.generation) return reply(ask, LeaveResponse{{}, true});
+std::optional<AdminRequest> MembershipService::on(std::uint64_t rpc_id, const LeaveRequest& request, bool) {
+  if (request.generation != identity_.generation) return reply(rpc_id, LeaveResponse{{}, true});
   const NodeId leaving(request.node_id);
   const broker::NodeDefinition* named = catalog_.find_node(request.name);
   // If the sender's last attempt to join again got no response, the cluster has a new member that never started. If
@@ -74,17 +74,17 @@ std::optional<AdminRequest> MembershipService::on(std::uint64_t ask, const Leave
   const broker::NodeDefinition* node = catalog_.node(removed);
   // A catalog that is older than the sender does not show whether it was removed. A committed removal does.
   if (node == nullptr && catalog_.counters().node >= removed) {
-    pending_leaves_.push_back({ask, leaving});
+    pending_leaves_.push_back({rpc_id, leaving});
     return std::nullopt;
   }
   const AdminRequestId number = next();
-  pending_requests_[number] = {ask, {}, leaving};
+  pending_requests_[number] = {rpc_id, {}, leaving};
   return AdminRequest{number, {}, broker::RemoveNode{removed, node == nullptr ? 0 : node->incarnation}};
 }
 
-std::optional<AdminRequest> MembershipService::on(std::uint64_t ask, const MemberList& list, bool) {
+std::optional<AdminRequest> MembershipService::on(std::uint64_t rpc_id, const MemberList& list, bool) {
   if (list.generation == identity_.generation) members_ = list.nodes;
-  replies_.push_back({ask, {}});
+  replies_.push_back({rpc_id, {}});
   return std::nullopt;
 }
 
@@ -99,12 +99,12 @@ void MembershipService::check_leaving(const raft::Configuration& group, Instant 
   });
 }
 
-bool MembershipService::on_admin_reply(const AdminReply& answer) {
-  const auto found = pending_requests_.find(answer.request_id);
+bool MembershipService::on_admin_reply(const AdminReply& admin_reply) {
+  const auto found = pending_requests_.find(admin_reply.request_id);
   if (found == pending_requests_.end()) return false;
   const PendingRequest waiting = found->second;
   pending_requests_.erase(found);
-  const std::string refusal = answer.error ? answer.error->text : std::string{};
+  const std::string refusal = admin_reply.error ? admin_reply.error->text : std::string{};
   if (waiting.joining_node.empty() && refusal.empty()) {
     pending_leaves_.push_back({waiting.rpc_id, waiting.leaving_node});
   } else if (waiting.joining_node.empty()) {

@@ -30,7 +30,7 @@ class MembershipService {
 
   // Handles a request. Joining and leaving change the catalog, so their replies come later. `serves`: this node serves
   // clients. Returns the change to propose, if any.
-  std::optional<AdminRequest> on_request(std::uint64_t ask, std::string_view request, bool serves);
+  std::optional<AdminRequest> on_request(std::uint64_t rpc_id, std::string_view request, bool serves);
   // Handles the result of a request that this service made. Returns false for other requests.
   bool on_admin_reply(const AdminReply& answer);
   std::vector<RpcReply> take_replies() { return std::exchange(replies_, {}); }
@@ -51,15 +51,15 @@ class MembershipService {
     Instant deadline = kNever;  // set by the first check
   };
 
-  std::optional<AdminRequest> on(std::uint64_t ask, const JoinRequest& request, bool serves);
-  std::optional<AdminRequest> on(std::uint64_t ask, const LeaveRequest& request, bool serves);
-  std::optional<AdminRequest> on(std::uint64_t ask, const MemberList& list, bool serves);
+  std::optional<AdminRequest> on(std::uint64_t rpc_id, const JoinRequest& request, bool serves);
+  std::optional<AdminRequest> on(std::uint64_t rpc_id, const LeaveRequest& request, bool serves);
+  std::optional<AdminRequest> on(std::uint64_t rpc_id, const MemberList& list, bool serves);
   template <class Other>
-  std::optional<AdminRequest> on(std::uint64_t ask, const Other&, bool) {
+  std::optional<AdminRequest> on(std::uint64_t rpc_id, const Other&, bool) {
     replies_.push_back({ask, {}});
     return std::nullopt;
   }
-  std::nullopt_t reply(std::uint64_t ask, const RpcMessage& answer) {
+  std::nullopt_t reply(std::uint64_t rpc_id, const RpcMessage& answer) {
     replies_.push_back({ask, encode(answer)});
     return std::nullopt;
   }

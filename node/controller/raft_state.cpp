@@ -51,24 +51,23 @@ void RemovedNodes::keep_members(const raft::Configuration& group) {
   std::erase_if(nodes_, [&](const NodeInfo& removed) { return group.find(removed.node.id) == nullptr; });
 }
 
-bool ProposalDedup::record(const LogCommand& envelope) {
+bool ProposalDedup::record(const LogCommand& command) {
   if (mutant("apply_proposal_twice")) return true;
-  auto found = std::ranges::find(applied_, envelope.proposer, &AppliedProposals::node);
+  auto found = std::ranges::find(applied_, command.proposer, &AppliedProposals::node);
   if (found == applied_.end()) {
     // The limit is higher than the number of members, so the oldest proposer has left the cluster.
     if (applied_.size() >= limits::kMembersMax * 2) applied_.erase(applied_.begin());
-    found = applied_.insert(applied_.end(), {envelope.proposer, envelope.incarnation});
+    found = applied_.insert(applied_.end(), {command.proposer, command.incarnation});
   }
-  if (found->previous_incarnation == envelope.incarnation) return false;
-  if (found->incarnation != envelope.incarnation)
-    *found = {envelope.proposer, envelope.incarnation, 0, found->incarnation};
-  if (is_applied(envelope.proposer, envelope.incarnation, envelope.seq)) return false;
-  std::erase_if(found->rejected,
-                [&](const RejectedProposal& refused) { return refused.seq < envelope.lowest_pending; });
-  if (mutant("skip_delayed_proposal")) found->applied_up_to = envelope.seq;
+  if (found->previous_incarnation == command.incarnation) return false;
+  if (found->incarnation != command.incarnation)
+    *found = {command.proposer, command.incarnation, 0, found->incarnation};
+  if (is_applied(command.proposer, command.incarnation, command.seq)) return false;
+  std::erase_if(found->rejected, [&](const RejectedProposal& refused) { return refused.seq < command.lowest_pending; });
+  if (mutant("skip_delayed_proposal")) found->applied_up_to = command.seq;
   std::vector<ProposalSeq>& later = found->out_of_order;
-  later.insert(std::ranges::upper_bound(later, envelope.seq), envelope.seq);
-  if (envelope.lowest_pending > found->applied_up_to + 1) found->applied_up_to = envelope.lowest_pending - 1;
+  later.insert(std::ranges::upper_bound(later, command.seq), command.seq);
+  if (command.lowest_pending > found->applied_up_to + 1) found->applied_up_to = command.lowest_pending - 1;
   if (later.size() > kOutOfOrderMax) found->applied_up_to = std::max(found->applied_up_to, later.front());
   auto next = later.begin();
   for (; next != later.end() && *next <= found->applied_up_to + 1; ++next)
@@ -77,23 +76,23 @@ bool ProposalDedup::record(const LogCommand& envelope) {
   return true;
 }
 
-bool ProposalDedup::is_applied(NodeId node, std::uint64_t incarnation, ProposalSeq ticket) const {
+bool ProposalDedup::is_applied(NodeId node, std::uint64_t incarnation, ProposalSeq seq) const {
   const auto found = std::ranges::find(applied_, node, &AppliedProposals::node);
   if (found == applied_.end() || found->incarnation != incarnation) return false;
-  return ticket <= found->applied_up_to || std::ranges::binary_search(found->out_of_order, ticket);
+  return seq <= found->applied_up_to || std::ranges::binary_search(found->out_of_order, seq);
 }
 
-void ProposalDedup::record_rejection(const LogCommand& envelope, const broker::ClientError& refusal) {
-  const auto found = std::ranges::find(applied_, envelope.proposer, &AppliedProposals::node);
-  if (found == applied_.end() || found->incarnation != envelope.incarnation) return;
+void ProposalDedup::record_rejection(const LogCommand& command, const broker::ClientError& error) {
+  const auto found = std::ranges::find(applied_, command.proposer, &AppliedProposals::node);
+  if (found == applied_.end() || found->incarnation != command.incarnation) return;
   if (found->rejected.size() >= kRejectedMax) found->rejected.erase(found->rejected.begin());
-  found->rejected.push_back({envelope.seq, static_cast<std::uint16_t>(refusal.code), refusal.text});
+  found->rejected.push_back({command.seq, static_cast<std::uint16_t>(error.code), error.text});
 }
 
-std::optional<broker::ClientError> ProposalDedup::rejection_of(NodeId node, ProposalSeq ticket) const {
+std::optional<broker::ClientError> ProposalDedup::rejection_of(NodeId node, ProposalSeq seq) const {
   const auto of_node = std::ranges::find(applied_, node, &AppliedProposals::node);
   if (of_node == applied_.end()) return std::nullopt;
-  const auto refused = std::ranges::find(of_node->rejected, ticket, &RejectedProposal::seq);
+  const auto refused = std::ranges::find(of_node->rejected, seq, &RejectedProposal::seq);
   if (refused == of_node->rejected.end()) return std::nullopt;
   return broker::ClientError{static_cast<amqp::ReplyCode>(refused->code), refused->text};
 }

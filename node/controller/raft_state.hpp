@@ -62,13 +62,13 @@ class ProposalDedup {
   static constexpr std::size_t kRejectedMax = 256;
 
   // Returns whether this proposal is new, and records it.
-  bool record(const LogCommand& envelope);
-  bool is_applied(NodeId node, std::uint64_t incarnation, ProposalSeq ticket) const;
+  bool record(const LogCommand& command);
+  bool is_applied(NodeId node, std::uint64_t incarnation, ProposalSeq seq) const;
   // Records that the catalog rejected this proposal. Requires: take() returned true for it.
-  void record_rejection(const LogCommand& envelope, const broker::ClientError& refusal);
-  std::optional<broker::ClientError> rejection_of(NodeId node, ProposalSeq ticket) const;
+  void record_rejection(const LogCommand& command, const broker::ClientError& error);
+  std::optional<broker::ClientError> rejection_of(NodeId node, ProposalSeq seq) const;
   const std::vector<AppliedProposals>& all() const { return applied_; }
-  void restore(std::vector<AppliedProposals> tickets) { applied_ = std::move(tickets); }
+  void restore(std::vector<AppliedProposals> applied) { applied_ = std::move(applied); }
 
  private:
   std::vector<AppliedProposals> applied_;  // one per node

@@ -19,8 +19,8 @@ namespace warren::node {
 class ExchangeHistory {
  public:
   ExchangeHistory(const broker::Catalog& catalog, InternalPublisher& publisher,
-                  std::vector<broker::AddressedCommand>& queue_mail)
-      : catalog_(catalog), publisher_(publisher), queue_commands_(queue_mail) {}
+                  std::vector<broker::AddressedCommand>& queue_commands)
+      : catalog_(catalog), publisher_(publisher), queue_commands_(queue_commands) {}
 
   // Drops the message if its exchange was deleted.
   void add(broker::HistoryMessage memory);

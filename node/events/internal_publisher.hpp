@@ -14,9 +14,9 @@ namespace warren::node {
 // Requires: the constructor's arguments outlive it.
 class InternalPublisher {
  public:
-  InternalPublisher(broker::Router& router, Rng& rng, std::vector<broker::AddressedCommand>& queue_mail,
+  InternalPublisher(broker::Router& router, Rng& rng, std::vector<broker::AddressedCommand>& queue_commands,
                     std::vector<broker::HistoryMessage>& memories)
-      : router_(router), rng_(rng), queue_commands_(queue_mail), history_messages_(memories) {}
+      : router_(router), rng_(rng), queue_commands_(queue_commands), history_messages_(memories) {}
 
   // Routes like a client's message, but also accepts internal exchanges. Requires: at least one key, and an exchange
   // of the router's catalog.

@@ -25,12 +25,12 @@ constexpr broker::ChannelRef kChannel{1, 1};
 
 void DivergentReplay::add(DivergentMessages divergent) {
   if (divergent.messages.empty() && divergent.on_disk.empty()) return;
-  QueueReplay& line = replays_.emplace_back(QueueReplay{std::move(divergent.vhost), std::move(divergent.queue)});
-  for (ReplayMessage& message : divergent.messages) line.pending.push_back(std::move(message));
-  line.id = divergent.id;
-  line.chunks.assign(divergent.chunks.begin(), divergent.chunks.end());
-  line.on_disk = std::move(divergent.on_disk);
-  line.delivered_to = std::move(divergent.delivered_to);
+  QueueReplay& replay = replays_.emplace_back(QueueReplay{std::move(divergent.vhost), std::move(divergent.queue)});
+  for (ReplayMessage& message : divergent.messages) replay.pending.push_back(std::move(message));
+  replay.id = divergent.id;
+  replay.chunks.assign(divergent.chunks.begin(), divergent.chunks.end());
+  replay.on_disk = std::move(divergent.on_disk);
+  replay.delivered_to = std::move(divergent.delivered_to);
   next_publish_ms_ = 0;
 }
 
@@ -38,94 +38,94 @@ void DivergentReplay::publish(const broker::Catalog& catalog, SessionRef publish
                               std::vector<broker::AddressedCommand>& commands,
                               std::vector<broker::ChunkRequest>& loads) {
   next_publish_ms_ = kNever;
-  for (QueueReplay& line : replays_) {
-    publish(line, catalog, publisher, now, commands);
-    if (!line.chunk_is_next() || std::exchange(line.is_reading, true)) continue;
-    const Chunk& chunk = line.chunks.front();
-    loads.push_back({{line.id, {}}, chunk.level, chunk.first, {}, false, true});
+  for (QueueReplay& replay : replays_) {
+    publish(replay, catalog, publisher, now, commands);
+    if (!replay.chunk_is_next() || std::exchange(replay.is_reading, true)) continue;
+    const Chunk& chunk = replay.chunks.front();
+    loads.push_back({{replay.id, {}}, chunk.level, chunk.first, {}, false, true});
   }
-  std::erase_if(replays_, [this](const QueueReplay& line) {
-    if (!line.empty()) return false;
-    return report(line), true;
+  std::erase_if(replays_, [this](const QueueReplay& replay) {
+    if (!replay.empty()) return false;
+    return report(replay), true;
   });
 }
 
-void DivergentReplay::publish(QueueReplay& line, const broker::Catalog& catalog, SessionRef publisher, Instant now,
+void DivergentReplay::publish(QueueReplay& replay, const broker::Catalog& catalog, SessionRef publisher, Instant now,
                               std::vector<broker::AddressedCommand>& commands) {
-  const broker::VhostDefinition* vhost = catalog.find_vhost(line.vhost);
-  const broker::QueueDefinition* queue = vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, line.queue);
-  if (queue == nullptr) return drop(line);
-  retry_timed_out(line, now);
+  const broker::VhostDefinition* vhost = catalog.find_vhost(replay.vhost);
+  const broker::QueueDefinition* queue = vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, replay.queue);
+  if (queue == nullptr) return drop(replay);
+  retry_timed_out(replay, now);
   const broker::NodeDefinition* owner = catalog.node(queue->owner);
-  if (owner != nullptr) line.owner = owner->name;
+  if (owner != nullptr) replay.owner = owner->name;
   // Publishes to an unreachable owner are rejected, and a message that is rejected kRejectionsMax times is lost.
-  if (now >= line.retry_at && catalog.node_reachable(queue->owner)) {
-    for (; !line.pending.empty() && !line.chunk_is_next() && line.in_flight.size() < kUnconfirmedMax;
-         line.pending.pop_front()) {
-      ReplayMessage& message = line.pending.front();
+  if (now >= replay.retry_at && catalog.node_reachable(queue->owner)) {
+    for (; !replay.pending.empty() && !replay.chunk_is_next() && replay.in_flight.size() < kUnconfirmedMax;
+         replay.pending.pop_front()) {
+      ReplayMessage& message = replay.pending.front();
       const std::uint64_t sequence = ++last_sequence_;
       commands.push_back(
           {queue->ref, broker::Enqueue{message.message, publisher, kChannel, sequence, message.redelivered}});
-      line.in_flight.emplace(sequence, InFlight{std::move(message), now});
+      replay.in_flight.emplace(sequence, InFlight{std::move(message), now});
     }
   }
-  if (!line.in_flight.empty())
-    next_publish_ms_ = std::min(next_publish_ms_, line.in_flight.begin()->second.sent_at + kConfirmTimeout_ms);
-  const bool room = line.in_flight.size() < kUnconfirmedMax;
-  if (!line.pending.empty() && !line.chunk_is_next() && room)
-    next_publish_ms_ = std::min(next_publish_ms_, std::max(line.retry_at, now + kRetry_ms));
+  if (!replay.in_flight.empty())
+    next_publish_ms_ = std::min(next_publish_ms_, replay.in_flight.begin()->second.sent_at + kConfirmTimeout_ms);
+  const bool room = replay.in_flight.size() < kUnconfirmedMax;
+  if (!replay.pending.empty() && !replay.chunk_is_next() && room)
+    next_publish_ms_ = std::min(next_publish_ms_, std::max(replay.retry_at, now + kRetry_ms));
 }
 
 // Publishes again what is not confirmed in time.
-void DivergentReplay::retry_timed_out(QueueReplay& line, Instant now) {
+void DivergentReplay::retry_timed_out(QueueReplay& replay, Instant now) {
   const auto old = [now](const auto& one) { return one.second.sent_at + kConfirmTimeout_ms <= now; };
-  auto late = std::find_if_not(line.in_flight.begin(), line.in_flight.end(), old);
+  auto late = std::find_if_not(replay.in_flight.begin(), replay.in_flight.end(), old);
   // The last ones first, so that they keep their order.
-  while (late != line.in_flight.begin()) {
-    retry(line, std::move((--late)->second.message));
-    late = line.in_flight.erase(late);
+  while (late != replay.in_flight.begin()) {
+    retry(replay, std::move((--late)->second.message));
+    late = replay.in_flight.erase(late);
   }
 }
 
-void DivergentReplay::drop(QueueReplay& line) {
-  line.lost += line.pending.size() + line.in_flight.size() + line.on_disk.count();
-  line.pending.clear();
-  line.in_flight.clear();
-  line.chunks.clear();
-  line.on_disk = {};
+void DivergentReplay::drop(QueueReplay& replay) {
+  replay.lost += replay.pending.size() + replay.in_flight.size() + replay.on_disk.count();
+  replay.pending.clear();
+  replay.in_flight.clear();
+  replay.chunks.clear();
+  replay.on_disk = {};
 }
 
 void DivergentReplay::on_chunk_loaded(const broker::ChunkRequest& load,
                                       const std::vector<broker::StoredMessage>& messages, Instant now) {
-  const auto reads = [&](const QueueReplay& line) {
-    return line.is_reading && line.id == load.queue.id && !line.chunks.empty() &&
-           line.chunks.front().level == load.level && line.chunks.front().first == load.first;
+  const auto reads = [&](const QueueReplay& replay) {
+    return replay.is_reading && replay.id == load.queue.id && !replay.chunks.empty() &&
+           replay.chunks.front().level == load.level && replay.chunks.front().first == load.first;
   };
-  const auto line = std::ranges::find_if(replays_, reads);
-  if (line == replays_.end()) return;
-  add_chunk_messages(*line, load.level, messages);
-  line->chunks.pop_front();
-  line->is_reading = false;
+  const auto replay = std::ranges::find_if(replays_, reads);
+  if (replay == replays_.end()) return;
+  add_chunk_messages(*replay, load.level, messages);
+  replay->chunks.pop_front();
+  replay->is_reading = false;
   next_publish_ms_ = std::min(next_publish_ms_, now);
 }
 
-void DivergentReplay::add_chunk_messages(QueueReplay& line, broker::Level level,
+void DivergentReplay::add_chunk_messages(QueueReplay& replay, broker::Level level,
                                          const std::vector<broker::StoredMessage>& messages) {
-  const Position seen_to = level < line.delivered_to.size() ? line.delivered_to[level] : 0;
+  const Position seen_to = level < replay.delivered_to.size() ? replay.delivered_to[level] : 0;
   std::vector<broker::PositionRange> found;
   for (const broker::StoredMessage& one : messages) {
-    if (!line.on_disk.contains(one.position)) continue;
+    if (!replay.on_disk.contains(one.position)) continue;
     found.push_back({one.position, one.position});
     ReplayMessage message{one.message, one.redelivered || one.position <= seen_to, 0, one.position};
-    const auto at = std::ranges::upper_bound(line.pending, one.position, {}, &ReplayMessage::position);
-    line.pending.insert(at, std::move(message));
+    const auto at = std::ranges::upper_bound(replay.pending, one.position, {}, &ReplayMessage::position);
+    replay.pending.insert(at, std::move(message));
   }
-  line.on_disk = line.on_disk.without(broker::PositionSet::from_ranges(std::move(found)));
+  replay.on_disk = replay.on_disk.without(broker::PositionSet::from_ranges(std::move(found)));
 }
 
 bool DivergentReplay::needs_chunk(const broker::ChunkKey& key) const {
-  const auto has = [&](const QueueReplay& line) {
-    return line.id == key.queue && std::ranges::any_of(line.chunks, [&](const Chunk& chunk) {
+  const auto has = [&](const QueueReplay& replay) {
+    return replay.id == key.queue && std::ranges::any_of(replay.chunks, [&](const Chunk& chunk) {
              return chunk.level == key.level && chunk.first == key.first;
            });
   };
@@ -141,10 +141,10 @@ void DivergentReplay::keep_unread(std::vector<broker::ChunkKey>& erased) {
   unread_chunks_ = std::move(kept);
 }
 
-void DivergentReplay::retry(QueueReplay& line, ReplayMessage message) {
+void DivergentReplay::retry(QueueReplay& replay, ReplayMessage message) {
   // The queue may have the message even after a rejection: a broken link and silent mirrors cause one too.
   message.redelivered = true;
-  line.pending.push_front(std::move(message));
+  replay.pending.push_front(std::move(message));
 }
 
 void DivergentReplay::on_reply(const broker::QueueEvent& event, Instant now) {
@@ -153,32 +153,33 @@ void DivergentReplay::on_reply(const broker::QueueEvent& event, Instant now) {
   if (confirmed == nullptr && rejected == nullptr) return;
   const std::uint64_t first = confirmed != nullptr ? confirmed->first : rejected->first;
   const std::uint64_t last = confirmed != nullptr ? confirmed->last : rejected->last;
-  for (QueueReplay& line : replays_) {
-    const auto begin = line.in_flight.lower_bound(first);
-    const auto end = line.in_flight.upper_bound(last);
+  for (QueueReplay& replay : replays_) {
+    const auto begin = replay.in_flight.lower_bound(first);
+    const auto end = replay.in_flight.upper_bound(last);
     // The last ones first, so that they keep their order.
     for (auto at = end; at != begin;) {
       InFlight& one = (--at)->second;
       if (confirmed != nullptr)
-        ++line.confirmed;
+        ++replay.confirmed;
       else if (++one.message.rejections >= kRejectionsMax)
-        ++line.lost;
+        ++replay.lost;
       else
-        retry(line, std::move(one.message)), line.retry_at = now + kRetry_ms;
+        retry(replay, std::move(one.message)), replay.retry_at = now + kRetry_ms;
     }
-    line.in_flight.erase(begin, end);
+    replay.in_flight.erase(begin, end);
   }
   next_publish_ms_ = std::min(next_publish_ms_, now);
 }
 
-void DivergentReplay::report(const QueueReplay& line) {
-  std::string text = fmt::format("recovery: queue '{}' in vhost '{}': {} divergent messages republished", line.queue,
-                                 line.vhost, line.confirmed);
-  text += line.owner.empty() ? " to its owner" : fmt::format(" to owner {}", line.owner);
-  if (line.lost != 0) text += fmt::format("; {} rejected and lost", line.lost);
-  if (!line.on_disk.empty()) text += fmt::format("; {} unreadable and lost", line.on_disk.count());
+void DivergentReplay::report(const QueueReplay& replay) {
+  std::string text = fmt::format("recovery: queue '{}' in vhost '{}': {} divergent messages republished", replay.queue,
+                                 replay.vhost, replay.confirmed);
+  text += replay.owner.empty() ? " to its owner" : fmt::format(" to owner {}", replay.owner);
+  if (replay.lost != 0) text += fmt::format("; {} rejected and lost", replay.lost);
+  if (!replay.on_disk.empty()) text += fmt::format("; {} unreadable and lost", replay.on_disk.count());
   log_.push_back(std::move(text));
-  finished_.push_back({line.vhost, line.queue, line.owner, line.confirmed, line.lost + line.on_disk.count()});
+  finished_.push_back(
+      {replay.vhost, replay.queue, replay.owner, replay.confirmed, replay.lost + replay.on_disk.count()});
 }
 
 std::vector<std::string> DivergentReplay::take_log() { return std::exchange(log_, {}); }

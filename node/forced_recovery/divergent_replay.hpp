@@ -100,16 +100,16 @@ class DivergentReplay {
     }
   };
 
-  void publish(QueueReplay& line, const broker::Catalog& catalog, SessionRef publisher, Instant now,
+  void publish(QueueReplay& replay, const broker::Catalog& catalog, SessionRef publisher, Instant now,
                std::vector<broker::AddressedCommand>& commands);
-  void retry_timed_out(QueueReplay& line, Instant now);
-  static void drop(QueueReplay& line);
-  static void add_chunk_messages(QueueReplay& line, broker::Level level,
+  void retry_timed_out(QueueReplay& replay, Instant now);
+  static void drop(QueueReplay& replay);
+  static void add_chunk_messages(QueueReplay& replay, broker::Level level,
                                  const std::vector<broker::StoredMessage>& messages);
   bool needs_chunk(const broker::ChunkKey& key) const;
   // Puts the message before all that wait.
-  static void retry(QueueReplay& line, ReplayMessage message);
-  void report(const QueueReplay& line);
+  static void retry(QueueReplay& replay, ReplayMessage message);
+  void report(const QueueReplay& replay);
 
   std::vector<QueueReplay> replays_;
   std::vector<broker::ChunkKey> unread_chunks_;

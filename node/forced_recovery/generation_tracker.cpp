@@ -78,11 +78,11 @@ void GenerationTracker::update_partitioned(const LocalView& own, Instant now, Pa
   }
 }
 
-std::optional<LogGeneration> GenerationTracker::preferred_generation(const LocalView& own, bool settled,
+std::optional<LogGeneration> GenerationTracker::preferred_generation(const LocalView& own, bool is_serving,
                                                                      bool only_preferred, Instant now) const {
   std::optional<LogGeneration> best;
   for (const auto& [id, peer] : peers_) {
-    if (!has_valid_status(peer, now) || peer.status.is_serving != settled ||
+    if (!has_valid_status(peer, now) || peer.status.is_serving != is_serving ||
         peer.status.generation.id == own.generation.id)
       continue;
     if (peer.is_partitioned) continue;
@@ -157,10 +157,10 @@ std::uint64_t GenerationTracker::last_stamp_of(NodeId node) const {
 }
 
 std::vector<NodeId> GenerationTracker::partitioned() const {
-  std::vector<NodeId> parted;
+  std::vector<NodeId> partitioned_peers;
   for (const auto& [id, peer] : peers_)
-    if (peer.is_partitioned) parted.push_back(id);
-  return parted;
+    if (peer.is_partitioned) partitioned_peers.push_back(id);
+  return partitioned_peers;
 }
 
 bool GenerationTracker::partitioned(NodeId node) const {

@@ -96,9 +96,9 @@ class GenerationTracker {
     return peer.has_status && now < peer.received_at + kStatusValidFor_ms;
   }
   void update_partitioned(const LocalView& own, Instant now, PartitionAction& action);
-  // The preferred generation among the peers with this `settled` state. With `only_preferred`, only one that takes
+  // The preferred generation among the peers with this `is_serving` state. With `only_preferred`, only one that takes
   // precedence over this node's.
-  std::optional<LogGeneration> preferred_generation(const LocalView& own, bool settled, bool only_preferred,
+  std::optional<LogGeneration> preferred_generation(const LocalView& own, bool is_serving, bool only_preferred,
                                                     Instant now) const;
   void choose_generation(const LocalView& own, Instant now, PartitionAction& action);
   void check_own_partition(const LocalView& own, Instant now, PartitionAction& action);

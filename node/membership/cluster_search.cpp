@@ -52,12 +52,12 @@ void ClusterSearch::step(Instant now, ClusterSearchEffects& effects) {
     case Action::join:
       is_joining_ = true;
       if (decision.lost_incarnation == 0) return ask_to_join(decision.seed, effects);
-      return call(decision.seed, Question::rejoin,
+      return call(decision.seed, CallKind::rejoin,
                   cluster::encode(cluster::RejoinRequest{settings_.name, decision.lost_incarnation}), effects);
     case Action::wait: break;
   }
   for (const std::string& seed : decision.seeds_to_query)
-    call(seed, Question::status, cluster::encode(formation_.make_request()), effects);
+    call(seed, CallKind::status, cluster::encode(formation_.make_request()), effects);
   log_status(now, effects);
 }
 
@@ -84,27 +84,26 @@ void ClusterSearch::store_vote(ClusterSearchEffects& effects) {
 
 std::string ClusterSearch::on_request(std::string_view request, ClusterSearchEffects& effects) {
   cluster::FormationMessage message;
-  const auto* question = cluster::decode(request, message) ? std::get_if<cluster::FormationRequest>(&message) : nullptr;
-  if (question == nullptr) return {};
-  std::string response = cluster::encode(formation_.on_request(*question));
+  const auto* decoded = cluster::decode(request, message) ? std::get_if<cluster::FormationRequest>(&message) : nullptr;
+  if (decoded == nullptr) return {};
+  std::string response = cluster::encode(formation_.on_request(*decoded));
   store_vote(effects);
   return response;
 }
 
 // ---- requests to seeds ----
 
-void ClusterSearch::call(const std::string& seed, Question question, std::string request,
-                         ClusterSearchEffects& effects) {
-  pending_calls_[++last_call_] = {seed, question};
+void ClusterSearch::call(const std::string& seed, CallKind kind, std::string request, ClusterSearchEffects& effects) {
+  pending_calls_[++last_call_] = {seed, kind};
   std::string to = seed;
   for (const std::string& configured : settings_.seeds)
     if (cluster::seed_name(configured) == seed) to = configured;
-  effects.calls.push_back({last_call_, std::move(to), std::move(request),
-                           question == Question::status ? kStatusTimeout_ms : kJoinTimeout_ms});
+  effects.calls.push_back(
+      {last_call_, std::move(to), std::move(request), kind == CallKind::status ? kStatusTimeout_ms : kJoinTimeout_ms});
 }
 
 void ClusterSearch::ask_to_join(const std::string& seed, ClusterSearchEffects& effects) {
-  call(seed, Question::join,
+  call(seed, CallKind::join,
        encode(JoinRequest{settings_.name, settings_.kind, host_of_node(settings_.name), settings_.cluster_port}),
        effects);
 }
@@ -114,10 +113,10 @@ void ClusterSearch::on_result(const RpcResult& result, Instant now, ClusterSearc
   if (found == pending_calls_.end()) return;
   const PendingCall pending = std::move(found->second);
   pending_calls_.erase(found);
-  if (pending.question == Question::status) return on_status(pending.seed, result, now);
+  if (pending.kind == CallKind::status) return on_status(pending.seed, result, now);
   is_joining_ = false;
   if (!result.ok) return formation_.on_failure(pending.seed, result.text, now);
-  if (pending.question == Question::rejoin) return on_rejoin_response(pending.seed, result.text, now, effects);
+  if (pending.kind == CallKind::rejoin) return on_rejoin_response(pending.seed, result.text, now, effects);
   on_join_response(pending.seed, result.text, now, effects);
 }
 

@@ -57,13 +57,13 @@ class ClusterSearch {
   std::vector<std::string> missing_seeds(Instant now) const { return formation_.missing_seeds(now); }
 
  private:
-  enum class Question : std::uint8_t { status, rejoin, join };
+  enum class CallKind : std::uint8_t { status, rejoin, join };
   struct PendingCall {
     std::string seed;
-    Question question = Question::status;
+    CallKind kind = CallKind::status;
   };
 
-  void call(const std::string& seed, Question question, std::string request, ClusterSearchEffects& effects);
+  void call(const std::string& seed, CallKind kind, std::string request, ClusterSearchEffects& effects);
   void ask_to_join(const std::string& seed, ClusterSearchEffects& effects);
   void on_status(const std::string& seed, const RpcResult& result, Instant now);
   void on_rejoin_response(const std::string& seed, const std::string& text, Instant now, ClusterSearchEffects& effects);

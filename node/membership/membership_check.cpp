@@ -66,7 +66,7 @@ void MembershipCheck::query_seeds(const MembershipView& view, MembershipCheckEff
 
 void MembershipCheck::query(PendingCall about, std::string to, MembershipCheckEffects& effects) {
   pending_calls_[++last_call_] = std::move(about);
-  effects.calls.push_back({last_call_, std::move(to), cluster::encode(membership_question(self_)), kTimeout_ms});
+  effects.calls.push_back({last_call_, std::move(to), cluster::encode(status_request(self_)), kTimeout_ms});
 }
 
 // A member that was away rejects connections from nodes that joined meanwhile, until it knows them. If all members that

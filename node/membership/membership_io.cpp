@@ -4,12 +4,12 @@
 
 namespace warren::node {
 
-cluster::FormationRequest membership_question(const NodeIdentity& self) {
-  cluster::FormationRequest question;
-  question.name = self.name;
-  question.generation = self.generation;
-  question.node_id = self.self.value;
-  return question;
+cluster::FormationRequest status_request(const NodeIdentity& self) {
+  cluster::FormationRequest request;
+  request.name = self.name;
+  request.generation = self.generation;
+  request.node_id = self.self.value;
+  return request;
 }
 
 NodeIdentity founder_identity(std::string name, std::uint64_t generation) {

@@ -30,7 +30,7 @@ struct StoredIdentity {
 };
 
 // Asks another node whether its cluster lists this one as a member.
-cluster::FormationRequest membership_question(const NodeIdentity& self);
+cluster::FormationRequest status_request(const NodeIdentity& self);
 // Returns the identity of a node that founds a cluster. `generation`: random, not zero.
 NodeIdentity founder_identity(std::string name, std::uint64_t generation);
 // Returns the identity of a node that has joined a cluster.

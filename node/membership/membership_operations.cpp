@@ -85,7 +85,7 @@ void MembershipOperations::run(std::uint64_t request, const manage::JoinCluster&
     return effects.replies.push_back({request, admin_error(AdminErrorKind::clustering_only_disc_node)});
   change_ = {.request = request, .cluster = command.member, .kind = command.kind, .accepts_loss = command.accept_loss};
   // The node gives up its data only for a node that answers. That one also knows whether this node is still a member.
-  call(Step::checking, command.member, cluster::encode(membership_question(self_)), effects);
+  call(Step::checking, command.member, cluster::encode(status_request(self_)), effects);
 }
 
 void MembershipOperations::run(std::uint64_t request, const manage::Reset& command, const MembershipView& view,

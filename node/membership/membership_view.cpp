@@ -119,7 +119,7 @@ manage::MemberStatus MembershipView::status_of(const broker::NodeDefinition& nod
     const bool is_silent = node.id == self_.self
                                ? detector.is_unreachable(other.id)
                                : detector.reachability(node.id, other.id) == cluster::Reachability::unreachable;
-    if (!is_silent) member.hears.push_back(other.name);
+    if (!is_silent) member.reaches.push_back(other.name);
   });
   if (node.running) member.cannot_see = unseen_by(node);
   return member;
@@ -135,8 +135,8 @@ std::vector<std::string> MembershipView::unseen_by(const broker::NodeDefinition&
                                                     cluster::Reachability::unreachable;
     if (unseen) names.push_back(other.name);
   });
-  for (const NodeId parted : controller_.partitioned_from(node.id))
-    if (const broker::NodeDefinition* other = catalog_.node(parted);
+  for (const NodeId unreached : controller_.partitioned_from(node.id))
+    if (const broker::NodeDefinition* other = catalog_.node(unreached);
         other != nullptr && std::ranges::find(names, other->name) == names.end())
       names.push_back(other->name);
   return names;

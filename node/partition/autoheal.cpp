@@ -48,8 +48,8 @@ std::uint64_t choose_winner(const std::vector<HealMember>& members) {
 
 std::optional<std::uint64_t> Autoheal::update(NodeId self, const std::vector<HealMember>& members, Instant now) {
   const std::map<std::uint64_t, PartitionWeight> sides = group_by_generation(members);
-  const bool parted = std::ranges::any_of(members, &HealMember::is_partitioned);
-  if (!parted || sides.size() < 2 || !is_coordinator(self, members)) {
+  const bool is_partitioned = std::ranges::any_of(members, &HealMember::is_partitioned);
+  if (!is_partitioned || sides.size() < 2 || !is_coordinator(self, members)) {
     stable_since_ = kNever;
     return std::nullopt;
   }

@@ -172,9 +172,9 @@ class QueueHost {
     std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
     Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
     Instant scheduled_ms = kNever;
-    std::uint32_t settled_s = 0;  // when it may move on
-    bool dirty = false;           // has had input in this batch
-    bool is_pending = false;      // is in pending_
+    std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
+    bool dirty = false;              // has had input in this batch
+    bool is_pending = false;         // is in pending_
   };
 
   LocalQueue* find(QueueId id);

@@ -13,7 +13,7 @@ namespace {
 // A queue that could not move to the owner that its policy wants tries again after this time.
 constexpr Instant kTransferRetry_ms = 15'000;
 // Commands that were sent to the former owner have arrived by then (order_barriers.cpp).
-constexpr Instant kSettled_s = 3;
+constexpr Instant kTransferPause_s = 3;
 
 // Whether mirrors catch up without a command (clustering.md 4.1).
 bool syncs_automatically(const broker::PolicyList::EffectivePolicyPtr& policy) {
@@ -53,7 +53,7 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   else if (hosted->ref.epoch != definition.ref.epoch)  // Consumers subscribe again; unacked messages are requeued.
     create(definition, take_contents(*hosted, definition, effects), now);
   hosted = find(id);
-  if (has_moved) hosted->settled_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kSettled_s);
+  if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
   update_replicator(*hosted, definition);
   check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
@@ -174,7 +174,7 @@ bool QueueHost::transfer(QueueId id, NodeId to, const Now& now) {
   const broker::QueueDefinition* definition = catalog_.queue(id);
   if (hosted == nullptr || definition == nullptr || !transfers_.is_possible(*definition, to)) return false;
   if (transfers_.contains(id)) return transfers_.target(id) == to;
-  transfers_.start(id, to, Instant{hosted->settled_s} * 1000, now);
+  transfers_.start(id, to, Instant{hosted->movable_at_s} * 1000, now);
   mark_dirty(*hosted);
   return true;
 }

@@ -23,10 +23,10 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
   const broker::QueueStats stats = queues.queue(id).stats();
   const mirror::Replicator* replicator = queues.replicator(id);
   const std::optional<std::uint64_t> synced = replicator == nullptr ? std::nullopt : replicator->catch_up_progress();
-  manage::QueueListing facts{catalog,       *queue,           &stats, synced, false, queues.traffic(id),
-                             query.samples, &queues.queue(id)};
-  if (manage::needs_breakdown(query.columns)) facts.breakdown = queues.queue(id).breakdown();
-  if (manage::matches_query(query, facts)) rows.push_back(manage::queue_row(query, facts));
+  manage::QueueListing listing{catalog,       *queue,           &stats, synced, false, queues.traffic(id),
+                               query.samples, &queues.queue(id)};
+  if (manage::needs_breakdown(query.columns)) listing.breakdown = queues.queue(id).breakdown();
+  if (manage::matches_query(query, listing)) rows.push_back(manage::queue_row(query, listing));
 }
 
 void examine_queue(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, broker::StatsInterval now,

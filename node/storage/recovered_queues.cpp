@@ -46,16 +46,16 @@ RecoveredQueues::Queue& RecoveredQueues::queue(QueueId id) {
   return *cached_queue_;
 }
 
-void RecoveredQueues::add(ChunkMeta note) {
-  Queue& queue = this->queue(note.key.queue);
-  queue.meta.next_position = std::max(queue.meta.next_position, note.last + 1);
-  queue.chunks.push_back(std::move(note));
+void RecoveredQueues::add(ChunkMeta meta) {
+  Queue& queue = this->queue(meta.key.queue);
+  queue.meta.next_position = std::max(queue.meta.next_position, meta.last + 1);
+  queue.chunks.push_back(std::move(meta));
 }
 
-void RecoveredQueues::add(broker::QueueMeta note) {
-  Queue& queue = this->queue(note.queue);
-  note.next_position = std::max(note.next_position, queue.meta.next_position);
-  queue.meta = std::move(note);
+void RecoveredQueues::add(broker::QueueMeta meta) {
+  Queue& queue = this->queue(meta.queue);
+  meta.next_position = std::max(meta.next_position, queue.meta.next_position);
+  queue.meta = std::move(meta);
 }
 
 void RecoveredQueues::sort_chunks() {

@@ -15,8 +15,8 @@ namespace warren::node {
 // Requires: chunks and queues from the store are added first, then the records of each WAL in order.
 class RecoveredQueues {
  public:
-  void add(broker::ChunkMeta note);
-  void add(broker::QueueMeta note);
+  void add(broker::ChunkMeta meta);
+  void add(broker::QueueMeta meta);
   // Must be called after the last chunk is added.
   void sort_chunks();
   // Applies a record of a queue. Returns false for an undecodable message, which is skipped.

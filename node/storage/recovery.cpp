@@ -115,9 +115,9 @@ persist::IoResult Recovery::read_store() {
     return true;
   };
   if (outcome) outcome = scan(StoreTable::catalog, read_definition, "definition");
-  const auto read_into_queues = [this](auto note) {
-    if (note) contents_.add(*std::move(note));
-    return note.has_value();
+  const auto read_into_queues = [this](auto meta) {
+    if (meta) contents_.add(*std::move(meta));
+    return meta.has_value();
   };
   if (outcome)
     outcome = scan(
@@ -220,7 +220,7 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
     return keep_undeclared(std::move(queue));
   if (definition == nullptr || !definition->survives_restart()) {
     // The queue was deleted, or does not survive a restart.
-    for (const broker::ChunkMeta& note : queue.chunks) garbage_.erased_chunks.push_back(note.key);
+    for (const broker::ChunkMeta& meta : queue.chunks) garbage_.erased_chunks.push_back(meta.key);
     garbage_.erased_queues.push_back(id);
     return;
   }
@@ -232,7 +232,7 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
     part.wal.ranges[id] = {queue.messages.front().position, queue.messages.back().position};
   else if (seen != wal_of_queue_.end())
     part.wal.ranges[id] = {};
-  for (const broker::ChunkMeta& note : queue.chunks) add_body_references(note.bodies, shard);
+  for (const broker::ChunkMeta& meta : queue.chunks) add_body_references(meta.bodies, shard);
   part.queues.push_back(std::move(queue));
 }
 
@@ -256,7 +256,7 @@ void Recovery::keep_undeclared(broker::RecoveredQueue queue) {
     return recovered_shards_[kControllerShard].queues.push_back(std::move(queue));
   }
   for (ShardIndex shard = 0; shard < shards_; ++shard) {
-    for (const broker::ChunkMeta& note : queue.chunks) add_body_references(note.bodies, shard);
+    for (const broker::ChunkMeta& meta : queue.chunks) add_body_references(meta.bodies, shard);
     recovered_shards_[shard].queues.push_back(queue);
   }
 }
@@ -338,11 +338,11 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
   std::vector<broker::ChunkKey> erased;
   messages.take_changed_chunks(changed, erased);
   std::ranges::sort(erased);
-  for (broker::ChunkMeta& note : chunks) {
-    if (note.gone || std::ranges::binary_search(erased, note.key))
-      job.erased_chunks.push_back(note.key);
+  for (broker::ChunkMeta& meta : chunks) {
+    if (meta.gone || std::ranges::binary_search(erased, meta.key))
+      job.erased_chunks.push_back(meta.key);
     else
-      job.chunk_metas.push_back(std::move(note));
+      job.chunk_metas.push_back(std::move(meta));
   }
   bodies.assign_bodies(job, first, settings_.shared_body_bytes);
   for (std::size_t i = first; i < job.writes.size(); ++i) {

@@ -34,10 +34,10 @@ persist::IoResult run_store_job(const StoreJob& job, persist::Store& store) {
   }
   for (const broker::ChunkWrite& write : job.writes)
     batch.puts.push_back({StoreTable::bodies, chunk_key(write.key), encode(write.messages)});
-  for (const broker::ChunkMeta& note : job.chunk_metas)
-    batch.puts.push_back({StoreTable::chunks, chunk_key(note.key), encode(note)});
-  for (const broker::QueueMeta& note : job.queue_metas)
-    batch.puts.push_back({StoreTable::queues, queue_meta_key(note.queue), encode(note)});
+  for (const broker::ChunkMeta& meta : job.chunk_metas)
+    batch.puts.push_back({StoreTable::chunks, chunk_key(meta.key), encode(meta)});
+  for (const broker::QueueMeta& meta : job.queue_metas)
+    batch.puts.push_back({StoreTable::queues, queue_meta_key(meta.queue), encode(meta)});
   for (const broker::DefinitionWrite& write : job.definitions) {
     if (write.erased) {
       batch.erases.push_back({StoreTable::catalog, write.key});

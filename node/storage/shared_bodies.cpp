@@ -18,13 +18,13 @@ void SharedBodies::restore(const RecoveredBodies& recovered) {
   for (const BodyId body : recovered.pinned) ++body_uses_[body].chunks;
 }
 
-void SharedBodies::restore(const broker::ChunkMeta& note) {
-  if (note.bodies.empty()) return;
-  for (const BodyId body : note.bodies) {
+void SharedBodies::restore(const broker::ChunkMeta& meta) {
+  if (meta.bodies.empty()) return;
+  for (const BodyId body : meta.bodies) {
     WARREN_CHECK(shard_of(body) != shard_ || body.value <= last_id_, "body ids are never reused");
     ++body_uses_[body].chunks;
   }
-  const bool added = chunks_.emplace(note.key, note.bodies).second;
+  const bool added = chunks_.emplace(meta.key, meta.bodies).second;
   WARREN_CHECK(added, "a chunk is restored once");
 }
 
@@ -61,9 +61,9 @@ BodyId SharedBodies::assign_bodies(const broker::StoredMessage& one, StoreJob& j
   return body;
 }
 
-void SharedBodies::set_bodies(broker::ChunkMeta& note) const {
-  const auto found = chunks_.find(note.key);
-  if (found != chunks_.end()) note.bodies = found->second;
+void SharedBodies::set_bodies(broker::ChunkMeta& meta) const {
+  const auto found = chunks_.find(meta.key);
+  if (found != chunks_.end()) meta.bodies = found->second;
 }
 
 void SharedBodies::release(StoreJob& job) {

@@ -35,14 +35,14 @@ class SharedBodies {
   // Requires: nothing was placed or restored before.
   void restore(const RecoveredBodies& recovered);
   // Restores the references of a recovered chunk.
-  void restore(const broker::ChunkMeta& note);
+  void restore(const broker::ChunkMeta& meta);
 
   // Decides where the bodies of job.writes[first...] are stored. A body gets a record of its own if the store has it
   // already, or if it has at least `body_bytes_min` and another queue has the message. New bodies are added to the job.
   // A chunk may replace an erased one with the same key, which the same job erases first.
   void assign_bodies(StoreJob& job, std::size_t first, std::size_t body_bytes_min);
   // Sets the bodies to which the chunk refers.
-  void set_bodies(broker::ChunkMeta& note) const;
+  void set_bodies(broker::ChunkMeta& meta) const;
   // Releases the references of chunks that the job erases and does not write again. Bodies without references are
   // erased with them.
   void release(StoreJob& job);

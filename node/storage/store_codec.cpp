@@ -29,14 +29,14 @@ constexpr std::size_t kChunkKeyBytes = 17;
 constexpr std::size_t kBodyKeyBytes = 9;
 
 // Ids are ascending and unique.
-bool read_bodies(VarintReader& reader, broker::ChunkMeta& note) {
+bool read_bodies(VarintReader& reader, broker::ChunkMeta& meta) {
   const std::uint64_t bodies = reader.varint();
-  if (!reader.ok() || bodies > note.messages) return false;
+  if (!reader.ok() || bodies > meta.messages) return false;
   std::uint64_t before = 0;
   for (std::uint64_t i = 0; i < bodies; ++i) {
     const std::uint64_t body = before + reader.varint();
     if (!reader.ok() || body <= before) return false;
-    note.bodies.push_back(BodyId(body));
+    meta.bodies.push_back(BodyId(body));
     before = body;
   }
   return reader.at_end();
@@ -89,26 +89,26 @@ ByteBuffer encode(const Checkpoint& checkpoint) {
   return value;
 }
 
-ByteBuffer encode(const broker::QueueMeta& note) {
+ByteBuffer encode(const broker::QueueMeta& meta) {
   ByteBuffer value;
-  append_varint(value, note.next_position);
-  append_varint(value, note.delivered.size());
-  for (const Position position : note.delivered) append_varint(value, position);
+  append_varint(value, meta.next_position);
+  append_varint(value, meta.delivered.size());
+  for (const Position position : meta.delivered) append_varint(value, position);
   return value;
 }
 
-ByteBuffer encode(const broker::ChunkMeta& note) {
+ByteBuffer encode(const broker::ChunkMeta& meta) {
   ByteBuffer value;
-  append_varint(value, note.last - note.key.first);
-  append_varint(value, note.messages);
-  append_varint(value, note.body_bytes);
-  append_varint(value, note.has_deadlines ? 1 : 0);
-  append_varint(value, note.removed.size());
-  for (const std::uint64_t word : note.removed) store_big(value.extend(sizeof word), word);
-  if (note.bodies.empty()) return value;
-  append_varint(value, note.bodies.size());
+  append_varint(value, meta.last - meta.key.first);
+  append_varint(value, meta.messages);
+  append_varint(value, meta.body_bytes);
+  append_varint(value, meta.has_deadlines ? 1 : 0);
+  append_varint(value, meta.removed.size());
+  for (const std::uint64_t word : meta.removed) store_big(value.extend(sizeof word), word);
+  if (meta.bodies.empty()) return value;
+  append_varint(value, meta.bodies.size());
   std::uint64_t before = 0;
-  for (const BodyId body : note.bodies) append_varint(value, body.value - std::exchange(before, body.value));
+  for (const BodyId body : meta.bodies) append_varint(value, body.value - std::exchange(before, body.value));
   return value;
 }
 
@@ -139,14 +139,14 @@ std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_vi
 std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::string_view value) {
   if (key.size() != kQueueKeyBytes) return std::nullopt;
   VarintReader reader(value);
-  broker::QueueMeta note;
-  note.queue = QueueId(load_big<std::uint64_t>(key.data()));
-  note.next_position = reader.varint();
+  broker::QueueMeta meta;
+  meta.queue = QueueId(load_big<std::uint64_t>(key.data()));
+  meta.next_position = reader.varint();
   const std::uint64_t levels = reader.varint();
   if (!reader.ok() || levels > kLevelsMax) return std::nullopt;
-  for (std::uint64_t i = 0; i < levels; ++i) note.delivered.push_back(reader.varint());
+  for (std::uint64_t i = 0; i < levels; ++i) meta.delivered.push_back(reader.varint());
   if (!reader.ok() || !reader.at_end()) return std::nullopt;
-  return note;
+  return meta;
 }
 
 std::optional<broker::ChunkKey> decode_chunk_key(std::string_view key) {
@@ -164,25 +164,25 @@ std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::st
   const std::optional<broker::ChunkKey> chunk = decode_chunk_key(key);
   if (!chunk) return std::nullopt;
   VarintReader reader(value);
-  broker::ChunkMeta note;
-  note.key = *chunk;
+  broker::ChunkMeta meta;
+  meta.key = *chunk;
   const std::uint64_t span = reader.varint();
   const std::uint64_t messages = reader.varint();
-  note.body_bytes = reader.varint();
-  note.has_deadlines = reader.varint() != 0;
+  meta.body_bytes = reader.varint();
+  meta.has_deadlines = reader.varint() != 0;
   const std::uint64_t words = reader.varint();
   if (!reader.ok() || span > kChunkPositionsMax || messages == 0 || messages > span + 1 || words > span / 64 + 1)
     return std::nullopt;
-  if (note.key.first == 0 || note.key.first + span < note.key.first) return std::nullopt;
-  note.last = note.key.first + span;
-  note.messages = static_cast<std::uint32_t>(messages);
+  if (meta.key.first == 0 || meta.key.first + span < meta.key.first) return std::nullopt;
+  meta.last = meta.key.first + span;
+  meta.messages = static_cast<std::uint32_t>(messages);
   for (std::uint64_t i = 0; i < words; ++i) {
     const std::string_view word = reader.bytes(sizeof(std::uint64_t));
     if (!reader.ok()) return std::nullopt;
-    note.removed.push_back(load_big<std::uint64_t>(word.data()));
+    meta.removed.push_back(load_big<std::uint64_t>(word.data()));
   }
-  if (!reader.at_end() && !read_bodies(reader, note)) return std::nullopt;
-  return note;
+  if (!reader.at_end() && !read_bodies(reader, meta)) return std::nullopt;
+  return meta;
 }
 
 bool read_chunked_message(VarintReader& reader, Position& position, ChunkedMessage& one) {

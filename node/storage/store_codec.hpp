@@ -44,8 +44,8 @@ std::string encode_definitions_seq(std::uint64_t definitions_seq);
 std::optional<std::uint64_t> decode_definitions_seq(std::string_view value);
 
 ByteBuffer encode(const Checkpoint& checkpoint);
-ByteBuffer encode(const broker::QueueMeta& note);
-ByteBuffer encode(const broker::ChunkMeta& note);
+ByteBuffer encode(const broker::QueueMeta& meta);
+ByteBuffer encode(const broker::ChunkMeta& meta);
 ByteBuffer encode(const std::vector<broker::StoredMessage>& messages);
 
 // Return nothing for bytes that encode() does not make.

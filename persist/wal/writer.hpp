@@ -74,7 +74,7 @@ class WalWriter {
 
   // The error of the last failed write or sync. Nothing is written until retry() succeeds.
   const std::optional<IoError>& error() const { return error_; }
-  // Writes all batches that are not durable to new segments, with the same LSNs. Requires: trouble().
+  // Writes all batches that are not durable to new segments, with the same LSNs. Requires: error().
   IoResult retry();
   // Size of the batches that are not durable yet.
   std::uint64_t unsynced_bytes() const { return unsynced_bytes_; }

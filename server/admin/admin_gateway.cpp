@@ -39,9 +39,9 @@ void collect(std::string text, TextReader rest, ResultHandler answer) {
 
 }  // namespace
 
-AdminGateway::AdminGateway(NodeAdmin& administrator, std::string node, const broker::session::SessionSettings& settings,
+AdminGateway::AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
                            boost::asio::io_context& context)
-    : context_(context), admin_(administrator), node_(std::move(node)), settings_(settings), timer_(context) {
+    : context_(context), admin_(admin), node_(std::move(node)), settings_(settings), timer_(context) {
   for (const std::string_view operation : manage::unbound_operations())
     log({fmt::format("admin: operation {}: does not have exactly one handler", operation), LogLevel::error});
   admin_.set_run(

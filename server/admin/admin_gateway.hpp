@@ -22,7 +22,7 @@ namespace warren::server {
 // NodeAdmin's thread, whose context it gets. Requires: the constructor's references outlive it.
 class AdminGateway {
  public:
-  AdminGateway(NodeAdmin& administrator, std::string node, const broker::session::SessionSettings& settings,
+  AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
                boost::asio::io_context& context);
 
   // Calls `answer` once, on the NodeAdmin's thread. Another node runs the request if it names one.

@@ -47,15 +47,15 @@ node::NodeIdentity with_port(node::NodeIdentity identity, std::uint16_t port) {
 }  // namespace
 
 NodeAdmin::NodeAdmin(const node::Settings& settings, std::string run_dir, const node::NodeIdentity& identity,
-                     const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& cluster,
+                     const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver,
                      ProcessControl process)
     : settings_(settings),
       run_dir_(std::move(run_dir)),
-      identity_(with_port(identity, cluster.port())),
+      identity_(with_port(identity, peer_driver.port())),
       threads_(threads),
-      peer_driver_(cluster),
+      peer_driver_(peer_driver),
       process_(std::move(process)),
-      forwarder_(cluster.peers()),
+      forwarder_(peer_driver.peers()),
       operations_(identity_, random_identity()),
       membership_check_(identity_, settings.cluster.seeds),
       formation_service_(identity_),
@@ -111,9 +111,10 @@ void NodeAdmin::propose(std::uint64_t request, broker::Command command) {
   threads_.front()->run_input(node::AdminProposal{request, user_, std::move(command)});
 }
 
-void NodeAdmin::on_replies(std::vector<node::AdminReply>& answers) {
-  for (node::AdminReply& answer : answers)
-    reply(answer.request_id, answer.error ? manage::NodeReply(*std::move(answer.error)) : manage::NodeReply(Done{}));
+void NodeAdmin::on_replies(std::vector<node::AdminReply>& replies) {
+  for (node::AdminReply& admin_reply : replies)
+    reply(admin_reply.request_id,
+          admin_reply.error ? manage::NodeReply(*std::move(admin_reply.error)) : manage::NodeReply(Done{}));
 }
 
 void NodeAdmin::on(manage::ChangeCatalog& request, ReplyHandler& answer) {
@@ -188,21 +189,21 @@ manage::ClusterStatus NodeAdmin::cluster_status() const {
 }
 
 manage::ProcessStatus NodeAdmin::process_status() const {
-  manage::ProcessStatus facts = process_.process_status();
+  manage::ProcessStatus status = process_.process_status();
   const broker::NodeDefinition* self = catalog().node(identity_.self);
-  if (!app_running()) facts.waits_for = view().waits_for();
+  if (!app_running()) status.waits_for = view().waits_for();
   if (is_restoring())
-    facts.waits_for = "its cluster and the mirrors of its queues, because it has the data of a backup";
-  facts.app_running = app_running() && facts.waits_for.empty();
+    status.waits_for = "its cluster and the mirrors of its queues, because it has the data of a backup";
+  status.app_running = app_running() && status.waits_for.empty();
   // The broker accepts AMQP clients only while it runs.
-  if (!facts.app_running)
-    std::erase_if(facts.listeners, [](const auto& listener) { return listener.protocol.starts_with("amqp"); });
-  facts.paused = view().controller().is_paused();
-  facts.draining = self != nullptr && self->draining;
-  facts.alarms = node::alarm_names(shard().own_alarms());
-  facts.queues = catalog().queue_count();
-  catalog().for_each_vhost([&](const broker::VhostDefinition&) { ++facts.vhosts; });
-  return facts;
+  if (!status.app_running)
+    std::erase_if(status.listeners, [](const auto& listener) { return listener.protocol.starts_with("amqp"); });
+  status.paused = view().controller().is_paused();
+  status.draining = self != nullptr && self->draining;
+  status.alarms = node::alarm_names(shard().own_alarms());
+  status.queues = catalog().queue_count();
+  catalog().for_each_vhost([&](const broker::VhostDefinition&) { ++status.vhosts; });
+  return status;
 }
 
 // ---- membership ----
@@ -348,8 +349,8 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(node::RunQuery{number, query});
 }
 
-void NodeAdmin::on_query_results(std::vector<node::QueryResult> findings) {
-  for (node::QueryResult& one : findings) on_rows(one.query_id, std::move(one.rows));
+void NodeAdmin::on_query_results(std::vector<node::QueryResult> results) {
+  for (node::QueryResult& one : results) on_rows(one.query_id, std::move(one.rows));
 }
 
 void NodeAdmin::on_rows(std::uint64_t number, manage::Rows rows) {

@@ -46,7 +46,7 @@ class NodeAdmin {
   using RowsHandler = std::function<void(manage::Rows)>;
 
   NodeAdmin(const node::Settings& settings, std::string run_dir, const node::NodeIdentity& identity,
-            const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& cluster, ProcessControl process);
+            const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver, ProcessControl process);
 
   void run(manage::NodeCommand request, std::string user, ReplyHandler answer);
   // As a client of this node, with the rights of the user.
@@ -66,9 +66,9 @@ class NodeAdmin {
   manage::ClusterStatus cluster_status() const;
 
   // Effects of shards that answer requests. Findings may come from any shard.
-  void on_replies(std::vector<node::AdminReply>& answers);
+  void on_replies(std::vector<node::AdminReply>& replies);
   void on_serving_changed(bool on) { step(node::ServingChanged{on}); }
-  void on_query_results(std::vector<node::QueryResult> findings);
+  void on_query_results(std::vector<node::QueryResult> results);
   // Handles an RPC of another node. False: it is not for this class.
   bool on_rpc(std::uint64_t rpc_id, const std::string& request);
 

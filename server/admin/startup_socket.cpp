@@ -68,15 +68,15 @@ void StartupSocket::end_process() {
 }
 
 void StartupSocket::on_request(const manage::AdminRequest& request, const ResultHandler& answer) {
-  manage::AdminContext facts{catalog_, name_, false, std::random_device()()};
+  manage::AdminContext context{catalog_, name_, false, std::random_device()()};
   bool ends_by_itself = false;
   {
     const std::lock_guard lock(status_mutex_);
     ends_by_itself = ends_without_operator_;
-    facts.condition.waits_for = waits_for_;
-    facts.condition.no_majority = "it has not started";
+    context.condition.waits_for = waits_for_;
+    context.condition.no_majority = "it has not started";
   }
-  manage::RequestStep step = manage::first_step(request, facts);
+  manage::RequestStep step = manage::first_step(request, context);
   if (auto* command = std::get_if<manage::NodeCommandStep>(&step)) {
     NodeReply reply = reply_to(command->command);
     step = manage::next_step(std::move(*command), std::move(reply));
@@ -92,29 +92,29 @@ void StartupSocket::on_request(const manage::AdminRequest& request, const Result
 NodeReply StartupSocket::reply_to(const manage::NodeCommand& request) {
   const std::lock_guard lock(status_mutex_);
   if (std::holds_alternative<manage::GetClusterStatus>(request)) {
-    manage::ClusterStatus facts;
-    facts.cluster_name = cluster_name_;
-    facts.node = name_;
-    facts.waits_for = waits_for_;
+    manage::ClusterStatus status;
+    status.cluster_name = cluster_name_;
+    status.node = name_;
+    status.waits_for = waits_for_;
     std::vector<std::string> names{name_};
     names.insert(names.end(), missing_nodes_.begin(), missing_nodes_.end());
     for (const std::string& name : names) {
-      manage::MemberStatus& member = facts.members.emplace_back();
+      manage::MemberStatus& member = status.members.emplace_back();
       member.name = name;
       member.kind = "disc";
     }
-    return facts;
+    return status;
   }
   if (std::holds_alternative<manage::GetProcessStatus>(request)) {
-    manage::ProcessStatus facts;
-    facts.node = name_;
-    facts.version = WARREN_VERSION;
-    facts.pid = ::getpid();
-    facts.uptime_s = (read_clocks().instant_ms - started_ms_) / 1000;
-    facts.waits_for = waits_for_;
-    facts.data_directory = std::filesystem::absolute(data_dir_).lexically_normal().string();
-    facts.config_file = config_file_;
-    return facts;
+    manage::ProcessStatus status;
+    status.node = name_;
+    status.version = WARREN_VERSION;
+    status.pid = ::getpid();
+    status.uptime_s = (read_clocks().instant_ms - started_ms_) / 1000;
+    status.waits_for = waits_for_;
+    status.data_directory = std::filesystem::absolute(data_dir_).lexically_normal().string();
+    status.config_file = config_file_;
+    return status;
   }
   if (std::holds_alternative<manage::StopProcess>(request)) return Done{};
   // A node that only reads its data would forget these two, and start as usual.

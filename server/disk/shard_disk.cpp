@@ -35,13 +35,13 @@ void prepare_for_short_syncs(persist::File& file, std::uint64_t bytes) {
 
 }  // namespace
 
-ShardDisk::ShardDisk(NodeDisk& disk, persist::WalWriter journal, asio::io_context& context, DiskCalls& calls,
-                     std::function<void(node::ShardInput)> feed)
+ShardDisk::ShardDisk(NodeDisk& disk, persist::WalWriter wal, asio::io_context& context, DiskCalls& calls,
+                     std::function<void(node::ShardInput)> on_input)
     : disk_(disk),
-      wal_(std::move(journal)),
+      wal_(std::move(wal)),
       context_(context),
       calls_(calls),
-      on_input_(std::move(feed)),
+      on_input_(std::move(on_input)),
       retry_timer_(context),
       sync_timer_(context) {}
 
@@ -71,11 +71,11 @@ void ShardDisk::append(ByteBuffer write, bool needs_sync) {
 void ShardDisk::sync_now() {
   if (!has_unsynced()) return;
   if (!short_sync()) return sync_on_thread();
-  persist::SyncTask work = begin_sync();
+  persist::SyncTask task = begin_sync();
   const auto begin = steady_clock::now();
-  persist::IoResult outcome = calls_.run([&] { return work.run(); });
+  persist::IoResult outcome = calls_.run([&] { return task.run(); });
   sync_time_ = std::chrono::duration_cast<microseconds>(steady_clock::now() - begin);
-  finish_sync(std::move(work), std::move(outcome));
+  finish_sync(std::move(task), std::move(outcome));
 }
 
 void ShardDisk::sync_later() {
@@ -103,21 +103,21 @@ persist::SyncTask ShardDisk::begin_sync() {
 }
 
 void ShardDisk::sync_on_thread() {
-  auto work = std::make_shared<persist::SyncTask>(begin_sync());
-  disk_.syncer().post([this, work] {
+  auto task = std::make_shared<persist::SyncTask>(begin_sync());
+  disk_.syncer().post([this, task] {
     const auto begin = steady_clock::now();
-    auto outcome = std::make_shared<persist::IoResult>(work->run());
+    auto outcome = std::make_shared<persist::IoResult>(task->run());
     const auto took = std::chrono::duration_cast<microseconds>(steady_clock::now() - begin);
-    asio::post(context_, [this, work, outcome, took] {
+    asio::post(context_, [this, task, outcome, took] {
       sync_time_ = took;
-      finish_sync(std::move(*work), std::move(*outcome));
+      finish_sync(std::move(*task), std::move(*outcome));
       sync_now();
     });
   });
 }
 
-void ShardDisk::finish_sync(persist::SyncTask work, persist::IoResult outcome) {
-  wal_.finish_sync(std::move(work), std::move(outcome));
+void ShardDisk::finish_sync(persist::SyncTask task, persist::IoResult outcome) {
+  wal_.finish_sync(std::move(task), std::move(outcome));
   node::WalDurable durable;
   while (!pending_writes_.empty() && pending_writes_.front().end_lsn <= wal_.durable_lsn()) {
     durable.write = pending_writes_.pop_front().write;
@@ -128,26 +128,27 @@ void ShardDisk::finish_sync(persist::SyncTask work, persist::IoResult outcome) {
 }
 
 void ShardDisk::preallocate_segment() {
-  std::optional<persist::Preallocation> order = wal_.preallocation();
-  if (!order) return;
+  std::optional<persist::Preallocation> preallocation = wal_.preallocation();
+  if (!preallocation) return;
   ++running_jobs_;
   // Zeros help short syncs only, and would take half of the disk's bandwidth from long ones.
-  disk_.writer().post([this, order = *order, wants_zeros = bytes_per_sync_ <= kInlineSyncBytesMax] {
-    auto made = std::make_shared<Result<persist::PooledFile, persist::IoError>>(order.create(disk_.wal_folder()));
-    if (made->ok() && wants_zeros) prepare_for_short_syncs(*made->value().file, order.bytes);
-    asio::post(context_, [this, made] {
+  disk_.writer().post([this, preallocation = *preallocation, wants_zeros = bytes_per_sync_ <= kInlineSyncBytesMax] {
+    auto file =
+        std::make_shared<Result<persist::PooledFile, persist::IoError>>(preallocation.create(disk_.wal_folder()));
+    if (file->ok() && wants_zeros) prepare_for_short_syncs(*file->value().file, preallocation.bytes);
+    asio::post(context_, [this, file] {
       --running_jobs_;
-      wal_.add_preallocated(std::move(*made));
+      wal_.add_preallocated(std::move(*file));
     });
   });
 }
 
 void ShardDisk::report_wal_health() {
-  const bool ill = wal_.error().has_value();
-  if (ill == failing_) return;
-  failing_ = ill;
-  on_input_(node::WalHealth{!ill, ill ? wal_.error()->message : std::string()});
-  if (ill) retry_later();
+  const bool has_error = wal_.error().has_value();
+  if (has_error == failing_) return;
+  failing_ = has_error;
+  on_input_(node::WalHealth{!has_error, has_error ? wal_.error()->message : std::string()});
+  if (has_error) retry_later();
 }
 
 void ShardDisk::retry_later() {

@@ -16,13 +16,13 @@
 
 namespace warren::server {
 
-// Lives on the shard's thread. `feed` passes inputs to the shard, also while the shard's effects are being applied.
+// Lives on the shard's thread. `on_input` passes inputs to the shard, also while the shard's effects are being applied.
 // Requires: disk, context and calls outlive it, and the disk
 // threads have finished all its work before its destruction.
 class ShardDisk {
  public:
-  ShardDisk(NodeDisk& disk, persist::WalWriter journal, boost::asio::io_context& context, DiskCalls& calls,
-            std::function<void(node::ShardInput)> feed);
+  ShardDisk(NodeDisk& disk, persist::WalWriter wal, boost::asio::io_context& context, DiskCalls& calls,
+            std::function<void(node::ShardInput)> on_input);
 
   // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or after a delay.
   void append(ByteBuffer write, bool needs_sync);
@@ -48,7 +48,7 @@ class ShardDisk {
   void sync_on_thread();
   void sync_later();
   // Reports the writes that are durable now.
-  void finish_sync(persist::SyncTask work, persist::IoResult outcome);
+  void finish_sync(persist::SyncTask task, persist::IoResult outcome);
   void preallocate_segment();
   void report_wal_health();
   void retry_later();

@@ -53,14 +53,14 @@ bool LogFile::open() {
   if (const std::filesystem::path folder = std::filesystem::path(path_).parent_path(); !folder.empty())
     std::filesystem::create_directories(folder, ignored);
   descriptor_ = ::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, kLogFileMode);
-  struct stat facts {};
-  if (descriptor_ < 0 || ::fstat(descriptor_, &facts) != 0) {
+  struct stat status {};
+  if (descriptor_ < 0 || ::fstat(descriptor_, &status) != 0) {
     error_ = fmt::format("cannot open {}: {}", path_, std::strerror(errno));
     close();
     return false;
   }
-  bytes_ = static_cast<std::uint64_t>(facts.st_size);
-  inode_ = facts.st_ino;
+  bytes_ = static_cast<std::uint64_t>(status.st_size);
+  inode_ = status.st_ino;
   return true;
 }
 
@@ -70,8 +70,8 @@ void LogFile::close() {
 }
 
 bool LogFile::was_replaced() const {
-  struct stat facts {};
-  return ::stat(path_.c_str(), &facts) != 0 || facts.st_ino != inode_;
+  struct stat status {};
+  return ::stat(path_.c_str(), &status) != 0 || status.st_ino != inode_;
 }
 
 void LogFile::rotate() {

@@ -102,15 +102,15 @@ StoredIdentity parse_identity(const std::string& text, const std::string& path) 
 }
 
 Result<Done, std::string> write_file(const std::string& path, const std::string& text) {
-  const std::string fresh = path + ".new";
-  const int file = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (file < 0) return error_of("cannot create", fresh);
+  const std::string new_path = path + ".new";
+  const int file = ::open(new_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  if (file < 0) return error_of("cannot create", new_path);
   const bool written =
       ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(file) == 0;
-  std::string error = written ? std::string() : error_of("cannot write", fresh);
+  std::string error = written ? std::string() : error_of("cannot write", new_path);
   ::close(file);
   if (!written) return error;
-  if (::rename(fresh.c_str(), path.c_str()) != 0) return error_of("cannot replace", path);
+  if (::rename(new_path.c_str(), path.c_str()) != 0) return error_of("cannot replace", path);
   return Done{};
 }
 

@@ -36,15 +36,15 @@ constexpr std::uint16_t kDefaultClusterPort = 25672;
 
 void register_node(const std::string& run_dir, const LocalNode& node) {
   const std::string path = run_dir + "/" + node.name + std::string(kSuffix);
-  const std::string fresh = fmt::format("{}.{}", path, node.pid);
+  const std::string new_path = fmt::format("{}.{}", path, node.pid);
   {
-    std::ofstream file(fresh, std::ios::trunc);
+    std::ofstream file(new_path, std::ios::trunc);
     file << fmt::format("{}\n{}\n{}\n{}\n{}\n", node.host, node.port, node.pid, node.cluster_name,
                         process_start_time(node.pid));
     if (!file) return;
   }
   std::error_code error;
-  std::filesystem::rename(fresh, path, error);
+  std::filesystem::rename(new_path, path, error);
 }
 
 void unregister_node(const std::string& run_dir, const std::string& name) {

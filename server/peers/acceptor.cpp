@@ -68,27 +68,27 @@ void PeerAcceptor::accept() {
 
 void PeerAcceptor::start_handshake(tcp::socket socket) {
   if (pending_peers_.size() >= kPendingPeersMax) drop(PendingPeerRef(pending_peers_.front()));
-  const auto stranger = std::make_shared<PendingPeer>(
+  const auto peer = std::make_shared<PendingPeer>(
       PendingPeer{std::make_shared<FrameSocket>(ByteStream(std::move(socket), self_.tls().get(), TlsSide::accepting)),
                   Handshake(self_), asio::steady_timer(context_)});
-  pending_peers_.push_back(stranger);
-  start_deadline(stranger, kHandshakeTimeout);
-  stranger->socket->start({
-      [this, stranger](std::string_view bytes) { on_handshake_step(stranger, stranger->handshake.on_preamble(bytes)); },
-      [this, stranger](cluster::LinkFrame kind, std::string_view payload) {
-        on_handshake_step(stranger, stranger->handshake.on_frame(kind, payload));
+  pending_peers_.push_back(peer);
+  start_deadline(peer, kHandshakeTimeout);
+  peer->socket->start({
+      [this, peer](std::string_view bytes) { on_handshake_step(peer, peer->handshake.on_preamble(bytes)); },
+      [this, peer](cluster::LinkFrame kind, std::string_view payload) {
+        on_handshake_step(peer, peer->handshake.on_frame(kind, payload));
       },
-      [this, stranger](const std::string& why) {
+      [this, peer](const std::string& why) {
         // A connection that closes without sending anything only probed the port.
-        if (stranger->socket->closed_by_peer() && !stranger->socket->has_preamble()) return drop(stranger);
-        refuse(stranger, why);
+        if (peer->socket->closed_by_peer() && !peer->socket->has_preamble()) return drop(peer);
+        refuse(peer, why);
       },
   });
 }
 
-void PeerAcceptor::start_deadline(const PendingPeerRef& stranger, std::chrono::seconds time) {
-  stranger->deadline.expires_after(time);
-  stranger->deadline.async_wait([this, weak = std::weak_ptr(stranger)](error_code error) {
+void PeerAcceptor::start_deadline(const PendingPeerRef& peer, std::chrono::seconds time) {
+  peer->deadline.expires_after(time);
+  peer->deadline.async_wait([this, weak = std::weak_ptr(peer)](error_code error) {
     const PendingPeerRef late = weak.lock();
     if (error || !late || !late->socket || late->socket->closed()) return;
     if (!late->closing) refuse(late, "handshake timed out");
@@ -96,29 +96,28 @@ void PeerAcceptor::start_deadline(const PendingPeerRef& stranger, std::chrono::s
   });
 }
 
-void PeerAcceptor::on_handshake_step(const PendingPeerRef& stranger, const Handshake::Step& step) {
-  if (!step.send.empty()) stranger->socket->send(step.send);
-  if (!step.error.empty()) return refuse(stranger, step.error);
+void PeerAcceptor::on_handshake_step(const PendingPeerRef& peer, const Handshake::Step& step) {
+  if (!step.send.empty()) peer->socket->send(step.send);
+  if (!step.error.empty()) return refuse(peer, step.error);
   if (!step.done) return;
-  stranger->deadline.cancel();
-  pending_peers_.remove(stranger);
-  handler_.on_accepted(std::exchange(stranger->socket, nullptr), stranger->handshake.purpose(),
-                       stranger->handshake.peer());
+  peer->deadline.cancel();
+  pending_peers_.remove(peer);
+  handler_.on_accepted(std::exchange(peer->socket, nullptr), peer->handshake.purpose(), peer->handshake.peer());
 }
 
 // A rejected connection counts until it is closed.
-void PeerAcceptor::refuse(const PendingPeerRef& stranger, const std::string& why) {
-  log_refusal(fmt::format("peer: rejected connection from {}: {}", stranger->socket->peer_address(), why));
-  if (stranger->socket->closed()) return drop(stranger);
-  stranger->closing = true;
-  stranger->socket->close_when_written();
-  start_deadline(stranger, kRefusedCloseTimeout);
+void PeerAcceptor::refuse(const PendingPeerRef& peer, const std::string& why) {
+  log_refusal(fmt::format("peer: rejected connection from {}: {}", peer->socket->peer_address(), why));
+  if (peer->socket->closed()) return drop(peer);
+  peer->closing = true;
+  peer->socket->close_when_written();
+  start_deadline(peer, kRefusedCloseTimeout);
 }
 
-void PeerAcceptor::drop(PendingPeerRef stranger) {
-  stranger->deadline.cancel();
-  stranger->socket->close();
-  pending_peers_.remove(stranger);
+void PeerAcceptor::drop(PendingPeerRef peer) {
+  peer->deadline.cancel();
+  peer->socket->close();
+  pending_peers_.remove(peer);
 }
 
 void PeerAcceptor::log_refusal(const std::string& line) {
@@ -136,9 +135,9 @@ void PeerAcceptor::close() {
   error_code ignored;
   acceptor_.close(ignored);
   retry_timer_->cancel();
-  for (const PendingPeerRef& stranger : pending_peers_) {
-    stranger->deadline.cancel();
-    stranger->socket->close();
+  for (const PendingPeerRef& peer : pending_peers_) {
+    peer->deadline.cancel();
+    peer->socket->close();
   }
   pending_peers_.clear();
 }

@@ -44,10 +44,10 @@ class PeerAcceptor {
   void listen(const std::string& address, std::uint16_t port);
   void accept();
   void start_handshake(boost::asio::ip::tcp::socket socket);
-  void on_handshake_step(const PendingPeerRef& stranger, const Handshake::Step& step);
-  void start_deadline(const PendingPeerRef& stranger, std::chrono::seconds time);
-  void refuse(const PendingPeerRef& stranger, const std::string& why);
-  void drop(PendingPeerRef stranger);
+  void on_handshake_step(const PendingPeerRef& peer, const Handshake::Step& step);
+  void start_deadline(const PendingPeerRef& peer, std::chrono::seconds time);
+  void refuse(const PendingPeerRef& peer, const std::string& why);
+  void drop(PendingPeerRef peer);
   void log_refusal(const std::string& line);
 
   boost::asio::io_context& context_;

@@ -108,11 +108,11 @@ void PeerConnection::on_closed(const std::string& why) {
 }
 
 void PeerConnection::on_error(const std::string& why) {
-  const bool news = why != last_error_;
+  const bool is_new_error = why != last_error_;
   last_error_ = why;
   disconnect();
   // The control and the batch connection usually fail for the same reason: log it once.
-  if (news && purpose_ == LinkPurpose::control)
+  if (is_new_error && purpose_ == LinkPurpose::control)
     context_.events.log(
         {fmt::format("peer: cannot connect to node {} ({}:{}): {}", address_.name, address_.host, address_.port, why),
          LogLevel::warning});

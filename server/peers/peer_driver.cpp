@@ -51,17 +51,17 @@ PeerEvents PeerDriver::events() {
   return events;
 }
 
-void PeerDriver::set_admin(NodeAdmin& administrator, std::function<void(bool)> serving) {
-  admin_ = &administrator;
+void PeerDriver::set_admin(NodeAdmin& admin, std::function<void(bool)> serving) {
+  admin_ = &admin;
   on_serving_changed_ = std::move(serving);
 }
 
 void PeerDriver::apply_effects(ShardIndex from, node::ShardEffects& effects) {
   if (from == node::kControllerShard) apply_controller_effects(effects);
   if (effects.peer_batches.empty() && effects.query_results.empty()) return;
-  auto rest = [this, posts = std::move(effects.peer_batches), findings = std::move(effects.query_results)]() mutable {
-    for (node::SendToPeer& post : posts) peers_.send_batch(post.node, post.to, post.batch);
-    if (!findings.empty()) admin_->on_query_results(std::move(findings));
+  auto rest = [this, batches = std::move(effects.peer_batches), results = std::move(effects.query_results)]() mutable {
+    for (node::SendToPeer& send : batches) peers_.send_batch(send.node, send.to, send.batch);
+    if (!results.empty()) admin_->on_query_results(std::move(results));
   };
   if (from == node::kControllerShard) return rest();
   boost::asio::post(threads_.front()->context(), std::move(rest));

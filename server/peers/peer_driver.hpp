@@ -27,7 +27,7 @@ class PeerDriver {
   // Sends a shard's messages to peers. Called on that shard's thread.
   void apply_effects(ShardIndex from, node::ShardEffects& effects);
   // Called before any thread starts. `serving` is called on the first shard's thread, with whether clients may connect.
-  void set_admin(NodeAdmin& administrator, std::function<void(bool)> serving);
+  void set_admin(NodeAdmin& admin, std::function<void(bool)> serving);
   // Calls `watcher` after each change of the catalog, before operators get their replies, until it returns true.
   void watch_catalog(std::function<bool()> watcher) { catalog_watcher_ = std::move(watcher); }
   Peers& peers() { return peers_; }

@@ -37,9 +37,9 @@ struct RpcEndpoint::OutboundCall : std::enable_shared_from_this<OutboundCall> {
     ConnectTarget target = to;
     target.timeout = std::min<std::chrono::milliseconds>(to.timeout, kConnectTimeout);
     connector = Connector::start(endpoint.context_.io, endpoint.context_.identity, LinkPurpose::rpc, std::move(target),
-                                 [this](std::shared_ptr<FrameSocket> fresh, const std::string& error) {
-                                   if (!fresh) return finish(false, error);
-                                   socket = std::move(fresh);
+                                 [this](std::shared_ptr<FrameSocket> created, const std::string& error) {
+                                   if (!created) return finish(false, error);
+                                   socket = std::move(created);
                                    send();
                                  });
   }

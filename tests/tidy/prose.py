@@ -18,7 +18,7 @@ PROSE = {
 PROSE = {why: re.compile(pattern) for why, pattern in PROSE.items()}
 NAMES = re.compile(
     r"reign(?<!foreign)|lineage|registrar|shel(f|ve)|shipp?(ment|ing|ed)|parcel|ledger|doorman|farewell|surrender|"
-    r"weigh(?!t)|post_?office|desk|(?<![a-z])(told|tell|heard?)(?![a-z])"
+    r"weigh(?!t)|post_?office|desk|objection|envelope|keeper|glance|(?<![a-z])(told|tell|hear[ds]?|mail)(?![a-z])"
 )
 COMMENT_LINE = re.compile(r"^\s*//+ ?(.*)$")
 COMMENT_BEHIND_CODE = re.compile(r'(?:^|[^:"/])//+ ?([^"]*)$')

@@ -64,9 +64,9 @@ int CommandRun::await_startup() {
     }
     if (!answer) return fail([&] { return print_error(answer.error()); });
     if (!*answer) return print_error(answer->error());
-    const JsonMap* facts = (*answer)->if_object();
-    if (facts != nullptr && manage::flag_of(*facts, "app_running")) return manage::kOk;
-    if (facts != nullptr) waits_for = manage::text_of(*facts, "waits_for");
+    const JsonMap* cells = (*answer)->if_object();
+    if (cells != nullptr && manage::flag_of(*cells, "app_running")) return manage::kOk;
+    if (cells != nullptr) waits_for = manage::text_of(*cells, "waits_for");
     if (is_timed_out()) return fail([&] { return print_timeout(); });
     client_.pause_ms(kPollInterval_ms);
   }
@@ -104,11 +104,11 @@ int CommandRun::await_broker_of(std::int64_t process) {
     const std::int64_t left = remaining_ms();
     auto answer =
         client_.send_request({"status", {}}, left < 0 ? kRequestTimeout_ms : std::min(left, kRequestTimeout_ms));
-    const JsonMap* facts = answer && *answer ? (*answer)->if_object() : nullptr;
-    if (facts != nullptr && !std::exchange(answered, true))
+    const JsonMap* cells = answer && *answer ? (*answer)->if_object() : nullptr;
+    if (cells != nullptr && !std::exchange(answered, true))
       print_progress(
           fmt::format("Waiting for applications 'rabbit_and_plugins' to start on node '{}'", client_.name()));
-    if (facts != nullptr && manage::flag_of(*facts, "app_running")) break;
+    if (cells != nullptr && manage::flag_of(*cells, "app_running")) break;
     if (is_timed_out()) return print_timeout();
     client_.pause_ms(kPollInterval_ms);
   }
@@ -124,8 +124,8 @@ int CommandRun::await_online_nodes() {
     auto answer = client_.send_request({"cluster_status", {}}, remaining_ms());
     if (!answer && answer.error().kind != ConnectError::Kind::timed_out) return print_error(answer.error());
     // A node whose broker has not started returns an error, but may still start.
-    const JsonMap* facts = answer && *answer ? (*answer)->if_object() : nullptr;
-    if (facts != nullptr && manage::list_of(*facts, "running_nodes").size() >= wanted) return manage::kOk;
+    const JsonMap* cells = answer && *answer ? (*answer)->if_object() : nullptr;
+    if (cells != nullptr && manage::list_of(*cells, "running_nodes").size() >= wanted) return manage::kOk;
     if (is_timed_out())
       return print_error(
           fmt::format("Error: timed out while waiting. Not enough nodes joined {}'s cluster.", client_.name()),

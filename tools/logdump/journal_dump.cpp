@@ -55,7 +55,7 @@ class SegmentDump {
         const bool is_payload_corrupt = corrupt_payload(position);
         batch = view_.next_batch(position + 8);
         if (!batch) return end(position, is_payload_corrupt);
-        sound_ = false;
+        is_intact_ = false;
         if (!is_payload_corrupt)
           print_(fmt::format("  offset {}: {} corrupt bytes", offset(position), batch->first_lsn - position));
       }
@@ -78,7 +78,7 @@ class SegmentDump {
     if (!header) return false;
     print_(fmt::format("  offset {}, LSN {}: batch of {} bytes, checksum MISMATCH", offset(position), position,
                        header->payload_bytes));
-    sound_ = false;
+    is_intact_ = false;
     return true;
   }
 
@@ -90,17 +90,17 @@ class SegmentDump {
     }
     print_(fmt::format("  ends at offset {}, LSN {}{}", offset(position), position,
                        unfinished ? ": the last batch is incomplete or corrupt" : ""));
-    return sound_;
+    return is_intact_;
   }
 
   void print_batch(const BatchView& batch) {
     print_(fmt::format("  offset {}, LSN {}: batch of {} bytes, checksum ok, durable up to {}", offset(batch.first_lsn),
                        batch.first_lsn, batch.payload.size(), batch.durable_lsn));
-    broker::WalRecordReader walk(batch.payload);
-    while (const broker::WalRecord* record = walk.next()) print_("    " + record_text(*record, quote_max_));
-    if (walk.ok()) return;
+    broker::WalRecordReader reader(batch.payload);
+    while (const broker::WalRecord* record = reader.next()) print_("    " + record_text(*record, quote_max_));
+    if (reader.ok()) return;
     print_("    the rest of the batch cannot be decoded");
-    sound_ = false;
+    is_intact_ = false;
   }
 
   persist::File& file_;
@@ -109,7 +109,7 @@ class SegmentDump {
   const Print& print_;
   persist::SegmentReader view_;
   persist::IoResult opened_;
-  bool sound_ = true;
+  bool is_intact_ = true;
 };
 
 struct SegmentEntry {
@@ -154,9 +154,9 @@ bool dump_wal_folder(persist::Folder& folder, std::size_t quote_max, const Print
     files.push_back({slot->shard, headers.header ? headers.header->number : 0, name});
   }
   std::ranges::sort(files, {}, [](const SegmentEntry& one) { return std::tie(one.shard, one.number, one.name); });
-  bool sound = true;
-  for (const SegmentEntry& one : files) sound &= dump_wal_file(folder, one.name, quote_max, print);
-  return sound;
+  bool is_intact = true;
+  for (const SegmentEntry& one : files) is_intact &= dump_wal_file(folder, one.name, quote_max, print);
+  return is_intact;
 }
 
 }  // namespace warren::logdump

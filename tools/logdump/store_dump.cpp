@@ -32,14 +32,14 @@ bool dump_store(persist::Folder& folder, std::size_t quote_max, const Print& pri
   const auto store = persist::FileStore::open(folder, {.read_only = true});
   if (!store) return print(store.error().message), false;
   for (const std::string& message : (*store)->messages()) print(message);
-  bool sound = (*store)->messages().empty();
+  bool is_intact = (*store)->messages().empty();
   for (std::uint8_t number = persist::kTableFirst; number <= persist::kTableLast; ++number) {
     const auto table = static_cast<StoreTable>(number);
     std::vector<std::string> keys;
     (void)(*store)->scan_keys(table, {}, [&](std::string_view key) { return keys.emplace_back(key), true; });
-    for (const std::string& key : keys) sound &= dump_value(**store, table, key, quote_max, print);
+    for (const std::string& key : keys) is_intact &= dump_value(**store, table, key, quote_max, print);
   }
-  return sound;
+  return is_intact;
 }
 
 }  // namespace warren::logdump

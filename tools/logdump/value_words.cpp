@@ -24,32 +24,32 @@ constexpr std::string_view kDamaged = ", undecodable value";
 
 std::string vhost_text(const DefinitionKey& key, std::string_view value) {
   broker::VhostDefinition vhost;
-  const bool sound = decode(value, vhost);
-  return fmt::format("vhost {} {}{}", key.number, name_text(vhost.name), sound ? "" : kDamaged);
+  const bool is_intact = decode(value, vhost);
+  return fmt::format("vhost {} {}{}", key.number, name_text(vhost.name), is_intact ? "" : kDamaged);
 }
 
 std::string user_text(const DefinitionKey& key, std::string_view value) {
   broker::UserDefinition user;
-  const bool sound = decode(value, user);
+  const bool is_intact = decode(value, user);
   std::string words = fmt::format("user {}", name_text(key.user));
   for (const std::string& tag : user.tags) words += fmt::format(", tag {}", name_text(tag));
-  return words.append(sound ? "" : kDamaged);
+  return words.append(is_intact ? "" : kDamaged);
 }
 
 std::string permission_text(const DefinitionKey& key, std::string_view value) {
   broker::PermissionDefinition permission;
-  const bool sound = decode(value, permission);
+  const bool is_intact = decode(value, permission);
   return fmt::format("permission of user {} in vhost {}: configure {}, write {}, read {}{}", name_text(key.user),
                      key.number, name_text(permission.configure), name_text(permission.write),
-                     name_text(permission.read), sound ? "" : kDamaged);
+                     name_text(permission.read), is_intact ? "" : kDamaged);
 }
 
 std::string topic_permission_text(const DefinitionKey& key, std::string_view value) {
   broker::TopicPermissionDefinition permission;
-  const bool sound = decode(value, permission);
+  const bool is_intact = decode(value, permission);
   return fmt::format("topic permission of user {} on exchange {} in vhost {}: write {}, read {}{}", name_text(key.user),
                      name_text(key.exchange), key.number, name_text(permission.write), name_text(permission.read),
-                     sound ? "" : kDamaged);
+                     is_intact ? "" : kDamaged);
 }
 
 std::string policy_name_text(const DefinitionKey& key) {
@@ -59,10 +59,10 @@ std::string policy_name_text(const DefinitionKey& key) {
 
 std::string policy_text(const DefinitionKey& key, std::string_view value) {
   broker::PolicyDefinition policy;
-  const bool sound = decode(value, policy);
+  const bool is_intact = decode(value, policy);
   return fmt::format("{}: pattern {}, applies to {}, priority {}, definition {}{}", policy_name_text(key),
                      name_text(policy.pattern), broker::apply_to_name(policy.apply_to), policy.priority,
-                     amqp::print(policy.definition), sound ? "" : kDamaged);
+                     amqp::print(policy.definition), is_intact ? "" : kDamaged);
 }
 
 std::string parameter_name_text(const DefinitionKey& key) {
@@ -74,53 +74,53 @@ std::string parameter_name_text(const DefinitionKey& key) {
 // Without the value, which may contain passwords.
 std::string parameter_text(const DefinitionKey& key, std::string_view value) {
   broker::ParameterDefinition parameter;
-  const bool sound = decode(value, parameter);
-  return fmt::format("{}: {} bytes{}", parameter_name_text(key), parameter.value.size(), sound ? "" : kDamaged);
+  const bool is_intact = decode(value, parameter);
+  return fmt::format("{}: {} bytes{}", parameter_name_text(key), parameter.value.size(), is_intact ? "" : kDamaged);
 }
 
 std::string exchange_text(const DefinitionKey& key, std::string_view value) {
   broker::ExchangeDefinition exchange;
-  const bool sound = decode(value, exchange);
+  const bool is_intact = decode(value, exchange);
   return fmt::format("exchange {} {} in vhost {}, type {}{}", key.number, name_text(exchange.name),
-                     exchange.vhost.value, name_text(exchange.type), sound ? "" : kDamaged);
+                     exchange.vhost.value, name_text(exchange.type), is_intact ? "" : kDamaged);
 }
 
 std::string queue_text(const DefinitionKey& key, std::string_view value) {
   broker::QueueDefinition queue;
-  const bool sound = decode(value, queue);
+  const bool is_intact = decode(value, queue);
   return fmt::format("queue {} {} in vhost {}{}", key.number, name_text(queue.name), queue.vhost.value,
-                     sound ? "" : kDamaged);
+                     is_intact ? "" : kDamaged);
 }
 
 std::string binding_text(const DefinitionKey& key, std::string_view value) {
   broker::BindingDefinition binding;
-  const bool sound = decode(value, binding);
+  const bool is_intact = decode(value, binding);
   return fmt::format("binding {} from exchange {} to {} {}, key {}{}", key.number, binding.source.value,
                      binding.kind == broker::DestinationKind::queue ? "queue" : "exchange", binding.destination,
-                     name_text(binding.routing_key), sound ? "" : kDamaged);
+                     name_text(binding.routing_key), is_intact ? "" : kDamaged);
 }
 
 std::string counters_text(std::string_view value) {
   broker::CatalogCounters counters;
-  const bool sound = decode(value, counters);
+  const bool is_intact = decode(value, counters);
   return fmt::format("counters: vhost {}, exchange {}, queue {}, binding {}, revision {}{}", counters.vhost.value,
                      counters.exchange.value, counters.queue.value, counters.binding, counters.revision.value,
-                     sound ? "" : kDamaged);
+                     is_intact ? "" : kDamaged);
 }
 
 std::string node_text(const DefinitionKey& key, std::string_view value) {
   broker::NodeDefinition node;
   node.id = NodeId(static_cast<std::uint32_t>(key.number));
-  const bool sound = decode(value, node);
+  const bool is_intact = decode(value, node);
   return fmt::format("node {}: {}, {}:{}, incarnation {}{}{}{}", key.number, name_text(node.name), node.host,
                      node.cluster_port, node.incarnation, node.running ? ", running" : "",
-                     node.draining ? ", draining" : "", sound ? "" : kDamaged);
+                     node.draining ? ", draining" : "", is_intact ? "" : kDamaged);
 }
 
 std::string cluster_name_text(std::string_view value) {
   broker::ClusterName name;
-  const bool sound = decode(value, name);
-  return fmt::format("cluster name {}{}", name_text(name.name), sound ? "" : kDamaged);
+  const bool is_intact = decode(value, name);
+  return fmt::format("cluster name {}{}", name_text(name.name), is_intact ? "" : kDamaged);
 }
 
 std::string stored_text(const DefinitionKey& key, std::string_view value) {
@@ -166,12 +166,12 @@ bool print_meta(std::string_view key, std::string_view value, const Print& print
 }
 
 bool print_queue(std::string_view key, std::string_view value, const Print& print) {
-  const auto note = node::decode_queue_meta(key, value);
-  if (!note) return false;
-  std::string words = fmt::format("queues: queue {}, next position {}", note->queue.value, note->next_position);
-  for (std::size_t level = 0; level < note->delivered.size(); ++level)
-    if (note->delivered[level] != 0)
-      words += fmt::format(", delivered up to {} of level {}", note->delivered[level], level);
+  const auto meta = node::decode_queue_meta(key, value);
+  if (!meta) return false;
+  std::string words = fmt::format("queues: queue {}, next position {}", meta->queue.value, meta->next_position);
+  for (std::size_t level = 0; level < meta->delivered.size(); ++level)
+    if (meta->delivered[level] != 0)
+      words += fmt::format(", delivered up to {} of level {}", meta->delivered[level], level);
   print(words);
   return true;
 }
@@ -181,14 +181,14 @@ std::string chunk_text(const broker::ChunkKey& key) {
 }
 
 bool print_chunk(std::string_view key, std::string_view value, const Print& print) {
-  const auto note = node::decode_chunk_meta(key, value);
-  if (!note) return false;
+  const auto meta = node::decode_chunk_meta(key, value);
+  if (!meta) return false;
   std::size_t removed = 0;
-  for (const std::uint64_t word : note->removed) removed += static_cast<std::size_t>(__builtin_popcountll(word));
+  for (const std::uint64_t word : meta->removed) removed += static_cast<std::size_t>(__builtin_popcountll(word));
   std::string words = fmt::format("chunks: {} to {}, {} messages, bodies of {} bytes, {} positions removed",
-                                  chunk_text(note->key), note->last, note->messages, note->body_bytes, removed);
-  if (note->has_deadlines) words += ", with deadlines";
-  for (const BodyId body : note->bodies) words += fmt::format(", body {:#x}", body.value);
+                                  chunk_text(meta->key), meta->last, meta->messages, meta->body_bytes, removed);
+  if (meta->has_deadlines) words += ", with deadlines";
+  for (const BodyId body : meta->bodies) words += fmt::format(", body {:#x}", body.value);
   print(words);
   return true;
 }

@@ -16,7 +16,7 @@ Catalog::ApplyResult Catalog::execute(const SetPolicy& command) {
   CatalogChanges applied;
   VhostRecord* vhost = tenants_.vhost(command.vhost);
   if (vhost == nullptr) return unknown_vhost(command.vhost);
-  if (CheckError objection = check_policy(command.policy)) return *objection;
+  if (CheckError error = check_policy(command.policy)) return *error;
   PolicyList& policies = vhost->policies;
   const bool known = policies.find(command.policy.kind, command.policy.name) != nullptr;
   if (!known && policies.size() >= limits::kPoliciesMax)
@@ -58,8 +58,8 @@ void Catalog::update_effective_policies(VhostRecord& vhost, Changes& changes) {
 }
 
 const PolicyDefinition* Catalog::find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const {
-  const VhostRecord* of = tenants_.vhost(vhost);
-  return of == nullptr ? nullptr : of->policies.find(kind, name);
+  const VhostRecord* record = tenants_.vhost(vhost);
+  return record == nullptr ? nullptr : record->policies.find(kind, name);
 }
 
 PolicyList::EffectivePolicyPtr Catalog::policy_of(QueueId queue) const {
@@ -68,8 +68,8 @@ PolicyList::EffectivePolicyPtr Catalog::policy_of(QueueId queue) const {
 }
 
 PolicyList::EffectivePolicyPtr Catalog::policy_for_queue(VhostId vhost, std::string_view name) const {
-  VhostRecord* of = tenants_.vhost(vhost);
-  return of == nullptr ? nullptr : of->policies.for_queue(name);
+  VhostRecord* record = tenants_.vhost(vhost);
+  return record == nullptr ? nullptr : record->policies.for_queue(name);
 }
 
 }  // namespace warren::broker

@@ -166,9 +166,9 @@ void PriorityLevel::read_ahead(std::size_t returned_bytes, std::size_t bytes, Ch
     ColdRange& run = cold_[i];
     ahead += run.body_bytes + run.count * (sizeof(Message) + sizeof(QueuedMessage));
     if (run.state != ColdRange::State::paged_out) continue;
-    const bool asked = is_chunk_loading(i);
+    const bool is_requested = is_chunk_loading(i);
     run.state = ColdRange::State::loading;
-    if (!asked) load(run.chunk);
+    if (!is_requested) load(run.chunk);
   }
 }
 

@@ -53,7 +53,7 @@ class UnackedMessages {
   // Removes the holder's messages at first..last and calls visit(UnackedMessage&&) for each, by position. The visitor
   // must not use this object.
   template <class Visit>
-  void take(Position first, Position last, const ConsumerChannel& holder, Visit&& visit);
+  void take(Position first, Position last, const ConsumerChannel& consumer_channel, Visit&& visit);
   // Removes the messages of all sessions of a node in the same way.
   template <class Visit>
   void take_node(NodeId node, Visit&& visit);
@@ -117,18 +117,18 @@ class UnackedMessages {
 };
 
 template <class Visit>
-void UnackedMessages::take(Position first, Position last, const ConsumerChannel& holder, Visit&& visit) {
+void UnackedMessages::take(Position first, Position last, const ConsumerChannel& consumer_channel, Visit&& visit) {
   if (first > last || size_ == 0) return;
-  const auto of_holder = [&](const ConsumerChannel& has) { return has == holder; };
+  const auto is_of_channel = [&](const ConsumerChannel& has) { return has == consumer_channel; };
   const Position first_page = first / kPagePositions;
   const Position last_page = last / kPagePositions;
   if (last_page - first_page <= pages_.size()) {
     for (Position number = first_page; number <= last_page; ++number)
-      if (Page* page = find_page(number)) take_from(*page, first, last, of_holder, visit);
+      if (Page* page = find_page(number)) take_from(*page, first, last, is_of_channel, visit);
     return;
   }
   for (const Position number : pages_between(first_page, last_page))
-    take_from(*find_page(number), first, last, of_holder, visit);
+    take_from(*find_page(number), first, last, is_of_channel, visit);
 }
 
 template <class Visit>

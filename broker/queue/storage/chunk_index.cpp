@@ -26,18 +26,18 @@ void ChunkIndex::put(const ChunkWrite& write) {
   WARREN_CHECK(added, "a chunk is written once");
 }
 
-void ChunkIndex::put(const ChunkMeta& note) {
+void ChunkIndex::put(const ChunkMeta& meta) {
   Chunk chunk;
-  chunk.last = note.last;
-  chunk.messages = note.messages;
-  chunk.body_bytes = note.body_bytes;
-  chunk.has_deadlines = note.has_deadlines;
+  chunk.last = meta.last;
+  chunk.messages = meta.messages;
+  chunk.body_bytes = meta.body_bytes;
+  chunk.has_deadlines = meta.has_deadlines;
   chunk.stored = true;
-  chunk.dirty = note.changed;
-  chunk.removed.assign(note.removed);
-  for (Position position = note.key.first; position <= note.last; ++position)
-    chunk.live += !chunk.removed.test(position - note.key.first);
-  const ChunkStart place{note.key.level, note.key.first};
+  chunk.dirty = meta.changed;
+  chunk.removed.assign(meta.removed);
+  for (Position position = meta.key.first; position <= meta.last; ++position)
+    chunk.live += !chunk.removed.test(position - meta.key.first);
+  const ChunkStart place{meta.key.level, meta.key.first};
   if (chunk.live == 0)
     erased_.push_back(place);
   else
@@ -132,18 +132,18 @@ ChunkMeta ChunkIndex::meta(const ChunkKey& key) const {
   const auto found = chunks_.find(ChunkStart{key.level, key.first});
   WARREN_CHECK(found != chunks_.end(), "chunk metadata is requested only for an existing chunk");
   const Chunk& chunk = found->second;
-  ChunkMeta note{key, chunk.last, chunk.messages, chunk.body_bytes, chunk.has_deadlines, chunk.removed.words()};
+  ChunkMeta meta{key, chunk.last, chunk.messages, chunk.body_bytes, chunk.has_deadlines, chunk.removed.words()};
   const std::vector<std::uint64_t>& volatiles = chunk.transient.words();
-  note.removed.resize(std::max(note.removed.size(), volatiles.size()));
-  for (std::size_t i = 0; i < volatiles.size(); ++i) note.removed[i] |= volatiles[i];
-  return note;
+  meta.removed.resize(std::max(meta.removed.size(), volatiles.size()));
+  for (std::size_t i = 0; i < volatiles.size(); ++i) meta.removed[i] |= volatiles[i];
+  return meta;
 }
 
-void ChunkIndex::take_changed_meta(QueueId queue, std::vector<ChunkMeta>& notes) {
+void ChunkIndex::take_changed_meta(QueueId queue, std::vector<ChunkMeta>& metas) {
   for (auto& [place, chunk] : chunks_) {
     if (!chunk.dirty) continue;
     chunk.dirty = false;
-    notes.push_back(meta({queue, place.first, place.second}));
+    metas.push_back(meta({queue, place.first, place.second}));
   }
 }
 

@@ -53,7 +53,7 @@ class ChunkIndex {
   // Requires: no chunk of this level overlaps it.
   void put(const ChunkWrite& write);
   // Adds a recovered chunk, or erases it if all its messages are removed.
-  void put(const ChunkMeta& note);
+  void put(const ChunkMeta& meta);
 
   // The store has written the chunk. Does nothing if the chunk was erased meanwhile.
   void mark_stored(Level level, Position first);
@@ -83,7 +83,7 @@ class ChunkIndex {
   // Returns the metadata that the store keeps for a chunk. Requires: the chunk is in the index.
   ChunkMeta meta(const ChunkKey& key) const;
   // Appends the metadata of all chunks with removed messages that the store does not know of.
-  void take_changed_meta(QueueId queue, std::vector<ChunkMeta>& notes);
+  void take_changed_meta(QueueId queue, std::vector<ChunkMeta>& metas);
   // Keys of the chunks that left the index since the last take_erased().
   bool has_erased() const { return !erased_.empty(); }
   void take_erased(QueueId queue, std::vector<ChunkKey>& keys);

@@ -11,8 +11,8 @@ namespace {
 
 // Returns whether a chunk of the level that is not `gone` spans the position.
 bool spanned(const std::vector<ChunkMeta>& chunks, Level level, Position position) {
-  const auto after = std::ranges::upper_bound(chunks, std::pair(level, position), {}, [](const ChunkMeta& note) {
-    return std::pair(note.key.level, note.key.first);
+  const auto after = std::ranges::upper_bound(chunks, std::pair(level, position), {}, [](const ChunkMeta& meta) {
+    return std::pair(meta.key.level, meta.key.first);
   });
   return after != chunks.begin() && std::prev(after)->key.level == level && position <= std::prev(after)->last &&
          !std::prev(after)->gone;
@@ -32,18 +32,18 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
   if (mutant("reuse_positions_after_restart"))
     contents.next_position = recovered.messages.empty() ? 1 : recovered.messages.back().position + 1;
   contents.storage = std::make_unique<QueueStorage>();
-  QueueStorage& keeper = *contents.storage;
-  keeper.restore_delivered(std::move(recovered.meta.delivered));
-  for (const ChunkMeta& note : recovered.chunks) {
+  QueueStorage& storage = *contents.storage;
+  storage.restore_delivered(std::move(recovered.meta.delivered));
+  for (const ChunkMeta& meta : recovered.chunks) {
     // The number of levels of a queue never changes, so a chunk of a higher level belongs to an earlier queue.
-    if (note.key.level < levels) keeper.chunks().put(note);
+    if (meta.key.level < levels) storage.chunks().put(meta);
   }
   contents.messages.reserve(recovered.messages.size());
   for (const StoredMessage& one : recovered.messages) {
     const Level level = level_of(*one.message, levels);
     // The message was removed from this chunk, but the WAL lost the record of that with its tail.
     if (spanned(recovered.chunks, level, one.position)) continue;
-    const bool redelivered = one.redelivered || keeper.was_delivered(level, one.position);
+    const bool redelivered = one.redelivered || storage.was_delivered(level, one.position);
     contents.messages.push_back({one.message, one.position, redelivered, to_instant(one.deadline, now)});
   }
   return contents;

@@ -69,10 +69,10 @@ MessageRef read_message(VarintReader& reader) {
   return make_message(parts.exchange, parts.routing_key, parts.properties, parts.body, parts.traits);
 }
 
-bool skip_message(VarintReader& reader, MessageSummary& glance) {
+bool skip_message(VarintReader& reader, MessageSummary& summary) {
   MessageParts parts;
   if (!read_whole(reader, parts)) return false;
-  glance = {parts.traits.priority, static_cast<std::uint32_t>(parts.body.size())};
+  summary = {parts.traits.priority, static_cast<std::uint32_t>(parts.body.size())};
   return true;
 }
 

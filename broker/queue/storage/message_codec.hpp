@@ -61,6 +61,6 @@ struct MessageSummary {
   std::uint32_t body_bytes = 0;
   // Skips a message whose body is in the record. Fails like read_message_parts().
 };
-bool skip_message(VarintReader& reader, MessageSummary& glance);
+bool skip_message(VarintReader& reader, MessageSummary& summary);
 
 }  // namespace warren::broker

@@ -22,7 +22,7 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (closed_) return confirms_.accept(enqueue, false);
   if (held_during_delete_ != nullptr) return held_during_delete_->push_back(std::move(enqueue));
   std::int64_t ttl_ms = kUnlimited;
-  bool dies = false;
+  bool is_dead_lettered = false;
   if (limits_ != nullptr) {
     ttl_ms = limits_->message_ttl_ms();
     discard_expired(now.instant_ms, effects);
@@ -30,12 +30,13 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
       // The dead-letter session repeats rejected publishes, and each time there would be another dead letter. So the
       // queue accepts the message and dead-letters it.
       dies = enqueue.publisher.id == kDeadLetterSession && has_dead_letter_ && limits_->dead_letters_rejected();
-      if (!dies) return reject_publish(enqueue, effects);
+      if (!is_dead_lettered) return reject_publish(enqueue, effects);
     }
   }
   const Instant deadline = message_deadline(*enqueue.message, ttl_ms, now.instant_ms);
   QueueConsumer* const consumer =
-      messages_.ready().empty() && !has_requeued_ && consumers_ != nullptr && !dies ? consumers_->next() : nullptr;
+      messages_.ready().empty() && !has_requeued_ && consumers_ != nullptr && !is_dead_lettered ? consumers_->next()
+                                                                                                : nullptr;
   // A no-ack delivery is final, so the message needs neither the WAL nor a mirror.
   const bool is_recorded =
       (messages_.needs_wal(*enqueue.message) || messages_.is_mirrored()) && !(consumer != nullptr && consumer->no_ack);
@@ -47,7 +48,7 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (consumer != nullptr) return deliver(*consumer, std::move(queued), effects, is_recorded);
   if (mutant("lose_confirmed") && enqueue.sequence != 0 && queued.position % kLostConfirmedEvery == 0)
     return messages_.forget(queued);
-  if (dies) return discard(std::move(queued), DeathReason::maxlen, effects);
+  if (is_dead_lettered) return discard(std::move(queued), DeathReason::maxlen, effects);
   const bool head_is_cold = !messages_.ready().empty() && !messages_.ready().available();
   messages_.ready().push(std::move(queued));
   enforce_length_limit(effects);
@@ -121,11 +122,11 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
 
 void ClassicQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   const bool goes_back = ack.outcome == AckOutcome::requeued || ack.outcome == AckOutcome::undelivered;
-  const ConsumerChannel holder{ack.session, ack.channel};
+  const ConsumerChannel consumer_channel{ack.session, ack.channel};
   UnackedMessages& unacked = messages_.unacked();
   const std::size_t held_before = unacked.size();
   std::vector<UnackedMessage> undelivered;
-  unacked.take(ack.first, ack.last, holder, [&](UnackedMessage&& delivery) {
+  unacked.take(ack.first, ack.last, consumer_channel, [&](UnackedMessage&& delivery) {
     if (delivery.consumer) consumers_->on_acked(delivery.consumer);
     if (ack.outcome == AckOutcome::undelivered)
       undelivered.push_back(std::move(delivery));

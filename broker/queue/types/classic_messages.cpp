@@ -35,17 +35,17 @@ void ClassicMessages::record_ready_removed(Level at) {
   const PriorityLevel& level = ready_.level(at);
   Position first = 1;
   Position last = 0;
-  const auto settle_run = [&] {
+  const auto remove_run = [&] {
     if (first <= last) storage_->on_run_removed(at, first, last, durable_);
   };
   level.for_each_hot([&](const QueuedMessage& queued) {
     if (queued.position != last + 1) {
-      settle_run();
+      remove_run();
       first = queued.position;
     }
     last = queued.position;
   });
-  settle_run();
+  remove_run();
   if (level.requeued() != nullptr)
     level.requeued()->for_each_paged([&](Position position) { storage_->on_removed(at, position, durable_); });
   for (std::size_t i = 0; i < level.cold().size(); ++i) {

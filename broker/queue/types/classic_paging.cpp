@@ -140,17 +140,17 @@ std::uint32_t ClassicMessages::on_chunk_loaded(Level level, Position chunk, cons
                                                const Now& now, const Discard& discard) {
   if (storage_ == nullptr) return 0;
   const std::uint32_t lost_dead = load_dead(level, chunk, messages);
-  std::vector<QueuedMessage> fresh;
-  fresh.reserve(messages.size());
+  std::vector<QueuedMessage> loaded;
+  loaded.reserve(messages.size());
   for (const StoredMessage& one : messages) {
     if (storage_->chunks().find_holding(level, one.position) != chunk) continue;
-    fresh.push_back({one.message, one.position, one.redelivered || storage_->was_delivered(level, one.position),
-                     to_instant(one.deadline, now)});
+    loaded.push_back({one.message, one.position, one.redelivered || storage_->was_delivered(level, one.position),
+                      to_instant(one.deadline, now)});
   }
   const std::uint32_t lost_rejected = load_rejected(level, chunk, messages, discard);
   const std::size_t hot_before = ready_.in_memory().bytes;
   const PriorityLevel::MissingMessages lost =
-      ready_.on_chunk_loaded(level, chunk, storage_->chunks().last_of(level, chunk), std::move(fresh));
+      ready_.on_chunk_loaded(level, chunk, storage_->chunks().last_of(level, chunk), std::move(loaded));
   memory_bytes_ += ready_.in_memory().bytes - hot_before;
   for (const auto& [first, last] : lost.ranges) remove_missing(level, first, last, messages);
   return lost.messages + lost_rejected + lost_dead;

@@ -10,9 +10,9 @@ namespace {
 
 // Returns the first serial number for consumer slots. It differs between runs, so that a command for a consumer of an
 // earlier run finds no slot. The highest bit is zero to leave room for counting.
-std::uint32_t first_serial(QueueId queue, const Now& born) {
-  std::uint64_t mixed = queue.value * 0x9e3779b97f4a7c15ull + static_cast<std::uint64_t>(born.wall_s);
-  mixed = (mixed ^ mixed >> 29) * 0xbf58476d1ce4e5b9ull + static_cast<std::uint64_t>(born.instant_ms);
+std::uint32_t first_serial(QueueId queue, const Now& now) {
+  std::uint64_t mixed = queue.value * 0x9e3779b97f4a7c15ull + static_cast<std::uint64_t>(now.wall_s);
+  mixed = (mixed ^ mixed >> 29) * 0xbf58476d1ce4e5b9ull + static_cast<std::uint64_t>(now.instant_ms);
   mixed = (mixed ^ mixed >> 32) * 0x94d049bb133111ebull;
   return static_cast<std::uint32_t>(mixed >> 33);
 }
@@ -141,13 +141,13 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
     has_requeued_ = true;
     enforce_length_limit(effects);
   }
-  const bool deserts = left && !ended && auto_delete_ && consumers() == 0;
-  if (deserts) {
+  const bool is_abandoned = left && !ended && auto_delete_ && consumers() == 0;
+  if (is_abandoned) {
     touch(now.instant_ms);
     await_consumers_until_ = now.instant_ms + kAwaitConsumersMax_ms;
     awaited_node_ = node;
   }
-  if (left && !closed_ && !deserts) on_consumers_removed(now, effects);
+  if (left && !closed_ && !is_abandoned) on_consumers_removed(now, effects);
   return left || came_back;
 }
 

@@ -177,9 +177,9 @@ void ClassicMessages::request_dead(std::size_t bytes_ahead, std::vector<ChunkReq
   dead_->read_ahead(bytes_ahead, [&](const DeadMessage& dead) {
     const std::optional<Position> chunk = storage().chunks().find_holding(dead.level, dead.queued.position);
     WARREN_CHECK(chunk, "a message that is not in memory is in a chunk");
-    const bool asked = !loads.empty() && loads.back().queue == ref_ && loads.back().level == dead.level &&
-                       loads.back().first == *chunk;
-    if (!asked) loads.push_back({ref_, dead.level, *chunk});
+    const bool is_requested = !loads.empty() && loads.back().queue == ref_ && loads.back().level == dead.level &&
+                              loads.back().first == *chunk;
+    if (!is_requested) loads.push_back({ref_, dead.level, *chunk});
   });
 }
 

@@ -64,10 +64,10 @@ bool reply_directly(MethodContext& ctx, const IncomingPublish& publish, const Me
 
 void cache_route(MethodContext& ctx, IncomingPublish& publish, const RouteTargets& targets,
                  Tracked<MessageCounts>& exchange) {
-  CachedRoute& memo = publish.cached_route;
-  memo.exchange_counts = &exchange;
-  memo.catalog_version = ctx.step.catalog.version();
-  memo.targets = targets;
+  CachedRoute& cached = publish.cached_route;
+  cached.exchange_counts = &exchange;
+  cached.catalog_version = ctx.step.catalog.version();
+  cached.targets = targets;
 }
 
 // Stores the message for later bindings of these exchanges.
@@ -115,8 +115,8 @@ void dispatch(MethodContext& ctx, const IncomingPublish& publish, MessageRef mes
 
 // Whether the cached route and checks of the channel's last publish also apply to this one.
 bool matches_cached_route(const MethodContext& ctx, const IncomingPublish& publish) {
-  const CachedRoute& memo = publish.cached_route;
-  return memo.exchange_counts != nullptr && memo.catalog_version == ctx.step.catalog.version() && !publish.extras &&
+  const CachedRoute& cached = publish.cached_route;
+  return cached.exchange_counts != nullptr && cached.catalog_version == ctx.step.catalog.version() && !publish.extras &&
          publish.builder;
 }
 

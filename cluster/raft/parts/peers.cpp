@@ -27,15 +27,15 @@ void Peers::clear() {
   rejoin_requests_.clear();
 }
 
-std::optional<RejoinRequested> Peers::on_response(const MessageHeader& head, const Configuration& configuration,
+std::optional<RejoinRequested> Peers::on_response(const MessageHeader& header, const Configuration& configuration,
                                                   Index next) {
-  peers_.at(head.from).progress.on_response(head.incarnation, head.member_id, next);
-  const Member* member = configuration.find(head.from);
-  if (member == nullptr || member->member_id == head.member_id) return std::nullopt;
-  MemberId& requested = rejoin_requests_[head.from];
-  if (requested == head.member_id) return std::nullopt;
-  requested = head.member_id;
-  return RejoinRequested{head.from, head.member_id};
+  peers_.at(header.from).progress.on_response(header.incarnation, header.member_id, next);
+  const Member* member = configuration.find(header.from);
+  if (member == nullptr || member->member_id == header.member_id) return std::nullopt;
+  MemberId& requested = rejoin_requests_[header.from];
+  if (requested == header.member_id) return std::nullopt;
+  requested = header.member_id;
+  return RejoinRequested{header.from, header.member_id};
 }
 
 Index Peers::match_index(const Member& member) const {
@@ -60,18 +60,18 @@ Index Peers::quorum_index(const Configuration& configuration) const {
 // new voter could commit entries that the other loses when it is restarted. Until then, entries before the change also
 // need both old voters.
 Index Peers::commit_index(const ConfigurationHistory& history, Index commit) const {
-  const Index agreed = quorum_index(history.current());
+  const Index replicated = quorum_index(history.current());
   const Index since = history.current_since();
-  if (rule_.required == MemberKind::none || since <= commit || mutant("count_new_voter_early")) return agreed;
+  if (rule_.required == MemberKind::none || since <= commit || mutant("count_new_voter_early")) return replicated;
   const Configuration& before = history.at(since - 1);
-  if (before.voter_count() != 2 || history.current().voter_count() <= 2) return agreed;
+  if (before.voter_count() != 2 || history.current().voter_count() <= 2) return replicated;
   const bool known = std::ranges::all_of(before.members(), [&](const Member& member) {
     if (!member.voter || member.kind != rule_.required || member.id == self_) return true;
     const auto peer = peers_.find(member.id);
     const MemberId rejoined = peer == peers_.end() ? 0 : peer->second.progress.member_id();
     return match_index(member) >= since || (rejoined != 0 && rejoined != member.member_id);
   });
-  return known ? agreed : std::min({agreed, since - 1, quorum_index(before)});
+  return known ? replicated : std::min({replicated, since - 1, quorum_index(before)});
 }
 
 Index Peers::required_index(const Configuration& configuration) const {

@@ -28,7 +28,8 @@ class Peers {
   void clear();
   // Every response shows that the member is alive, and under which member id. Returns a request to rejoin once for
   // each new member id.
-  std::optional<RejoinRequested> on_response(const MessageHeader& head, const Configuration& configuration, Index next);
+  std::optional<RejoinRequested> on_response(const MessageHeader& header, const Configuration& configuration,
+                                             Index next);
   // The leader itself has stored its log up to here.
   void on_self_stored(Index index) { stored_ = index; }
 

@@ -7,13 +7,13 @@
 
 namespace warren::raft {
 
-bool Progress::on_response(std::uint64_t incarnation, MemberId admission, Index next) {
-  const bool other = has_responded_ && (incarnation_ != incarnation || member_id_ != admission);
+bool Progress::on_response(std::uint64_t incarnation, MemberId member_id, Index next) {
+  const bool other = has_responded_ && (incarnation_ != incarnation || member_id_ != member_id);
   if (other) *this = Progress(next);
   has_responded_ = true;
   active_ = true;
   incarnation_ = incarnation;
-  member_id_ = admission;
+  member_id_ = member_id;
   return other;
 }
 
@@ -35,7 +35,7 @@ void Progress::on_sent(Index last) {
 bool Progress::on_match(Index index) {
   while (!in_flight_.empty() && in_flight_.front() <= index) in_flight_.pop_front();
   paused_ = false;
-  const bool news = index > match_;
+  const bool has_advanced = index > match_;
   match_ = std::max(match_, index);
   next_ = std::max(next_, match_ + 1);
   if (state_ == State::probe) {
@@ -45,14 +45,14 @@ bool Progress::on_match(Index index) {
     state_ = State::replicate;
     next_ = match_ + 1;
   }
-  return news;
+  return has_advanced;
 }
 
-bool Progress::on_reject(Index rejected, Index agreeing) {
+bool Progress::on_reject(Index rejected, Index hint) {
   if (state_ == State::snapshot || rejected <= match_) return false;
   if (state_ == State::probe && rejected != next_ - 1) return false;
   state_ = State::probe;
-  next_ = std::max(std::min(rejected, agreeing + 1), match_ + 1);
+  next_ = std::max(std::min(rejected, hint + 1), match_ + 1);
   in_flight_.clear();
   paused_ = false;
   return true;

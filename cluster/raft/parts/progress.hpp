@@ -27,7 +27,7 @@ class Progress {
 
   // Handles a response. If it comes from another process or member id than before, resets the progress to `next` and
   // returns true.
-  bool on_response(std::uint64_t incarnation, MemberId admission, Index next);
+  bool on_response(std::uint64_t incarnation, MemberId member_id, Index next);
   // Returns whether the member has responded since the last call.
   bool take_active();
 
@@ -36,9 +36,9 @@ class Progress {
   void on_sent(Index last);
   // The member has all entries up to `index`. Returns whether `match` has grown.
   bool on_match(Index index);
-  // The member does not have the entry `rejected`; the logs may match at `agreeing`. Returns false for an outdated
+  // The member does not have the entry `rejected`; the logs may match at `hint`. Returns false for an outdated
   // response.
-  bool on_reject(Index rejected, Index agreeing);
+  bool on_reject(Index rejected, Index hint);
 
   // The member has everything, so shared heartbeats replace those of this group.
   bool is_idle() const { return idle_; }

@@ -20,7 +20,7 @@ ObjectKey key_of(const JsonMap& cells) {
 bool is_key(std::string_view column) { return column == "vhost" || column == "name"; }
 
 // An object that no shard has counted gets the counters of `zero`.
-RequestStep add_counts(const Rows& rows, const JsonMap& arguments, const AdminContext& facts) {
+RequestStep add_counts(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
   std::map<ObjectKey, JsonValue> sums;
   JsonMap zero;
   for (const Row& row : rows) {
@@ -31,7 +31,7 @@ RequestStep add_counts(const Rows& rows, const JsonMap& arguments, const AdminCo
     add_cells(sums[key_of(row.cells)], row.cells);
   }
   RequestStep listed =
-      first_step({std::string(text_of(arguments, "operation")), map_of(arguments, "arguments")}, facts);
+      first_step({std::string(text_of(arguments, "operation")), map_of(arguments, "arguments")}, context);
   auto* result = std::get_if<AdminResult>(&listed);
   JsonList* objects = result == nullptr || !*result ? nullptr : (*result)->if_array();
   if (objects == nullptr) return listed;

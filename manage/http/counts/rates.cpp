@@ -110,12 +110,12 @@ Result<SampleRanges, std::string> sample_ranges(const ApiRequest& request) {
   return ranges;
 }
 
-RequestStep counted_step(const ApiRequest& request, AdminRequest operation, const AdminContext& facts) {
+RequestStep counted_step(const ApiRequest& request, AdminRequest operation, const AdminContext& context) {
   const Result<SampleRanges, std::string> ranges = sample_ranges(request);
   if (!ranges) return AdminResult(AdminError{ranges.error(), kUsage, "bad_request", {}});
   if (has_object_counts(operation.operation) && offers_counts(*request.route))
     return object_counts_step(std::move(operation), *ranges);
-  RequestStep step = first_step(operation, facts);
+  RequestStep step = first_step(operation, context);
   if (auto* rows = std::get_if<ShardQueryStep>(&step); rows != nullptr && offers_counts(*request.route))
     rows->query.samples = *ranges;
   return step;

@@ -17,7 +17,7 @@ namespace warren::manage {
 Result<SampleRanges, std::string> sample_ranges(const ApiRequest& request);
 
 // The first step of an operation, with samples for the counters that the route's fields include.
-RequestStep counted_step(const ApiRequest& request, AdminRequest operation, const AdminContext& facts);
+RequestStep counted_step(const ApiRequest& request, AdminRequest operation, const AdminContext& context);
 
 // Replaces samples by the value of their counter and an object "..._details" with its rate. Counters without samples
 // are constant.

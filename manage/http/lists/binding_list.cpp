@@ -34,9 +34,9 @@ void append_rows(JsonList rows, JsonList& to) {
 // The exchanges of all vhosts have few bindings to each other, so they take one step per vhost.
 class BindingList final : public TextSource {
  public:
-  BindingList(ApiRequest request, const AdminContext& facts) : request_(std::move(request)) {
+  BindingList(ApiRequest request, const AdminContext& context) : request_(std::move(request)) {
     const std::string_view wanted = text_of(request_.path, "vhost");
-    facts.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
       const bool is_wanted =
           (wanted.empty() || vhost.name == wanted) && (request_.vhost.empty() || vhost.name == request_.vhost);
       if (is_wanted && (!request_.caller.vhosts || request_.caller.vhosts->contains(vhost.name)))
@@ -44,13 +44,13 @@ class BindingList final : public TextSource {
     });
   }
 
-  TextProgress step(Rows, const AdminContext& facts, std::string& text) override {
+  TextProgress step(Rows, const AdminContext& context, std::string& text) override {
     if (!has_begun_) text += '[';
     has_begun_ = true;
     const broker::VhostDefinition* vhost =
-        vhost_ < vhosts_.size() ? facts.catalog.find_vhost(vhosts_[vhost_]) : nullptr;
+        vhost_ < vhosts_.size() ? context.catalog.find_vhost(vhosts_[vhost_]) : nullptr;
     if (vhost_ == vhosts_.size()) return text += ']', TextEnds{};
-    if (vhost == nullptr || !step_in(*vhost, facts.catalog, text)) {
+    if (vhost == nullptr || !step_in(*vhost, context.catalog, text)) {
       names_.clear();
       parts_.reset();
       is_collected_ = false;
@@ -108,36 +108,36 @@ class BindingList final : public TextSource {
 
 }  // namespace
 
-RequestStep bindings_step(const ApiRequest& request, const AdminContext& facts) {
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(text_of(request.path, "vhost"));
+RequestStep bindings_step(const ApiRequest& request, const AdminContext& context) {
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(text_of(request.path, "vhost"));
   if (vhost == nullptr) return AdminResult(no_such_vhost(text_of(request.path, "vhost")));
   const auto exchange_in = [&](std::string_view name) {
     const std::string_view text = text_of(request.path, name);
-    return facts.catalog.find_exchange(vhost->id, text == kDefaultExchangeName ? std::string_view() : text);
+    return context.catalog.find_exchange(vhost->id, text == kDefaultExchangeName ? std::string_view() : text);
   };
   const ColumnNames columns = binding_columns();
   const std::string_view path = request.route->path;
   if (!request.path.contains("destination")) {
     const broker::Exchange* source = exchange_in("source");
     if (source == nullptr) return AdminResult(AdminError{"Not Found", kUnavailable, "not_found", {}});
-    if (source->is_default()) return AdminResult(binding_rows(facts.catalog, vhost->name, columns));
-    return AdminResult(binding_rows_from(facts.catalog, *source, columns));
+    if (source->is_default()) return AdminResult(binding_rows(context.catalog, vhost->name, columns));
+    return AdminResult(binding_rows_from(context.catalog, *source, columns));
   }
   if (path.find("/q/") == std::string_view::npos && !path.starts_with("/api/queues/")) {
     const broker::Exchange* exchange = exchange_in("destination");
     if (exchange == nullptr) return AdminResult(AdminError{"Not Found", kUnavailable, "not_found", {}});
-    return AdminResult(binding_rows_to(facts.catalog, *exchange, columns));
+    return AdminResult(binding_rows_to(context.catalog, *exchange, columns));
   }
-  const broker::QueueDefinition* queue = facts.catalog.find_queue(vhost->id, text_of(request.path, "destination"));
+  const broker::QueueDefinition* queue = context.catalog.find_queue(vhost->id, text_of(request.path, "destination"));
   if (queue == nullptr) return AdminResult(AdminError{"Not Found", kUnavailable, "not_found", {}});
-  return AdminResult(binding_rows_to(facts.catalog, *queue, columns));
+  return AdminResult(binding_rows_to(context.catalog, *queue, columns));
 }
 
-RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& facts) {
-  if (parameter(request.query, "sort").empty()) return TextStep{std::make_shared<BindingList>(request, facts)};
+RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& context) {
+  if (parameter(request.query, "sort").empty()) return TextStep{std::make_shared<BindingList>(request, context)};
   JsonList rows;
-  facts.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    append_rows(binding_rows(facts.catalog, vhost.name, binding_columns()), rows);
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    append_rows(binding_rows(context.catalog, vhost.name, binding_columns()), rows);
   });
   JsonList objects = api_objects(request, rows);
   sort_objects(objects, request.query);

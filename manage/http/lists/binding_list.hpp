@@ -6,9 +6,9 @@
 namespace warren::manage {
 
 // The bindings of the source or destination that the path names.
-RequestStep bindings_step(const ApiRequest& request, const AdminContext& facts);
+RequestStep bindings_step(const ApiRequest& request, const AdminContext& context);
 // All bindings that the user may see, as JSON text: those to each queue by name, then those to exchanges. With the
 // parameter `sort` the whole list is one step.
-RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& facts);
+RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& context);
 
 }  // namespace warren::manage

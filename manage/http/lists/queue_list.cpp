@@ -98,7 +98,8 @@ bool QueueList::Order::operator()(const Entry& a, const Entry& b) const {
   return std::tie(first.vhost, first.name) < std::tie(second.vhost, second.name);
 }
 
-Result<std::shared_ptr<QueueList>, AdminError> QueueList::create(const ApiRequest& request, const AdminContext& facts) {
+Result<std::shared_ptr<QueueList>, AdminError> QueueList::create(const ApiRequest& request,
+                                                                 const AdminContext& context) {
   if (const Result<SampleRanges, std::string> ranges = sample_ranges(request); !ranges)
     return AdminError{ranges.error(), kUsage, "bad_request", {}};
   std::optional<Page> page;
@@ -111,10 +112,10 @@ Result<std::shared_ptr<QueueList>, AdminError> QueueList::create(const ApiReques
     page = *read;
     filter = *std::move(names);
   }
-  return std::make_shared<QueueList>(request, page, std::move(filter), facts);
+  return std::make_shared<QueueList>(request, page, std::move(filter), context);
 }
 
-QueueList::QueueList(ApiRequest request, std::optional<Page> page, NameFilter filter, const AdminContext& facts)
+QueueList::QueueList(ApiRequest request, std::optional<Page> page, NameFilter filter, const AdminContext& context)
     : request_(std::move(request)),
       page_(page),
       filter_(std::move(filter)),
@@ -122,16 +123,16 @@ QueueList::QueueList(ApiRequest request, std::optional<Page> page, NameFilter fi
       sort_columns_(
           columns_with([this](const ApiField& field) { return !sort_.empty() && overlaps(field.name, sort_); })),
       columns_(response_columns(request_.query)),
-      vhosts_(visible_vhosts(request_, facts.catalog)),
+      vhosts_(visible_vhosts(request_, context.catalog)),
       entries_(Order{parameter(request_.query, "sort_reverse") == "true"}) {}
 
-TextProgress QueueList::step(Rows rows, const AdminContext& facts, std::string& text) {
+TextProgress QueueList::step(Rows rows, const AdminContext& context, std::string& text) {
   switch (phase_) {
-    case Phase::collecting: return collect(facts, text);
-    case Phase::awaiting_keys: add_keys(rows, facts); return TextContinues{};
-    case Phase::selecting: return select(facts, text);
+    case Phase::collecting: return collect(context, text);
+    case Phase::awaiting_keys: add_keys(rows, context); return TextContinues{};
+    case Phase::selecting: return select(context, text);
     case Phase::awaiting_rows:
-      write(std::move(rows), facts, text);
+      write(std::move(rows), context, text);
       if (left_ > 0) return TextContinues{};
       write_end(text);
       return TextEnds{};
@@ -141,36 +142,36 @@ TextProgress QueueList::step(Rows rows, const AdminContext& facts, std::string& 
 
 // ---- order ----
 
-TextProgress QueueList::collect(const AdminContext& facts, std::string& text) {
+TextProgress QueueList::collect(const AdminContext& context, std::string& text) {
   // Many small vhosts take one step together.
   const std::size_t before = total_;
   for (std::size_t vhosts = 0; vhosts < kVhostsPerStep && total_ - before < kRowsPerStep; ++vhosts) {
-    if (vhost_ == vhosts_.size()) return begin(facts, text);
-    TextProgress progress = collect_some(facts);
+    if (vhost_ == vhosts_.size()) return begin(context, text);
+    TextProgress progress = collect_some(context);
     if (phase_ != Phase::collecting) return progress;
   }
   return TextContinues{};
 }
 
 // Finds the queues of the vhost's next part. Resets parts_ after the last one.
-void QueueList::find_queues(const AdminContext& facts) {
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(vhosts_[vhost_]);
+void QueueList::find_queues(const AdminContext& context) {
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhosts_[vhost_]);
   if (vhost == nullptr) return parts_.reset();
-  if (!parts_) parts_.emplace(facts.catalog.queue_count(vhost->id), kIdsPerStep);
-  facts.catalog.for_each_queue(vhost->id, [this](const broker::QueueDefinition& queue) {
+  if (!parts_) parts_.emplace(context.catalog.queue_count(vhost->id), kIdsPerStep);
+  context.catalog.for_each_queue(vhost->id, [this](const broker::QueueDefinition& queue) {
     if (parts_->contains(queue)) found_.push_back(queue.ref.id);
   });
   if (!parts_->advance()) parts_.reset();
 }
 
-TextProgress QueueList::collect_some(const AdminContext& facts) {
-  if (found_.empty()) find_queues(facts);
+TextProgress QueueList::collect_some(const AdminContext& context) {
+  if (found_.empty()) find_queues(context);
   const bool needs_keys = !sort_columns_.empty() && sort_ != "name" && sort_ != "vhost";
   const std::size_t count = std::min(found_.size(), needs_keys ? kKeysPerStep : kNamesPerStep);
   queried_.clear();
   unsorted_.reserve(count);
   for (const QueueId id : std::span(found_).last(count)) {
-    const broker::QueueDefinition* queue = facts.catalog.queue(id);
+    const broker::QueueDefinition* queue = context.catalog.queue(id);
     total_ += queue == nullptr ? 0 : 1;
     if (queue == nullptr || !filter_.matches(queue->name)) continue;
     unsorted_.push_back({known_key(*queue), static_cast<std::uint32_t>(vhost_), queue->name});
@@ -185,7 +186,7 @@ TextProgress QueueList::collect_some(const AdminContext& facts) {
     query.only = queried_;
     return TextQuery{std::move(query)};
   }
-  needs_keys ? add_keys({}, facts) : entries_.add(std::exchange(unsorted_, {}), page_ ? page_->end() : SIZE_MAX);
+  needs_keys ? add_keys({}, context) : entries_.add(std::exchange(unsorted_, {}), page_ ? page_->end() : SIZE_MAX);
   return TextContinues{};
 }
 
@@ -196,17 +197,17 @@ JsonValue QueueList::known_key(const broker::QueueDefinition& queue) const {
   return {};
 }
 
-void QueueList::add_keys(const Rows& rows, const AdminContext& facts) {
+void QueueList::add_keys(const Rows& rows, const AdminContext& context) {
   std::map<std::string_view, const JsonMap*> found;
   for (const Row& row : rows) found[row.sort_key] = &row.cells;
   const ShardQuery query{QueryKind::queues, {}, sort_columns_};
   const CounterDetails details(request_);
   for (std::size_t i = 0; i < unsorted_.size(); ++i) {
     const auto row = found.find(std::to_string(queried_[i].value));
-    const broker::QueueDefinition* queue = facts.catalog.queue(queried_[i]);
+    const broker::QueueDefinition* queue = context.catalog.queue(queried_[i]);
     if (row == found.end() && queue == nullptr) continue;
     JsonMap object =
-        api_object(kQueueFields, row == found.end() ? catalog_cells(query, *queue, facts.catalog) : *row->second);
+        api_object(kQueueFields, row == found.end() ? catalog_cells(query, *queue, context.catalog) : *row->second);
     details.add(object);
     if (const JsonValue* key = find_at(object, sort_)) unsorted_[i].key = *key;
   }
@@ -215,7 +216,7 @@ void QueueList::add_keys(const Rows& rows, const AdminContext& facts) {
 }
 
 // All queues have been collected.
-TextProgress QueueList::begin(const AdminContext& facts, std::string& text) {
+TextProgress QueueList::begin(const AdminContext& context, std::string& text) {
   phase_ = Phase::selecting;
   if (page_) {
     if (auto error = page_->check(matching_)) return *std::move(error);
@@ -223,12 +224,12 @@ TextProgress QueueList::begin(const AdminContext& facts, std::string& text) {
   }
   left_ = page_ ? page_->size : SIZE_MAX;
   text += page_ ? R"({"items":[)" : "[";
-  return select(facts, text);
+  return select(context, text);
 }
 
 // ---- rows ----
 
-TextProgress QueueList::select(const AdminContext& facts, std::string& text) {
+TextProgress QueueList::select(const AdminContext& context, std::string& text) {
   for (std::size_t i = 0; skip_ > 0 && !entries_.empty(); --skip_, ++i) {
     if (i == kSkippedPerStep) return TextContinues{};
     entries_.take();
@@ -236,22 +237,23 @@ TextProgress QueueList::select(const AdminContext& facts, std::string& text) {
   queried_.clear();
   while (queried_.size() < kRowsPerStep && left_ > 0 && !entries_.empty()) {
     const Entry entry = entries_.take();
-    const broker::VhostDefinition* vhost = facts.catalog.find_vhost(vhosts_[entry.vhost]);
-    const broker::QueueDefinition* queue = vhost == nullptr ? nullptr : facts.catalog.find_queue(vhost->id, entry.name);
+    const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhosts_[entry.vhost]);
+    const broker::QueueDefinition* queue =
+        vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, entry.name);
     // It may have been deleted meanwhile.
     if (queue == nullptr) continue;
     --left_;
     queried_.push_back(queue->ref.id);
   }
   if (queried_.empty()) return write_end(text), TextEnds{};
-  if (!need_stats(columns_)) return write({}, facts, text), TextContinues{};
+  if (!need_stats(columns_)) return write({}, context, text), TextContinues{};
   phase_ = Phase::awaiting_rows;
   ShardQuery query = query_for(request_, columns_);
   query.only = queried_;
   return TextQuery{std::move(query)};
 }
 
-void QueueList::write(Rows rows, const AdminContext& facts, std::string& text) {
+void QueueList::write(Rows rows, const AdminContext& context, std::string& text) {
   phase_ = Phase::selecting;
   std::map<std::string_view, JsonMap*> found;
   for (Row& row : rows) found[row.sort_key] = &row.cells;
@@ -259,11 +261,11 @@ void QueueList::write(Rows rows, const AdminContext& facts, std::string& text) {
   JsonList ordered;
   for (const QueueId id : queried_) {
     const auto row = found.find(std::to_string(id.value));
-    const broker::QueueDefinition* queue = facts.catalog.queue(id);
+    const broker::QueueDefinition* queue = context.catalog.queue(id);
     if (row != found.end())
       ordered.emplace_back(std::move(*row->second));
     else if (queue != nullptr)
-      ordered.emplace_back(catalog_cells(query, *queue, facts.catalog));
+      ordered.emplace_back(catalog_cells(query, *queue, context.catalog));
   }
   JsonList objects = api_objects(request_, ordered);
   select_columns(objects, request_.query);
@@ -285,16 +287,16 @@ void QueueList::write_end(std::string& text) {
 
 // ---- routes ----
 
-RequestStep queues_step(const ApiRequest& request, const AdminContext& facts) {
-  auto list = QueueList::create(request, facts);
+RequestStep queues_step(const ApiRequest& request, const AdminContext& context) {
+  auto list = QueueList::create(request, context);
   if (!list) return AdminResult(std::move(list.error()));
   return TextStep{*std::move(list)};
 }
 
-RequestStep queue_step(const ApiRequest& request, const AdminContext& facts) {
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(text_of(request.path, "vhost"));
+RequestStep queue_step(const ApiRequest& request, const AdminContext& context) {
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(text_of(request.path, "vhost"));
   const broker::QueueDefinition* queue =
-      vhost == nullptr ? nullptr : facts.catalog.find_queue(vhost->id, text_of(request.path, "name"));
+      vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(request.path, "name"));
   if (queue == nullptr) return AdminResult(JsonList{});
   if (const Result<SampleRanges, std::string> ranges = sample_ranges(request); !ranges)
     return AdminResult(AdminError{ranges.error(), kUsage, "bad_request", {}});

@@ -20,12 +20,12 @@ namespace warren::manage {
 class QueueList final : public TextSource {
  public:
   // The error is that of invalid parameters.
-  static Result<std::shared_ptr<QueueList>, AdminError> create(const ApiRequest& request, const AdminContext& facts);
+  static Result<std::shared_ptr<QueueList>, AdminError> create(const ApiRequest& request, const AdminContext& context);
 
-  TextProgress step(Rows rows, const AdminContext& facts, std::string& text) override;
+  TextProgress step(Rows rows, const AdminContext& context, std::string& text) override;
 
   // Use create().
-  QueueList(ApiRequest request, std::optional<Page> page, NameFilter filter, const AdminContext& facts);
+  QueueList(ApiRequest request, std::optional<Page> page, NameFilter filter, const AdminContext& context);
 
  private:
   struct Entry {
@@ -39,14 +39,14 @@ class QueueList final : public TextSource {
   };
   enum class Phase : std::uint8_t { collecting, awaiting_keys, selecting, awaiting_rows };
 
-  TextProgress collect(const AdminContext& facts, std::string& text);
-  void find_queues(const AdminContext& facts);
-  TextProgress collect_some(const AdminContext& facts);
-  void add_keys(const Rows& rows, const AdminContext& facts);
+  TextProgress collect(const AdminContext& context, std::string& text);
+  void find_queues(const AdminContext& context);
+  TextProgress collect_some(const AdminContext& context);
+  void add_keys(const Rows& rows, const AdminContext& context);
   JsonValue known_key(const broker::QueueDefinition& queue) const;
-  TextProgress begin(const AdminContext& facts, std::string& text);
-  TextProgress select(const AdminContext& facts, std::string& text);
-  void write(Rows rows, const AdminContext& facts, std::string& text);
+  TextProgress begin(const AdminContext& context, std::string& text);
+  TextProgress select(const AdminContext& context, std::string& text);
+  void write(Rows rows, const AdminContext& context, std::string& text);
   void write_end(std::string& text);
 
   const ApiRequest request_;
@@ -71,7 +71,7 @@ class QueueList final : public TextSource {
 };
 
 // The steps of the routes for lists of queues and for one queue.
-RequestStep queues_step(const ApiRequest& request, const AdminContext& facts);
-RequestStep queue_step(const ApiRequest& request, const AdminContext& facts);
+RequestStep queues_step(const ApiRequest& request, const AdminContext& context);
+RequestStep queue_step(const ApiRequest& request, const AdminContext& context);
 
 }  // namespace warren::manage

@@ -50,9 +50,9 @@ JsonList rows_with(JsonList rows, std::string_view column, std::string_view want
 
 // ---- limits ----
 
-RequestStep vhost_limit_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep vhost_limit_step(const ApiRequest& request, const AdminContext& context) {
   const std::string_view name = text_of(request.path, "name");
-  const broker::VhostDefinition* vhost = facts.catalog.find_vhost(text_of(request.path, "vhost"));
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(text_of(request.path, "vhost"));
   if (vhost == nullptr) return AdminResult(no_such_vhost(text_of(request.path, "vhost")));
   const Result<Limit, AdminError> limit = wanted_limit(request);
   if (!limit) return AdminResult(limit.error());
@@ -66,9 +66,9 @@ RequestStep vhost_limit_step(const ApiRequest& request, const AdminContext& fact
   return propose(broker::SetVhostLimits{vhost->name, limits});
 }
 
-RequestStep user_limit_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep user_limit_step(const ApiRequest& request, const AdminContext& context) {
   const std::string_view name = text_of(request.path, "name");
-  const broker::UserDefinition* user = facts.catalog.find_user(text_of(request.path, "user"));
+  const broker::UserDefinition* user = context.catalog.find_user(text_of(request.path, "user"));
   if (user == nullptr) return AdminResult(no_such_user(text_of(request.path, "user")));
   const Result<Limit, AdminError> limit = wanted_limit(request);
   if (!limit) return AdminResult(limit.error());
@@ -82,23 +82,23 @@ RequestStep user_limit_step(const ApiRequest& request, const AdminContext& facts
   return propose(broker::SetUserLimits{user->name, limits});
 }
 
-RequestStep vhost_limits_step(const ApiRequest& request, const AdminContext& facts) {
-  return AdminResult(rows_with(vhost_limit_rows(facts.catalog), "vhost", text_of(request.path, "vhost")));
+RequestStep vhost_limits_step(const ApiRequest& request, const AdminContext& context) {
+  return AdminResult(rows_with(vhost_limit_rows(context.catalog), "vhost", text_of(request.path, "vhost")));
 }
 
-RequestStep user_limits_step(const ApiRequest& request, const AdminContext& facts) {
-  return AdminResult(rows_with(user_limit_rows(facts.catalog), "user", text_of(request.path, "user")));
+RequestStep user_limits_step(const ApiRequest& request, const AdminContext& context) {
+  return AdminResult(rows_with(user_limit_rows(context.catalog), "user", text_of(request.path, "user")));
 }
 
 // ---- users ----
 
-RequestStep delete_users_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep delete_users_step(const ApiRequest& request, const AdminContext& context) {
   const JsonValue* users = request.body.if_contains("users");
   if (users == nullptr || users->if_array() == nullptr) return AdminResult(invalid_argument("[{key_missing,users}]"));
   ImportDefinitions commands;
   for (const JsonValue& user : *users->if_array()) {
     const auto* name = user.if_string();
-    if (name == nullptr || facts.catalog.find_user(*name) == nullptr)
+    if (name == nullptr || context.catalog.find_user(*name) == nullptr)
       return AdminResult(
           invalid_argument(fmt::format("no_such_user: {}", name == nullptr ? to_json(user) : std::string(*name))));
     commands.commands.push_back({ImportStage::users, {}, broker::DeleteUser{std::string(*name)}});
@@ -107,15 +107,16 @@ RequestStep delete_users_step(const ApiRequest& request, const AdminContext& fac
   return NodeCommandStep{std::move(commands)};
 }
 
-RequestStep users_without_permissions_step(const ApiRequest&, const AdminContext& facts) {
+RequestStep users_without_permissions_step(const ApiRequest&, const AdminContext& context) {
   JsonList found;
-  for (JsonValue& row : user_rows(facts.catalog, {"user", "tags", "password_hash", "hashing_algorithm", "limits"}))
-    if (user_permission_rows(facts.catalog, text_of(*row.if_object(), "user")).empty()) found.push_back(std::move(row));
+  for (JsonValue& row : user_rows(context.catalog, {"user", "tags", "password_hash", "hashing_algorithm", "limits"}))
+    if (user_permission_rows(context.catalog, text_of(*row.if_object(), "user")).empty())
+      found.push_back(std::move(row));
   return AdminResult(std::move(found));
 }
 
-RequestStep hash_password_step(const ApiRequest& request, const AdminContext& facts) {
-  return AdminResult(JsonValue(JsonMap{{"ok", hash_password(text_of(request.path, "password"), facts.salt)}}));
+RequestStep hash_password_step(const ApiRequest& request, const AdminContext& context) {
+  return AdminResult(JsonValue(JsonMap{{"ok", hash_password(text_of(request.path, "password"), context.salt)}}));
 }
 
 RequestStep close_user_step(const ApiRequest& request, const AdminContext&) {
@@ -133,29 +134,29 @@ RequestStep close_user_step(const ApiRequest& request, const AdminContext&) {
 
 // ---- vhosts and queues ----
 
-RequestStep start_vhost_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep start_vhost_step(const ApiRequest& request, const AdminContext& context) {
   const std::string_view name = text_of(request.path, "node");
-  const broker::NodeDefinition* node = facts.catalog.find_node(name);
+  const broker::NodeDefinition* node = context.catalog.find_node(name);
   if (node == nullptr || !node->running)
     return AdminResult(invalid_argument(fmt::format("node {} is not a running member of the cluster", name)));
   return AdminResult(JsonValue());
 }
 
-RequestStep rebalance_step(const ApiRequest&, const AdminContext& facts) {
-  return first_step({"rebalance", {{"type", "all"}}}, facts);
+RequestStep rebalance_step(const ApiRequest&, const AdminContext& context) {
+  return first_step({"rebalance", {{"type", "all"}}}, context);
 }
 
-RequestStep used_features_step(const ApiRequest&, const AdminContext& facts) {
-  return AdminResult(deprecated_feature_rows(facts.catalog, true, columns_of(kDeprecatedFeatureFields)));
+RequestStep used_features_step(const ApiRequest&, const AdminContext& context) {
+  return AdminResult(deprecated_feature_rows(context.catalog, true, columns_of(kDeprecatedFeatureFields)));
 }
 
-RequestStep queue_action_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep queue_action_step(const ApiRequest& request, const AdminContext& context) {
   const std::string_view action = text_of(request.body, "action");
   if (action != "sync" && action != "cancel_sync")
     return AdminResult(invalid_argument(fmt::format("unknown action '{}': use sync or cancel_sync", action)));
   return first_step({action == "sync" ? "sync_queue" : "cancel_sync_queue",
                      {{"queue", request.path.at("queue")}, {"vhost", request.path.at("vhost")}}},
-                    facts);
+                    context);
 }
 
 RequestStep empty_list_step(const ApiRequest&, const AdminContext&) { return AdminResult(JsonList{}); }

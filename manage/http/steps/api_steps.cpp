@@ -29,9 +29,9 @@ JsonList exchange_type_list() {
   return types;
 }
 
-JsonList listener_list(const ClusterStatus& facts) {
+JsonList listener_list(const ClusterStatus& status) {
   JsonList listeners;
-  for (const MemberStatus& member : facts.members)
+  for (const MemberStatus& member : status.members)
     for (const Listener& one : member.listeners)
       listeners.emplace_back(JsonMap{{"node", member.name},
                                      {"protocol", one.protocol},
@@ -41,7 +41,7 @@ JsonList listener_list(const ClusterStatus& facts) {
   return listeners;
 }
 
-AdminResult overview(const ClusterStatus& facts, const JsonMap& arguments) {
+AdminResult overview(const ClusterStatus& status, const JsonMap& arguments) {
   JsonMap found{{"management_version", kEmulatedRelease},
                 {"rabbitmq_version", kEmulatedRelease},
                 {"product_version", kEmulatedRelease},
@@ -52,7 +52,7 @@ AdminResult overview(const ClusterStatus& facts, const JsonMap& arguments) {
                                                       {"detailed", JsonList{600}}}},
                 {"message_stats", map_of(arguments, "message_stats")},
                 {"churn_rates", map_of(arguments, "churn_rates")},
-                {"cluster_name", facts.cluster_name},
+                {"cluster_name", status.cluster_name},
                 {"erlang_version", "not used"},
                 {"erlang_full_version", "not used"},
                 {"exchange_types", exchange_type_list()},
@@ -63,20 +63,20 @@ AdminResult overview(const ClusterStatus& facts, const JsonMap& arguments) {
                 {"is_op_policy_updating_enabled", true},
                 {"statistics_db_event_queue", 0}};
   if (flag_of(arguments, "monitors")) {
-    found["node"] = facts.node;
-    found["listeners"] = listener_list(facts);
+    found["node"] = status.node;
+    found["listeners"] = listener_list(status);
     found["contexts"] = JsonList{};
   }
   return JsonValue(std::move(found));
 }
 
-RequestStep add_totals(const Rows& rows, const JsonMap& arguments, const AdminContext& facts) {
+RequestStep add_totals(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
   JsonValue totals;
   for (const Row& row : rows) add_cells(totals, row.cells);
   const JsonMap sums = totals.if_object() == nullptr ? JsonMap() : *totals.if_object();
   std::int64_t exchanges = 0;
-  facts.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    facts.catalog.for_each_exchange(vhost.id, [&](const broker::Exchange&) { ++exchanges; });
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    context.catalog.for_each_exchange(vhost.id, [&](const broker::Exchange&) { ++exchanges; });
   });
   const auto selected = [&sums](std::initializer_list<std::string_view> names) {
     JsonMap cells;
@@ -90,7 +90,7 @@ RequestStep add_totals(const Rows& rows, const JsonMap& arguments, const AdminCo
   with_totals["queue_totals"] = selected({"messages", "messages_ready", "messages_unacknowledged"});
   JsonMap objects = selected({"channels", "connections", "consumers"});
   objects["exchanges"] = exchanges;
-  objects["queues"] = facts.catalog.queue_count();
+  objects["queues"] = context.catalog.queue_count();
   with_totals["object_totals"] = std::move(objects);
   return NodeCommandStep{GetClusterStatus{}, {}, overview, std::move(with_totals)};
 }
@@ -115,9 +115,9 @@ JsonMap node_object(const MemberStatus& member, const JsonMap& process) {
   return node;
 }
 
-AdminResult nodes(const ClusterStatus& facts, const JsonMap& processes) {
+AdminResult nodes(const ClusterStatus& status, const JsonMap& processes) {
   JsonList objects;
-  for (const MemberStatus& member : facts.members)
+  for (const MemberStatus& member : status.members)
     objects.emplace_back(node_object(member, map_of(processes, member.name)));
   return JsonValue(std::move(objects));
 }
@@ -196,11 +196,11 @@ JsonMap user_definitions(const ApiRequest& request, const broker::UserDefinition
 
 }  // namespace
 
-RequestStep run_named_operation(const ApiRequest& request, const AdminContext& facts) {
+RequestStep run_named_operation(const ApiRequest& request, const AdminContext& context) {
   const JsonValue* arguments = request.body.if_contains("arguments");
   if (arguments != nullptr && arguments->if_object() == nullptr)
     return AdminResult(invalid_argument("arguments must be an object"));
-  return first_step({std::string(text_of(request.body, "operation")), map_of(request.body, "arguments")}, facts);
+  return first_step({std::string(text_of(request.body, "operation")), map_of(request.body, "arguments")}, context);
 }
 
 RequestStep whoami_step(const ApiRequest& request, const AdminContext&) {
@@ -220,8 +220,8 @@ RequestStep overview_step(const ApiRequest& request, const AdminContext&) {
 }
 
 RequestStep cluster_name_step(const ApiRequest&, const AdminContext&) {
-  return NodeCommandStep{GetClusterStatus{}, {}, [](const ClusterStatus& facts, const JsonMap&) -> AdminResult {
-                           return JsonValue(JsonMap{{"name", facts.cluster_name}});
+  return NodeCommandStep{GetClusterStatus{}, {}, [](const ClusterStatus& status, const JsonMap&) -> AdminResult {
+                           return JsonValue(JsonMap{{"name", status.cluster_name}});
                          }};
 }
 
@@ -234,25 +234,25 @@ RequestStep nodes_step(const ApiRequest& request, const AdminContext&) {
   return step;
 }
 
-RequestStep node_memory_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep node_memory_step(const ApiRequest& request, const AdminContext& context) {
   const std::string_view name = text_of(request.path, "name");
-  if (facts.catalog.find_node(name) == nullptr) return AdminResult(no_such_node(name));
+  if (context.catalog.find_node(name) == nullptr) return AdminResult(no_such_node(name));
   ShardQueryStep step{{QueryKind::process, {}, {}}};
   step.arguments = {{"name", name}, {"relative", request.route->path.ends_with("/relative")}};
   step.next_step = find_memory;
   return step;
 }
 
-RequestStep node_attempts_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep node_attempts_step(const ApiRequest& request, const AdminContext& context) {
   const std::string_view name = text_of(request.path, "node");
-  if (facts.catalog.find_node(name) == nullptr) return AdminResult(no_such_node(name));
+  if (context.catalog.find_node(name) == nullptr) return AdminResult(no_such_node(name));
   return auth_attempts_step(name);
 }
 
-RequestStep reset_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep reset_step(const ApiRequest& request, const AdminContext& context) {
   ShardQueryStep step{{QueryKind::history_reset, {}, {}}};
   step.query.name = text_of(request.path, "node");
-  if (!step.query.name.empty() && facts.catalog.find_node(step.query.name) == nullptr)
+  if (!step.query.name.empty() && context.catalog.find_node(step.query.name) == nullptr)
     return AdminResult(no_such_node(step.query.name));
   step.next_step = [](const Rows&, const JsonMap&, const AdminContext&) -> RequestStep {
     return AdminResult(JsonValue());
@@ -260,7 +260,7 @@ RequestStep reset_step(const ApiRequest& request, const AdminContext& facts) {
   return step;
 }
 
-RequestStep put_vhost_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep put_vhost_step(const ApiRequest& request, const AdminContext& context) {
   JsonMap vhost{{"name", request.path.at("name")}};
   for (const std::string_view name : {"description", "default_queue_type"})
     if (const JsonValue* value = request.body.if_contains(name)) vhost[name] = *value;
@@ -276,29 +276,29 @@ RequestStep put_vhost_step(const ApiRequest& request, const AdminContext& facts)
                                                   {"configure", ".*"},
                                                   {"write", ".*"},
                                                   {"read", ".*"}}};
-  return NodeCommandStep{ImportFile{to_json(definitions), {}, facts.salt}};
+  return NodeCommandStep{ImportFile{to_json(definitions), {}, context.salt}};
 }
 
-RequestStep import_step(const ApiRequest& request, const AdminContext& facts) {
-  return NodeCommandStep{ImportFile{request.text, std::string(text_of(request.path, "vhost")), facts.salt}};
+RequestStep import_step(const ApiRequest& request, const AdminContext& context) {
+  return NodeCommandStep{ImportFile{request.text, std::string(text_of(request.path, "vhost")), context.salt}};
 }
 
-RequestStep users_step(const ApiRequest&, const AdminContext& facts) {
-  return AdminResult(user_rows(facts.catalog, {"user", "tags", "password_hash", "hashing_algorithm", "limits"}));
+RequestStep users_step(const ApiRequest&, const AdminContext& context) {
+  return AdminResult(user_rows(context.catalog, {"user", "tags", "password_hash", "hashing_algorithm", "limits"}));
 }
 
-RequestStep put_user_step(const ApiRequest& request, const AdminContext& facts) {
+RequestStep put_user_step(const ApiRequest& request, const AdminContext& context) {
   const std::string name(text_of(request.path, "username"));
   if (name.empty() || name.size() > warren::limits::kUserNameBytesMax)
     return AdminResult(invalid_argument("invalid user name"));
   const JsonValue* tags = request.body.if_contains("tags");
   if (tags == nullptr) return AdminResult(invalid_argument("tags_not_present"));
-  Result<std::string, AdminError> hash = password_hash_in(request.body, facts.salt);
+  Result<std::string, AdminError> hash = password_hash_in(request.body, context.salt);
   if (!hash) return AdminResult(std::move(hash.error()));
   broker::UserDefinition user{name, std::move(*hash), {}};
   for (const JsonValue& tag : list_from(*tags)) user.tags.emplace_back(*tag.if_string());
   if (request.body.contains("limits") || (!request.existed && request.body.contains("permissions")))
-    return NodeCommandStep{ImportFile{to_json(user_definitions(request, user)), {}, facts.salt}};
+    return NodeCommandStep{ImportFile{to_json(user_definitions(request, user)), {}, context.salt}};
   return propose(broker::PutUser{std::move(user)});
 }
 

@@ -5,9 +5,9 @@
 
 namespace warren::manage {
 
-RequestStep connection_step(const ApiRequest& request, const AdminContext& facts);
+RequestStep connection_step(const ApiRequest& request, const AdminContext& context);
 // A channel with its consumers.
-RequestStep channel_step(const ApiRequest& request, const AdminContext& facts);
+RequestStep channel_step(const ApiRequest& request, const AdminContext& context);
 
 // An object with `consumer_details`, and without the counters of `rates_mode = detailed`, which Warren does not have:
 // the named lists are empty.

@@ -48,10 +48,10 @@ function linksView(members) {
     cell(member) {
       if (member === other) return "";
       if (member.state === "down") return badge("unknown");
-      return member.hears.includes(other.name) ? badge("yes", "good") : badge("no", "critical");
+      return member.reaches.includes(other.name) ? badge("yes", "good") : badge("no", "critical");
     },
   });
-  return table([{ title: "Node hears", cell: (member) => name(member.name) }, ...members.map(column)], members);
+  return table([{ title: "Receiver", cell: (member) => name(member.name) }, ...members.map(column)], members);
 }
 
 /** @returns {Page} */

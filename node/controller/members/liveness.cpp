@@ -23,10 +23,10 @@ void Liveness::step(const cluster::DetectorInput& input, const ClusterView& view
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats) effects.send(to, Heartbeat{unreachable, own_status_});
   if (!view.is_leader()) return;
-  for (const cluster::NodeLiveness& verdict : found.proposals) {
-    const broker::NodeDefinition* node = view.catalog.node(verdict.node);
+  for (const cluster::NodeLiveness& liveness : found.proposals) {
+    const broker::NodeDefinition* node = view.catalog.node(liveness.node);
     // A second proposal could hit the restarted node.
-    if (verdict.down && node != nullptr && node->running && !view.proposals.has_down_proposal(node->id))
+    if (liveness.down && node != nullptr && node->running && !view.proposals.has_down_proposal(node->id))
       effects.propose({outages_.down_command(*node), node->id});
   }
 }

@@ -26,23 +26,23 @@ LocalProposal& LocalProposals::add(LocalProposal proposal) {
   return proposals_.emplace_back(std::move(proposal));
 }
 
-LocalProposal* LocalProposals::find(ProposalSeq ticket) {
-  const auto found = std::ranges::lower_bound(proposals_, ticket, {}, &LocalProposal::seq);
-  return found == proposals_.end() || found->seq != ticket ? nullptr : &*found;
+LocalProposal* LocalProposals::find(ProposalSeq seq) {
+  const auto found = std::ranges::lower_bound(proposals_, seq, {}, &LocalProposal::seq);
+  return found == proposals_.end() || found->seq != seq ? nullptr : &*found;
 }
 
-bool LocalProposals::contains(ProposalSeq ticket) const {
-  return std::ranges::binary_search(proposals_, ticket, {}, &LocalProposal::seq);
+bool LocalProposals::contains(ProposalSeq seq) const {
+  return std::ranges::binary_search(proposals_, seq, {}, &LocalProposal::seq);
 }
 
-bool LocalProposals::is_unapplied(ProposalSeq ticket) const {
-  const auto found = std::ranges::lower_bound(proposals_, ticket, {}, &LocalProposal::seq);
-  return found != proposals_.end() && found->seq == ticket && !found->applied;
+bool LocalProposals::is_unapplied(ProposalSeq seq) const {
+  const auto found = std::ranges::lower_bound(proposals_, seq, {}, &LocalProposal::seq);
+  return found != proposals_.end() && found->seq == seq && !found->applied;
 }
 
-LocalProposal LocalProposals::take(ProposalSeq ticket) {
-  const auto found = std::ranges::lower_bound(proposals_, ticket, {}, &LocalProposal::seq);
-  WARREN_CHECK(found != proposals_.end() && found->seq == ticket, "the proposal is pending");
+LocalProposal LocalProposals::take(ProposalSeq seq) {
+  const auto found = std::ranges::lower_bound(proposals_, seq, {}, &LocalProposal::seq);
+  WARREN_CHECK(found != proposals_.end() && found->seq == seq, "the proposal is pending");
   LocalProposal proposal = std::move(*found);
   proposals_.erase(found);
   return proposal;

@@ -55,10 +55,10 @@ struct LocalProposal {
 class LocalProposals {
  public:
   LocalProposal& add(LocalProposal proposal);
-  LocalProposal* find(ProposalSeq ticket);
-  bool contains(ProposalSeq ticket) const;
-  bool is_unapplied(ProposalSeq ticket) const;
-  LocalProposal take(ProposalSeq ticket);  // requires: it exists
+  LocalProposal* find(ProposalSeq seq);
+  bool contains(ProposalSeq seq) const;
+  bool is_unapplied(ProposalSeq seq) const;
+  LocalProposal take(ProposalSeq seq);  // requires: it exists
 
   // A new leader needs all uncommitted proposals again.
   void mark_unsent();

@@ -40,9 +40,9 @@ bool is_retryable(raft::ProposalError why) {
          why == raft::ProposalError::overloaded;
 }
 
-ForwardResult forward_result(ProposalSeq seq, const raft::ProposalResult& answer) {
-  if (std::holds_alternative<raft::ProposalCommitted>(answer)) return {seq, ForwardResult::Outcome::committed};
-  if (const auto* rejected = std::get_if<raft::ProposalRejected>(&answer))
+ForwardResult forward_result(ProposalSeq seq, const raft::ProposalResult& result) {
+  if (std::holds_alternative<raft::ProposalCommitted>(result)) return {seq, ForwardResult::Outcome::committed};
+  if (const auto* rejected = std::get_if<raft::ProposalRejected>(&result))
     return {seq, ForwardResult::Outcome::rejected, rejected->reason};
   return {seq, ForwardResult::Outcome::unknown};
 }
@@ -55,11 +55,11 @@ std::optional<ClientError> no_disc_error() {
 
 // ---- this node's proposals ----
 
-LocalProposal& Proposals::add(raft::EntryType of, std::string user, const broker::Command& command,
+LocalProposal& Proposals::add(raft::EntryType type, std::string user, const broker::Command& command,
                               const ClusterView& view, Instant now) {
   LocalProposal proposal;
   proposal.seq = pending_.last_seq() + 1;
-  proposal.type = of;
+  proposal.type = type;
   proposal.created_at = now;
   proposal.log_command = encode(LogCommand{view.identity.self, view.identity.incarnation, proposal.seq,
                                            is_transient(command, view.catalog), std::move(user),
@@ -79,11 +79,11 @@ void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, 
     return effects.output.session_messages.push_back(
         {proposal.from, broker::ProposalReply{proposal.channel, *std::move(why), false}});
   // Proposals without a session are clean-up after an event.
-  const raft::EntryType of = proposal.from.id ? entry_type_of(proposal.command) : kTopology;
-  if (of == kDefinitions)
-    if (std::optional<ClientError> why = lasting_rejection_reason(of, view, now))
+  const raft::EntryType type = proposal.from.id ? entry_type_of(proposal.command) : kTopology;
+  if (type == kDefinitions)
+    if (std::optional<ClientError> why = lasting_rejection_reason(type, view, now))
       return reject(proposal, *std::move(why), now, effects);
-  LocalProposal& own = add(of, std::move(proposal.user), proposal.command, view, now);
+  LocalProposal& own = add(type, std::move(proposal.user), proposal.command, view, now);
   own.session = proposal.from;
   own.channel = proposal.channel;
   send(view, now, effects);
@@ -105,12 +105,12 @@ void Proposals::report_rejected(const ClientError& why, std::string_view user, I
 }
 
 void Proposals::step(AdminRequest request, const ClusterView& view, Instant now, StepEffects& effects) {
-  const raft::EntryType of = entry_type_of(request.command);
+  const raft::EntryType type = entry_type_of(request.command);
   if (auto why = check_limits(view.definition_limits, request.command, view.catalog))
     return effects.output.admin_replies.push_back({request.id, *std::move(why), false});
   const auto* remove = std::get_if<broker::RemoveNode>(&request.command);
   if (std::optional<ClientError> why =
-          remove != nullptr ? rejection_reason(of, view) : lasting_rejection_reason(of, view, now)) {
+          remove != nullptr ? rejection_reason(type, view) : lasting_rejection_reason(type, view, now)) {
     report_rejected(*why, request.user, now, effects);
     effects.output.admin_replies.push_back({request.id, std::move(why), false});
     return;
@@ -118,12 +118,12 @@ void Proposals::step(AdminRequest request, const ClusterView& view, Instant now,
   // While this node does not serve clients, an operator removes nodes that it may still list as running.
   if (remove != nullptr && view.is_serving && view.catalog.node_running(remove->node))
     return pending_removals_.add({request.id, std::move(request.user), remove->node, remove->incarnation}, now);
-  add(of, std::move(request.user), request.command, view, now).admin_request = request.id;
+  add(type, std::move(request.user), request.command, view, now).admin_request = request.id;
   send(view, now, effects);
 }
 
-std::optional<ClientError> Proposals::rejection_reason(raft::EntryType of, const ClusterView& view) const {
-  if (of == kDefinitions && !view.is_disc_alive) return no_disc_error();
+std::optional<ClientError> Proposals::rejection_reason(raft::EntryType type, const ClusterView& view) const {
+  if (type == kDefinitions && !view.is_disc_alive) return no_disc_error();
   if (!view.is_majority_reachable())
     return precondition_error("no majority of the cluster is reachable: definitions cannot be changed");
   if (pending_.size() >= limits::kPendingProposalsMax)
@@ -131,11 +131,11 @@ std::optional<ClientError> Proposals::rejection_reason(raft::EntryType of, const
   return std::nullopt;
 }
 
-std::optional<ClientError> Proposals::lasting_rejection_reason(raft::EntryType of, const ClusterView& view,
+std::optional<ClientError> Proposals::lasting_rejection_reason(raft::EntryType type, const ClusterView& view,
                                                                Instant now) const {
   return view.outages.is_loss_recent(now) && pending_.size() < limits::kPendingProposalsMax
              ? std::nullopt
-             : rejection_reason(of, view);
+             : rejection_reason(type, view);
 }
 
 void Proposals::check_pending_removals(const ClusterView& view, Instant now, StepEffects& effects) {
@@ -259,12 +259,13 @@ void Proposals::step(Received<ForwardProposals> forward, const ClusterView&, Ins
   effects.raft_inputs.emplace_back(std::move(propose));
 }
 
-void Proposals::step(const raft::ProposalResult& answer, const ClusterView& view, Instant now, StepEffects& effects) {
-  const auto found = forwarded_.find(id_of(answer));
+void Proposals::step(const raft::ProposalResult& proposal_result, const ClusterView& view, Instant now,
+                     StepEffects& effects) {
+  const auto found = forwarded_.find(id_of(proposal_result));
   if (found == forwarded_.end()) return;
   const ForwardOrigin to = found->second;
   forwarded_.erase(found);
-  const ForwardResult result = forward_result(to.seq, answer);
+  const ForwardResult result = forward_result(to.seq, proposal_result);
   if (to.node == view.identity.self)
     on_result(result, view, now, effects);
   else
@@ -314,14 +315,14 @@ void Proposals::continue_removal(ProposalSeq seq, const ClusterView& view, Insta
   effects.updates_soon = true;
 }
 
-void Proposals::complete(ProposalSeq seq, std::optional<ClientError> refusal, StepEffects& effects) {
+void Proposals::complete(ProposalSeq seq, std::optional<ClientError> error, StepEffects& effects) {
   const LocalProposal own = pending_.take(seq);
-  if (refusal && own.deleted_queue) effects.output.rejected_deletions.push_back(own.deleted_queue);
+  if (error && own.deleted_queue) effects.output.rejected_deletions.push_back(own.deleted_queue);
   if (own.session.id)
     effects.output.session_messages.push_back(
-        {own.session, broker::ProposalReply{own.channel, std::move(refusal), own.changed}});
+        {own.session, broker::ProposalReply{own.channel, std::move(error), own.changed}});
   else if (own.admin_request != 0)
-    effects.output.admin_replies.push_back({own.admin_request, std::move(refusal), own.changed});
+    effects.output.admin_replies.push_back({own.admin_request, std::move(error), own.changed});
 }
 
 // ---- committed commands ----

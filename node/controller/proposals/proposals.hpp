@@ -79,7 +79,7 @@ class Proposals {
   const std::vector<AppliedProposals>& applied() const { return dedup_.all(); }
   const LocalProposals& pending() const { return pending_; }
   // Why entries of this type cannot be committed at present; none: they can.
-  std::optional<broker::ClientError> rejection_reason(raft::EntryType of, const ClusterView& view) const;
+  std::optional<broker::ClientError> rejection_reason(raft::EntryType type, const ClusterView& view) const;
 
  private:
   // The proposer of a command that this leader has given to Raft.
@@ -89,11 +89,11 @@ class Proposals {
     ProposalSeq seq = 0;
   };
 
-  LocalProposal& add(raft::EntryType of, std::string user, const broker::Command& command, const ClusterView& view,
+  LocalProposal& add(raft::EntryType type, std::string user, const broker::Command& command, const ClusterView& view,
                      Instant now);
   raft::Proposal track(ForwardOrigin origin, raft::EntryType type, std::string log_command);
   // Like rejection_reason, but none while a short loss of the quorum may still end.
-  std::optional<broker::ClientError> lasting_rejection_reason(raft::EntryType of, const ClusterView& view,
+  std::optional<broker::ClientError> lasting_rejection_reason(raft::EntryType type, const ClusterView& view,
                                                               Instant now) const;
   void reject_unreachable(const ClusterView& view, Instant now, StepEffects& effects);
   void check_pending_removals(const ClusterView& view, Instant now, StepEffects& effects);
@@ -102,7 +102,7 @@ class Proposals {
   void report_rejected(const broker::ClientError& why, std::string_view user, Instant now, StepEffects& effects);
   void on_result(const ForwardResult& result, const ClusterView& view, Instant now, StepEffects& effects);
   void complete_if_done(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects);
-  void complete(ProposalSeq seq, std::optional<broker::ClientError> refusal, StepEffects& effects);
+  void complete(ProposalSeq seq, std::optional<broker::ClientError> error, StepEffects& effects);
   void continue_removal(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects);
   void complete_applied(const ClusterView& view, Instant now, StepEffects& effects);
   bool is_applied_everywhere(const LocalProposal& own, const ClusterView& view, Instant now) const;

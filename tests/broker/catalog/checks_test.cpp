@@ -8,10 +8,10 @@ namespace {
 using amqp::ReplyCode;
 
 // Returns the text of the error. Requires: there is one.
-std::string text(const CheckError& objection, ReplyCode code) {
-  REQUIRE(objection.has_value());
-  CHECK(objection->code == code);
-  return objection->text;
+std::string text(const CheckError& check_error, ReplyCode code) {
+  REQUIRE(check_error.has_value());
+  CHECK(check_error->code == code);
+  return check_error->text;
 }
 
 std::string inequivalence(const ExchangeDefinition& existing, const ExchangeDefinition& wanted) {

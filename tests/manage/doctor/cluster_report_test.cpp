@@ -14,12 +14,12 @@ TEST_CASE("queues are counted by what happens to them when their owner stops") {
   for (const char* name : {"q1", "q2", "plain"}) rig.declare_on(NodeId(1), name, true);
   rig.declare_on(NodeId(1), "transient", false);
   rig.set_in_sync("q2", false);
-  auto holdings = count_holdings(rig.catalog);
-  CHECK(holdings[NodeId(1)].failing_over == 1);
-  CHECK(holdings[NodeId(1)].unavailable == 2);
-  CHECK(holdings[NodeId(1)].deleted == 1);
-  CHECK(holdings[NodeId(2)].mirrors == 2);
-  CHECK(holdings[NodeId(2)].only_mirrors == 1);
+  auto node_queues = count_node_queues(rig.catalog);
+  CHECK(node_queues[NodeId(1)].failing_over == 1);
+  CHECK(node_queues[NodeId(1)].unavailable == 2);
+  CHECK(node_queues[NodeId(1)].deleted == 1);
+  CHECK(node_queues[NodeId(2)].mirrors == 2);
+  CHECK(node_queues[NodeId(2)].only_mirrors == 1);
 }
 
 }  // namespace warren::cluster_report_test

@@ -70,23 +70,23 @@ TEST_CASE("entries after a gap or a corrupt record are skipped, and corrupt reco
 
 TEST_CASE("a repeated proposal is recognised, one of another process is not") {
   ProposalDedup tickets;
-  LogCommand envelope;
-  envelope.proposer = NodeId(2);
-  envelope.incarnation = 1;
-  envelope.seq = 5;
-  CHECK(tickets.record(envelope));
-  CHECK_FALSE(tickets.record(envelope));
-  envelope.seq = 4;
-  CHECK(tickets.record(envelope));
-  CHECK_FALSE(tickets.record(envelope));
-  envelope.seq = 6;
-  CHECK(tickets.record(envelope));
-  envelope.incarnation = 2;
-  envelope.seq = 1;
-  CHECK(tickets.record(envelope));
-  envelope.incarnation = 1;
-  envelope.seq = 9;
-  CHECK_FALSE(tickets.record(envelope));
+  LogCommand logged;
+  logged.proposer = NodeId(2);
+  logged.incarnation = 1;
+  logged.seq = 5;
+  CHECK(tickets.record(logged));
+  CHECK_FALSE(tickets.record(logged));
+  logged.seq = 4;
+  CHECK(tickets.record(logged));
+  CHECK_FALSE(tickets.record(logged));
+  logged.seq = 6;
+  CHECK(tickets.record(logged));
+  logged.incarnation = 2;
+  logged.seq = 1;
+  CHECK(tickets.record(logged));
+  logged.incarnation = 1;
+  logged.seq = 9;
+  CHECK_FALSE(tickets.record(logged));
   CHECK(tickets.all().size() == 1);
 }
 
@@ -116,9 +116,9 @@ TEST_CASE("late proposals are applied until their proposer no longer waits for t
 TEST_CASE("a rejected proposal is remembered while its proposer may wait for the result") {
   ProposalDedup tickets;
   const auto comes = [&](ProposalSeq ticket, ProposalSeq open_from) {
-    const LogCommand envelope{NodeId(2), 1, ticket, false, {}, {}, open_from};
-    REQUIRE(tickets.record(envelope));
-    return envelope;
+    const LogCommand logged{NodeId(2), 1, ticket, false, {}, {}, open_from};
+    REQUIRE(tickets.record(logged));
+    return logged;
   };
   tickets.record_rejection(comes(1, 1), broker::precondition_failed("no"));
   comes(2, 1);

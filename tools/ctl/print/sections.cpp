@@ -47,9 +47,9 @@ Lines texts(const JsonList& list) {
   return lines;
 }
 
-Lines alarms(const JsonMap& facts) {
+Lines alarms(const JsonMap& cells) {
   Lines lines;
-  for (const JsonValue& alarm : list_of(facts, "alarms"))
+  for (const JsonValue& alarm : list_of(cells, "alarms"))
     if (const JsonMap* map = alarm.if_object())
       lines.push_back(manage::alarm_message(text_of(*map, "resource"), text_of(*map, "node")));
   return lines;
@@ -99,27 +99,27 @@ Lines maintenance(const JsonMap& status_of_nodes) {
 
 std::int64_t number_of(const JsonMap& map, std::string_view name) { return manage::integer_of(map, name).value_or(0); }
 
-Lines runtime(const JsonMap& facts) {
-  return {fmt::format("OS PID: {}", number_of(facts, "pid")),
-          fmt::format("Uptime (seconds): {}", number_of(facts, "uptime")),
-          fmt::format("Is under maintenance?: {}", cell_of(facts, "is_under_maintenance")),
-          fmt::format("Is the broker running?: {}", cell_of(facts, "app_running")),
-          fmt::format("Waits for: {}", cell_of(facts, "waits_for").empty() ? "nothing" : cell_of(facts, "waits_for")),
-          fmt::format("Is paused by a partition?: {}", cell_of(facts, "is_paused")),
-          fmt::format("RabbitMQ version: {}", text_of(facts, "rabbitmq_version")),
-          fmt::format("Warren version: {}", text_of(facts, "product_version")),
-          fmt::format("Shards: {}", number_of(facts, "shards"))};
+Lines runtime(const JsonMap& cells) {
+  return {fmt::format("OS PID: {}", number_of(cells, "pid")),
+          fmt::format("Uptime (seconds): {}", number_of(cells, "uptime")),
+          fmt::format("Is under maintenance?: {}", cell_of(cells, "is_under_maintenance")),
+          fmt::format("Is the broker running?: {}", cell_of(cells, "app_running")),
+          fmt::format("Waits for: {}", cell_of(cells, "waits_for").empty() ? "nothing" : cell_of(cells, "waits_for")),
+          fmt::format("Is paused by a partition?: {}", cell_of(cells, "is_paused")),
+          fmt::format("RabbitMQ version: {}", text_of(cells, "rabbitmq_version")),
+          fmt::format("Warren version: {}", text_of(cells, "product_version")),
+          fmt::format("Shards: {}", number_of(cells, "shards"))};
 }
 
-Lines memory(const JsonMap& facts, std::string_view unit) {
-  const JsonMap& used = map_of(facts, "memory");
+Lines memory(const JsonMap& cells, std::string_view unit) {
+  const JsonMap& used = map_of(cells, "memory");
   return {fmt::format("Total memory used: {}", size_text(number_of(used, "total"), unit)),
           fmt::format("Resident set size: {}", size_text(number_of(used, "rss"), unit)),
-          fmt::format("Memory high watermark: {}", size_text(number_of(facts, "vm_memory_limit"), unit))};
+          fmt::format("Memory high watermark: {}", size_text(number_of(cells, "vm_memory_limit"), unit))};
 }
 
-Lines totals(const JsonMap& facts) {
-  const JsonMap& counts = map_of(facts, "totals");
+Lines totals(const JsonMap& cells) {
+  const JsonMap& counts = map_of(cells, "totals");
   return {fmt::format("Connection count: {}", number_of(counts, "connection_count")),
           fmt::format("Queue count: {}", number_of(counts, "queue_count")),
           fmt::format("Virtual host count: {}", number_of(counts, "virtual_host_count"))};
@@ -127,47 +127,47 @@ Lines totals(const JsonMap& facts) {
 
 }  // namespace
 
-std::string print_cluster_status(const JsonMap& facts) {
+std::string print_cluster_status(const JsonMap& cells) {
   Sections sections;
-  Lines basics{fmt::format("Cluster name: {}", text_of(facts, "cluster_name"))};
-  const std::string_view leader = text_of(facts, "leader");
+  Lines basics{fmt::format("Cluster name: {}", text_of(cells, "cluster_name"))};
+  const std::string_view leader = text_of(cells, "leader");
   basics.push_back(fmt::format("Leader: {}", leader.empty() ? "(none)" : leader));
-  if (const std::string_view waits_for = text_of(facts, "waits_for"); !waits_for.empty())
+  if (const std::string_view waits_for = text_of(cells, "waits_for"); !waits_for.empty())
     basics.push_back(fmt::format("This node waits for: {}", waits_for));
-  if (const JsonValue* majority = facts.if_contains("majority"); majority != nullptr && !flag_of(facts, "majority"))
+  if (const JsonValue* majority = cells.if_contains("majority"); majority != nullptr && !flag_of(cells, "majority"))
     basics.emplace_back("This node reaches no majority of the cluster");
   sections.add("Basics", basics);
-  sections.add("Disk Nodes", texts(list_of(facts, "disk_nodes")));
-  if (const JsonList& ram = list_of(facts, "ram_nodes"); !ram.empty()) sections.add("RAM Nodes", texts(ram));
-  if (const JsonList& held = list_of(facts, "witness_nodes"); !held.empty()) sections.add("Witness Nodes", texts(held));
-  sections.add("Running Nodes", texts(list_of(facts, "running_nodes")));
-  if (const JsonList& missing = list_of(facts, "missing_nodes"); !missing.empty())
+  sections.add("Disk Nodes", texts(list_of(cells, "disk_nodes")));
+  if (const JsonList& ram = list_of(cells, "ram_nodes"); !ram.empty()) sections.add("RAM Nodes", texts(ram));
+  if (const JsonList& held = list_of(cells, "witness_nodes"); !held.empty()) sections.add("Witness Nodes", texts(held));
+  sections.add("Running Nodes", texts(list_of(cells, "running_nodes")));
+  if (const JsonList& missing = list_of(cells, "missing_nodes"); !missing.empty())
     sections.add("Missing Nodes", texts(missing));
-  sections.add("Versions", versions(map_of(facts, "versions")));
-  sections.add("Maintenance status", maintenance(map_of(facts, "maintenance_status")));
-  sections.add_or_none("Alarms", alarms(facts));
-  sections.add_or_none("Network Partitions", partitions(map_of(facts, "partitions")));
-  sections.add_or_none("Listeners", cluster_listeners(map_of(facts, "listeners")));
+  sections.add("Versions", versions(map_of(cells, "versions")));
+  sections.add("Maintenance status", maintenance(map_of(cells, "maintenance_status")));
+  sections.add_or_none("Alarms", alarms(cells));
+  sections.add_or_none("Network Partitions", partitions(map_of(cells, "partitions")));
+  sections.add_or_none("Listeners", cluster_listeners(map_of(cells, "listeners")));
   return sections.text();
 }
 
-std::string print_status(const JsonMap& facts, std::string_view unit) {
+std::string print_status(const JsonMap& cells, std::string_view unit) {
   Sections sections;
-  sections.add("Runtime", runtime(facts));
-  sections.add("Data directory", {fmt::format("Node data directory: {}", text_of(facts, "data_directory"))});
-  sections.add_or_none("Config files", texts(list_of(facts, "config_files")));
-  sections.add_or_none("Log file(s)", texts(list_of(facts, "log_files")));
-  sections.add_or_none("Alarms", alarms(facts));
-  sections.add("Memory", memory(facts, unit));
-  const JsonMap& descriptors = map_of(facts, "file_descriptors");
+  sections.add("Runtime", runtime(cells));
+  sections.add("Data directory", {fmt::format("Node data directory: {}", text_of(cells, "data_directory"))});
+  sections.add_or_none("Config files", texts(list_of(cells, "config_files")));
+  sections.add_or_none("Log file(s)", texts(list_of(cells, "log_files")));
+  sections.add_or_none("Alarms", alarms(cells));
+  sections.add("Memory", memory(cells, unit));
+  const JsonMap& descriptors = map_of(cells, "file_descriptors");
   sections.add("File Descriptors", {fmt::format("Total: {}, limit: {}", number_of(descriptors, "total_used"),
                                                 number_of(descriptors, "total_limit"))});
   sections.add("Free Disk Space",
-               {fmt::format("Low free disk space watermark: {}", size_text(number_of(facts, "disk_free_limit"), unit)),
-                fmt::format("Free disk space: {}", size_text(number_of(facts, "disk_free"), unit))});
-  sections.add("Totals", totals(facts));
+               {fmt::format("Low free disk space watermark: {}", size_text(number_of(cells, "disk_free_limit"), unit)),
+                fmt::format("Free disk space: {}", size_text(number_of(cells, "disk_free"), unit))});
+  sections.add("Totals", totals(cells));
   Lines listeners;
-  for (const JsonValue& one : list_of(facts, "listeners"))
+  for (const JsonValue& one : list_of(cells, "listeners"))
     if (const JsonMap* map = one.if_object()) {
       std::string line = listener(*map);
       line.front() = 'I';

@@ -8,8 +8,8 @@
 
 namespace warren::ctl {
 
-std::string print_cluster_status(const manage::JsonMap& facts);
+std::string print_cluster_status(const manage::JsonMap& cells);
 // `unit`: of sizes (sizes.hpp).
-std::string print_status(const manage::JsonMap& facts, std::string_view unit = {});
+std::string print_status(const manage::JsonMap& cells, std::string_view unit = {});
 
 }  // namespace warren::ctl

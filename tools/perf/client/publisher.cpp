@@ -163,12 +163,12 @@ void Publisher::on_confirm(std::uint64_t tag, bool multiple, bool nack, std::uin
 }
 
 std::vector<Publisher::ExpectedMessages> Publisher::expected_messages() const {
-  std::vector<ExpectedMessages> dues;
+  std::vector<ExpectedMessages> expected;
   for (std::size_t i = 0; i < keys_.size(); ++i) {
     const std::uint64_t published = sent_ / keys_.size() + (i < sent_ % keys_.size() ? 1 : 0);
-    dues.push_back({keys_[i], stream(keys_[i]), published - std::min(published, missing_[i])});
+    expected.push_back({keys_[i], stream(keys_[i]), published - std::min(published, missing_[i])});
   }
-  return dues;
+  return expected;
 }
 
 }  // namespace warren::perf

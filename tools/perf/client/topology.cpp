@@ -91,22 +91,22 @@ std::vector<std::size_t> Topology::keys_of_publisher(std::size_t publisher) cons
   return mine;
 }
 
-void Topology::declare(AmqpConnection& link) const {
-  remove(link);
+void Topology::declare(AmqpConnection& connection) const {
+  remove(connection);
   for (std::size_t queue = 0; queue < plan_.queues; ++queue) {
     const std::string name = queue_name(queue);
-    link.call<amqp::QueueDeclareOk>(kChannel, amqp::QueueDeclare{.queue = name,
-                                                                 .durable = plan_.durable,
-                                                                 .auto_delete = plan_.auto_delete,
-                                                                 .arguments = plan_.queue_arguments});
+    connection.call<amqp::QueueDeclareOk>(kChannel, amqp::QueueDeclare{.queue = name,
+                                                                       .durable = plan_.durable,
+                                                                       .auto_delete = plan_.auto_delete,
+                                                                       .arguments = plan_.queue_arguments});
   }
   if (exchange_.empty()) return;
-  link.call<amqp::ExchangeDeclareOk>(
+  connection.call<amqp::ExchangeDeclareOk>(
       kChannel, amqp::ExchangeDeclare{.exchange = exchange_, .type = plan_.exchange, .durable = plan_.durable});
-  bind_all(link);
+  bind_all(connection);
 }
 
-void Topology::bind_all(AmqpConnection& link) const {
+void Topology::bind_all(AmqpConnection& connection) const {
   std::size_t answered = 0;
   for (std::size_t binding = 0; binding < bindings_; ++binding) {
     const std::string queue = queue_name(binding % plan_.queues);
@@ -114,19 +114,20 @@ void Topology::bind_all(AmqpConnection& link) const {
     amqp::Table arguments = headers(binding);
     if (!arguments.empty()) arguments.set("x-match", "all");
     amqp::append_method_frame(
-        link.out(), kChannel,
+        connection.out(), kChannel,
         amqp::QueueBind{.queue = queue, .exchange = exchange_, .routing_key = key, .arguments = arguments});
-    for (; binding - answered >= kBindingsInFlight; ++answered) link.await<amqp::QueueBindOk>(kChannel);
+    for (; binding - answered >= kBindingsInFlight; ++answered) connection.await<amqp::QueueBindOk>(kChannel);
   }
-  for (; answered < bindings_; ++answered) link.await<amqp::QueueBindOk>(kChannel);
+  for (; answered < bindings_; ++answered) connection.await<amqp::QueueBindOk>(kChannel);
 }
 
-void Topology::remove(AmqpConnection& link) const {
+void Topology::remove(AmqpConnection& connection) const {
   for (std::size_t queue = 0; queue < plan_.queues; ++queue) {
     const std::string name = queue_name(queue);
-    link.call<amqp::QueueDeleteOk>(kChannel, amqp::QueueDelete{.queue = name});
+    connection.call<amqp::QueueDeleteOk>(kChannel, amqp::QueueDelete{.queue = name});
   }
-  if (!exchange_.empty()) link.call<amqp::ExchangeDeleteOk>(kChannel, amqp::ExchangeDelete{.exchange = exchange_});
+  if (!exchange_.empty())
+    connection.call<amqp::ExchangeDeleteOk>(kChannel, amqp::ExchangeDelete{.exchange = exchange_});
 }
 
 }  // namespace warren::perf

@@ -17,9 +17,9 @@ class Topology {
  public:
   explicit Topology(const Plan& plan);
 
-  void declare(AmqpConnection& link) const;
+  void declare(AmqpConnection& connection) const;
   // Deletes everything that declare() creates, with all messages.
-  void remove(AmqpConnection& link) const;
+  void remove(AmqpConnection& connection) const;
 
   std::string queue_name(std::size_t queue) const;
   const std::string& exchange() const { return exchange_; }
@@ -37,7 +37,7 @@ class Topology {
 
   static Kind kind_of(const Plan& plan);
   std::string binding_key(std::size_t binding) const;
-  void bind_all(AmqpConnection& link) const;
+  void bind_all(AmqpConnection& connection) const;
   bool consumed(std::size_t queue) const { return queue < plan_.consumers; }
 
   const Plan& plan_;

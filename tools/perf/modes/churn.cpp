@@ -49,9 +49,9 @@ class Worker {
   void cycle() {
     switch (plan_.mode) {
       case Mode::churn_connections: {
-        const std::unique_ptr<AmqpConnection> link = connect();
-        link->open_channel(kChannel);
-        link->close();
+        const std::unique_ptr<AmqpConnection> connection = connect();
+        connection->open_channel(kChannel);
+        connection->close();
         break;
       }
       case Mode::churn_queues: {

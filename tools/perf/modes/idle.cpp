@@ -33,14 +33,14 @@ void add_memory(JsonObject& object, const Plan& plan, const ProcessUse& before, 
 
 // Sends `count` requests, several at a time, and waits for all responses. Returns requests per second.
 template <class Response, class Request>
-double pipeline(AmqpConnection& link, std::size_t count, Request request) {
+double pipeline(AmqpConnection& connection, std::size_t count, Request request) {
   const std::uint64_t begin_ns = clock_ns();
   std::size_t answered = 0;
   for (std::size_t i = 0; i < count; ++i) {
     request(i);
-    for (; i - answered >= kInFlightMax; ++answered) link.await<Response>(kChannel);
+    for (; i - answered >= kInFlightMax; ++answered) connection.await<Response>(kChannel);
   }
-  for (; answered < count; ++answered) link.await<Response>(kChannel);
+  for (; answered < count; ++answered) connection.await<Response>(kChannel);
   return static_cast<double>(count) / seconds_between(begin_ns, clock_ns());
 }
 
@@ -68,14 +68,14 @@ RunResult run_idle_connections(const Plan& plan) {
 }
 
 RunResult run_declare_queues(const Plan& plan) {
-  AmqpConnection link(plan.addresses.front(), {plan.frame_max, kDeclareReadBytes});
-  link.open_channel(kChannel);
+  AmqpConnection connection(plan.addresses.front(), {plan.frame_max, kDeclareReadBytes});
+  connection.open_channel(kChannel);
   const auto name = [&](std::size_t i) { return fmt::format("{}.declared.{}", plan.prefix, i); };
   const ProcessUse before = use_of(plan.pid);
-  const double declares_per_s = pipeline<amqp::QueueDeclareOk>(link, plan.declared_queues, [&](std::size_t i) {
+  const double declares_per_s = pipeline<amqp::QueueDeclareOk>(connection, plan.declared_queues, [&](std::size_t i) {
     const std::string queue = name(i);
     amqp::append_method_frame(
-        link.out(), kChannel,
+        connection.out(), kChannel,
         amqp::QueueDeclare{
             .queue = queue, .durable = plan.durable, .exclusive = plan.exclusive, .arguments = plan.queue_arguments});
   });
@@ -87,13 +87,13 @@ RunResult run_declare_queues(const Plan& plan) {
       .add("declares_per_s", declares_per_s, 0);
   add_memory(outcome.result, plan, before, use_of(plan.pid), plan.declared_queues);
   if (!plan.keep) {
-    const double deletes_per_s = pipeline<amqp::QueueDeleteOk>(link, plan.declared_queues, [&](std::size_t i) {
+    const double deletes_per_s = pipeline<amqp::QueueDeleteOk>(connection, plan.declared_queues, [&](std::size_t i) {
       const std::string queue = name(i);
-      amqp::append_method_frame(link.out(), kChannel, amqp::QueueDelete{.queue = queue});
+      amqp::append_method_frame(connection.out(), kChannel, amqp::QueueDelete{.queue = queue});
     });
     outcome.result.add("deletes_per_s", deletes_per_s, 0);
   }
-  link.close();
+  connection.close();
   return outcome;
 }
 

@@ -58,21 +58,21 @@ Load::Load(const Plan& plan)
 
 Load::~Load() { ::close(poll_); }
 
-AmqpConnection& Load::connection_of(std::size_t party) {
-  return party < publishers_.size() ? publishers_[party]->connection()
-                                    : consumers_[party - publishers_.size()]->connection();
+AmqpConnection& Load::connection_of(std::size_t client) {
+  return client < publishers_.size() ? publishers_[client]->connection()
+                                     : consumers_[client - publishers_.size()]->connection();
 }
 
-void Load::watch(AmqpConnection& link, std::size_t party) {
-  epoll_event event{.events = EPOLLIN, .data = {.u64 = party}};
-  epoll_ctl(poll_, EPOLL_CTL_ADD, link.socket(), &event);
+void Load::watch(AmqpConnection& connection, std::size_t client) {
+  epoll_event event{.events = EPOLLIN, .data = {.u64 = client}};
+  epoll_ctl(poll_, EPOLL_CTL_ADD, connection.socket(), &event);
 }
 
-void Load::update_write_interest(AmqpConnection& link, std::size_t party) {
-  if (link.full() == is_write_watched_[party]) return;
-  is_write_watched_[party] = link.full();
-  epoll_event event{.events = link.full() ? EPOLLIN | EPOLLOUT : EPOLLIN, .data = {.u64 = party}};
-  epoll_ctl(poll_, EPOLL_CTL_MOD, link.socket(), &event);
+void Load::update_write_interest(AmqpConnection& connection, std::size_t client) {
+  if (connection.full() == is_write_watched_[client]) return;
+  is_write_watched_[client] = connection.full();
+  epoll_event event{.events = connection.full() ? EPOLLIN | EPOLLOUT : EPOLLIN, .data = {.u64 = client}};
+  epoll_ctl(poll_, EPOLL_CTL_MOD, connection.socket(), &event);
 }
 
 RunResult Load::run() {
@@ -82,7 +82,7 @@ RunResult Load::run() {
     consumer->start(topology_);
     consumer->read(clock_ns());
   }
-  for (std::size_t party = 0; party < is_write_watched_.size(); ++party) watch(connection_of(party), party);
+  for (std::size_t client = 0; client < is_write_watched_.size(); ++client) watch(connection_of(client), client);
   begin_ns_ = clock_ns();
   for (auto& publisher : publishers_) publisher->start(begin_ns_);
   while (phase_ != Phase::over) {
@@ -132,24 +132,24 @@ void Load::wait(std::uint64_t now_ns, bool busy) {
     on_events(events[static_cast<std::size_t>(i)].data.u64, events[static_cast<std::size_t>(i)].events);
 }
 
-void Load::on_events(std::size_t party, std::uint32_t events) {
-  AmqpConnection& link = connection_of(party);
-  const bool publishes = party < publishers_.size();
+void Load::on_events(std::size_t client, std::uint32_t events) {
+  AmqpConnection& connection = connection_of(client);
+  const bool publishes = client < publishers_.size();
   if ((events & EPOLLOUT) != 0) {
-    link.writable();
-    if (!publishes) link.flush();
+    connection.writable();
+    if (!publishes) connection.flush();
   }
-  if ((events & ~EPOLLOUT) != 0 && link.receive()) {
+  if ((events & ~EPOLLOUT) != 0 && connection.receive()) {
     const std::uint64_t now_ns = clock_ns();
     if (publishes) {
-      publishers_[party]->read(now_ns);
+      publishers_[client]->read(now_ns);
     } else {
       const std::uint64_t before = counters_.delivered;
-      consumers_[party - publishers_.size()]->read(now_ns);
+      consumers_[client - publishers_.size()]->read(now_ns);
       if (counters_.delivered != before) last_delivery_ns_ = now_ns;
     }
   }
-  update_write_interest(link, party);
+  update_write_interest(connection, client);
 }
 
 // ---- phases ----

@@ -27,11 +27,11 @@ class Load {
  private:
   enum class Phase : std::uint8_t { warming_up, measuring, draining, over };
 
-  void watch(AmqpConnection& link, std::size_t party);
-  void update_write_interest(AmqpConnection& link, std::size_t party);
+  void watch(AmqpConnection& connection, std::size_t client);
+  void update_write_interest(AmqpConnection& connection, std::size_t client);
   bool publish(std::uint64_t now_ns);
   void wait(std::uint64_t now_ns, bool busy);
-  void on_events(std::size_t party, std::uint32_t events);
+  void on_events(std::size_t client, std::uint32_t events);
   void advance(std::uint64_t now_ns);
   void end_measuring(std::uint64_t now_ns);
   void drain(std::uint64_t now_ns);
@@ -43,7 +43,7 @@ class Load {
   std::uint64_t backlog_room() const;
   void close_connections();
 
-  AmqpConnection& connection_of(std::size_t party);
+  AmqpConnection& connection_of(std::size_t client);
 
   const Plan& plan_;
   Topology topology_;

@@ -48,8 +48,8 @@ TEST_CASE("a record with a shared body is invalid where a message must contain i
   CHECK_FALSE(read_message(reader));
   CHECK_FALSE(reader.ok());
   VarintReader other(bytes);
-  MessageSummary glance;
-  CHECK_FALSE(skip_message(other, glance));
+  MessageSummary summary;
+  CHECK_FALSE(skip_message(other, summary));
   CHECK_FALSE(other.ok());
 }
 

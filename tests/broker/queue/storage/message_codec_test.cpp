@@ -44,11 +44,11 @@ TEST_CASE("a decoded message equals the encoded one") {
     CHECK(same_message(*again, *message));
     CHECK(reader.offset() == bytes.size() - 4);
     VarintReader other(bytes);
-    MessageSummary glance;
-    REQUIRE(skip_message(other, glance));
+    MessageSummary summary;
+    REQUIRE(skip_message(other, summary));
     CHECK(other.offset() == bytes.size() - 4);
-    CHECK(glance.priority == message->traits().priority);
-    CHECK(glance.body_bytes == message->body_bytes());
+    CHECK(summary.priority == message->traits().priority);
+    CHECK(summary.body_bytes == message->body_bytes());
   }
 }
 
@@ -60,8 +60,8 @@ TEST_CASE("a truncated record is invalid") {
     CHECK_FALSE(read_message(reader));
     CHECK_FALSE(reader.ok());
     VarintReader other(std::string_view(bytes).substr(0, length));
-    MessageSummary glance;
-    CHECK_FALSE(skip_message(other, glance));
+    MessageSummary summary;
+    CHECK_FALSE(skip_message(other, summary));
   }
 }
 

@@ -159,12 +159,12 @@ TEST_CASE("a proposal that is committed twice is applied once") {
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
   const std::uint32_t other = cluster.leader() == NodeId(1) ? 2 : 1;
   Controller& controller = *cluster.node(other).controller;
-  LogCommand envelope;
-  envelope.proposer = NodeId(other);
-  envelope.incarnation = cluster.node(other).identity.incarnation;
-  envelope.seq = 100;
-  CHECK(controller.begin_apply({{1, 500}, envelope}, cluster.now));
-  CHECK_FALSE(controller.begin_apply({{1, 501}, envelope}, cluster.now));
+  LogCommand logged;
+  logged.proposer = NodeId(other);
+  logged.incarnation = cluster.node(other).identity.incarnation;
+  logged.seq = 100;
+  CHECK(controller.begin_apply({{1, 500}, logged}, cluster.now));
+  CHECK_FALSE(controller.begin_apply({{1, 501}, logged}, cluster.now));
 }
 
 TEST_CASE("a node is removed once it is marked as down, but not while it serves clients") {

@@ -53,7 +53,7 @@ def an_operator_works_on_a_loaded_cluster(cluster):
     browser.open("Cluster")
     browser.see(f"{c.name} in sync", "will be unavailable")
     c.kill()
-    browser.see(f"Node {c.name} is down", "systemctl start warren", "This destroys its 1 queue", f"failed over from {c.name}")
+    browser.see(f"Node {c.name} is down", "systemctl start warren", "This destroys its queues (1)", f"failed over from {c.name}")
     browser.resize(375, 740)
     for page, link in [*((page, None) for page in PAGES), ("Queues", "audit"), ("Exchanges", "shop"), ("Nodes", c.name)]:
         browser.open(page, link)
