@@ -40,13 +40,18 @@ def print_row(*cells):
     print("| " + " | ".join(cells) + " |", flush=True)
 
 
+def advantage(own, other, unit):
+    """The median of the ratios of neighbouring measurements, because the speed of a shared machine drifts."""
+    return statistics.median(theirs / ours if unit in SMALL_IS_GOOD else ours / theirs for ours, theirs in zip(own, other))
+
+
 def report(scenario, names, figures):
-    own, *others = (statistics.median(figures[name]) for name in names)
-    ratios = (other / own if scenario.unit in SMALL_IS_GOOD else own / other for other in others)
+    own, *others = (figures[name] for name in names)
+    ratios = (advantage(own, other, scenario.unit) for other in others)
     cells = [*(with_spread(figures[name]) for name in names), *map(show, ratios)]
     print_row(f"{scenario.name}: {scenario.meaning}", scenario.unit, *cells)
     if scenario.limit:
-        share = f"Warren reaches {100 * own / statistics.median(figures['limit']):.0f} %"
+        share = f"Warren reaches {100 * advantage(own, figures['limit'], scenario.unit):.0f} %"
         print_row(f"*{LIMITS[scenario.limit]}; {share}*", "/s", with_spread(figures["limit"]), *[""] * (len(cells) - 1))
 
 
