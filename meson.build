@@ -22,8 +22,6 @@ if get_option('mutants')
   add_project_arguments('-DWARREN_MUTANTS', language: 'cpp')
 endif
 add_project_arguments('-DWARREN_VERSION="' + meson.project_version() + '"', language: 'cpp')
-# For code in which tests spend little time. With a sanitizer, optimising it takes longer than it saves.
-cold_options = get_option('b_sanitize') == 'none' ? [] : ['optimization=0']
 
 subdir('base')
 subdir('cluster')

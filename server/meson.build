@@ -63,8 +63,7 @@ server_sources = files(
   'disk/disk_thread.cpp',
   'disk/backup_runner.cpp',
 )
-server_lib = static_library('server', server_sources, override_options: cold_options,
-  include_directories: root_include, cpp_pch: 'pch/server.hpp', dependencies: [node_dep, manage_dep,
+server_lib = static_library('server', server_sources, include_directories: root_include, cpp_pch: 'pch/server.hpp', dependencies: [node_dep, manage_dep,
   manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads, ssl, zlib])
 server_dep = declare_dependency(link_with: server_lib, dependencies: [node_dep, manage_dep, manage_socket_dep, manage_http_dep,
   persist_disk_dep, boost, threads, ssl, zlib])

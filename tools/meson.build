@@ -15,8 +15,7 @@ perf_sources = files(
   'perf/plan.cpp',
   'perf/process.cpp',
 )
-perf_lib = static_library('perf', perf_sources, override_options: cold_options,
-  include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [amqp_dep, threads, ssl])
+perf_lib = static_library('perf', perf_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [amqp_dep, threads, ssl])
 perf_dep = declare_dependency(link_with: perf_lib, dependencies: [amqp_dep, threads, ssl])
 perf_main = files('warren_perf.cpp')
 perf_test_sources = files(
@@ -35,8 +34,7 @@ logdump_sources = files(
   'logdump/value_words.cpp',
   'logdump/text.cpp',
 )
-logdump_lib = static_library('logdump', logdump_sources, override_options: cold_options,
-  include_directories: root_include, cpp_pch: '../base/pch/std.hpp',
+logdump_lib = static_library('logdump', logdump_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp',
   dependencies: [node_dep, persist_disk_dep])
 logdump_dep = declare_dependency(link_with: logdump_lib, dependencies: [node_dep, persist_disk_dep])
 logdump_main = files('logdump.cpp')
@@ -73,8 +71,7 @@ ctl_sources = files(
   'ctl/run.cpp',
   'ctl/usage.cpp',
 )
-ctl_lib = static_library('ctl', ctl_sources, override_options: cold_options,
-  include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
+ctl_lib = static_library('ctl', ctl_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
   manage_http_dep, persist_disk_dep, boost, threads])
 ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [manage_protocol_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads])
 ctl_main = files('warren_ctl.cpp')
