@@ -16,7 +16,7 @@
 
 namespace warren::node {
 
-// `ask` is the driver's number of the RPC.
+// `rpc_id` is the driver's number of the RPC.
 struct RpcReply {
   std::uint64_t rpc_id = 0;
   std::string response;
@@ -56,11 +56,11 @@ class MembershipService {
   std::optional<AdminRequest> on(std::uint64_t rpc_id, const MemberList& list, bool serves);
   template <class Other>
   std::optional<AdminRequest> on(std::uint64_t rpc_id, const Other&, bool) {
-    replies_.push_back({ask, {}});
+    replies_.push_back({rpc_id, {}});
     return std::nullopt;
   }
   std::nullopt_t reply(std::uint64_t rpc_id, const RpcMessage& answer) {
-    replies_.push_back({ask, encode(answer)});
+    replies_.push_back({rpc_id, encode(answer)});
     return std::nullopt;
   }
   JoinResponse join_response(std::string_view name) const;

@@ -29,7 +29,8 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
     if (limits_->rejects(*enqueue.message, messages_.ready().size(), messages_.ready().body_bytes())) {
       // The dead-letter session repeats rejected publishes, and each time there would be another dead letter. So the
       // queue accepts the message and dead-letters it.
-      dies = enqueue.publisher.id == kDeadLetterSession && has_dead_letter_ && limits_->dead_letters_rejected();
+      is_dead_lettered =
+          enqueue.publisher.id == kDeadLetterSession && has_dead_letter_ && limits_->dead_letters_rejected();
       if (!is_dead_lettered) return reject_publish(enqueue, effects);
     }
   }
