@@ -25,7 +25,7 @@ void examine_service(const ProcessStatus& process, ProblemList& problems) {
   if (!process.waits_for.empty())
     problems.add("node_waiting", Severity::critical, [&] {
       return Problem{fmt::format("Node {} serves no clients. It waits for {}.", process.node, process.waits_for),
-                     {{"Repair the other problems. The node then continues by itself."}}};
+                     {{"Provide that, and repair any other problem. The node then continues by itself."}}};
     });
   if (process.draining)
     problems.add("node_draining", Severity::warning,

@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include "manage/doctor/rules.hpp"
 #include "manage/local/run_directory.hpp"
 #include "manage/protocol/exit_codes.hpp"
 #include "server/clocks.hpp"
@@ -19,6 +20,15 @@
 namespace warren::server {
 
 using manage::NodeReply;
+
+namespace {
+
+manage::AdminError waiting_error(std::string_view node, std::string_view waits_for) {
+  return {
+      fmt::format("node {} is still starting: it waits for {}", node, waits_for), manage::kTemporary, "waiting", {}};
+}
+
+}  // namespace
 
 StartupSocket::StartupSocket(const node::Settings& settings, std::string run_dir)
     : name_(settings.name),
@@ -81,12 +91,21 @@ void StartupSocket::on_request(const manage::AdminRequest& request, const Result
     NodeReply reply = reply_to(command->command);
     step = manage::next_step(std::move(*command), std::move(reply));
   }
-  // Operations that query shards require a running broker.
+  if (!std::holds_alternative<manage::AdminResult>(step)) step = result_without_shards(step);
   auto& result = std::get<manage::AdminResult>(step);
   // warrenctl retries errors of this kind.
   if (!result && ends_by_itself) result.error().kind = manage::kStarting;
   answer(std::move(result));
   if (request.operation == "stop") end_process();
+}
+
+manage::AdminResult StartupSocket::result_without_shards(const manage::RequestStep& step) {
+  const auto status = std::get<manage::ProcessStatus>(reply_to(manage::GetProcessStatus{}));
+  const auto* rows = std::get_if<manage::ShardQueryStep>(&step);
+  if (rows == nullptr || rows->query.kind != manage::QueryKind::problems) return waiting_error(name_, status.waits_for);
+  manage::ProblemList problems;
+  manage::find_node_problems(status, catalog_, problems);
+  return manage::JsonValue(problems.report([](std::string_view) { return true; }));
 }
 
 NodeReply StartupSocket::reply_to(const manage::NodeCommand& request) {
@@ -123,8 +142,7 @@ NodeReply StartupSocket::reply_to(const manage::NodeCommand& request) {
     if (forces_boot) is_forced_ = true;
     return Done{};
   }
-  return manage::AdminError{
-      fmt::format("node {} is still starting: it waits for {}", name_, waits_for_), manage::kTemporary, "waiting", {}};
+  return waiting_error(name_, waits_for_);
 }
 
 }  // namespace warren::server

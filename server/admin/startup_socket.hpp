@@ -34,6 +34,8 @@ class StartupSocket {
 
  private:
   void on_request(const manage::AdminRequest& request, const ResultHandler& answer);
+  // Only `doctor` has a result; other steps that need shards end with an error.
+  manage::AdminResult result_without_shards(const manage::RequestStep& step);
   manage::NodeReply reply_to(const manage::NodeCommand& request);
   void end_process();
 

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "manage/protocol/operation.hpp"
 #include "tests/persist/disk/temporary_folder.hpp"
 #include "tools/ctl/node/socket_client.hpp"
 
@@ -13,9 +14,12 @@ struct StartingNode {
     settings.name = std::move(name);
     return settings;
   }
-  bool accepts(const char* operation) {
-    constexpr int kTimeout_ms = 200;
-    const auto result = ctl::SocketNodeClient("a@h", {run_dir.path()}).send_request({operation, {}}, kTimeout_ms);
+  auto send(std::string_view operation, int timeout_ms = 30'000) {
+    return ctl::SocketNodeClient("a@h", {run_dir.path()}).send_request({std::string(operation), {}}, timeout_ms);
+  }
+  // The client repeats a request to a starting node until its timeout.
+  bool accepts(std::string_view operation) {
+    const auto result = send(operation, 200);
     return result.ok() && result->ok();
   }
 
@@ -31,8 +35,15 @@ TEST_CASE_FIXTURE(StartingNode, "a node that reads its data accepts no command t
 
 TEST_CASE_FIXTURE(StartingNode, "force_boot ends the wait for other nodes") {
   socket.set_status("node b@h", {"b@h"});
-  CHECK(ctl::SocketNodeClient("a@h", {run_dir.path()}).send_request({"force_boot", {}}, 30'000).value().ok());
+  CHECK(send("force_boot").value().ok());
   CHECK(socket.is_forced());
+}
+
+TEST_CASE_FIXTURE(StartingNode, "a waiting node responds to every operation, and doctor says what it waits for") {
+  socket.set_status("node b@h", {"b@h"});
+  for (const manage::Operation& operation : manage::operations())
+    if (operation.name != "stop") CHECK_MESSAGE(send(operation.name).ok(), operation.name);
+  CHECK(manage::to_json(send("doctor").value().value()).find("It waits for node b@h") != std::string::npos);
 }
 
 }  // namespace warren::startup_socket_test
