@@ -193,7 +193,7 @@ manage::ProcessStatus NodeAdmin::process_status() const {
   const broker::NodeDefinition* self = catalog().node(identity_.self);
   if (!app_running()) status.waits_for = view().waits_for();
   if (is_restoring())
-    status.waits_for = "its cluster and the mirrors of its queues, because it has the data of a backup";
+    status.waits_for = node::restored_member_waits_for(catalog(), node::resign_from_queues(catalog(), identity_.self));
   status.app_running = app_running() && status.waits_for.empty();
   // The broker accepts AMQP clients only while it runs.
   if (!status.app_running)
@@ -262,6 +262,9 @@ void NodeAdmin::continue_restore() {
   if (!is_admitted || cluster.raft.applied != cluster.raft.commit || !pending_replies_.empty()) return;
   node::Resignation resignation = node::resign_from_queues(catalog(), identity_.self);
   if (resignation.is_complete) return threads_.front()->run_input(node::SetServing{true});
+  if (resignation.commands.empty() && !std::exchange(has_logged_restore_wait_, true))
+    log({"recovery: this node waits for " + node::restored_member_waits_for(catalog(), resignation),
+         LogLevel::warning});
   for (broker::Command& command : resignation.commands)
     run(manage::ChangeCatalog{std::move(command)}, {}, [](const manage::NodeReply&) {});
 }

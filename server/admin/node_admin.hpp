@@ -144,6 +144,7 @@ class NodeAdmin {
   node::MembershipCheck membership_check_;
   node::FormationService formation_service_;
   boost::asio::steady_timer check_timer_;
+  bool has_logged_restore_wait_ = false;
 };
 
 }  // namespace warren::server

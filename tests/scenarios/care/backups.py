@@ -4,7 +4,7 @@ import shutil
 
 from inspecting import PAGED, backlog, depth
 from load import History, Publisher
-from mirrored import await_mirrors, declared, drained, fill, mirrored, numbered
+from mirrored import await_mirrors, await_owner, declared, drained, fill, mirrored, numbered, policy, queue_nodes
 from nodes import same, wait_for
 from operated import operated
 
@@ -67,8 +67,7 @@ def a_cluster_is_restored_from_backups_of_different_times(cluster):
         node.ctl("backup", cluster.folder / f"backup-{node.short}")
     for node in members:
         restore(node, cluster.folder / f"backup-{node.short}")
-    c.launch().await_operators()
-    wait_for(lambda: c.ctl_code("force_boot") == 0, what="force_boot")
+    c.launch().await_operators().ctl("force_boot")
     cluster.await_running(c.await_serving(), a.start(), b.start())
     same([drained(a, queue) for queue in "abcm"], [[b"a"], [b"b"], [b"c"], [b"a", b"b", b"c"]])
 
@@ -85,9 +84,35 @@ def a_restored_member_replaces_no_newer_copy(cluster):
     for node in members:
         node.kill()
     restore(a, cluster.folder / "backup")
-    for node in [node.launch() for node in members]:
+    for node in members:
+        node.launch()
+    # Depending on the order of the starts, no mirror may be in sync any more.
+    policy(b.await_serving(), ha_sync_mode="automatic", ha_promote_on_failure="always")
+    for node in members:
         node.await_serving()
     same([drained(c, queue) for queue in ("m", "m2")], [numbered(10)] * 2)
+
+
+def an_empty_mirror_replaces_no_restored_queue(cluster):
+    """force_boot on a node without a copy makes it an empty mirror; the restored owner waits, and start_app keeps its messages"""
+    a, *others = members = cluster.form("disc", "disc", "disc")
+    policy(a, "exactly", 2, ha_sync_mode="automatic")
+    a.declare(queue="m", durable=True)
+    fill(a, numbered(100))
+    (without_copy,) = (node for node in others if node.short not in queue_nodes(a)[1])
+    for node in members:
+        node.ctl("backup", cluster.folder / f"backup-{node.short}")
+    for node in members:
+        restore(node, cluster.folder / f"backup-{node.short}")
+    without_copy.launch().await_operators().ctl("force_boot")
+    owner = await_owner(without_copy.await_serving(), *members)
+    for node in members:
+        if node is not without_copy:
+            node.launch()
+    wait_for(lambda: "waits for a decision" in owner.log(), what="the owner waits")
+    owner.ctl("doctor", exit_code=69, output="such as 'm'")
+    owner.ctl("start_app")
+    same(drained(cluster.await_running(*members)[0]), numbered(100))
 
 
 def a_backup_from_before_the_cluster_stays_alone(cluster):
