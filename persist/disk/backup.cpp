@@ -3,9 +3,9 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
-#include <sys/statvfs.h>
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
@@ -93,6 +93,10 @@ Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, s
   return sum;
 }
 
+std::string manifest_line(std::string_view name, const FileSum& sum) {
+  return fmt::format("{} {} {}\n", name, sum.bytes, sum.crc);
+}
+
 // Checks each file of a backup, and copies it unless `to` is empty.
 IoResult read_backup(const fs::path& folder, const fs::path& to) {
   const auto damaged = [&](std::string_view why) {
@@ -102,14 +106,18 @@ IoResult read_backup(const fs::path& folder, const fs::path& to) {
   std::string name;
   if (!manifest) return damaged(path_error("open", "its manifest").message);
   if (!std::getline(manifest, name) || name != kManifestHead) return damaged("its manifest has an unknown format");
+  std::uint32_t lines_crc = 0;
   for (FileSum wanted; manifest >> name && name != "end" && manifest >> wanted.bytes >> wanted.crc;) {
     if (name.starts_with('/') || name.find("..") != name.npos)
       return damaged("its manifest names a file outside of it");
     const auto sum = copy_summed(folder / name, to.empty() ? to : to / name, UINT64_MAX, false);
     if (!sum) return sum.error();
     if (*sum != wanted) return damaged(fmt::format("the file {} has changed", name));
+    lines_crc = crc32c(lines_crc, manifest_line(name, wanted));
   }
-  return name == "end" ? IoResult(Done{}) : damaged("its manifest is incomplete");
+  std::uint32_t wanted_crc = 0;
+  const bool is_complete = name == "end" && manifest >> wanted_crc && wanted_crc == lines_crc;
+  return is_complete ? IoResult(Done{}) : damaged("its manifest is incomplete");
 }
 
 // Root restores for the user of the service.
@@ -156,13 +164,14 @@ Result<BackupWriter, IoError> BackupWriter::create(std::string data_dir, std::st
 IoResult BackupWriter::add(const std::string& name, std::uint64_t valid_bytes) {
   const auto sum = copy_summed(fs::path(data_dir_) / name, fs::path(folder_) / name, valid_bytes, *is_cancelled_);
   if (!sum) return sum.error();
-  manifest_lines_ += fmt::format("{} {} {}\n", name, sum->bytes, sum->crc);
+  manifest_lines_ += manifest_line(name, *sum);
   bytes_ += std::min(sum->bytes, valid_bytes);
   return Done{};
 }
 
 IoResult BackupWriter::finish() {
-  return write_text(fs::path(folder_) / "manifest", fmt::format("{}\n{}end\n", kManifestHead, manifest_lines_));
+  return write_text(fs::path(folder_) / "manifest",
+                    fmt::format("{}\n{}end {}\n", kManifestHead, manifest_lines_, crc32c(0, manifest_lines_)));
 }
 
 void BackupWriter::discard() {
