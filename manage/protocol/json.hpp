@@ -16,8 +16,8 @@ using JsonValue = boost::json::value;
 using JsonList = boost::json::array;
 using JsonMap = boost::json::object;
 
-// Deeper nesting is rejected.
-inline constexpr std::size_t kJsonDepthMax = 64;
+// Deeper nesting is rejected. Results wrap AMQP tables, which have up to 64 levels themselves.
+inline constexpr std::size_t kJsonDepthMax = 80;
 
 // Appends the value on one line. Invalid UTF-8 becomes U+FFFD, because names may have any bytes and JSON may not.
 void write_json(const JsonValue& value, std::string& out);

@@ -4,6 +4,7 @@
 
 #include <limits>
 
+#include "base/limits.hpp"
 #include "base/rng.hpp"
 
 namespace warren::manage {
@@ -63,8 +64,9 @@ TEST_CASE("invalid JSON is rejected with its position") {
     parse_error(bad);
 }
 
-TEST_CASE("nesting is limited") {
-  CHECK(read_json(std::string(60, '[') + std::string(60, ']')).ok());
+TEST_CASE("nesting is limited, but has room for a result around the deepest AMQP table") {
+  constexpr std::size_t kDepth = warren::limits::kTableDepthMax + 10;
+  CHECK(read_json(std::string(kDepth, '[') + std::string(kDepth, ']')).ok());
   CHECK_FALSE(read_json(std::string(100'000, '[')).ok());
 }
 
