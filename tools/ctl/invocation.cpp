@@ -97,6 +97,7 @@ class CommandLineParser {
     if (!is_own && common == common_options().end())
       return invalid(fmt::format("Invalid options for this command: {}", option_name()), manage::kUsage, true);
     const Option& option = is_own ? *own : *common;
+    const std::string name(option_name());
     std::string value;
     if (auto error = read_value(option, word, value)) return error;
     if (!is_own) {
@@ -106,7 +107,8 @@ class CommandLineParser {
     // A dropped condition would select more messages.
     const bool has_filter = std::ranges::find(operation.options, "headers", &Option::name) != operation.options.end();
     if (has_filter && invocation_.arguments.contains(option.name))
-      return invalid(fmt::format("{} is given twice; several headers need a JSON object", option_name()),
+      return invalid(fmt::format("{} is given twice{}", name,
+                                 option.name == "headers" ? "; several headers need a JSON object" : ""),
                      manage::kUsage, false);
     invocation_.arguments[option.name] = option.value.empty() ? manage::JsonValue(true) : manage::JsonValue(value);
     return std::nullopt;

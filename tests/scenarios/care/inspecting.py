@@ -164,7 +164,7 @@ def inspection_needs_permissions_and_known_arguments(cluster):
     for empty in ({"routing_key": None}, {"headers": {}}, {"body": ""}):
         api.post("queues/%2F/dead/redrive", empty, 400)
     api.send("POST", "queues/%2F/dead/redrive", status=401, Origin="http://other.example", Sec_Fetch_Site="cross-site")
-    api.node.ctl("purge_messages", "dead", "--body", "nothing", "--body", "x", exit_code=64)
+    api.node.ctl("purge_messages", "dead", "--body", "nothing", "--body", "x", exit_code=64, output="--body is given twice")
     api.post("operations", {"operation": "backup", "arguments": {"directory": str(cluster.folder / "x")}}, 401)
     same(depth(api.node, "dead"), 3)
 
