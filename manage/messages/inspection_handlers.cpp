@@ -101,6 +101,7 @@ RequestStep start_job(const JsonMap& arguments, const AdminContext& context) {
   auto step = owner_query(QueryKind::job_start, arguments, context);
   if (!step) return AdminResult(std::move(step.error()));
   step->query.messages.action = action;
+  step->query.user = context.user;
   if (auto error = complete_job(step->query, arguments, context)) return AdminResult(*std::move(error));
   return *std::move(step);
 }

@@ -48,7 +48,7 @@ std::vector<Operation> job_operations() {
        .required_tag = RequiredTag::management,
        .shape = ResultShape::rows,
        .banner = "Listing message jobs in vhost '{vhost}' ...",
-       .columns = {.all = {"queue", "id", "action", "dry_run", "state", "total", "scanned", "done", "skipped",
+       .columns = {.all = {"queue", "id", "user", "action", "dry_run", "state", "total", "scanned", "done", "skipped",
                            "message"}}},
       {.name = "cancel_message_job",
        .meaning = "Stops the redrive, move_messages or purge_messages of a queue",

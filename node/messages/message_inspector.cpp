@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "manage/listings/columns.hpp"
 #include "manage/listings/message_rows.hpp"
@@ -14,7 +15,7 @@ constexpr std::int64_t kInspectionUnits = 30'000;
 constexpr std::uint64_t kBrowsedMessageUnits = 300;
 // Even with six bytes for each one in JSON, a result fits into an RPC.
 constexpr std::size_t kBrowsedBytesMax = 1 << 20;
-constexpr std::size_t kRunningJobsMax = 16;
+constexpr std::size_t kJobsPerUserMax = 8;
 constexpr std::size_t kEndedJobsMax = 100;
 
 manage::JsonMap query_error(std::string_view text) { return {{manage::kQueryError, text}}; }
@@ -54,7 +55,7 @@ void MessageInspector::start(const RunQuery& input, const broker::Catalog& catal
   if (definition == nullptr || !queues.has(query.queue)) return results_.push_back({input.query_id, {}});
   const broker::Queue& queue = queues.queue(query.queue);
   if (query.kind == QueryKind::browsing) return start_browsing(input, queue, now);
-  manage::JsonMap cells = query.kind == QueryKind::job_start ? start_job(query.messages, definition->name, queue, now)
+  manage::JsonMap cells = query.kind == QueryKind::job_start ? start_job(query, definition->name, queue, now)
                                                              : cancel_job(query.queue, definition->name);
   results_.push_back({input.query_id, {{{}, std::move(cells)}}});
 }
@@ -145,14 +146,15 @@ std::optional<manage::JsonMap> MessageInspector::step(Browsing& browsing, const 
 
 // ---- jobs ----
 
-manage::JsonMap MessageInspector::start_job(const manage::MessageQuery& query, std::string_view name,
+manage::JsonMap MessageInspector::start_job(const manage::ShardQuery& query, std::string_view name,
                                             const broker::Queue& queue, const Now& now) {
   const auto is_same_queue = is_job_of(queue.messages().ref().id);
   if (std::ranges::any_of(running_, is_same_queue))
     return query_error("the queue has a running job; cancel_message_job stops it");
-  if (running_.size() >= kRunningJobsMax) return query_error("too many jobs are running; try again later");
+  if (std::cmp_greater_equal(std::ranges::count(running_, query.user, &MessageJob::user), kJobsPerUserMax))
+    return query_error(fmt::format("this user has {} running jobs; try again later", kJobsPerUserMax));
   ended_.remove_if(is_same_queue);
-  return running_.emplace_back(next_id(now), queue, query, now.instant_ms).cells(name);
+  return running_.emplace_back(next_id(now), queue, query.messages, query.user, now.instant_ms).cells(name);
 }
 
 manage::JsonMap MessageInspector::cancel_job(QueueId queue, std::string_view name) {

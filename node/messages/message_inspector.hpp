@@ -42,7 +42,7 @@ class MessageInspector {
   void start_browsing(const RunQuery& input, const broker::Queue& queue, const Now& now);
   // Returns the result when there is one.
   static std::optional<manage::JsonMap> step(Browsing& browsing, const JobContext& context, WorkBudget& work);
-  manage::JsonMap start_job(const manage::MessageQuery& query, std::string_view name, const broker::Queue& queue,
+  manage::JsonMap start_job(const manage::ShardQuery& query, std::string_view name, const broker::Queue& queue,
                             const Now& now);
   manage::JsonMap cancel_job(QueueId queue, std::string_view name);
   manage::Rows job_rows(const manage::ShardQuery& query, const broker::Catalog& catalog) const;

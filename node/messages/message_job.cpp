@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/queue/dead_letter.hpp"
+#include "manage/protocol/url_encoding.hpp"
 
 namespace warren::node {
 namespace {
@@ -23,10 +24,12 @@ constexpr Instant kJobCheck_ms = 200;
 
 }  // namespace
 
-MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, Instant now)
+MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, std::string user,
+                       Instant now)
     : id_(id),
       queue_(queue.messages().ref()),
       query_(std::move(query)),
+      user_(std::move(user)),
       scan_(std::in_place, id, queue, query_.filter),
       next_batch_us_(now * 1000),
       total_(queue.depth().ready) {
@@ -51,11 +54,23 @@ void MessageJob::step(const JobContext& context, WorkBudget& work) {
   if (awaits_confirms(context)) return;
   finish_batch(context);
   scanned_ = scan_->scanned();
+  if (!is_permitted(context.catalog)) error_ = fmt::format("user '{}' has lost the permission", user_);
   if (is_cancelled_ || !error_.empty() || is_complete()) return scan_.reset();
   batch_began_ms_ = now;
   if (context.is_congested && query_.action != JobAction::purge)
     next_batch_us_ = std::max(next_batch_us_, (now + kCongestedDelay_ms) * 1000);
   if (now >= next_batch_us_ / 1000) begin_batch(context, work);
+}
+
+bool MessageJob::is_permitted(const broker::Catalog& catalog) {
+  using broker::session::Permission;
+  const broker::QueueDefinition* queue = catalog.queue(queue_.id);
+  const auto allows = [&](Permission right, std::string_view name) {
+    return permissions_.is_allowed(catalog, queue->vhost, user_, right, name);
+  };
+  return queue == nullptr ||
+         (allows(Permission::read, queue->name) &&
+          (query_.action == JobAction::purge || allows(Permission::write, manage::kDefaultExchangeName)));
 }
 
 bool MessageJob::awaits_confirms(const JobContext& context) const {
@@ -88,6 +103,8 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
   const broker::Catalog& catalog = context.catalog;
   const broker::Removal removal{found.place.position, found.message->body_bytes()};
   const broker::QueueDefinition* destination = query_.destination ? catalog.queue(query_.destination) : nullptr;
+  // In the destination, its time to live would begin again.
+  if (query_.action != JobAction::purge && found.has_expired(context.now)) return (void)++skipped_;
   if (query_.action == JobAction::redrive) {
     std::optional<broker::RedrivenMessage> redriven = broker::make_redriven(*found.message);
     const broker::QueueDefinition* source = catalog.queue(queue_.id);
@@ -158,12 +175,13 @@ manage::JsonMap MessageJob::cells(std::string_view queue_name) const {
   std::string text = fmt::format("{}: {} messages {}{}; {} of {} examined", state(), done_,
                                  query_.is_dry_run ? "would be " : "", result, scanned_, total_);
   if (skipped_ != 0)
-    text += fmt::format("; {} skipped, because they are no dead letters of an existing queue", skipped_);
+    text +=
+        fmt::format("; {} skipped, because they have expired or are no dead letters of an existing queue", skipped_);
   if (repeated_ != 0) text += fmt::format("; {} were also consumed or dropped here meanwhile", repeated_);
   if (!error_.empty()) text += fmt::format("; {}; the other messages stay in their queue", error_);
   return {{"queue", queue_name}, {"id", id_},       {"action", action},    {"dry_run", query_.is_dry_run},
           {"state", state()},    {"total", total_}, {"scanned", scanned_}, {"done", done_},
-          {"skipped", skipped_}, {"message", text}};
+          {"skipped", skipped_}, {"message", text}, {"user", user_}};
 }
 
 }  // namespace warren::node

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/queue/browse/message_scan.hpp"
+#include "broker/session/checks/permissions.hpp"
 #include "manage/service/shard_query.hpp"
 #include "node/queues/queue_host.hpp"
 
@@ -25,8 +26,9 @@ struct JobContext {
 
 class MessageJob {
  public:
-  // `id` is that of its scan. Its lower half names the job's channel.
-  MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, Instant now);
+  // `id` is that of its scan. Its lower half names the job's channel. The job ends when `user` loses a permission that
+  // it needs; empty: an operator on a node's host.
+  MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, std::string user, Instant now);
 
   // Removes the confirmed messages and begins the next batch. Requires: is_running().
   void step(const JobContext& context, WorkBudget& work);
@@ -39,6 +41,7 @@ class MessageJob {
 
   std::uint64_t id() const { return id_; }
   QueueRef queue() const { return queue_; }
+  const std::string& user() const { return user_; }
   bool is_running() const { return scan_.has_value(); }
   // Requires: is_running().
   broker::MessageScan& scan() { return *scan_; }
@@ -56,6 +59,7 @@ class MessageJob {
 
   broker::ChannelRef channel() const { return {static_cast<std::uint32_t>(id_), 1}; }
   bool is_complete() const { return scan_->is_finished() || (query_.count != 0 && done_ >= query_.count); }
+  bool is_permitted(const broker::Catalog& catalog);
   bool awaits_confirms(const JobContext& context) const;
   void begin_batch(const JobContext& context, WorkBudget& work);
   void select(broker::FoundMessage found, const JobContext& context);
@@ -65,6 +69,8 @@ class MessageJob {
   std::uint64_t id_;
   QueueRef queue_;
   manage::MessageQuery query_;
+  std::string user_;
+  broker::session::UserPermissions permissions_;
   std::optional<broker::MessageScan> scan_;  // none: the job has ended
   std::vector<Selected> batch_;
   std::uint64_t first_sequence_ = 1;  // of the batch
@@ -75,7 +81,7 @@ class MessageJob {
   std::uint64_t total_;         // ready messages at the start
   std::uint64_t scanned_ = 0;
   std::uint64_t done_ = 0;
-  std::uint64_t skipped_ = 0;   // dead letters without an origin
+  std::uint64_t skipped_ = 0;   // expired messages, and dead letters without an origin
   std::uint64_t repeated_ = 0;  // left the queue in another way while their copy was unconfirmed
   std::string error_;
   bool is_cancelled_ = false;

@@ -76,7 +76,7 @@ bool MessageScan::on_message(const QueuedMessage& queued) {
   work_->spend(kScanMessageUnits + searched_bytes / kScanBytesPerUnit);
   if (!filter_->matches(message.routing_key(), message.properties(), message.body())) return !work_->spent();
   if (parts_.empty() || parts_.back().chunk != 0 || parts_.back().taken != 0) parts_.emplace_back();
-  parts_.back().found.push_back({queued.message, visited_, queued.redelivered != 0});
+  parts_.back().found.push_back({queued.message, visited_, queued.redelivered != 0, queued.deadline});
   found_bytes_ += message.footprint_bytes();
   return can_visit() && !work_->spent();
 }
@@ -108,7 +108,8 @@ void MessageScan::on_chunk_loaded(const Queue& queue, const ChunkRequest& load,
   for (const StoredMessage& one : matches) {
     if (!part->wanted.contains(one.position) || !chunks->find_holding(load.level, one.position)) continue;
     const bool was_delivered = load.level < delivered.size() && one.position <= delivered[load.level];
-    part->found.push_back({one.message, {load.level, one.position}, one.redelivered || was_delivered});
+    part->found.push_back(
+        {one.message, {load.level, one.position}, one.redelivered || was_delivered, kNever, one.deadline});
     found_bytes_ += one.message->footprint_bytes();
   }
 }

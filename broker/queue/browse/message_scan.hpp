@@ -25,6 +25,11 @@ struct FoundMessage {
   MessageRef message;
   ScanCursor place;
   bool redelivered = false;
+  Instant deadline = kNever;        // of a message in memory
+  WallMs stored_deadline = kNever;  // of a paged-out one
+
+  // An expired message stays in its queue until it is the first one.
+  bool has_expired(const Now& now) const { return deadline <= now.instant_ms || stored_deadline <= now.wall_ms(); }
 };
 
 // Whether the queue has a ready message at this place.

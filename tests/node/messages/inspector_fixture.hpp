@@ -22,9 +22,15 @@ struct InspectorFixture : warren::node::testing::MirroredHostFixture {
   }
 
   manage::JsonMap ask(manage::QueryKind kind, manage::MessageQuery messages = {}) {
-    inspector.start(
-        {1, {.kind = kind, .vhost = "/", .columns = {}, .queue = source, .timeout_ms = 1000, .messages = messages}},
-        catalog, host, now);
+    inspector.start({1,
+                     {.kind = kind,
+                      .vhost = "/",
+                      .columns = {},
+                      .queue = source,
+                      .timeout_ms = 1000,
+                      .user = user,
+                      .messages = messages}},
+                    catalog, host, now);
     settle();
     std::vector<QueryResult> results;
     inspector.take_results(results);
@@ -40,6 +46,7 @@ struct InspectorFixture : warren::node::testing::MirroredHostFixture {
   std::string job_state() { return std::string(manage::text_of(ask(manage::QueryKind::jobs), "state")); }
   std::uint64_t left() const { return host.queue(source).depth().ready; }
 
+  std::string user;
   QueueId source;
   QueueId destination;
   MessageInspector inspector;

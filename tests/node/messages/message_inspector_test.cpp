@@ -28,4 +28,15 @@ TEST_CASE_FIXTURE(InspectorFixture, "a queue has one job at a time, which ends i
   CHECK(left() == 2);
 }
 
+TEST_CASE_FIXTURE(InspectorFixture, "the jobs of one user keep no other user from starting one") {
+  const auto starts = [&](int number) {
+    source = host_queue(std::to_string(number));
+    run(source, broker::Enqueue{broker::make_message("", "", amqp::kNoProperties, "", {}), {}, {}});
+    return !ask(job_start, {.destination = destination}).contains(manage::kQueryError);
+  };
+  for (int number = 0; number <= 8; ++number) CHECK(starts(number) == (number < 8));
+  user = "other";
+  CHECK(starts(9));
+}
+
 }  // namespace warren::message_inspector_test

@@ -41,4 +41,20 @@ TEST_CASE_FIXTURE(InspectorFixture, "a job keeps its rate and skips messages tha
   CHECK(job_state() == "finished");
 }
 
+TEST_CASE_FIXTURE(InspectorFixture, "an expired message behind the head of its queue is not moved") {
+  broker::MessageTraits traits;
+  traits.expiration_ms = 1000;
+  run(source, broker::Enqueue{broker::make_message("", "d", amqp::kNoProperties, "body", traits), {}, {}});
+  now.instant_ms += 1001;
+  ask(job_start, {.destination = destination});
+  CHECK(queue_commands.size() == 3);
+}
+
+TEST_CASE_FIXTURE(InspectorFixture, "a job of a user without permission changes nothing") {
+  user = "deleted";
+  ask(job_start, {.action = manage::JobAction::purge});
+  CHECK(job_state() == "failed");
+  CHECK(left() == 3);
+}
+
 }  // namespace warren::message_job_test
