@@ -12,12 +12,12 @@ namespace {
 struct ManagementHttp {
   static constexpr std::uint16_t kPort = 15672;
   static constexpr std::uint16_t kTlsPort = 15671;
-  static HttpListenerSettings& listener(Settings& settings) { return settings.management; }
+  static HttpListenerSettings& of(Settings& settings) { return settings.management; }
 };
 struct PrometheusHttp {
   static constexpr std::uint16_t kPort = 15692;
   static constexpr std::uint16_t kTlsPort = 15691;
-  static HttpListenerSettings& listener(Settings& settings) { return settings.prometheus; }
+  static HttpListenerSettings& of(Settings& settings) { return settings.prometheus; }
 };
 
 // Returns the listener with or without TLS. Any of its settings enables it.
