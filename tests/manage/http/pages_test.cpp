@@ -23,7 +23,12 @@ TEST_CASE("the tools of RabbitMQ are not served") {
   CHECK(find_page(routes(), "/cli")->location == "/cli/index.html");
   CHECK(find_page(routes(), "/cli/index.html")->body.find("warrenctl") != std::string::npos);
   CHECK_FALSE(find_page(routes(), "/cli/rabbitmqadmin"));
-  CHECK_FALSE(find_page(routes(), "/"));
+}
+
+TEST_CASE("the web interface is served beside the routes of the API, and beside no others") {
+  CHECK(find_page(routes(), "/").value().content_type.starts_with("text/html"));
+  CHECK(find_page(routes(), "").value().location == "/");
+  CHECK_FALSE(find_page({}, "/"));
 }
 
 }  // namespace warren::manage

@@ -31,7 +31,7 @@ TEST_CASE("a path names an operation and its arguments, which may contain slashe
 }
 
 TEST_CASE("an unknown path gets status 404, and an unknown method 405 with those of the path") {
-  for (const char* target : {"", "/", "/api/nothing", "/api/exchanges/%2F/x/y", "/api/permissions//", "x"})
+  for (const char* target : {"/api/nothing", "/api/exchanges/%2F/x/y", "/api/permissions//", "x"})
     CHECK(refused("GET", target).status == 404);
   const HttpResponse response = refused("POST", "/api/permissions/%2F/guest");
   CHECK(response.status == 405);

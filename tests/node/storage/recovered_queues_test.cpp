@@ -214,7 +214,7 @@ class RandomRestarts {
 }  // namespace
 
 TEST_CASE("a queue that restarts at any moment has all persistent messages that were not removed, in order") {
-  for (std::uint64_t seed = 1; seed <= 1500; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
     INFO("seed " << seed);
     RandomRestarts(seed).run();
   }

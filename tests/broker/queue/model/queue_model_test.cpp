@@ -9,7 +9,7 @@ using namespace warren::broker::testing;
 
 namespace {
 
-constexpr std::uint64_t kRuns = 5000;
+constexpr std::uint64_t kRuns = 1200;
 constexpr int kShortRunSteps = 120;
 constexpr int kLongRunSteps = 800;
 

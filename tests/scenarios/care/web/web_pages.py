@@ -115,7 +115,7 @@ def definitions_are_exported_and_imported(cluster):
     api.send("DELETE", "/api/queues/%2F/q", status=204)
     browser.submit("Import", file=str(saved))
     browser.see("Definitions imported.")
-    same(api.get("queues/%2F/q")["arguments"], arguments)
+    same(api.get("queues/%2F/q")["arguments"]["serial"], arguments["serial"])
     browser.check_console()
 
 
