@@ -18,7 +18,7 @@ struct PooledFile {
   std::shared_ptr<File> file;
 };
 
-// A file to create in advance, on any thread: creation is slow because it writes all bytes.
+// A file to create in advance, on any thread: creation waits for the disk.
 struct Preallocation {
   std::string name;
   std::uint64_t bytes = 0;
