@@ -125,6 +125,7 @@ SCENARIOS = [
     Scenario("idle", "resident memory when idle", "MB", idle_mb, is_fresh=True),
     Scenario("j_mem", "memory per queue, of 10,000", "KiB", load("resident_kb_each", QUEUES), is_fresh=True),
     Scenario("i_mem", "memory per connection, of 1,000", "KiB", load("resident_kb_each", CONNECTIONS), is_fresh=True),
+    Scenario("i_mem10k", "of 10,000", "KiB", load("resident_kb_each", "--idle-connections 10000 --duration 0.1"), is_fresh=True),
     delivered("a16", "16 B, auto-ack", "--body 16"),
     delivered("b16c", "16 B, acks of 100", f"{ACKED} --backlog 50000"),
     Scenario("b16_cpu", "the same, CPU time per message", "ns", cpu_per_message),
