@@ -15,7 +15,9 @@ boost_json = dependency('boost', version: '>=1.81', modules: ['json'], static: t
 
 # GCC 12 falsely reports uninitialised members, frees of objects that are not on the heap, overlapping copies and impossible sizes.
 add_project_arguments(cpp.get_supported_arguments('-Wno-maybe-uninitialized', '-Wno-free-nonheap-object', '-Wno-restrict',
-  '-Wno-stringop-overflow', '-Wno-stringop-overread', '-Wno-array-bounds', '-fpch-preprocess'), language: 'cpp')
+  '-Wno-stringop-overflow', '-Wno-stringop-overread', '-Wno-array-bounds'), language: 'cpp')
+# Without these, ccache does not see the headers inside a precompiled one, and returns outdated objects.
+add_project_arguments(cpp.get_supported_arguments('-fpch-preprocess', '-fpch-deps'), language: 'cpp')
 # GCC copies and clears short blocks with 'rep' instructions, whose start takes longer than a call of memcpy.
 add_project_arguments(cpp.get_supported_arguments('-mstringop-strategy=libcall'), language: 'cpp')
 if get_option('mutants')
