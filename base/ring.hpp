@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <new>
 #include <utility>
@@ -117,13 +118,15 @@ class Ring {
   }
 
  private:
-  static constexpr std::size_t kFirstCapacity = 8;
-  static constexpr std::size_t kKeptCapacity = 4096;
+  static constexpr std::uint32_t kFirstCapacity = 8;
+  static constexpr std::uint32_t kKeptCapacity = 4096;
+  static constexpr std::uint32_t kCapacityMax = 1u << 31;
 
   std::size_t slot(std::size_t index) const { return (head_ + index) & (capacity_ - 1); }
 
   void grow() {
-    const std::size_t capacity = capacity_ == 0 ? kFirstCapacity : capacity_ * 2;
+    WARREN_CHECK(capacity_ < kCapacityMax, "a ring has at most 2^31 elements");
+    const std::uint32_t capacity = capacity_ == 0 ? kFirstCapacity : capacity_ * 2;
     T* data = std::allocator<T>().allocate(capacity);
     for (std::size_t i = 0; i < size_; ++i) {
       ::new (static_cast<void*>(data + i)) T(std::move(data_[slot(i)]));
@@ -141,9 +144,9 @@ class Ring {
   }
 
   T* data_ = nullptr;
-  std::size_t capacity_ = 0;
-  std::size_t head_ = 0;
-  std::size_t size_ = 0;
+  std::uint32_t capacity_ = 0;
+  std::uint32_t head_ = 0;
+  std::uint32_t size_ = 0;
 };
 
 }  // namespace warren
