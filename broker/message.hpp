@@ -30,6 +30,12 @@ class MessageRef {
   const Message& operator*() const { return *message_; }
   explicit operator bool() const { return message_ != nullptr; }
   const Message* get() const { return message_; }
+  // Asks the CPU to load the start of a message that is needed soon, and has not been used for long.
+  void prefetch() const {
+    constexpr std::uintptr_t kLineBytes = 64;
+    for (std::uintptr_t line = 0; line < 3; ++line)
+      __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<std::uintptr_t>(message_) + line * kLineBytes));
+  }
 
  private:
   friend class MessageBuilder;

@@ -26,6 +26,8 @@ QueuedMessage PriorityLevel::pop() {
     QueuedMessage queued = front_.pop_front();
     front_bytes_ -= queued.message->footprint_bytes();
     in_memory_.remove(*queued.message);
+    constexpr std::size_t kPrefetchDistance = 8;  // in messages
+    if (front_.size() > kPrefetchDistance) front_[kPrefetchDistance].message.prefetch();
     if (front_.empty()) advance();
     return queued;
   }
@@ -35,7 +37,8 @@ QueuedMessage PriorityLevel::pop() {
 }
 
 void PriorityLevel::advance() {
-  while (!cold_.empty() && cold_.front().state == ColdRange::State::in_memory) {
+  // One range at a time, so that its messages are still in the CPU cache when they are delivered.
+  while (front_.empty() && !cold_.empty() && cold_.front().state == ColdRange::State::in_memory) {
     for (QueuedMessage& queued : cold_.front().messages) {
       front_bytes_ += queued.message->footprint_bytes();
       front_.push_back(std::move(queued));
@@ -124,8 +127,13 @@ bool PriorityLevel::is_chunk_loading(std::size_t run) const {
   return false;
 }
 
+// Chunks do not overlap, and each is named after its first position.
+std::size_t PriorityLevel::first_range_of(Position chunk) const {
+  return cold_.partition_point([chunk](const ColdRange& run) { return run.last < chunk; });
+}
+
 void PriorityLevel::on_chunk_written(Position chunk) {
-  for (std::size_t i = 0; i < cold_.size(); ++i) {
+  for (std::size_t i = first_range_of(chunk); i < cold_.size() && cold_[i].chunk <= chunk; ++i) {
     ColdRange& run = cold_[i];
     if (run.chunk != chunk || run.state != ColdRange::State::in_memory) continue;
     for (const QueuedMessage& queued : run.messages) in_memory_.remove(*queued.message);
@@ -155,9 +163,10 @@ PriorityLevel::MissingMessages PriorityLevel::on_chunk_loaded(Position chunk, Po
                                                               std::vector<QueuedMessage> messages) {
   MissingMessages lost;
   if (requeued_ != nullptr) on_requeued_loaded(chunk, chunk_last, messages, lost);
-  for (std::size_t i = 0; i < cold_.size(); ++i) {
+  for (std::size_t i = first_range_of(chunk); i < cold_.size() && cold_[i].chunk <= chunk; ++i) {
     ColdRange& run = cold_[i];
     if (run.chunk != chunk || run.state != ColdRange::State::loading) continue;
+    run.messages.reserve(run.count);
     std::uint64_t body_bytes = 0;
     for (QueuedMessage& queued : messages) {
       if (!queued.message || queued.position < run.first || queued.position > run.last) continue;

@@ -142,6 +142,8 @@ class PriorityLevel {
                           MissingMessages& lost);
   // Refills an empty front with the next messages if they are in memory.
   void advance();
+  // The index of the first cold range that may belong to the chunk.
+  std::size_t first_range_of(Position chunk) const;
   // Whether another range of the same chunk is loading.
   bool is_chunk_loading(std::size_t run) const;
 
