@@ -291,7 +291,7 @@ void Session::deliver(QueueEvent& event, SessionContext& context) {
 void Session::deliver(SessionMessage& message, SessionContext& context) {
   if (const auto* check = std::get_if<ReplyConsumerCheck>(&message.content)) {
     const Channel* channel = channels_.find_open(check->channel);
-    const bool alive = channel != nullptr && channel->reply_secret == check->secret;
+    const bool alive = channel != nullptr && channel->has_reply_secret(check->secret);
     context.session_messages.push_back({check->requester, ReplyConsumerStatus{check->requesting_channel, alive}});
     return;
   }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -48,6 +49,12 @@ struct ChannelConsumer {
   std::int32_t priority = 0;
   std::uint16_t prefetch = 0;
   amqp::Table arguments;
+};
+
+// The consumer of direct replies (amqp.md 4.13).
+struct ReplyConsumer {
+  std::string tag;
+  std::uint64_t secret = 0;  // part of its address
 };
 
 // The event that a channel waits for. It defers later methods until then.
@@ -132,12 +139,13 @@ struct Channel {
   std::vector<std::string> cancelled_tags;  // of consumers cancelled in this step
   std::uint64_t delivery_tag = 0;           // the last one used
   SharedPrefetch shared_prefetch;
-  std::string last_queue;          // last declared queue, which an empty queue name stands for
-  std::string reply_consumer_tag;  // of the direct reply-to consumer
-  std::uint64_t reply_secret = 0;  // zero: no direct reply-to consumer
+  std::string last_queue;                         // last declared queue, which an empty queue name stands for
+  std::unique_ptr<ReplyConsumer> reply_consumer;  // null: none
 
   std::unique_ptr<Tracked<MessageCounts>> counts;  // null: no message yet
 
+  bool has_reply_tag(std::string_view tag) const { return reply_consumer && reply_consumer->tag == tag; }
+  bool has_reply_secret(std::uint64_t secret) const { return reply_consumer && reply_consumer->secret == secret; }
   // The consumer that the method in progress adds or cancels, and whose failure it handles.
   ConsumerId pending_consumer() const {
     return awaiting == ChannelWait::queue_reply ? pending_request.consumer : ConsumerId{};

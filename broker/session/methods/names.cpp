@@ -101,8 +101,8 @@ std::optional<ReplyAddress> read_reply_address(std::string_view name) {
 
 std::string own_reply_address(const MethodContext& ctx) {
   const Channel& channel = ctx.channel;
-  if (channel.reply_secret == 0) return {};
-  return print_reply_address({ctx.session.self, channel.ref, channel.reply_secret});
+  if (!channel.reply_consumer) return {};
+  return print_reply_address({ctx.session.self, channel.ref, channel.reply_consumer->secret});
 }
 
 }  // namespace warren::broker::session

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,10 +29,9 @@ Result<const QueueDefinition*, ClientError> readable_queue(MethodContext& ctx, c
 
 MethodError consume_direct_replies(MethodContext& ctx, const amqp::BasicConsume& method, const std::string& tag) {
   Channel& channel = ctx.channel;
-  if (channel.reply_secret != 0) return method_error(ReplyCode::precondition_failed, "reply consumer already set");
+  if (channel.reply_consumer) return method_error(ReplyCode::precondition_failed, "reply consumer already set");
   if (!method.no_ack) return method_error(ReplyCode::precondition_failed, "reply consumer cannot acknowledge");
-  channel.reply_consumer_tag = tag;
-  channel.reply_secret = ctx.step.rng.next() | 1;
+  channel.reply_consumer = std::make_unique<ReplyConsumer>(ReplyConsumer{tag, ctx.step.rng.next()});
   if (!method.nowait) ctx.reply(amqp::BasicConsumeOk{.consumer_tag = tag});
   return {};
 }
@@ -41,7 +41,7 @@ MethodError check_new_consumer(MethodContext& ctx, const std::string& tag) {
   const std::uint32_t most = ctx.step.settings.consumer_max_per_channel;
   if (most != 0 && channel.consumers.size() >= most)
     return method_error(ReplyCode::not_allowed, fmt::format("reached maximum ({}) of consumers per channel", most));
-  if (ctx.find_consumer(tag) != nullptr || (channel.reply_secret != 0 && channel.reply_consumer_tag == tag))
+  if (ctx.find_consumer(tag) != nullptr || channel.has_reply_tag(tag))
     return method_error(ReplyCode::not_allowed, "attempt to reuse consumer tag '" + tag + "'");
   return {};
 }
@@ -106,7 +106,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicCancel& method) {
                 Cancel{ctx.session.self, channel.ref, consumer->id, consumer->slot});
     return {};
   }
-  if (channel.reply_secret != 0 && channel.reply_consumer_tag == method.consumer_tag) channel.reply_secret = 0;
+  if (channel.has_reply_tag(method.consumer_tag)) channel.reply_consumer.reset();
   if (!method.nowait) ctx.reply(amqp::BasicCancelOk{.consumer_tag = method.consumer_tag});
   return {};
 }

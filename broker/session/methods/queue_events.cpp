@@ -54,9 +54,9 @@ void on_delivery(MethodContext& ctx, Delivery& delivery) {
 
 void on_direct_reply(MethodContext& ctx, DirectReply& reply) {
   Channel& channel = ctx.channel;
-  if (channel.reply_secret != reply.secret) return;
+  if (!channel.has_reply_secret(reply.secret)) return;
   const Message& message = *reply.message;
-  amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, channel.reply_consumer_tag,
+  amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, channel.reply_consumer->tag,
                        ++channel.delivery_tag, false, message.encoded_names(), message.properties(),
                        message.body_bytes());
   write_body(ctx.session, channel.ref.number, reply.message);
@@ -120,7 +120,7 @@ void abandon_channel(MethodContext& ctx) {
   channel.consumer_tags.clear();
   channel.shared_prefetch.waiting_consumers.clear();
   channel.shared_prefetch.turn_holder = {};
-  channel.reply_secret = 0;
+  channel.reply_consumer.reset();
   if (channel.awaiting == ChannelWait::commit_rest) detach_commit(ctx);
   if (channel.transaction) discard_transaction(ctx);
   channel.transaction.reset();

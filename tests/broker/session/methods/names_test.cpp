@@ -80,7 +80,7 @@ TEST_CASE("a channel without a reply consumer has no address") {
   Channel channel({7, 3});
   const MethodContext ctx{core, channel, around.context};
   CHECK(own_reply_address(ctx).empty());
-  channel.reply_secret = 99;
+  channel.reply_consumer = std::make_unique<ReplyConsumer>(ReplyConsumer{"tag", 99});
   const auto address = read_reply_address(own_reply_address(ctx));
   REQUIRE(address.has_value());
   CHECK(address->session == testing::kSelf);
