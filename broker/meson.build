@@ -91,6 +91,7 @@ broker_sources = files(
   'session/methods/on_ack.cpp',
   'session/methods/on_tx.cpp',
   'session/methods/tracing.cpp',
+  'session/shard_choice.cpp',
   'session/checks/client_limits.cpp',
   'session/checks/consumer_timeout.cpp',
   'session/connection_counts.cpp',

@@ -7,6 +7,7 @@
 #include "base/mutants.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
+#include "node/sessions/close_reasons.hpp"
 
 namespace warren::node {
 
@@ -22,7 +23,7 @@ bool CatalogReplica::has_ended(NodeId id) const {
 
 CatalogActions CatalogReplica::refuse_clients(bool on) {
   if (std::exchange(refuses_clients_, on) == on || !on) return {};
-  return {TransferQueues{}, CloseSessions{"broker forced connection closure with reason 'shutdown'"}};
+  return {TransferQueues{}, CloseSessions{kShutdownReason}};
 }
 
 void CatalogReplica::restore(const ShardSettings& settings, ControllerHost* controller, LogLines& log) {
@@ -79,9 +80,9 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions
     } else if (const auto* mirrors = std::get_if<broker::MirrorsChanged>(&change)) {
       reconcile(mirrors->queue);
     } else if (const auto* vhost = std::get_if<broker::VhostDeleted>(&change)) {
-      actions.push_back(CloseSessions{"vhost '" + vhost->vhost.name + "' is deleted", vhost->vhost.id});
+      actions.push_back(CloseSessions{vhost_deleted_reason(vhost->vhost.name), vhost->vhost.id});
     } else if (const auto* user = std::get_if<broker::UserDeleted>(&change)) {
-      actions.push_back(CloseSessions{"user '" + user->name + "' is deleted", {}, user->name});
+      actions.push_back(CloseSessions{user_deleted_reason(user->name), {}, user->name});
     } else if (std::holds_alternative<broker::PolicySet>(change) ||
                std::holds_alternative<broker::PolicyCleared>(change)) {
       policies_changed = true;
@@ -115,10 +116,10 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
     if (ended->node != self_) actions.push_back(ResolvePeer{{ended->node, true}});
   } else if (const auto* removed = std::get_if<broker::NodeRemoved>(&change)) {
     if (removed->node.id != self_) return actions.push_back(DropPeer{{removed->node.id}});
-    actions.push_back(CloseSessions{"this node was removed from its cluster"});
+    actions.push_back(CloseSessions{kNodeRemovedReason});
   } else if (const auto* draining = std::get_if<broker::NodeDraining>(&change)) {
     if (draining->node != self_ || is_serving()) return;
-    actions.push_back(CloseSessions{"Node was put into maintenance mode"});
+    actions.push_back(CloseSessions{kMaintenanceReason});
     actions.push_back(TransferQueues{});
   }
 }
@@ -174,7 +175,7 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
     if (same_queue(queue, catalog_) == nullptr) actions.push_back(ReviewMissingQueue{queue});
   for (const broker::VhostDefinition& vhost : former.vhosts)
     if (catalog_.vhost(vhost.id) == nullptr)
-      actions.push_back(CloseSessions{"vhost '" + vhost.name + "' is deleted", vhost.id});
+      actions.push_back(CloseSessions{vhost_deleted_reason(vhost.name), vhost.id});
   // A process that has not been up yet has nothing to lose, and messages that arrive now are meant for it.
   if (queues_run_) compare_nodes(former, actions);
   if (std::vector<broker::OwnerChanged> moves = owner_changes(former.queues, catalog_); !moves.empty())

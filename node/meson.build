@@ -42,6 +42,7 @@ node_sources = files(
   'status/shard_queries.cpp',
   'sessions/connection_totals.cpp',
   'sessions/session_host.cpp',
+  'sessions/session_moves.cpp',
   'sessions/turns.cpp',
   'lanes.cpp',
   'shard_sender.cpp',

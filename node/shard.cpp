@@ -6,6 +6,8 @@
 #include <utility>
 #include <variant>
 
+#include "node/sessions/close_reasons.hpp"
+
 namespace warren::node {
 namespace {
 
@@ -45,7 +47,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   if (controller_ && replica_.queues_run() && now.instant_ms - now_.instant_ms > kStalledAfter_ms)
     controller_->controller().on_stall(now.instant_ms);
   now_ = now;
-  queues_.begin_step(sessions_.begin_step());
+  queues_.begin_step(sessions_.begin_step(state_.stopping || replica_.refuses_clients()));
   delivery_.begin_step(settings_.step_units);
   wal_tracker_.ensure_buffer();
   if (controller_ && !controller_->is_started())
@@ -63,8 +65,6 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
 }
 
 // ---- inputs ----
-
-void Shard::on(ClientConnected& input) { sessions_.connect(input, state_.stopping || replica_.refuses_clients()); }
 
 void Shard::on(ControlReceived& input) {
   if (controller_) controller_->on(input, now_.instant_ms);
@@ -105,7 +105,7 @@ void Shard::on(Shutdown&) {
   state_.stopping = true;
   queues_.transfer_all(now_, host_effects());
   if (controller_) controller_->controller().shut_down(now_.instant_ms);
-  sessions_.close_all("broker forced connection closure with reason 'shutdown'");
+  sessions_.close_all(kShutdownReason);
 }
 
 void Shard::on(WalDurable& input) {
@@ -145,9 +145,9 @@ void Shard::on(ChunkReply& input) {
 // ---- the end of a step ----
 
 void Shard::collect_effects(ShardEffects& effects) {
+  sessions_.collect_effects(effects);
   if (auto changed = sessions_.totals().count(catalog(), sessions_.connections()))
     controller_ ? share_connections() : shard_sender_.send_connections(kControllerShard, *std::move(changed));
-  sessions_.collect_effects(effects);
   collect_storage_effects(effects);
   shard_sender_.flush(catalog().revision(), effects);
   queries_.collect_results(catalog(), queues_, sessions_, effects.query_results);

@@ -67,7 +67,6 @@ class Shard {
 
   // ---- inputs (shard.cpp) ----
 
-  void on(ClientConnected& input);
   void on(BatchReceived& input);
   void on(PeerBatchReceived& input) { on_batch({input.from, input.batch.from}, input.batch); }
   void on(PeerReset& input) { execute(DropPeer{{input.node, input.ended}}); }

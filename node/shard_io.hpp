@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,7 +14,7 @@
 #include "base/log_line.hpp"
 #include "base/time.hpp"
 #include "broker/session/output.hpp"
-#include "broker/session/session_state.hpp"
+#include "broker/session/session.hpp"
 #include "manage/service/shard_query.hpp"
 #include "node/controller/controller_effects.hpp"
 #include "node/controller/membership_service.hpp"
@@ -52,6 +53,14 @@ struct PartlySent {
 // The socket is closed, by either side.
 struct ClientDisconnected {
   SessionId session;
+};
+
+// A session of another shard continues here, or is sent back. The driver has moved its socket, which is read.
+struct SessionMoved {
+  std::unique_ptr<broker::session::Session> session;
+  Revision revision;                      // of the catalog of its former shard
+  std::size_t former_shard_sessions = 0;  // without this one
+  bool is_returned = false;               // the shard that it wanted has sent it back
 };
 
 // A batch from another shard of this node.
@@ -167,10 +176,10 @@ struct RunQuery {
 
 // StoreJobDone and ChunkReply respond to effects of this step or an earlier one (storage/store_jobs.hpp).
 using ShardInput =
-    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, BatchReceived, Tick,
-                 ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth, StoreJobDone, ChunkReply,
-                 ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected, RpcReceived, AdminProposal,
-                 SetServing, RefuseClients, ForceRecovery, RunQuery>;
+    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, SessionMoved,
+                 BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth, StoreJobDone,
+                 ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected, RpcReceived,
+                 AdminProposal, SetServing, RefuseClients, ForceRecovery, RunQuery>;
 
 // ---- effects ----
 
@@ -190,6 +199,14 @@ struct SetReading {
 struct CloseSocket {
   SessionId session;
   bool at_once = false;
+};
+
+// Give the socket and `input` to another shard. No write is in progress. If the socket is closed already, report
+// ClientDisconnected there after `input`.
+struct MoveSession {
+  SessionId session;
+  ShardIndex to = 0;
+  SessionMoved input;
 };
 
 struct SendToShard {
@@ -222,6 +239,7 @@ struct ShardEffects {
   std::vector<WriteSocket> writes;
   std::vector<SetReading> readings;
   std::vector<CloseSocket> closes;
+  std::vector<MoveSession> moves;
   std::vector<SendToShard> shard_batches;
   std::vector<SendToPeer> peer_batches;
   std::vector<std::pair<NodeId, std::string>> control_messages;  // for the controllers of these nodes
@@ -252,6 +270,7 @@ struct ShardEffects {
     writes.clear();
     readings.clear();
     closes.clear();
+    moves.clear();
     shard_batches.clear();
     log.clear();
     wake_at_ms = kNever;

@@ -27,7 +27,8 @@ struct ShardSettings {
   NodeIdentity identity;
   ControllerSettings controller;
   ShardIndex shard = 0;
-  ShardIndex shards = 1;  // of this node
+  ShardIndex shards = 1;            // of this node
+  bool has_shard_affinity = false;  // sessions move to their queues; the driver must carry out MoveSession
   std::uint64_t seed = 0;
   broker::session::SessionSettings session;
   std::uint64_t memory_high_watermark_bytes = 0;  // zero: publishing is always blocked (amqp.md 7)

@@ -42,6 +42,11 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void set_reading(bool on);
   // Closes now or after all output. The session then gets ClientDisconnected.
   void close(bool at_once);
+  // Stops using the socket and returns it; see ByteStream::release(). The session gets no ClientDisconnected.
+  int release() {
+    closed_ = true;
+    return stream_.release();
+  }
 
  private:
   void wait_readable();

@@ -113,6 +113,7 @@ node::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards) 
   node::ShardSettings of_shard;
   of_shard.shard = shard;
   of_shard.shards = shards;
+  of_shard.has_shard_affinity = settings_.has_shard_affinity;
   of_shard.seed = random_identity();
   of_shard.session = settings_.session;
   of_shard.memory_high_watermark_bytes = limits.memory_high_watermark_bytes;

@@ -1,6 +1,9 @@
 #include "server/shard_thread.hpp"
 
+#include <unistd.h>
+
 #include <boost/asio/post.hpp>
+#include <limits>
 #include <random>
 #include <utility>
 #include <variant>
@@ -55,35 +58,65 @@ void ShardThread::start(std::chrono::microseconds poll_time, std::function<void(
 void ShardThread::accept_client(AcceptedClient client) {
   if (context_.get_executor().running_in_this_thread())
     return start_connection(ByteStream(std::move(client.socket), std::move(client.tls)), std::move(client.address));
-  error_code error;
-  const tcp protocol = client.socket.local_endpoint(error).protocol();
-  if (error) return;  // already disconnected
-  const auto handle = client.socket.release(error);
-  asio::post(context_,
-             [this, handle, protocol, tls = std::move(client.tls), address = std::move(client.address)]() mutable {
-               tcp::socket socket(context_);
-               error_code failure;
-               socket.assign(protocol, handle, failure);
-               if (!failure) start_connection(ByteStream(std::move(socket), std::move(tls)), std::move(address));
-             });
+  error_code ignored;
+  const int descriptor = client.socket.release(ignored);
+  asio::post(context_, [this, descriptor, tls = std::move(client.tls), address = std::move(client.address)]() mutable {
+    if (tcp::socket socket = adopt_socket(descriptor); socket.is_open())
+      start_connection(ByteStream(std::move(socket), std::move(tls)), std::move(address));
+  });
 }
 
-void ShardThread::accept_internal(int socket, broker::session::ClientAddress peer) {
-  asio::post(context_, [this, socket, peer = std::move(peer)]() mutable {
-    tcp::socket stream(context_);
-    error_code error;
-    stream.assign(tcp::v4(), socket, error);
-    if (!error) start_connection(ByteStream(std::move(stream)), std::move(peer));
+void ShardThread::accept_internal(int descriptor, broker::session::ClientAddress peer) {
+  asio::post(context_, [this, descriptor, peer = std::move(peer)]() mutable {
+    if (tcp::socket socket = adopt_socket(descriptor); socket.is_open())
+      start_connection(ByteStream(std::move(socket)), std::move(peer));
   });
+}
+
+tcp::socket ShardThread::adopt_socket(int descriptor) {
+  tcp::socket socket(context_);
+  error_code error;
+  // Reads and writes do not depend on the address family.
+  if (descriptor >= 0) socket.assign(tcp::v4(), descriptor, error);
+  if (error) ::close(descriptor);
+  return socket;
 }
 
 void ShardThread::start_connection(ByteStream stream, broker::session::ClientAddress address) {
   const SessionId id((static_cast<std::uint64_t>(index_) << kShardShift) | ++last_session_);
-  auto created = std::make_shared<ClientConnection>(*this, id, std::move(stream));
-  connections_.emplace(id.value, created);
+  add_connection(id, std::move(stream), node::ClientConnected{id, std::move(address)});
+}
+
+void ShardThread::add_connection(SessionId id, ByteStream stream, node::ShardInput first) {
+  const auto added = std::make_shared<ClientConnection>(*this, id, std::move(stream));
+  connections_.emplace(id.value, added);
   client_count_ = connections_.size();
-  run_input(node::ClientConnected{id, std::move(address)});
-  created->start();
+  run_input(std::move(first));
+  added->start();
+}
+
+void ShardThread::remove_connection(SessionId id) {
+  connections_.erase(id.value);
+  client_count_ = connections_.size();
+}
+
+void ShardThread::move_connection(node::MoveSession move) {
+  ClientConnection* const leaving = connection(move.session);
+  const int descriptor = leaving == nullptr ? -1 : leaving->release();
+  remove_connection(move.session);
+  if (!threads_[move.to]->expect_connection()) {
+    move.to = index_;
+    move.input.is_returned = true;
+    expect_connection();
+  }
+  ShardThread& to = *threads_[move.to];
+  asio::post(to.context_, [&to, descriptor, move = std::move(move)]() mutable {
+    --to.arriving_connections_;
+    if (tcp::socket socket = to.adopt_socket(descriptor); socket.is_open())
+      return to.add_connection(move.session, ByteStream(std::move(socket)), std::move(move.input));
+    to.run_input(std::move(move.input));
+    to.run_input(node::ClientDisconnected{move.session});
+  });
 }
 
 void ShardThread::post_input(node::ShardInput input) {
@@ -170,6 +203,7 @@ void ShardThread::apply_effects(node::ShardEffects& effects) {
     const std::shared_ptr<ClientConnection> leaving = found->second;
     leaving->close(close.at_once);
   }
+  for (node::MoveSession& move : effects.moves) move_connection(std::move(move));
   for (const LogLine& line : effects.log) log(line);
   set_wakeup(effects.wake_at_ms);
 }
@@ -197,15 +231,15 @@ void ShardThread::on_closed(SessionId session) {
   run_input(node::ClientDisconnected{session});
   // The connection may be in the middle of a call: erase it later.
   asio::post(context_, [this, session] {
-    connections_.erase(session.value);
-    client_count_ = connections_.size();
+    remove_connection(session);
     stop_if_idle();
   });
 }
 
 void ShardThread::stop_if_idle() {
-  if (shutting_down_ && connections_.empty() && disk_.idle() && shard_.can_stop(read_clocks().instant_ms))
-    context_.stop();
+  if (!shutting_down_ || !connections_.empty() || !disk_.idle() || !shard_.can_stop(read_clocks().instant_ms)) return;
+  std::int64_t none = 0;
+  if (arriving_connections_.compare_exchange_strong(none, std::numeric_limits<std::int64_t>::min())) context_.stop();
 }
 
 }  // namespace warren::server

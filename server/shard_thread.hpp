@@ -35,7 +35,7 @@ class ShardThread final : public SessionThread {
   void set_peer_driver(PeerDriver& peer_driver) { peer_driver_ = &peer_driver; }
   void join() { thread_.join(); }
   // A connection of this process, over one end of a socket pair.
-  void accept_internal(int socket, broker::session::ClientAddress peer);
+  void accept_internal(int descriptor, broker::session::ClientAddress peer);
   void accept_client(AcceptedClient client);
   void post_input(node::ShardInput input);
   void post_batch(node::ShardBatch batch);
@@ -59,7 +59,15 @@ class ShardThread final : public SessionThread {
   void sync_soon();
   void receive_batches();
   void set_wakeup(Instant at_ms);
+  // Returns a socket of this thread, which is not open after an error. Takes the descriptor, which may be -1.
+  boost::asio::ip::tcp::socket adopt_socket(int descriptor);
   void start_connection(ByteStream stream, broker::session::ClientAddress address);
+  // `first`: the input that gives the session to the shard.
+  void add_connection(SessionId id, ByteStream stream, node::ShardInput first);
+  void remove_connection(SessionId id);
+  void move_connection(node::MoveSession move);
+  // Keeps the loop running until a connection has arrived. False: it has ended. Callable from any thread.
+  bool expect_connection() { return arriving_connections_.fetch_add(1) >= 0; }
   void stop_if_idle();
   ClientConnection* connection(SessionId id);
 
@@ -76,7 +84,8 @@ class ShardThread final : public SessionThread {
   boost::asio::steady_timer timer_;
   Instant wakeup_at_ms_ = kNever;
   std::unordered_map<std::uint64_t, std::shared_ptr<ClientConnection>> connections_;
-  std::atomic<std::size_t> client_count_{0};  // size of connections_, for other threads
+  std::atomic<std::size_t> client_count_{0};           // size of connections_, for other threads
+  std::atomic<std::int64_t> arriving_connections_{0};  // from other shards; negative once the loop has ended
   std::uint64_t last_session_;
   std::vector<node::ShardInput> pending_inputs_;  // received while another input is being processed
   std::vector<node::ShardInput> running_inputs_;

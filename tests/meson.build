@@ -393,6 +393,7 @@ node_test_sources = files(
   'node/queues/verify_requests_test.cpp',
   'node/sessions/connection_totals_test.cpp',
   'node/sessions/session_host_test.cpp',
+  'node/sessions/session_moves_test.cpp',
   'node/sessions/turns_test.cpp',
   'node/settings/cluster_settings_test.cpp',
   'node/settings/config_file_test.cpp',

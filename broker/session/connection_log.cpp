@@ -8,9 +8,7 @@
 namespace warren::broker::session {
 namespace {
 
-std::string pid_of(const SessionState& session) {
-  return fmt::format("<{}.{}.0>", session.self.shard, session.self.id.value);
-}
+std::string pid_of(const SessionState& session) { return fmt::format("<0.{}.0>", session.self.id.value); }
 
 // "<0.17.0> (127.0.0.1:41234 -> 127.0.0.1:5672 - name, vhost: '/', user: 'guest')". `state`: appended if not empty.
 std::string describe(const SessionState& session, std::string_view state = {}) {

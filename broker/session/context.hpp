@@ -64,6 +64,7 @@ struct SessionContext {
   std::vector<SessionMessage>& session_messages;
   std::vector<HistoryMessage>& history;
   LogLines& log;
+  ShardIndex shards = 1;                           // between which sessions may move
   ConnectionCounts* connections = nullptr;         // null: connections are not counted
   LoginThrottle* logins = nullptr;                 // null: failed logins are not limited
   WorkBudget work = {};                            // of this step; when it is spent, sessions with more work take turns

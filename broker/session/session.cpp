@@ -101,6 +101,10 @@ void Session::process(std::string_view bytes, SessionContext& context) {
       if (context.alarms != kNoAlarm) block_on_alarm(context);
       return;
     }
+    if (session_.may_move && running() && choose_shard(frame, session_, channels_, context)) [[unlikely]] {
+      reading_paused_ = true;
+      return reader_.take_unprocessed(frame, unprocessed_);
+    }
     if (frame.channel != 0 && state_ == State::running) [[likely]]
       on_channel_frame(frame, context);
     else
@@ -161,7 +165,8 @@ void Session::take_turn(SessionContext& context) {
 bool Session::must_pause_reading(const SessionContext& context) const {
   if (wants_turn_ || session_.pending_output_bytes() > limits::kOutputBytesMax) return true;
   if (state_ != State::running) return false;
-  return input_paused_ || (publish_blocked_ && (context.alarms != kNoAlarm || context.publishers_paused)) ||
+  if (input_paused_ || session_.wanted_shard) return true;
+  return (publish_blocked_ && (context.alarms != kNoAlarm || context.publishers_paused)) ||
          session_.deferred_bytes > limits::kDeferredBytesMax;
 }
 

@@ -14,6 +14,7 @@
 #include "broker/session/handshake.hpp"
 #include "broker/session/session_state.hpp"
 #include "broker/session/session_timers.hpp"
+#include "broker/session/shard_choice.hpp"
 
 namespace warren::broker::session {
 
@@ -52,6 +53,8 @@ class Session {
   void yield() { wants_turn_ = true; }
   // Closes the connection with reply code 320 and the reason (amqp.md 1.11).
   void force_close(std::string_view reason, SessionContext& context);
+  // The session is on this shard from now on. It continues its input at the end of the step.
+  void on_moved(ShardIndex shard, SessionContext& context) { enter_shard(shard, session_, context); }
   // Sends confirms and window updates. Call after each batch of inputs.
   void end_step(SessionContext& context);
 

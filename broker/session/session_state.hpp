@@ -75,6 +75,7 @@ struct SessionState {
   std::string mechanism;  // of the user's login
   bool impersonator = false;
   bool owns_exclusive_queues = false;
+  bool may_move = true;  // to another shard; see shard_choice.hpp
   VhostId vhost;
   std::string vhost_name;
   UserPermissions permissions;  // the user's, in the vhost
@@ -91,10 +92,11 @@ struct SessionState {
   Tracked<SocketCounts> sockets;
   std::shared_ptr<VhostTraffic> vhost_traffic;  // null until the client opens the vhost
 
-  std::uint32_t channels_opened = 0;   // last channel generation
-  std::size_t counted_channels = 0;    // as last reported by count_channels()
-  std::uint32_t consumers_opened = 0;  // last consumer id
-  std::size_t deferred_bytes = 0;      // size of the deferred methods of all channels
+  std::optional<ShardIndex> wanted_shard;  // input is paused until the session has moved
+  std::uint32_t channels_opened = 0;       // last channel generation
+  std::uint32_t consumers_opened = 0;      // last consumer id
+  std::uint32_t counted_channels = 0;      // as last reported by count_channels()
+  std::size_t deferred_bytes = 0;          // size of the deferred methods of all channels
   std::vector<ChannelNumber>
       unflushed_channels;  // channels with confirms or window updates to send at the end of the step
   std::vector<ChannelRef> unfinished_channels;  // channels that continue in the session's next turn

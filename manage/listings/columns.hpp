@@ -44,6 +44,8 @@ JsonValue value_of(const amqp::Table& table);
 
 // "<node.a.b.0>", for columns named "pid". Opaque; equal for the same object.
 std::string opaque_pid(std::string_view node, std::uint64_t a, std::uint64_t b);
+// The pid of a connection, which stays the same when its session moves to another shard.
+inline std::string session_pid(std::string_view node, SessionId session) { return opaque_pid(node, 0, session.value); }
 
 // "(unknown)" for a node that is no longer a member.
 std::string_view node_name(const broker::Catalog& catalog, NodeId node);

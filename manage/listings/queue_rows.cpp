@@ -121,7 +121,7 @@ JsonValue node_names(const Facts& facts) {
 JsonValue owner_pid(const Facts& facts) {
   const SessionRef& owner = facts.definition.exclusive_owner;
   if (!facts.definition.exclusive()) return {};
-  return JsonValue(opaque_pid(node_name(facts.catalog, owner.node), owner.shard, owner.id.value));
+  return JsonValue(session_pid(node_name(facts.catalog, owner.node), owner.id));
 }
 
 JsonValue state(const Facts& facts) {

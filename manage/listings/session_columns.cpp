@@ -49,7 +49,7 @@ JsonValue node(const Facts& facts) {
 template <class Facts>
 JsonValue connection_pid(const Facts& facts) {
   const SessionRef& self = session_state(facts).self;
-  return JsonValue(opaque_pid(node_name(facts.catalog, self.node), self.shard, self.id.value));
+  return JsonValue(session_pid(node_name(facts.catalog, self.node), self.id));
 }
 
 template <class Facts>

@@ -34,12 +34,12 @@ void add_consumer_rows(const ShardQuery& query, const SessionListing& listing, R
 
 // Session ids are random, so the name of the node need not be compared.
 bool is_pid_of(std::string_view text, const SessionRef& session) {
-  return text.starts_with('<') && text.ends_with(opaque_pid({}, session.shard, session.id.value).substr(1));
+  return text.starts_with('<') && text.ends_with(session_pid({}, session.id).substr(1));
 }
 
 }  // namespace
 
-// Keeps the rows of a connection together and sorts connections by id.
+// Keeps the rows of a connection together and sorts connections by node, shard and id.
 std::string consumer_key(const SessionRef& session, ChannelNumber channel, broker::ConsumerId consumer) {
   return fmt::format("{:010}{:05}{:020}{:06}{:010}", session.node.value, session.shard, session.id.value, channel,
                      consumer.value);

@@ -49,7 +49,7 @@ void write_labels(const QueueListing& queue, std::string& out) {
 void write_labels(const SessionListing& connection, std::string& out) {
   const broker::session::SessionState& state = connection.session.session_state();
   LabelWriter(out)
-      .add("channel", opaque_pid(node_name(connection.catalog, state.self.node), state.self.shard, state.self.id.value))
+      .add("channel", session_pid(node_name(connection.catalog, state.self.node), state.self.id))
       .add("connection", state.client.name);
 }
 

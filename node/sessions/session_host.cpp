@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/sessions/close_reasons.hpp"
+#include "node/sessions/session_moves.hpp"
+
 namespace warren::node {
 
 using broker::session::SessionState;
@@ -33,6 +36,7 @@ SessionHost::SessionHost(const ShardSettings& settings, const broker::Catalog& c
                pending.session_messages,
                pending.history,
                pending.log} {
+  context_.shards = settings.has_shard_affinity ? settings.shards : 1;
   context_.connections = &connections_;
   context_.logins = &logins_;
 }
@@ -44,6 +48,22 @@ SessionHost::SessionEntry* SessionHost::find(SessionId id) {
   cached_id_ = id;
   cached_ = found->get();
   return cached_;
+}
+
+SessionHost::Session& SessionHost::add(Session&& session) {
+  const SessionId id = session.session_state().self.id;
+  SessionEntry& entry = **sessions_.insert(id, std::make_unique<SessionEntry>(std::move(session))).first;
+  touch(id, entry);
+  return entry.session;
+}
+
+std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
+  cached_id_ = {};
+  std::unique_ptr<SessionEntry> entry = sessions_.take(id);
+  const SessionState& state = entry->session.session_state();
+  if (state.counted_channels != 0) connections_.change_channels(state.user, state.counted_channels, 0);
+  if (state.vhost) connections_.remove(state.vhost, state.user);
+  return entry;
 }
 
 void SessionHost::touch(SessionId id, SessionEntry& entry) {
@@ -59,16 +79,30 @@ void SessionHost::touch(SessionId id, SessionEntry& entry) {
 
 // ---- clients ----
 
-void SessionHost::connect(ClientConnected& input, bool refused) {
-  const SessionId id = input.session;
-  const SessionRef ref{id, settings_.identity.self, settings_.shard};
-  auto added = std::make_unique<SessionEntry>(ref, std::move(input.peer), settings_.session, now_);
-  SessionEntry& entry = *added;
-  sessions_.insert(id, std::move(added));
-  cached_id_ = {};
-  touch(id, entry);
-  if (!entry.session.session_state().client.internal) ++context_.counts.churn().connection_created;
-  if (refused) entry.session.force_close("", context_);
+void SessionHost::on(ClientConnected& input) {
+  const SessionRef ref{input.session, settings_.identity.self, settings_.shard};
+  Session& session = add(Session(ref, std::move(input.peer), settings_.session, now_));
+  if (!session.session_state().client.internal) ++context_.counts.churn().connection_created;
+  if (refuses_clients_) session.force_close("", context_);
+}
+
+void SessionHost::on(SessionMoved& input) {
+  if (!accepts_session(input, context_.catalog, size())) {
+    const SessionRef former = input.session->session_state().self;
+    input.is_returned = true;
+    return moves_.push_back({former.id, former.shard, std::move(input)});
+  }
+  Session& session = add(std::move(*input.session));
+  session.on_moved(settings_.shard, context_);
+  const SessionState& state = session.session_state();
+  connections_.add(state.vhost, state.user);
+  if (const auto reason = refuses_clients_ ? kShutdownReason : missed_close(state, context_.catalog))
+    session.force_close(*reason, context_);
+}
+
+void SessionHost::move_away(SessionId id, ShardIndex to) {
+  auto session = std::make_unique<Session>(std::move(take(id)->session));
+  moves_.push_back({id, to, {std::move(session), context_.catalog.revision(), size()}});
 }
 
 void SessionHost::on(const ClientBytes& input) {
@@ -100,11 +134,7 @@ void SessionHost::on(const ClientDisconnected& input) {
   set_sender(id);
   at->session.on_disconnect(context_);
   set_sender({});
-  const SessionState& state = at->session.session_state();
-  if (!state.client.internal) ++context_.counts.churn().connection_closed;
-  if (state.vhost) connections_.remove(state.vhost, state.user);
-  sessions_.erase(id);
-  cached_id_ = {};
+  if (!take(id)->session.session_state().client.internal) ++context_.counts.churn().connection_closed;
 }
 
 void SessionHost::tick(SessionId id) {
@@ -214,11 +244,14 @@ void SessionHost::collect_effects(ShardEffects& effects) {
   for (const SessionId id : busy_)
     if (SessionEntry* at = find(id)) collect_effects(id, *at, effects);
   busy_.clear();
+  for (MoveSession& move : moves_) effects.moves.push_back(std::move(move));
+  moves_.clear();
 }
 
 void SessionHost::collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects) {
   entry.busy = false;
   Session& session = entry.session;
+  if (const auto to = session.session_state().wanted_shard; to && session.running()) return move_away(id, *to);
   if (session.output().empty()) {
     recycle_output(std::move(session.output()));
   } else if (session.session_state().unsent_bytes == 0) {

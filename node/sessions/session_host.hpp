@@ -34,8 +34,10 @@ class SessionHost {
   SessionHost(const ShardSettings& settings, const broker::Catalog& catalog, broker::Router& router, Rng& rng,
               const Now& now, Timers& timers, PendingMessages& pending);
 
-  // Must be called at the start of a step of the shard. Returns the interval in which it counts.
-  broker::StatsInterval begin_step() {
+  // Must be called at the start of a step of the shard. `refuses_clients`: new ones are closed at once. Returns the
+  // interval in which the step counts.
+  broker::StatsInterval begin_step(bool refuses_clients) {
+    refuses_clients_ = refuses_clients;
     context_.work.refill(settings_.step_units);
     context_.counts.begin_step(settings_.keeps_history ? broker::interval_at(now_.wall_s) : 0, sessions_.size());
     return context_.counts.interval();
@@ -43,8 +45,8 @@ class SessionHost {
 
   // ---- clients ----
 
-  // `refused`: its connection is closed at once.
-  void connect(ClientConnected& input, bool refused);
+  void on(ClientConnected& input);
+  void on(SessionMoved& input);
   void on(const ClientBytes& input);
   void on(ClientBytesSent& input);
   void on(const PartlySent& input);
@@ -117,21 +119,20 @@ class SessionHost {
 
   std::size_t size() const { return sessions_.size(); }
   broker::session::ConnectionCounts& connections() { return connections_; }
+  const broker::session::ConnectionCounts& connections() const { return connections_; }
   ConnectionTotals& totals() { return totals_; }
   const broker::ClientCounts& counts() const { return context_.counts; }
   const std::string& node_name() const { return settings_.identity.name; }
   bool has_alarm() const { return (context_.alarms & broker::session::kBlockingAlarms) != 0; }
   Instant consumer_timeout_ms() const { return settings_.session.consumer_timeout_ms; }
 
-  // Appends the writes, closes and changes of reading of all sessions with input in this step.
+  // Appends the writes, closes, moves and changes of reading of all sessions with input in this step.
   void collect_effects(ShardEffects& effects);
 
  private:
   // A session, and what the driver knows of it.
   struct SessionEntry {
-    SessionEntry(SessionRef ref, broker::session::ClientAddress peer, const broker::session::SessionSettings& settings,
-                 const Now& now)
-        : session(ref, std::move(peer), settings, now) {}
+    explicit SessionEntry(Session&& hosted) : session(std::move(hosted)) {}
 
     Session session;
     Instant scheduled_ms = kNever;
@@ -144,6 +145,10 @@ class SessionHost {
   };
 
   SessionEntry* find(SessionId id);
+  Session& add(Session&& session);
+  // Removes the session, and stops counting its connection.
+  std::unique_ptr<SessionEntry> take(SessionId id);
+  void move_away(SessionId id, ShardIndex to);
   void touch(SessionId id, SessionEntry& entry);
   // The following queue commands come from this session (none: not from a session).
   void set_sender(SessionId id);
@@ -166,10 +171,12 @@ class SessionHost {
   std::vector<SessionId> busy_;    // with work left before the step ends
   std::vector<SessionId> paused_;  // that are not read
   std::vector<broker::session::Output> spare_outputs_;
+  std::vector<MoveSession> moves_;  // of this step
   Turns turns_{settings_.step_units};
   SessionId sender_;  // that sent commands_ from sender_commands_from_ on
   std::size_t sender_commands_from_ = 0;
   bool any_dirty_ = false;
+  bool refuses_clients_ = false;
 };
 
 }  // namespace warren::node

@@ -24,9 +24,10 @@ struct Settings {
   std::string data_dir = "./var";
   std::string listen_address = "::";
   std::uint16_t amqp_port = 5672;
-  std::uint16_t shards = 0;  // 0: one per two CPU cores
-  int poll_time_us = 60;     // for which a shard waits for the next event without sleeping
-  bool port_auto = false;    // if a port is taken, use a free one
+  std::uint16_t shards = 0;        // 0: one per two CPU cores
+  int poll_time_us = 60;           // for which a shard waits for the next event without sleeping
+  bool has_shard_affinity = true;  // sessions move to the shards of their queues
+  bool port_auto = false;          // if a port is taken, use a free one
   std::string config_file;
   bool checks_config = false;    // only checks the configuration
   std::string definitions_file;  // load_definitions: a file or a folder

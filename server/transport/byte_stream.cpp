@@ -59,6 +59,11 @@ void ByteStream::close() {
   socket_.close(ignored);
 }
 
+int ByteStream::release() {
+  Error ignored;
+  return socket_.release(ignored);
+}
+
 void ByteStream::detect_dead_peer() {
   const auto set = [this](int level, int option, int value) {
     ::setsockopt(socket_.native_handle(), level, option, &value, sizeof value);

@@ -81,6 +81,8 @@ class ByteStream {
   // output.
   void discard_input();
   void close();
+  // Cancels all waits and gives up the socket, which the caller must close; -1: it is closed. Requires: plain text.
+  int release();
   // Closes the connection within seconds if the peer's host has crashed.
   void detect_dead_peer();
 

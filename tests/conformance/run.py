@@ -18,6 +18,7 @@ def arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bin", default=str(HERE.parents[1] / "build/release/warren"), help="the broker to start")
     parser.add_argument("--shards", type=int, help="number of shards of the broker")
+    parser.add_argument("--no-affinity", action="store_true", help="connections stay on their first shard")
     parser.add_argument("--reference", type=int, metavar="PORT", help="a running RabbitMQ to test instead")
     parser.add_argument(
         "--reference-instance", action="append", default=[], metavar="NAME=PORT",
@@ -94,7 +95,7 @@ def run_chosen(run, options, chosen):
     if options.reference:
         brokers = broker.running(reference_ports(options))
     else:
-        brokers = broker.started(options.bin, options.shards)
+        brokers = broker.started(options.bin, options.shards, {"shard_affinity": "false"} if options.no_affinity else {})
     for case in chosen:
         if options.reference and case.target_only:
             run.record(case, "skipped", "")

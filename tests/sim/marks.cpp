@@ -12,6 +12,8 @@ constexpr std::array<std::string_view, kMarks> kNames = {
     "a client did not read until its socket was full",
     "a client was cut off for missed heartbeats",
     "a batch waited for the catalog",
+    "a session moved to the shard of its queue",
+    "a shard sent a session back",
     "an undelivered message was returned to a queue on another shard",
     "a consumer was paused on another shard",
     "a window update was sent to another shard",

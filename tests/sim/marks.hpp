@@ -16,6 +16,8 @@ enum class Mark : std::uint8_t {
   kernel_buffer_full,
   missed_heartbeats,
   batch_waited_for_catalog,
+  session_moved,
+  session_returned,
   delivery_returned,
   consumer_paused_remotely,
   window_updated,

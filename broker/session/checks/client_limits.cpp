@@ -42,7 +42,7 @@ std::optional<std::string> check_channels(const SessionState& session, const Ses
 
 void count_channels(SessionState& session, std::size_t channels, const SessionContext& context) {
   if (channels == session.counted_channels) return;
-  const std::size_t before = std::exchange(session.counted_channels, channels);
+  const std::size_t before = std::exchange(session.counted_channels, static_cast<std::uint32_t>(channels));
   if (context.connections != nullptr) context.connections->change_channels(session.user, before, channels);
 }
 

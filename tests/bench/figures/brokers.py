@@ -98,9 +98,12 @@ def kill_with_children(process):
 
 
 class Warren(Node):
-    def __init__(self, features=(), first=None, programs=BUILD, shards=1):
+    def __init__(self, features=(), first=None, programs=BUILD, shards=1, has_affinity=True):
         self.programs, self.shards = programs, shards
-        super().__init__(features, first)
+        super().__init__(features if has_affinity else (*features, "no_affinity"), first)
+
+    def no_affinity_settings(self):
+        return "shard_affinity = false\n"
 
     def sleeping_settings(self):
         return "shard_poll_time = 0\n"

@@ -80,6 +80,7 @@ def arguments():
     parser.add_argument("--previous", type=pathlib.Path, metavar="FOLDER", help="with warren and warrenctl of another build")
     parser.add_argument("--no-peer", action="store_true", help="without RabbitMQ")
     parser.add_argument("--shards", type=int, default=1, help="of Warren (1)")
+    parser.add_argument("--no-affinity", action="store_true", help="connections of this build stay on their first shard")
     parser.add_argument("--reps", type=int, default=5, help="repetitions (5)")
     parser.add_argument("--seconds", type=float, default=2, help="of each measurement (2)")
     parser.add_argument("--no-build", action="store_true", help="use the programs as they are")
@@ -91,9 +92,9 @@ def main():
     if not options.no_build:
         targets = "warren", "warrenctl", "warren-perf", "tests/bench/bench-limits"
         subprocess.run([ROOT / "tools/build", "release", *targets], check=True)
-    brokers = {"Warren": functools.partial(Warren, shards=options.shards)}
+    brokers = {"Warren": functools.partial(Warren, shards=options.shards, has_affinity=not options.no_affinity)}
     if options.previous:
-        brokers["previous"] = functools.partial(brokers["Warren"], programs=options.previous.resolve())
+        brokers["previous"] = functools.partial(Warren, shards=options.shards, programs=options.previous.resolve())
     if not options.no_peer:
         subprocess.run([ROOT / "tests/scenarios/operators/install.sh"], check=True)
         brokers["RabbitMQ"] = RabbitMQ

@@ -170,8 +170,9 @@ class Brokers:
         return [(name, error) for name, error in results if error]
 
 
-def started(binary, shards):
-    return Brokers(lambda name: Warren(binary, name, INSTANCES[name], shards))
+def started(binary, shards, settings):
+    """`settings` apply to all instances."""
+    return Brokers(lambda name: Warren(binary, name, INSTANCES[name] | settings, shards))
 
 
 def running(ports):

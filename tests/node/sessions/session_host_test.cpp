@@ -24,7 +24,8 @@ struct HostFixture : broker::session::testing::SessionFixture {
 
   void connect(bool refused) {
     ClientConnected input{kClient, {"client", true, "127.0.0.1"}};
-    sessions.connect(input, refused);
+    sessions.begin_step(refused);
+    sessions.on(input);
   }
   void open_connection() {
     using broker::session::testing::append_method_text;

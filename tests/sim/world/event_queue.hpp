@@ -16,6 +16,7 @@ enum class EventKind : std::uint8_t {
   reset,  // the server learns that a socket is closed
   ended,  // a client learns that the server closed its socket
   batch,  // a shard receives a batch
+  move,   // a shard receives a session with its socket
   tick,   // the timer of a shard expires
   wake,   // a client acts
   start,  // the node restarts
@@ -55,7 +56,7 @@ class EventQueue {
   // Requires: not empty.
   Micros next_at() const { return heap_.front().at; }
 
-  // Removes the events of shards that ended: batches, ticks, socket resets and storage.
+  // Removes the events of shards that ended: batches, moves, ticks, socket resets and storage.
   void remove_shard_events() {
     std::erase_if(heap_, [this](const Event& event) {
       const bool gone = concerns_shard(event.kind);
@@ -72,7 +73,8 @@ class EventQueue {
 
  private:
   static bool concerns_shard(EventKind kind) {
-    return kind == EventKind::batch || kind == EventKind::tick || kind == EventKind::reset || is_storage(kind);
+    return kind == EventKind::batch || kind == EventKind::move || kind == EventKind::tick || kind == EventKind::reset ||
+           is_storage(kind);
   }
   static bool later(const Event& a, const Event& b) { return a.at != b.at ? a.at > b.at : a.order > b.order; }
   static int is_traffic(EventKind kind) { return kind != EventKind::tick && kind != EventKind::wake ? 1 : 0; }

@@ -151,6 +151,29 @@ void World::set_reading(SocketNumber number, bool on) {
   plan_down(number);
 }
 
+// ---- between shards ----
+
+void World::begin_move(node::MoveSession move) {
+  SocketNumber number = kNoSocket;
+  Socket& socket = socket_of(move.session, number);
+  if (socket.writing) sim_.fail("one write at a time", "socket {} moved while a write was under way", number);
+  sim_.log("socket {} moves to shard {}", number, move.to);
+  sim_.marks.hit(move.input.is_returned ? Mark::session_returned : Mark::session_moved);
+  socket.server_reads = false;
+  socket.move = std::move(move);
+  events_.add(sim_.now + 1 + below(rng_, network_.batch_delay_max), EventKind::move, number);
+}
+
+void World::on_move(SocketNumber number) {
+  Socket& socket = sockets_[number];
+  node::MoveSession move = *std::exchange(socket.move, std::nullopt);
+  socket.shard = move.to;
+  socket.server_reads = true;
+  feed(move.to, std::move(move.input));
+  if (socket.server_done) feed(move.to, node::ClientDisconnected{socket.session});
+  plan_up(number);
+}
+
 // ---- close and reset ----
 
 void World::close(SocketNumber number) {
@@ -190,6 +213,7 @@ void World::lose_socket(SocketNumber number) {
   socket.up.clear();
   socket.written.clear();
   socket.writing.reset();
+  socket.move.reset();
   if (std::exchange(socket.server_done, true)) return;
   if (rng_.one_in(2)) socket.down.clear();
   if (socket.down.empty()) events_.add(sim_.now + 1 + below(rng_, network_.byte_delay_max), EventKind::ended, number);

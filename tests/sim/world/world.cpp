@@ -77,6 +77,7 @@ void World::start_node() {
     node::ShardSettings settings;
     settings.shard = shard.index;
     settings.shards = static_cast<ShardIndex>(shards_.size());
+    settings.has_shard_affinity = seed_ % 2 == 0;
     settings.seed = (seed_ + crashes_) * 31 + shard.index;
     settings.memory_high_watermark_bytes = kWatermarkBytes;
     // With every third seed, clients take turns after a few frames.
@@ -176,21 +177,22 @@ void World::apply_effects(std::uint32_t shard, node::ShardEffects& effects) {
   SocketNumber number = kNoSocket;
   for (node::SendToShard& message : effects.shard_batches) post(shard, message);
   for (node::WriteSocket& write : effects.writes) {
-    Socket& socket = socket_of(shard, write.session, number);
+    Socket& socket = socket_of(write.session, number);
     if (!socket.server_done) begin_write(socket, number, write);
   }
   for (const node::SetReading& reading : effects.readings) {
-    Socket& socket = socket_of(shard, reading.session, number);
+    Socket& socket = socket_of(reading.session, number);
     socket.server_reads = reading.on;
     if (!reading.on) sim_.marks.hit(Mark::reading_switched_off);
     sim_.log("socket {} is {}", number, reading.on ? "read again" : "not read");
     plan_up(number);
   }
   for (const node::CloseSocket& close_effect : effects.closes) {
-    Socket& socket = socket_of(shard, close_effect.session, number);
+    Socket& socket = socket_of(close_effect.session, number);
     socket.closing = true;
     if (!socket.writing) close(number);
   }
+  for (node::MoveSession& move : effects.moves) begin_move(std::move(move));
   for (const LogLine& line : effects.log) {
     sim_.log("shard {} logs: {}", shard, line.text);
     if (line.text.find("missed heartbeats") != std::string::npos) sim_.marks.hit(Mark::missed_heartbeats);
@@ -198,8 +200,8 @@ void World::apply_effects(std::uint32_t shard, node::ShardEffects& effects) {
   arm(shard, effects.wake_at_ms);
 }
 
-Socket& World::socket_of(std::uint32_t shard, SessionId session, SocketNumber& number) {
-  number = shards_[shard].sockets[(session.value & kSessionMask) - 1];
+Socket& World::socket_of(SessionId session, SocketNumber& number) {
+  number = shards_[session.value >> kShardShift].sockets[(session.value & kSessionMask) - 1];
   return sockets_[number];
 }
 
@@ -281,6 +283,7 @@ bool World::step() {
       break;
     case EventKind::ended: on_ended(event.subject); break;
     case EventKind::batch: on_batch(event.subject); break;
+    case EventKind::move: on_move(event.subject); break;
     case EventKind::tick: on_tick(event.subject); break;
     case EventKind::wake: endpoints_[event.subject]->on_wake(); break;
     case EventKind::start: start_node(); break;

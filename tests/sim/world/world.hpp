@@ -18,7 +18,7 @@
 
 namespace warren::sim {
 
-// The upper bits of a session's number are its shard.
+// The upper bits of a session's number are the shard that accepted it.
 inline constexpr int kShardShift = 48;
 
 using SocketNumber = std::uint32_t;
@@ -95,6 +95,8 @@ class World {
   void post(std::uint32_t from, node::SendToShard& post);
   void record_marks(const node::ShardBatch& batch);
   void begin_write(Socket& socket, SocketNumber number, node::WriteSocket& write);
+  void begin_move(node::MoveSession move);
+  void on_move(SocketNumber number);
   void close(SocketNumber number);
   void reset(SocketNumber number, bool notify_client);
   void arm(std::uint32_t shard, Instant at_ms);
@@ -108,7 +110,7 @@ class World {
   void plan_take(SocketNumber number);
   void plan_down(SocketNumber number);
   Micros byte_delay();
-  Socket& socket_of(std::uint32_t shard, SessionId session, SocketNumber& number);
+  Socket& socket_of(SessionId session, SocketNumber& number);
 
   SimContext& sim_;
   Rng rng_;

@@ -1,0 +1,18 @@
+// Chooses the shard of a session: that of the first queue that it uses (decision 48).
+#pragma once
+
+#include "amqp/wire/frame.hpp"
+#include "broker/session/channel/channels.hpp"
+#include "broker/session/session_state.hpp"
+
+namespace warren::broker::session {
+
+// Looks at a frame before it is processed. The first basic.publish, consume or get clears `may_move`, because queues
+// then know the session's address. Sets `wanted_shard` and returns true if the queues of that method are on one other
+// shard of this node, and nothing refers to the session yet. Requires: session.may_move.
+bool choose_shard(const amqp::Frame& frame, SessionState& session, Channels& channels, SessionContext& context);
+
+// Replaces all that the session has of its former shard. The caller counts the connection.
+void enter_shard(ShardIndex shard, SessionState& session, SessionContext& context);
+
+}  // namespace warren::broker::session
