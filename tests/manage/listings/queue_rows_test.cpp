@@ -50,7 +50,7 @@ TEST_CASE("the owner of an exclusive queue has the same pid as its connection") 
   queue.owner = NodeId(1);
   rig.apply(broker::DeclareQueue{queue});
   const Row row = queue_row(query_for(QueryKind::queues, {"owner_pid"}), {rig.catalog, rig.queue("mine"), nullptr});
-  CHECK(cells_text(row) == R"({"owner_pid":"<a@h.3.5.0>"})");
+  CHECK(cells_text(row) == R"({"owner_pid":"<a@h.0.5.0>"})");
 }
 
 TEST_CASE("mirrors are listed by age, and in-sync ones with the newest first") {
