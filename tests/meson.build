@@ -441,6 +441,7 @@ node_test_sources = files(
   'node/messages/message_inspector_test.cpp',
   'node/events/timeline_test.cpp',
   'node/membership/restored_member_test.cpp',
+  'broker/session/shard_choice_test.cpp',
 )
 
 # These folders list their own sources and tests.
