@@ -60,6 +60,9 @@ inline constexpr std::size_t kOutputBytesMax = 16 << 20;
 
 // Bytes of deliveries that a queue may have in flight to one consumer.
 inline constexpr std::int64_t kConsumerWindowBytes = 256 << 10;
+// A consumer whose deliveries wait for another node may borrow this much more, and a shard lends to this many of them.
+inline constexpr std::int64_t kWindowLoanBytes = 1 << 20;
+inline constexpr int kWindowLoansMax = 12;
 // Added to the body size when a delivery is counted against the window.
 inline constexpr std::int64_t kDeliveryOverheadBytes = 64;
 

@@ -25,7 +25,7 @@ Shard::Shard(ShardSettings settings)
       rng_(settings_.seed),
       shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.stalled_after_ms),
       wal_tracker_(settings_.storage),
-      queues_(catalog(), router_, timers_, settings_.storage, settings_.shard),
+      queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self),
       reconciler_(settings_, catalog(), queues_, wal_tracker_),
       store_scheduler_(wal_tracker_, queues_, settings_.shard),
       sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),

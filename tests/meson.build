@@ -272,6 +272,7 @@ broker_test_sources = files(
   'broker/queue/state/ready_messages_test.cpp',
   'broker/queue/state/requeued_test.cpp',
   'broker/queue/state/unacked_messages_test.cpp',
+  'broker/queue/state/window_reserve_test.cpp',
   'broker/queue/storage/body_elsewhere_test.cpp',
   'broker/queue/storage/chunk_index_test.cpp',
   'broker/queue/storage/contents_test.cpp',

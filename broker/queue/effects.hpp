@@ -14,6 +14,7 @@
 namespace warren::broker {
 
 class DroppedMessages;
+class WindowReserve;
 
 struct AddressedEvent {
   SessionRef to;
@@ -62,6 +63,8 @@ struct QueueEffects {
   // Counters of the queue and of all queues of the shard. Null: nothing is counted.
   MessageCounts* counts = nullptr;
   QueueHostCounts* host_counts = nullptr;
+  // The shard's, which must outlive the queue. Null: consumers have only their own window.
+  WindowReserve* window_reserve = nullptr;
 
   void count(MessageCounter counter, std::uint64_t number = 1) {
     if (counts != nullptr) counts->*counter += number;

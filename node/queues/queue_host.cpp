@@ -101,7 +101,8 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
           false,
           &dropped_,
           &statistics_.begin_call(hosted.traffic.get()),
-          &statistics_.host_counts()};
+          &statistics_.host_counts(),
+          &window_reserve_};
 }
 
 bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {

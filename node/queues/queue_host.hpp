@@ -15,6 +15,7 @@
 #include "broker/queue/dropped_messages.hpp"
 #include "broker/queue/queue.hpp"
 #include "broker/queue/settings.hpp"
+#include "broker/queue/state/window_reserve.hpp"
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
 #include "node/queues/dead_letter_publisher.hpp"
@@ -32,13 +33,14 @@ namespace warren::node {
 class QueueHost {
  public:
   QueueHost(const broker::Catalog& catalog, broker::Router& router, Timers& timers, const StorageSettings& storage,
-            ShardIndex shard = 0)
+            ShardIndex shard = 0, NodeId self = {})
       : catalog_(catalog),
         timers_(timers),
         storage_(storage),
         paging_(storage, shard),
         mirrors_(catalog, paging_),
         transfers_(catalog),
+        window_reserve_(self),
         dead_letter_publisher_(catalog, router),
         statistics_(catalog) {}
 
@@ -213,6 +215,7 @@ class QueueHost {
   QueuePaging paging_;
   MirrorHost mirrors_;
   OwnerTransfers transfers_;
+  broker::WindowReserve window_reserve_;  // outlives the queues
   FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;
   LocalQueue* last_found_ = nullptr;  // by find()
   mirror::ReplicationId last_replication_id_ = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
@@ -69,8 +70,7 @@ bool Consumers::remove_node(NodeId node) {
 }
 
 void Consumers::remove(QueueConsumer& consumer) {
-  const QueueConsumer left = consumer;
-  consumer = QueueConsumer{};
+  const QueueConsumer left = std::exchange(consumer, {});
   free_entries_.push_back(place_of(left.slot));
   --size_;
   leave_group(left);
@@ -97,10 +97,15 @@ QueueConsumer* Consumers::next() {
   return nullptr;
 }
 
-void Consumers::on_delivered(QueueConsumer& consumer, const Message& message) {
+void Consumers::on_delivered(QueueConsumer& consumer, const Message& message, WindowReserve* reserve,
+                             bool is_mirrored) {
   Ring<ConsumerSlot>& line = groups_[first_group_].line;
   WARREN_CHECK(line.front() == consumer.slot, "a delivery goes to the consumer whose turn it is");
   consumer.window_bytes -= delivery_window_bytes(message);
+  if (consumer.window_bytes <= 0 && reserve != nullptr && !consumer.loan) {
+    consumer.loan = reserve->borrow(consumer.session, is_mirrored);
+    if (consumer.loan) consumer.window_bytes += limits::kWindowLoanBytes;
+  }
   if (!consumer.no_ack) ++consumer.unacked;
   if (!consumer.can_receive()) {
     consumer.is_in_line = false;
@@ -123,6 +128,10 @@ void Consumers::add_window(ConsumerSlot slot, std::int64_t bytes) {
   QueueConsumer* consumer = find(slot);
   if (consumer == nullptr) return;
   consumer->window_bytes += bytes;
+  if (consumer->loan && consumer->window_bytes > limits::kWindowLoanBytes) {
+    consumer->window_bytes -= limits::kWindowLoanBytes;
+    consumer->loan.reset();
+  }
   make_eligible(*consumer);
 }
 

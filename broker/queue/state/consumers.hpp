@@ -10,6 +10,7 @@
 #include "base/ring.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/queue_protocol.hpp"
+#include "broker/queue/state/window_reserve.hpp"
 
 namespace warren::broker {
 
@@ -17,8 +18,9 @@ struct QueueConsumer {
   SessionRef session;
   ChannelRef channel;
   ConsumerId id;
-  ConsumerSlot slot;  // none: this entry is free
-  std::int64_t window_bytes = 0;
+  ConsumerSlot slot;              // none: this entry is free
+  std::int64_t window_bytes = 0;  // includes the loan
+  WindowReserve::Loan loan = {};
   std::int32_t priority = 0;
   std::uint32_t unacked = 0;
   std::uint32_t unacked_max = 0;
@@ -55,11 +57,14 @@ class Consumers {
 
   // Returns the consumer whose turn it is, or null. The pointer is valid until the next call.
   QueueConsumer* next();
-  // Counts a delivery and ends the turn. Requires: next() has just returned this consumer.
-  void on_delivered(QueueConsumer& consumer, const Message& message);
+  // Counts a delivery and ends the turn. A consumer that has used up its window borrows from `reserve`, if there is
+  // one. Requires: next() has just returned this consumer.
+  void on_delivered(QueueConsumer& consumer, const Message& message, WindowReserve* reserve = nullptr,
+                    bool is_mirrored = false);
 
   // A message of the consumer is no longer unacked. This and the next two functions ignore a slot without a consumer.
   void on_acked(ConsumerSlot slot);
+  // Repays the consumer's loan once its own window covers all deliveries in transit.
   void add_window(ConsumerSlot slot, std::int64_t bytes);
   // Returns the consumer, or null.
   const QueueConsumer* pause(ConsumerSlot slot, bool paused);

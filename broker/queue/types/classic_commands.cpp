@@ -205,7 +205,7 @@ void ClassicQueue::on(const AbortDelete&, const Now& now, QueueEffects& effects)
 void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded) {
   effects.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
   if (queued.redelivered != 0) effects.count(&MessageCounts::redeliver);
-  consumers_->on_delivered(consumer, *queued.message);
+  consumers_->on_delivered(consumer, *queued.message, effects.window_reserve, effects.replication != nullptr);
   delivery_order_.on_delivered(messages_.level_of(queued), queued.position);
   if (consumer.no_ack) {
     if (is_recorded)
