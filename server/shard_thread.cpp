@@ -147,7 +147,7 @@ void ShardThread::run_input(node::ShardInput input) {
   last_work = {stepped - begin, std::chrono::steady_clock::now() - stepped};
   run_pending_inputs();
   // A sync on another thread gains nothing by waiting, nor does one for few clients.
-  if (!disk_.short_sync() || connections_.size() <= kFewClients) disk_.sync_now();
+  if (!disk_.short_sync() || (connections_.size() <= kFewClients && !sync_scheduled_)) disk_.sync_now();
   // Writes of these inputs wait for the next sync. Otherwise a client with a chain of syncs would block other clients.
   run_pending_inputs();
   is_running_input_ = false;
@@ -192,7 +192,10 @@ void ShardThread::apply_effects(node::ShardEffects& effects) {
   for (ByteBuffer& write : effects.wal_writes) disk_.append(std::move(write), effects.wal_needs_sync);
   disk_.apply_effects(effects);
   for (node::SendToShard& send : effects.shard_batches) threads_[send.to]->post_batch(std::move(send.batch));
+  const bool sends_to_peers = !effects.peer_batches.empty() || !effects.control_messages.empty();
   peer_driver_->apply_effects(index_, effects);
+  // Output to other nodes is written by a posted handler. It must not wait for a sync, so that all nodes sync at once.
+  if (sends_to_peers) sync_soon();
   for (node::WriteSocket& write : effects.writes)
     if (ClientConnection* to = connection(write.session)) to->write(std::move(write.output));
   for (const node::SetReading& reading : effects.readings)
