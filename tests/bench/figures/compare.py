@@ -20,6 +20,8 @@ SMALL_IS_GOOD = {"ns", "µs", "ms", "KiB", "MB"}
 OVERRUN_MAX_S = 12
 LIMITS = {
     "log": "a log with one sync per 1,000 messages",
+    "logs": "three such logs on the one disk",
+    "accept": "a polling server that only accepts and returns four requests",
     "relay": "a relay between two sockets",
     "echo": "a server that only returns each request",
 }
