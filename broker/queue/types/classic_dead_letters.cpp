@@ -50,8 +50,7 @@ void ClassicQueue::send_dead_letters(QueueEffects& effects) {
   if (effects.dead_letters_full) return;
   while (const DeadMessage* dead = all->send()) {
     const QueuedMessage& queued = dead->queued;
-    // A former owner, or this node before a restart, may have sent it already.
-    const bool repeated = queued.redelivered != 0 && messages_.was_recovered(queued);
+    const bool repeated = messages_.may_be_repeated(queued);
     messages_.record_delivered(queued);
     effects.events.emplace_back(SessionRef{kDeadLetterSession, {}, 0},
                                 Delivery{queued.message,

@@ -108,7 +108,7 @@ void ClassicMessages::set_mirrored(bool on) {
 void ClassicMessages::load(QueueContents contents) {
   const bool reuses = mutant("reuse_positions_in_epoch") || mutant("reuse_positions_after_restart");
   next_position_ = std::max(contents.next_position, first_position(reuses ? Epoch(1) : ref_.epoch));
-  recovered_end_ = next_position_;
+  repeated_end_ = next_position_;
   storage_ = std::move(contents.storage);
   std::vector<std::vector<QueuedMessage>> hot(ready_.level_count());
   std::vector<std::vector<ColdRange>> runs(ready_.level_count());

@@ -41,12 +41,16 @@ class ClassicMessages final : public QueueMessages {
   // Whether the message survives a restart.
   bool needs_wal(const Message& message) const { return durable_ && message.traits().persistent; }
   bool is_mirrored() const { return mirrored_; }
-  // A former owner, or this node before a restart, had the message.
-  bool was_recovered(const QueuedMessage& queued) const { return queued.position < recovered_end_; }
+  // Whether a dead letter of this message may exist already: a former owner or this node before a restart has sent it,
+  // or the message itself has arrived twice. Also true for requeued messages that are older than such a message.
+  bool may_be_repeated(const QueuedMessage& queued) const {
+    return queued.redelivered != 0 && queued.position < repeated_end_;
+  }
 
   // Gives a new message its position.
   QueuedMessage accept(MessageRef message, bool redelivered, Instant deadline) {
     memory_bytes_ += message->footprint_bytes();
+    if (redelivered) repeated_end_ = next_position_ + 1;
     return {std::move(message), next_position_++, redelivered, deadline};
   }
   // Records a new message in the WAL and for the mirrors. Requires: one of them needs it.
@@ -183,7 +187,7 @@ class ClassicMessages final : public QueueMessages {
   std::unique_ptr<RejectedMessages> rejected_;  // null: no rejected message waits to be dead-lettered
   std::unique_ptr<DeadMessages> dead_;          // null: no dead letter is unconfirmed
   std::unique_ptr<QueueStorage> storage_;       // null: nothing was ever stored
-  Position recovered_end_ = 1;                  // earlier positions come from recovery or a former owner
+  Position repeated_end_ = 1;                   // after the last message that was recovered, or arrived as redelivered
   std::uint64_t memory_bytes_ = 0;              // footprints of all messages in memory
   bool durable_;
   bool mirrored_ = false;  // writes records for mirrors

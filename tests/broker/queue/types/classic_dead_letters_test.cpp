@@ -100,6 +100,16 @@ TEST_CASE("a queue sends unconfirmed dead letters again after recovery, marked a
   CHECK(sent(heir) == "b:expired");
 }
 
+TEST_CASE("a message that may have arrived twice passes its redelivered flag on to its dead letter") {
+  QueueFixture f(dead_lettering_settings());
+  f.publish(persistent_message("a", 5));
+  f.run(Enqueue{.message = persistent_message("a", 5), .publisher = {}, .channel = {}, .redelivered = true});
+  f.publish(persistent_message("b", 5));
+  f.advance(5);
+  f.end_batch();
+  CHECK(sent(f) == "a:expired a:expired* b:expired");
+}
+
 TEST_CASE("a queue sends no dead letters while its shard has too many, and sends them later") {
   QueueFixture f(dead_lettering_settings());
   f.effects.dead_letters_full = true;
