@@ -42,6 +42,7 @@ broker_sources = files(
   'exchange/types/topic.cpp',
   'message.cpp',
   'queue/arguments.cpp',
+  'queue/storage/paging_list.cpp',
   'queue/confirms.cpp',
   'queue/dead_letter.cpp',
   'queue/dropped_messages.cpp',

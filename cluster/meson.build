@@ -1,4 +1,5 @@
 cluster_sources = files(
+  'membership/commands.cpp',
   'failure_detector.cpp',
   'formation/formation.cpp',
   'formation/founder_vote.cpp',

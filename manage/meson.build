@@ -80,6 +80,7 @@ manage_sources = files(
   'service/errors.cpp',
   'service/shard_query.cpp',
   'listings/catalog_rows.cpp',
+  'listings/cluster_status.cpp',
   'listings/columns.cpp',
   'listings/count_cells.cpp',
   'listings/feature_rows.cpp',

@@ -1,4 +1,5 @@
 node_sources = files(
+  'controller/identity.cpp',
   'controller/raft_state.cpp',
   'controller/membership_service.cpp',
   'controller/membership_rpc.cpp',
@@ -56,7 +57,6 @@ node_sources = files(
   'forced_recovery/divergent_replay.cpp',
   'queues/queue_reconciler.cpp',
   'queues/queue_statistics.cpp',
-  'queues/paging_list.cpp',
   'queues/mirror_host.cpp',
   'queues/owner_transfers.cpp',
   'queues/queue_host.cpp',

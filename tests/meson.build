@@ -381,7 +381,7 @@ node_test_sources = files(
   'node/queues/order_barriers_test.cpp',
   'node/queues/owner_transfers_test.cpp',
   'node/queues/ownership_test.cpp',
-  'node/queues/paging_list_test.cpp',
+  'broker/queue/storage/paging_list_test.cpp',
   'node/queues/queue_host_replication_test.cpp',
   'node/queues/queue_host_storage_test.cpp',
   'node/queues/queue_host_test.cpp',

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "manage/protocol/features.hpp"
+#include "base/features.hpp"
 #include "manage/protocol/json.hpp"
 
 namespace warren::manage {

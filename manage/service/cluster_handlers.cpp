@@ -18,9 +18,10 @@ RequestStep join_cluster(const JsonMap& arguments, const AdminContext& context) 
   const bool ram = flag_of(arguments, "ram");
   if (ram && flag_of(arguments, "disc"))
     return AdminResult(AdminError{fmt::format("Bad argument: {}", kBadNodeKind), kDataError, "bad_argument", {}});
-  if (member == context.node) return AdminResult(admin_error(AdminErrorKind::with_itself, member));
-  return command_step(
-      JoinCluster{std::string(member), ram ? broker::NodeKind::ram : broker::NodeKind::disc, accepts_loss(arguments)});
+  if (member == context.node)
+    return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::with_itself, member)));
+  return command_step(cluster::JoinCluster{std::string(member), ram ? broker::NodeKind::ram : broker::NodeKind::disc,
+                                           accepts_loss(arguments)});
 }
 
 RequestStep change_kind(const JsonMap& arguments, const AdminContext&) {
@@ -28,26 +29,30 @@ RequestStep change_kind(const JsonMap& arguments, const AdminContext&) {
   const bool ram = kind == "ram";
   if (!ram && kind != "disc" && kind != "disk")
     return AdminResult(AdminError{fmt::format("Bad argument: {}", kBadNodeKind), kDataError, "bad_argument", {}});
-  return command_step(ChangeNodeType{ram ? broker::NodeKind::ram : broker::NodeKind::disc, accepts_loss(arguments)});
+  return command_step(
+      cluster::ChangeNodeType{ram ? broker::NodeKind::ram : broker::NodeKind::disc, accepts_loss(arguments)});
 }
 
 // A node with a stopped broker has an outdated catalog, so only the controller checks the member.
 RequestStep forget(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view member = text_of(arguments, "member");
   const bool offline = flag_of(arguments, "offline");
-  if (context.app_running && offline) return AdminResult(admin_error(AdminErrorKind::online_node_offline_flag));
-  if (!context.app_running && !offline) return AdminResult(admin_error(AdminErrorKind::offline_node_no_offline_flag));
+  if (context.app_running && offline)
+    return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::online_node_offline_flag)));
+  if (!context.app_running && !offline)
+    return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::offline_node_no_offline_flag)));
   if (context.app_running) {
     const broker::NodeDefinition* node = context.catalog.find_node(member);
-    if (node == nullptr) return AdminResult(admin_error(AdminErrorKind::not_a_cluster_node));
-    if (member == context.node) return AdminResult(admin_error(AdminErrorKind::still_running, member));
+    if (node == nullptr)
+      return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::not_a_cluster_node)));
+    if (member == context.node)
+      return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::still_running, member)));
   }
-  return command_step(ForgetNode{std::string(member), offline, accepts_loss(arguments)});
+  return command_step(cluster::ForgetNode{std::string(member), offline, accepts_loss(arguments)});
 }
 
 RequestStep force_boot(const JsonMap&, const AdminContext& context) {
-  if (context.app_running && context.condition.no_majority.empty())
-    return AdminResult(admin_error(AdminErrorKind::app_must_stop));
+  if (context.app_running && context.condition.no_majority.empty()) return AdminResult(app_must_stop());
   return command_step(ForceBoot{});
 }
 
@@ -63,8 +68,8 @@ constexpr Handler kClusterHandlers[] = {
     {"status", [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(GetProcessStatus{}); }},
     {"cluster_status",
      [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(GetClusterStatus{}); }},
-    {"start_app", [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(StartApp{}); }},
-    {"stop_app", [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(StopApp{}); }},
+    {"start_app", [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(cluster::StartApp{}); }},
+    {"stop_app", [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(cluster::StopApp{}); }},
     {"stop", [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(StopProcess{}); }},
     {"drain", [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(SetMaintenance{true}); }},
     {"revive", [](const JsonMap&, const AdminContext&) -> RequestStep { return command_step(SetMaintenance{false}); }},
@@ -73,11 +78,11 @@ constexpr Handler kClusterHandlers[] = {
     {"forget_cluster_node", forget},
     {"reset",
      [](const JsonMap& arguments, const AdminContext&) -> RequestStep {
-       return command_step(Reset{false, accepts_loss(arguments)});
+       return command_step(cluster::Reset{false, accepts_loss(arguments)});
      }},
     {"force_reset",
      [](const JsonMap& arguments, const AdminContext&) -> RequestStep {
-       return command_step(Reset{true, accepts_loss(arguments)});
+       return command_step(cluster::Reset{true, accepts_loss(arguments)});
      }},
     {"force_boot", force_boot},
     {"set_cluster_name", set_cluster_name},

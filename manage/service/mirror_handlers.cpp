@@ -160,7 +160,8 @@ RequestStep on_transferred(const Rows& rows, const JsonMap& arguments, const Adm
   if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
   const QueueDefinition& queue = *queue_in(arguments, context);
   const NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
-  if (node == nullptr) return AdminResult(admin_error(AdminErrorKind::not_a_cluster_node));
+  if (node == nullptr)
+    return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::not_a_cluster_node)));
   std::string done = fmt::format("{} is owned by node {} now", phrase(queue, context.catalog), node->name);
   const std::optional<bool> moved = transfer_outcome(rows, queue.ref.id);
   if (moved == true) return AdminResult(JsonValue(std::move(done)));
@@ -175,7 +176,8 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
   if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
   const QueueDefinition& queue = *queue_in(arguments, context);
   const NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
-  if (node == nullptr) return AdminResult(admin_error(AdminErrorKind::not_a_cluster_node));
+  if (node == nullptr)
+    return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::not_a_cluster_node)));
   if (queue.owner == node->id)
     return AdminResult(
         JsonValue(fmt::format("{} is owned by node {} already", phrase(queue, context.catalog), node->name)));

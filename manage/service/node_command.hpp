@@ -10,6 +10,7 @@
 
 #include "broker/catalog/commands.hpp"
 #include "broker/client_error.hpp"
+#include "cluster/membership/commands.hpp"
 #include "manage/definitions/import.hpp"
 #include "manage/protocol/request.hpp"
 #include "manage/protocol/status.hpp"
@@ -32,29 +33,6 @@ struct ImportFile {
   std::uint32_t salt = 0;
 };
 
-// Joins the cluster of `member`. Destroys the node's former data.
-struct JoinCluster {
-  std::string member;
-  broker::NodeKind kind = broker::NodeKind::disc;
-  // Accept the loss of durable queues with messages that exist only here; otherwise: queues_would_be_lost().
-  bool accept_loss = false;
-};
-struct Reset {
-  bool force = false;
-  bool accept_loss = false;
-};
-struct ForgetNode {
-  std::string member;
-  bool offline = false;
-  bool accept_loss = false;
-};
-struct ChangeNodeType {
-  broker::NodeKind kind = broker::NodeKind::disc;
-  bool accept_loss = false;
-};
-
-struct StartApp {};
-struct StopApp {};
 struct StopProcess {};
 struct ForceBoot {};
 // Maintenance mode of the node that gets this command.
@@ -109,9 +87,10 @@ using ProcessCommand = std::variant<RotateLogs, SetLogLevel, AcceptClients, Rele
 struct GetClusterStatus {};
 struct GetProcessStatus {};
 
-using NodeCommand = std::variant<ChangeCatalog, JoinCluster, Reset, ForgetNode, ChangeNodeType, StartApp, StopApp,
-                                 StopProcess, ForceBoot, SetMaintenance, SetSetting, GetClusterStatus, GetProcessStatus,
-                                 ImportDefinitions, ImportFile, ProcessCommand, WriteBackup>;
+using NodeCommand =
+    std::variant<ChangeCatalog, cluster::JoinCluster, cluster::Reset, cluster::ForgetNode, cluster::ChangeNodeType,
+                 cluster::StartApp, cluster::StopApp, StopProcess, ForceBoot, SetMaintenance, SetSetting,
+                 GetClusterStatus, GetProcessStatus, ImportDefinitions, ImportFile, ProcessCommand, WriteBackup>;
 
 // Whether the command changes nothing.
 inline bool is_read_only(const NodeCommand& command) {

@@ -40,8 +40,8 @@ AdminError still_starting(const AdminContext& context) {
 
 std::optional<AdminError> check_state(AppState required, const AdminContext& context) {
   if (required == AppState::running && !context.app_running)
-    return context.condition.waits_for.empty() ? admin_error(AdminErrorKind::app_must_run) : still_starting(context);
-  if (required == AppState::stopped && context.app_running) return admin_error(AdminErrorKind::app_must_stop);
+    return context.condition.waits_for.empty() ? app_must_run() : still_starting(context);
+  if (required == AppState::stopped && context.app_running) return app_must_stop();
   return std::nullopt;
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -53,5 +54,12 @@ struct ControllerSettings {
     return settings;
   }
 };
+
+// The host part of a node name; localhost if there is none.
+std::string host_of_node(std::string_view name);
+
+// Reading also accepts "disk".
+std::string_view node_kind_text(broker::NodeKind kind);
+bool parse_node_kind(std::string_view text, broker::NodeKind& kind);
 
 }  // namespace warren::node

@@ -5,8 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "node/settings/cluster_settings.hpp"
-
 namespace warren::node {
 namespace {
 

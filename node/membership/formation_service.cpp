@@ -11,12 +11,10 @@ using cluster::MemberState;
 
 namespace {
 
-std::string describe_queues(const manage::JsonList& queues) {
+std::string describe_queues(const std::vector<cluster::QueueName>& queues) {
   std::string text;
-  for (const manage::JsonValue& queue : queues)
-    if (const auto* map = queue.if_object())
-      text += fmt::format("{}'{}' in vhost '{}'", text.empty() ? "" : ", ", manage::text_of(*map, "name"),
-                          manage::text_of(*map, "vhost"));
+  for (const cluster::QueueName& queue : queues)
+    text += fmt::format("{}'{}' in vhost '{}'", text.empty() ? "" : ", ", queue.name, queue.vhost);
   return text;
 }
 

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "cluster/formation/messages.hpp"
-#include "manage/service/errors.hpp"
 
 namespace warren::node {
 
-using manage::admin_error;
-using manage::AdminErrorKind;
+using cluster::membership_error;
+using cluster::MembershipError;
+using enum cluster::MembershipErrorKind;
 
 namespace {
 
@@ -19,22 +19,11 @@ constexpr int kCallTimeout_ms = 10'000;
 
 std::string plain_name(const std::string& member) { return member.substr(0, member.rfind(':')); }
 
-manage::AdminError error_with(std::string message) {
-  manage::AdminError error;
-  error.message = std::move(message);
-  return error;
-}
-
-manage::AdminError busy_error(const std::string& node) {
-  return {fmt::format("node {} is joining or leaving a cluster: try again when that has finished", node),
-          manage::kTemporary,
-          "busy",
-          {}};
-}
+MembershipError error_with(std::string message) { return {failed, std::move(message)}; }
 
 // An error of the RPC itself, for example a wrong secret, is part of the text.
-manage::AdminError unreachable_error(const std::string& member, const RpcResult& result) {
-  manage::AdminError error = admin_error(AdminErrorKind::node_unreachable, plain_name(member));
+MembershipError unreachable_error(const std::string& member, const RpcResult& result) {
+  MembershipError error = membership_error(node_unreachable, plain_name(member));
   if (!result.ok && !result.text.empty()) error.message += ": " + result.text;
   return error;
 }
@@ -61,7 +50,7 @@ void MembershipOperations::step(const MembershipInput& input, const MembershipVi
 }
 
 void MembershipOperations::on(const OperatorRequest& input, const MembershipView& view, MembershipEffects& effects) {
-  if (change_) return effects.replies.push_back({input.request, busy_error(self_.name)});
+  if (change_) return effects.replies.push_back({input.request, membership_error(busy, self_.name)});
   std::visit([&](const auto& command) { run(input.request, command, view, effects); }, input.command);
 }
 
@@ -70,75 +59,72 @@ void MembershipOperations::on(const OperatorRequest& input, const MembershipView
 bool MembershipOperations::rejects_queue_loss(std::uint64_t request, bool accept_loss, const MembershipView& view,
                                               MembershipEffects& effects) const {
   if (accept_loss) return false;
-  manage::JsonList queues = view.durable_queues_of(self_.self);
+  std::vector<cluster::QueueName> queues = view.durable_queues_of(self_.self);
   if (queues.empty()) return false;
-  effects.queue_losses.push_back({request, std::move(queues)});
+  effects.replies.push_back({request, cluster::queues_would_be_lost(self_.name, std::move(queues))});
   return true;
 }
 
-void MembershipOperations::run(std::uint64_t request, const manage::JoinCluster& command, const MembershipView& view,
+void MembershipOperations::run(std::uint64_t request, const cluster::JoinCluster& command, const MembershipView& view,
                                MembershipEffects& effects) {
   const std::string name = plain_name(command.member);
-  if (name == self_.name)
-    return effects.replies.push_back({request, admin_error(AdminErrorKind::with_itself, self_.name)});
+  if (name == self_.name) return effects.replies.push_back({request, membership_error(with_itself, self_.name)});
   if (view.is_only_disc_node())
-    return effects.replies.push_back({request, admin_error(AdminErrorKind::clustering_only_disc_node)});
+    return effects.replies.push_back({request, membership_error(clustering_only_disc_node)});
   change_ = {.request = request, .cluster = command.member, .kind = command.kind, .accepts_loss = command.accept_loss};
   // The node gives up its data only for a node that answers. That one also knows whether this node is still a member.
   call(Step::checking, command.member, cluster::encode(status_request(self_)), effects);
 }
 
-void MembershipOperations::run(std::uint64_t request, const manage::Reset& command, const MembershipView& view,
+void MembershipOperations::run(std::uint64_t request, const cluster::Reset& command, const MembershipView& view,
                                MembershipEffects& effects) {
-  if (view.controller().serves())
-    return effects.replies.push_back({request, admin_error(AdminErrorKind::app_must_stop)});
+  if (view.controller().serves()) return effects.replies.push_back({request, membership_error(app_running)});
   if (rejects_queue_loss(request, command.force || command.accept_loss, view, effects)) return;
   if (!command.force && view.is_only_disc_node())
-    return effects.replies.push_back({request, admin_error(AdminErrorKind::resetting_only_disc_node)});
+    return effects.replies.push_back({request, membership_error(resetting_only_disc_node)});
   change_ = {.request = request};
   command.force ? join_or_found(effects) : leave(view, effects);
 }
 
-void MembershipOperations::run(std::uint64_t request, const manage::ChangeNodeType& command, const MembershipView& view,
-                               MembershipEffects& effects) {
-  const auto reply = [&](manage::NodeReply text) { effects.replies.push_back({request, std::move(text)}); };
-  if (view.controller().serves()) return reply(admin_error(AdminErrorKind::app_must_stop));
-  if (!view.is_clustered()) return reply(admin_error(AdminErrorKind::not_clustered));
+void MembershipOperations::run(std::uint64_t request, const cluster::ChangeNodeType& command,
+                               const MembershipView& view, MembershipEffects& effects) {
+  const auto reply = [&](cluster::MembershipReply text) { effects.replies.push_back({request, std::move(text)}); };
+  if (view.controller().serves()) return reply(membership_error(app_running));
+  if (!view.is_clustered()) return reply(membership_error(not_clustered));
   if (command.kind == self_.kind) return reply(Done{});
-  if (view.is_only_disc_node()) return reply(admin_error(AdminErrorKind::resetting_only_disc_node));
-  if (view.find_running_peer() == nullptr) return reply(admin_error(AdminErrorKind::no_online_cluster_nodes));
+  if (view.is_only_disc_node()) return reply(membership_error(resetting_only_disc_node));
+  if (view.find_running_peer() == nullptr) return reply(membership_error(no_online_cluster_nodes));
   if (rejects_queue_loss(request, command.accept_loss, view, effects)) return;
   // The node joins its cluster again, as a new member.
   change_ = {.request = request, .kind = command.kind, .is_returning = true};
   leave(view, effects);
 }
 
-void MembershipOperations::run(std::uint64_t request, const manage::ForgetNode& command, const MembershipView& view,
+void MembershipOperations::run(std::uint64_t request, const cluster::ForgetNode& command, const MembershipView& view,
                                MembershipEffects& effects) {
-  const auto reply = [&](manage::NodeReply text) { effects.replies.push_back({request, std::move(text)}); };
-  if (command.offline && view.is_app_running()) return reply(admin_error(AdminErrorKind::online_node_offline_flag));
-  if (!command.offline && !view.is_app_running())
-    return reply(admin_error(AdminErrorKind::offline_node_no_offline_flag));
+  const auto reply = [&](cluster::MembershipReply text) { effects.replies.push_back({request, std::move(text)}); };
+  if (command.offline && view.is_app_running()) return reply(membership_error(online_node_offline_flag));
+  if (!command.offline && !view.is_app_running()) return reply(membership_error(offline_node_no_offline_flag));
   const broker::NodeDefinition* node = view.catalog().find_node(command.member);
-  if (node == nullptr) return reply(admin_error(AdminErrorKind::not_a_cluster_node));
+  if (node == nullptr) return reply(membership_error(not_a_cluster_node));
   const bool is_last = self_.kind == broker::NodeKind::disc && !view.controller().is_majority_reachable();
-  if (command.offline && !is_last) return reply(admin_error(AdminErrorKind::removing_node_from_offline_node));
-  if (!command.offline && node->id == self_.self) return reply(admin_error(AdminErrorKind::still_running, node->name));
-  manage::JsonList queues = view.durable_queues_of(node->id);
+  if (command.offline && !is_last) return reply(membership_error(removing_node_from_offline_node));
+  if (!command.offline && node->id == self_.self) return reply(membership_error(still_running, node->name));
+  std::vector<cluster::QueueName> queues = view.durable_queues_of(node->id);
   if (!queues.empty() && !command.accept_loss)
-    return reply(manage::queues_would_be_lost(node->name, std::move(queues)));
+    return reply(cluster::queues_would_be_lost(node->name, std::move(queues)));
   // The removal needs a committed log entry, and this node cannot reach a majority: force a recovery first.
   effects.force_recovery = command.offline;
   effects.proposals.push_back({request, broker::RemoveNode{node->id, node->incarnation}});
 }
 
-void MembershipOperations::run(std::uint64_t request, const manage::StartApp&, const MembershipView&,
+void MembershipOperations::run(std::uint64_t request, const cluster::StartApp&, const MembershipView&,
                                MembershipEffects& effects) {
   pending_serving_.emplace_back(true, request);
   effects.set_serving = true;
 }
 
-void MembershipOperations::run(std::uint64_t request, const manage::StopApp&, const MembershipView&,
+void MembershipOperations::run(std::uint64_t request, const cluster::StopApp&, const MembershipView&,
                                MembershipEffects& effects) {
   pending_serving_.emplace_back(false, request);
   effects.set_serving = false;
@@ -171,7 +157,7 @@ void MembershipOperations::on_checked(const RpcResult& result, const MembershipV
   cluster::FormationMessage message;
   const auto* who =
       result.ok && cluster::decode(result.text, message) ? std::get_if<cluster::FormationResponse>(&message) : nullptr;
-  manage::AdminError error = unreachable_error(member, result);
+  MembershipError error = unreachable_error(member, result);
   if (who == nullptr) return fail(std::move(error), effects);
   if (who->is_forming) {
     error.message = fmt::format("node {} has no cluster yet", who->name);
@@ -213,8 +199,8 @@ void MembershipOperations::leave(const MembershipView& view, MembershipEffects& 
 
 // All other members are in other clusters, so none is left that could remove this node or miss it.
 void MembershipOperations::on_deserted(MembershipEffects& effects) {
-  if (change_->elsewhere.empty()) return fail(admin_error(AdminErrorKind::no_running_cluster_nodes), effects);
-  if (change_->is_returning) return fail(admin_error(AdminErrorKind::no_online_cluster_nodes), effects);
+  if (change_->elsewhere.empty()) return fail(membership_error(no_running_cluster_nodes), effects);
+  if (change_->is_returning) return fail(membership_error(no_online_cluster_nodes), effects);
   join_or_found(effects);
 }
 
@@ -222,8 +208,8 @@ void MembershipOperations::on_left(const RpcResult& result, const MembershipView
   const auto response = read_response<LeaveResponse>(result);
   // The cluster may have removed this node nevertheless.
   if (!response)
-    return fail(change_->is_peer_running ? admin_error(AdminErrorKind::node_unreachable, change_->peer.name)
-                                         : admin_error(AdminErrorKind::no_running_cluster_nodes),
+    return fail(change_->is_peer_running ? membership_error(node_unreachable, change_->peer.name)
+                                         : membership_error(no_running_cluster_nodes),
                 effects);
   may_have_left_ = response->error.empty();
   if (!response->error.empty()) return fail(error_with(response->error), effects);
@@ -263,12 +249,12 @@ void MembershipOperations::on(const IdentityStored& input, const MembershipView&
   effects.replies.push_back({change_->request, Done{}});
 }
 
-void MembershipOperations::fail(manage::AdminError error, MembershipEffects& effects) {
+void MembershipOperations::fail(MembershipError error, MembershipEffects& effects) {
   if (change_->was_serving) effects.set_serving = true;
   finish(std::move(error), effects);
 }
 
-void MembershipOperations::finish(manage::NodeReply reply, MembershipEffects& effects) {
+void MembershipOperations::finish(cluster::MembershipReply reply, MembershipEffects& effects) {
   effects.replies.push_back({change_->request, std::move(reply)});
   change_.reset();
 }

@@ -8,20 +8,17 @@
 #include <variant>
 #include <vector>
 
-#include "manage/service/node_command.hpp"
+#include "cluster/membership/commands.hpp"
 #include "node/membership/membership_io.hpp"
 #include "node/membership/membership_view.hpp"
 
 namespace warren::node {
 
-using MembershipCommand = std::variant<manage::JoinCluster, manage::Reset, manage::ChangeNodeType, manage::ForgetNode,
-                                       manage::StartApp, manage::StopApp>;
-
 // ---- inputs ----
 
 struct OperatorRequest {
   std::uint64_t request = 0;
-  MembershipCommand command;
+  cluster::MembershipCommand command;
 };
 // The broker serves clients now, or does not. Also follows each MembershipEffects::set_serving.
 struct ServingChanged {
@@ -41,17 +38,12 @@ using MembershipInput = std::variant<OperatorRequest, ServingChanged, RpcResult,
 
 struct OperatorReply {
   std::uint64_t request = 0;
-  manage::NodeReply reply;
+  cluster::MembershipReply reply;
 };
 // The reply to the request is the outcome of this command.
 struct OperatorProposal {
   std::uint64_t request = 0;
   broker::Command command;
-};
-// The reply to the request is manage::queues_would_be_lost(), with the number of messages in each queue.
-struct QueueLossReply {
-  std::uint64_t request = 0;
-  manage::JsonList queues;
 };
 
 // Effects, in the order in which the driver carries them out.
@@ -63,7 +55,6 @@ struct MembershipEffects {
   bool force_recovery = false;
   std::vector<OperatorProposal> proposals;
   std::vector<RpcCall> calls;  // answered with RpcResult
-  std::vector<QueueLossReply> queue_losses;
   std::vector<OperatorReply> replies;
 };
 
@@ -98,13 +89,13 @@ class MembershipOperations {
   void on(const IdentityStored& input, const MembershipView& view, MembershipEffects& effects);
   void on(const RemovedFromCluster& input, const MembershipView& view, MembershipEffects& effects);
 
-  void run(std::uint64_t request, const manage::JoinCluster& command, const MembershipView& view, MembershipEffects&);
-  void run(std::uint64_t request, const manage::Reset& command, const MembershipView& view, MembershipEffects&);
-  void run(std::uint64_t request, const manage::ChangeNodeType& command, const MembershipView& view,
+  void run(std::uint64_t request, const cluster::JoinCluster& command, const MembershipView& view, MembershipEffects&);
+  void run(std::uint64_t request, const cluster::Reset& command, const MembershipView& view, MembershipEffects&);
+  void run(std::uint64_t request, const cluster::ChangeNodeType& command, const MembershipView& view,
            MembershipEffects&);
-  void run(std::uint64_t request, const manage::ForgetNode& command, const MembershipView& view, MembershipEffects&);
-  void run(std::uint64_t request, const manage::StartApp&, const MembershipView&, MembershipEffects& effects);
-  void run(std::uint64_t request, const manage::StopApp&, const MembershipView&, MembershipEffects& effects);
+  void run(std::uint64_t request, const cluster::ForgetNode& command, const MembershipView& view, MembershipEffects&);
+  void run(std::uint64_t request, const cluster::StartApp&, const MembershipView&, MembershipEffects& effects);
+  void run(std::uint64_t request, const cluster::StopApp&, const MembershipView&, MembershipEffects& effects);
   // Whether the operation was rejected because it would destroy queues of this node.
   bool rejects_queue_loss(std::uint64_t request, bool accept_loss, const MembershipView& view,
                           MembershipEffects&) const;
@@ -117,8 +108,8 @@ class MembershipOperations {
   void on_joined(const RpcResult& result, MembershipEffects& effects);
   void call(Step step, std::string to, std::string request, MembershipEffects& effects);
   void store(NodeIdentity identity, MembershipEffects& effects);
-  void fail(manage::AdminError error, MembershipEffects& effects);
-  void finish(manage::NodeReply reply, MembershipEffects& effects);
+  void fail(cluster::MembershipError error, MembershipEffects& effects);
+  void finish(cluster::MembershipReply reply, MembershipEffects& effects);
 
   const NodeIdentity self_;
   const std::uint64_t generation_;

@@ -5,8 +5,7 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
-#include "manage/protocol/json.hpp"
-#include "manage/protocol/status.hpp"
+#include "cluster/membership/commands.hpp"
 #include "node/controller/controller.hpp"
 
 namespace warren::node {
@@ -17,6 +16,7 @@ class MembershipView {
   MembershipView(const NodeIdentity& self, const broker::Catalog& catalog, const Controller& controller)
       : self_(self), catalog_(catalog), controller_(controller) {}
 
+  const NodeIdentity& self() const { return self_; }
   const broker::Catalog& catalog() const { return catalog_; }
   const Controller& controller() const { return controller_; }
 
@@ -29,20 +29,14 @@ class MembershipView {
   // Returns a running and reachable member other than this node, or null.
   const broker::NodeDefinition* find_running_peer() const;
   std::vector<NodeId> unreachable_peers() const;
-  // Durable queues of the node, as maps of "vhost" and "name".
-  manage::JsonList durable_queues_of(NodeId node) const;
+  std::vector<cluster::QueueName> durable_queues_of(NodeId node) const;
 
   // Returns the missing nodes as part of a sentence; empty: a majority of the cluster is reachable.
   std::string no_majority() const;
   // Returns why the broker does not run yet, as part of a sentence; empty: it runs, or an operator has stopped it.
   std::string waits_for() const;
-  // `lost_majority`: the catalog cannot say which nodes are down.
-  manage::ClusterStatus status(bool lost_majority) const;
 
  private:
-  manage::MemberStatus status_of(const broker::NodeDefinition& node) const;
-  std::vector<std::string> unseen_by(const broker::NodeDefinition& node) const;
-
   const NodeIdentity& self_;
   const broker::Catalog& catalog_;
   const Controller& controller_;

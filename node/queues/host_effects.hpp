@@ -9,6 +9,8 @@
 #include "broker/queue/effects.hpp"
 #include "broker/session/session_messages.hpp"
 #include "mirror/messages.hpp"
+#include "node/queues/mirror_host.hpp"
+#include "node/queues/owner_transfers.hpp"
 
 namespace warren::node {
 
@@ -28,6 +30,16 @@ struct HostEffects {
   std::uint64_t next_write = 1;          // the WAL write that will have the records
   std::uint64_t durable_write = 0;       // WAL writes up to it are durable
   std::span<const NodeId> stalled = {};  // nodes that do not process what they are sent
+
+  MirrorHostEffects of_mirrors() const {
+    return {.wal = wal,
+            .erased_chunks = erased_chunks,
+            .outbound_replication = outbound_replication,
+            .loads = loads,
+            .next_write = next_write,
+            .durable_write = durable_write};
+  }
+  TransferEffects of_transfers() const { return {queue_commands, requeued_commands, proposals}; }
 };
 
 }  // namespace warren::node

@@ -14,7 +14,7 @@ void MirrorHost::add(const broker::QueueDefinition& definition, const broker::Qu
   mirrors_.insert(definition.ref.id, std::move(added));
 }
 
-void MirrorHost::drop(QueueId id, HostEffects effects) {
+void MirrorHost::drop(QueueId id, MirrorHostEffects effects) {
   LocalMirror* hosted = find_local(id);
   if (hosted == nullptr) return;
   hosted->mirror.drop(effects.wal, effects.erased_chunks);
@@ -38,7 +38,7 @@ void MirrorHost::request_ack(LocalMirror& hosted) {
 }
 
 void MirrorHost::on_replication(NodeId from, const mirror::ReplicationMessage& message, const Now& now,
-                                HostEffects effects) {
+                                MirrorHostEffects effects) {
   LocalMirror* hosted = find_local(message.queue.id);
   if (hosted == nullptr || hosted->mirror.ref().epoch != message.queue.epoch) return;
   std::vector<mirror::ReplicationMessage> replies;
@@ -54,7 +54,7 @@ void MirrorHost::on_replication(NodeId from, const mirror::ReplicationMessage& m
 }
 
 void MirrorHost::discard_positions(QueueId id, const broker::PositionSet& positions, const Now& now,
-                                   HostEffects effects) {
+                                   MirrorHostEffects effects) {
   LocalMirror* hosted = find_local(id);
   if (hosted == nullptr) return;
   std::vector<mirror::ReplicationMessage> replies;
@@ -63,7 +63,7 @@ void MirrorHost::discard_positions(QueueId id, const broker::PositionSet& positi
   paging_.update(hosted->paged);
 }
 
-void MirrorHost::send_acks(HostEffects effects) {
+void MirrorHost::send_acks(MirrorHostEffects effects) {
   for (const QueueId id : std::exchange(ack_due_, {})) {
     LocalMirror* hosted = find_local(id);
     const broker::QueueDefinition* definition = catalog_.queue(id);
@@ -87,8 +87,8 @@ void MirrorHost::on_wal_durable() {
 
 // ---- digests for warrenctl verify_queue ----
 
-void MirrorHost::on_verify_request(LocalMirror& hosted, const mirror::ReplicationBody& content, HostEffects effects,
-                                   std::vector<mirror::ReplicationMessage>& replies) {
+void MirrorHost::on_verify_request(LocalMirror& hosted, const mirror::ReplicationBody& content,
+                                   MirrorHostEffects effects, std::vector<mirror::ReplicationMessage>& replies) {
   if (const auto* positions = std::get_if<mirror::PositionsRequest>(&content))
     return mirror::report_positions(*positions, hosted.mirror, replies);
   const auto* digests = std::get_if<mirror::DigestRequest>(&content);
@@ -97,16 +97,17 @@ void MirrorHost::on_verify_request(LocalMirror& hosted, const mirror::Replicatio
   continue_digest(hosted, effects, replies);
 }
 
-void MirrorHost::continue_digest(LocalMirror& hosted, HostEffects effects,
+void MirrorHost::continue_digest(LocalMirror& hosted, MirrorHostEffects effects,
                                  std::vector<mirror::ReplicationMessage>& replies) {
   if (mirror::continue_digest(*hosted.digest_scan, hosted.mirror, effects.loads, replies)) hosted.digest_scan.reset();
 }
 
-void MirrorHost::on_chunk_loaded(const ChunkReply& read, HostEffects effects) {
-  LocalMirror* hosted = find_local(read.load.queue.id);
-  const broker::QueueDefinition* definition = catalog_.queue(read.load.queue.id);
+void MirrorHost::on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
+                                 MirrorHostEffects effects) {
+  LocalMirror* hosted = find_local(load.queue.id);
+  const broker::QueueDefinition* definition = catalog_.queue(load.queue.id);
   if (hosted == nullptr || definition == nullptr || !hosted->digest_scan) return;
-  if (!hosted->digest_scan->on_chunk_loaded(read.load, read.messages, hosted->mirror.chunks())) return;
+  if (!hosted->digest_scan->on_chunk_loaded(load, messages, hosted->mirror.chunks())) return;
   std::vector<mirror::ReplicationMessage> replies;
   continue_digest(*hosted, effects, replies);
   for (mirror::ReplicationMessage& reply : replies)

@@ -24,7 +24,8 @@ void OwnerTransfers::start(QueueId queue, NodeId to, Instant begin, const Now& n
   running_.insert(queue, Transfer{to, begin, begin + kTransferTimeout_ms, begin == now.instant_ms});
 }
 
-void OwnerTransfers::step(QueueRef queue, const mirror::Replicator* replicator, const Now& now, HostEffects effects) {
+void OwnerTransfers::step(QueueRef queue, const mirror::Replicator* replicator, const Now& now,
+                          TransferEffects effects) {
   Transfer* transfer = running_.find(queue.id);
   if (transfer == nullptr || now.instant_ms < transfer->begin_ms) return;
   transfer->begun = true;
@@ -36,7 +37,7 @@ void OwnerTransfers::step(QueueRef queue, const mirror::Replicator* replicator, 
   effects.proposals.push_back({{}, {}, broker::TransferOwner{queue.id, queue.epoch, transfer->to}});
 }
 
-void OwnerTransfers::end(QueueId queue, HostEffects effects) {
+void OwnerTransfers::end(QueueId queue, TransferEffects effects) {
   if (!running_.contains(queue)) return;
   std::vector<broker::AddressedCommand> held = running_.take(queue).held_commands;
   if (mutant("reorder_commands_after_transfer"))

@@ -10,10 +10,17 @@
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/queue/queue_protocol.hpp"
+#include "broker/session/session_messages.hpp"
 #include "mirror/replicator.hpp"
-#include "node/queues/host_effects.hpp"
 
 namespace warren::node {
+
+// Requires: the referenced objects outlive the call.
+struct TransferEffects {
+  std::vector<broker::AddressedCommand>& queue_commands;
+  std::vector<broker::AddressedCommand>& requeued_commands;  // were held back; older than queue_commands
+  std::vector<broker::CatalogProposal>& proposals;
+};
 
 // Every transfer ends: a queue that has not moved after a while stays.
 class OwnerTransfers {
@@ -27,9 +34,9 @@ class OwnerTransfers {
   void start(QueueId queue, NodeId to, Instant begin, const Now& now);
   // Proposes the transfer as soon as the mirror has everything, and ends it if it takes too long or has become
   // impossible. `replicator`: null if the queue has no mirrors.
-  void step(QueueRef queue, const mirror::Replicator* replicator, const Now& now, HostEffects effects);
+  void step(QueueRef queue, const mirror::Replicator* replicator, const Now& now, TransferEffects effects);
   // Delivers waiting commands again, here or to the new owner, and before all newer ones.
-  void end(QueueId queue, HostEffects effects);
+  void end(QueueId queue, TransferEffects effects);
   // Keeps the commands if the queue is being transferred. Returns whether it is.
   bool hold(QueueId queue, std::span<broker::AddressedCommand> commands);
 

@@ -37,7 +37,7 @@ void QueueHost::create(const broker::QueueDefinition& definition, std::optional<
   auto hosted = std::make_unique<LocalQueue>(definition, settings_of(definition, policy), now);
   hosted->policy = std::move(policy);
   if (contents) hosted->queue->messages().load(*std::move(contents));
-  paging_.update(hosted->paged);
+  paging_.lists().update(hosted->paged);
   statistics_.begin_call(nullptr);
   statistics_.end_call(hosted->traffic, *hosted->queue);
   schedule(*hosted);
@@ -63,11 +63,11 @@ void QueueHost::apply_policies(const Now& now, HostEffects effects) {
 }
 
 void QueueHost::on_deleted(QueueId id, HostEffects effects) {
-  mirrors_.drop(id, effects);
+  mirrors_.drop(id, effects.of_mirrors());
   LocalQueue* hosted = find(id);
   if (hosted == nullptr) return;
   ++statistics_.host_counts().deleted;
-  transfers_.end(id, effects);
+  transfers_.end(id, effects.of_transfers());
   broker::QueueEffects out = queue_effects(*hosted, effects);
   hosted->queue->on_deleted(out);
   if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
@@ -75,7 +75,7 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
 }
 
 void QueueHost::erase(LocalQueue& hosted) {
-  paging_.remove(hosted.paged);
+  paging_.lists().remove(hosted.paged);
   statistics_.remove(hosted.traffic.get());
   last_found_ = nullptr;
   queues_.erase(hosted.ref.id);
@@ -145,14 +145,14 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     statistics_.end_call(hosted->traffic, *hosted->queue);
     if (out.has_blocked_dead_letters) blocked_dead_letters_.push_back(id);
     finish_replication(*hosted, now, effects);
-    if (!transfers_.empty()) transfers_.step(hosted->ref, hosted->replicator.get(), now, effects);
+    if (!transfers_.empty()) transfers_.step(hosted->ref, hosted->replicator.get(), now, effects.of_transfers());
     schedule(*hosted);
-    paging_.update(hosted->paged);
+    paging_.lists().update(hosted->paged);
     const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
     if (chunks != nullptr && !chunks->empty()) may_need_chunks_.push_back(id);
   }
   dirty_.clear();
-  mirrors_.send_acks(effects);
+  mirrors_.send_acks(effects.of_mirrors());
   for (const broker::DeadLetter& letter : std::exchange(at_most_once_dead_letters_, {}))
     if (const LocalQueue* hosted = find(letter.queue); hosted != nullptr && hosted->dead_letter_target)
       dead_letter_publisher_.publish_at_most_once(letter, *hosted->dead_letter_target, now, rng,

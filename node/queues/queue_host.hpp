@@ -38,7 +38,7 @@ class QueueHost {
         timers_(timers),
         storage_(storage),
         paging_(storage, shard),
-        mirrors_(catalog, paging_),
+        mirrors_(catalog, paging_.lists()),
         transfers_(catalog),
         window_reserve_(self),
         dead_letter_publisher_(catalog, router),
@@ -92,7 +92,7 @@ class QueueHost {
   const OwnerTransfers& transfers() const { return transfers_; }
   // Removes these messages from the mirror here, if there is one.
   void discard_positions(QueueId id, const broker::PositionSet& positions, const Now& now, HostEffects effects) {
-    mirrors_.discard_positions(id, positions, now, effects);
+    mirrors_.discard_positions(id, positions, now, effects.of_mirrors());
   }
   // Interrupts replication to the mirrors on that node. end_batch must follow: it starts replication again, unless the
   // node is stalled.
@@ -166,7 +166,7 @@ class QueueHost {
 
     QueueRef ref;
     std::unique_ptr<broker::Queue> queue;
-    PagedMessages paged;
+    broker::PagedMessages paged;
     broker::PolicyList::EffectivePolicyPtr policy;                 // null: none
     std::unique_ptr<broker::DeadLetterTarget> dead_letter_target;  // null: dead messages are dropped
     std::unique_ptr<mirror::Replicator> replicator;                // null: it has no mirrors
@@ -200,7 +200,7 @@ class QueueHost {
   // `contents`: those that this node already has.
   void create(const broker::QueueDefinition& definition, std::optional<broker::QueueContents> contents, const Now& now);
   // The messages of the queue or mirror here; null: neither is.
-  PagedMessages* find_paged(QueueId id);
+  broker::PagedMessages* find_paged(QueueId id);
   // Moves the contents out and erases the queue. Commands that wait for it then wait for the epoch of the definition.
   broker::QueueContents take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
                                       HostEffects effects);

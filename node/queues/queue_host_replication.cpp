@@ -42,7 +42,7 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
       mirror->set_epoch(definition.ref);
     }
-    if (!is_mirror && !is_marked_down(self)) mirrors_.drop(id, effects);
+    if (!is_mirror && !is_marked_down(self)) mirrors_.drop(id, effects.of_mirrors());
     return;
   }
   const bool has_moved = mirror != nullptr;
@@ -61,7 +61,7 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
 
 broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
                                                HostEffects effects) {
-  transfers_.end(hosted.ref.id, effects);
+  transfers_.end(hosted.ref.id, effects.of_transfers());
   if (hosted.replicator != nullptr && mutant("confirm_on_takeover"))
     hosted.replicator->release_all(effects.session_events);
   if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
@@ -116,7 +116,7 @@ void QueueHost::restart_replication(NodeId node) {
 
 void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
   LocalQueue* hosted = find(message.queue.id);
-  if (hosted == nullptr) return mirrors_.on_replication(from, message, now, effects);
+  if (hosted == nullptr) return mirrors_.on_replication(from, message, now, effects.of_mirrors());
   // Drops messages of an epoch that is over or has not started here.
   if (hosted->replicator == nullptr || hosted->ref.epoch != message.queue.epoch) return;
   mirror::Replicator& replicator = *hosted->replicator;

@@ -9,9 +9,9 @@ namespace warren::node {
 void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   const QueueId id = recovered.meta.queue;
   for (const broker::ChunkMeta& meta : recovered.chunks) paging_.bodies().restore(meta);
-  PagedMessages& paged = *find_paged(id);
+  broker::PagedMessages& paged = *find_paged(id);
   paged.messages.load(broker::load_contents(std::move(recovered), paged.messages.levels(), now));
-  paging_.update(paged);
+  paging_.lists().update(paged);
   if (LocalQueue* hosted = find(id)) {
     schedule(*hosted);
     mark_dirty(*hosted);
@@ -27,14 +27,15 @@ void QueueHost::drop_recovered(const broker::RecoveredQueue& recovered, HostEffe
   }
 }
 
-PagedMessages* QueueHost::find_paged(QueueId id) {
+broker::PagedMessages* QueueHost::find_paged(QueueId id) {
   LocalQueue* hosted = find(id);
   return hosted == nullptr ? mirrors_.find_paged(id) : &hosted->paged;
 }
 
 bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now,
                             StoreJob& job) {
-  if (PagedMessages* paged = find_paged(id)) return paging_.flush_range(paged->messages, span, bytes_max, now, job);
+  if (broker::PagedMessages* paged = find_paged(id))
+    return paging_.flush_range(paged->messages, span, bytes_max, now, job);
   job.erased_queues.push_back(id);
   return true;
 }
@@ -45,10 +46,10 @@ void QueueHost::on_job_committed(const StoreJob& job) {
   recheck_chunks_.clear();
   for (const broker::ChunkWrite& write : job.writes) {
     const QueueId id = write.key.queue;
-    PagedMessages* paged = find_paged(id);
+    broker::PagedMessages* paged = find_paged(id);
     if (paged == nullptr) continue;
     paged->messages.on_chunk_written(write.key.level, write.key.first);
-    paging_.update(*paged);
+    paging_.lists().update(*paged);
     if (LocalQueue* hosted = find(id); hosted != nullptr && hosted->queue->stats().consumers != 0)
       may_need_chunks_.push_back(id);
   }
@@ -68,7 +69,7 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {
   LocalQueue* hosted = find(read.load.queue.id);
   if (hosted == nullptr) {
-    if (read.load.for_digest) mirrors_.on_chunk_loaded(read, effects);
+    if (read.load.for_digest) mirrors_.on_chunk_loaded(read.load, read.messages, effects.of_mirrors());
     return 0;
   }
   std::uint32_t lost = 0;

@@ -8,24 +8,11 @@ constexpr std::size_t kPagingBytesMin = 4 << 10;
 
 }  // namespace
 
-void QueuePaging::update(PagedMessages& paged) {
-  const broker::MemoryUse memory = paged.messages.memory();
-  ready_.set(paged.ready, memory.ready_bytes);
-  if (memory.unacked_bytes != 0 && paged.unacked == nullptr)
-    paged.unacked = std::make_unique<PagingList::Entry>(PagingList::Entry{.owner = &paged});
-  if (paged.unacked != nullptr) unacked_.set(*paged.unacked, memory.unacked_bytes);
-}
-
-void QueuePaging::remove(PagedMessages& paged) {
-  ready_.set(paged.ready, 0);
-  if (paged.unacked != nullptr) unacked_.set(*paged.unacked, 0);
-}
-
-void QueuePaging::page_out_largest(PagingList& list, PageOut page_out, std::size_t bytes, const Now& now,
+void QueuePaging::page_out_largest(broker::PagingList& list, PageOut page_out, std::size_t bytes, const Now& now,
                                    StoreJob& job) {
   const std::size_t worth = std::min(kPagingBytesMin, settings_.chunk_bytes / 2);
   for (std::size_t taken = 0; taken < bytes;) {
-    PagingList::Entry* entry = list.largest();
+    broker::PagingList::Entry* entry = list.largest();
     if (entry == nullptr || entry->bytes <= worth) return;
     broker::QueueMessages& messages = entry->owner->messages;
     const std::size_t first_write = job.writes.size();
@@ -36,7 +23,7 @@ void QueuePaging::page_out_largest(PagingList& list, PageOut page_out, std::size
     if (const broker::ChunkIndex* chunks = messages.chunks(); chunks != nullptr && chunks->has_erased())
       messages.take_changed_chunks(job.chunk_metas, job.erased_chunks);
     add_chunk_metas(messages, first_write, first_meta, job);
-    update(*entry->owner);
+    lists_.update(*entry->owner);
     if (more == 0) list.skip(*entry);
     taken += more;
   }

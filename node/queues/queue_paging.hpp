@@ -7,8 +7,8 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "broker/queue/storage/paging_list.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
-#include "node/queues/paging_list.hpp"
 #include "node/storage/shared_bodies.hpp"
 #include "node/storage/storage_settings.hpp"
 #include "node/storage/store_jobs.hpp"
@@ -16,34 +16,19 @@
 
 namespace warren::node {
 
-// The messages of a queue or mirror, and their entries in the lists of QueuePaging.
-struct PagedMessages {
-  explicit PagedMessages(broker::QueueMessages& all) : messages(all), ready{.owner = this} {}
-  PagedMessages(const PagedMessages&) = delete;
-  PagedMessages& operator=(const PagedMessages&) = delete;
-
-  broker::QueueMessages& messages;
-  PagingList::Entry ready;
-  std::unique_ptr<PagingList::Entry> unacked = {};  // null before the first unacked message
-};
-
 class QueuePaging {
  public:
   // Requires: the settings outlive this.
   QueuePaging(const StorageSettings& settings, ShardIndex shard) : settings_(settings), bodies_(shard) {}
 
-  // Must be called whenever the messages may have changed.
-  void update(PagedMessages& paged);
-  // Must be called before the messages are destroyed.
-  void remove(PagedMessages& paged);
-
-  // Footprints of all ready messages in memory.
-  std::size_t ready_bytes() const { return ready_.total_bytes(); }
+  // Queues and mirrors keep their entries up to date.
+  broker::PagingLists& lists() { return lists_; }
+  std::size_t ready_bytes() const { return lists_.ready.total_bytes(); }
   // Footprints of all messages in memory.
-  std::size_t memory_bytes() const { return ready_.total_bytes() + unacked_.total_bytes(); }
+  std::size_t memory_bytes() const { return ready_bytes() + lists_.unacked.total_bytes(); }
   // By how much unacked messages exceed their memory limit.
   std::size_t unacked_excess_bytes() const {
-    return unacked_.total_bytes() - std::min(unacked_.total_bytes(), settings_.unacked_bytes);
+    return lists_.unacked.total_bytes() - std::min(lists_.unacked.total_bytes(), settings_.unacked_bytes);
   }
   // Whether messages arrive faster than paging moves them out of memory.
   bool is_overfull() const {
@@ -52,11 +37,11 @@ class QueuePaging {
 
   // Pages out the last ready messages of the largest queues, about this many bytes.
   void page_out(std::size_t bytes, const Now& now, StoreJob& job) {
-    page_out_largest(ready_, &broker::QueueMessages::page_out, bytes, now, job);
+    page_out_largest(lists_.ready, &broker::QueueMessages::page_out, bytes, now, job);
   }
   // Does the same with unacked messages. Those that the store has already leave memory at once.
   void page_out_unacked(std::size_t bytes, const Now& now, StoreJob& job) {
-    page_out_largest(unacked_, &broker::QueueMessages::page_out_unacked, bytes, now, job);
+    page_out_largest(lists_.unacked, &broker::QueueMessages::page_out_unacked, bytes, now, job);
   }
   // Adds to the job what the store lacks of the records in a segment, with about `bytes_max` of messages. False: there
   // are more messages.
@@ -69,15 +54,14 @@ class QueuePaging {
   using PageOut = decltype(&broker::QueueMessages::page_out);
 
   // Calls page_out for the largest entries of a list until they have freed about this many bytes.
-  void page_out_largest(PagingList& list, PageOut page_out, std::size_t bytes, const Now& now, StoreJob& job);
+  void page_out_largest(broker::PagingList& list, PageOut page_out, std::size_t bytes, const Now& now, StoreJob& job);
   // Completes the job for the chunks from `first_write` on and the metadata from `first_meta` on.
   void add_chunk_metas(const broker::QueueMessages& messages, std::size_t first_write, std::size_t first_meta,
                        StoreJob& job);
 
   const StorageSettings& settings_;
   SharedBodies bodies_;
-  PagingList ready_;
-  PagingList unacked_;
+  broker::PagingLists lists_;
 };
 
 }  // namespace warren::node

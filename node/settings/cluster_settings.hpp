@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/catalog/definitions.hpp"
+#include "node/controller/identity.hpp"
 #include "node/partition/handling.hpp"
 
 namespace warren::node {
@@ -50,12 +51,5 @@ SeedAddress parse_seed(std::string_view text);
 
 // The default cluster port for an AMQP port.
 std::uint16_t default_cluster_port(std::uint16_t amqp_port);
-
-// The host part of a node name; localhost if there is none.
-std::string host_of_node(std::string_view name);
-
-// Reading also accepts "disk".
-std::string_view node_kind_text(broker::NodeKind kind);
-bool parse_node_kind(std::string_view text, broker::NodeKind& kind);
 
 }  // namespace warren::node

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "base/features.hpp"
 #include "broker/session/connection_counts.hpp"
-#include "manage/protocol/features.hpp"
 #include "node/status/client_totals.hpp"
 
 namespace warren::node {
@@ -35,7 +35,7 @@ struct NodeStatus {
   std::vector<ListenerInfo> listeners = {};
   broker::session::ClientTotals connections = {};  // of vhosts and users with a limit
   bool serves = false;                             // accepts clients (start_app)
-  manage::FeatureLevel feature_level = 0;
+  FeatureLevel feature_level = 0;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

@@ -174,7 +174,7 @@ void AdminGateway::start_timer() {
     if (error) return;
     const auto now = std::chrono::steady_clock::now();
     while (!pending_.empty() && pending_.begin()->second.deadline <= now)
-      run_step(pending_.begin()->first, manage::AdminResult(admin_error(manage::AdminErrorKind::timed_out)));
+      run_step(pending_.begin()->first, manage::AdminResult(manage::timed_out()));
     start_timer();
   });
 }

@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "manage/doctor/rules.hpp"
+#include "manage/listings/cluster_status.hpp"
 #include "manage/listings/node_cells.hpp"
 #include "manage/service/errors.hpp"
 #include "node/membership/restored_member.hpp"
@@ -26,7 +27,6 @@
 namespace warren::server {
 
 using manage::admin_error;
-using manage::AdminErrorKind;
 
 namespace {
 
@@ -165,14 +165,13 @@ void NodeAdmin::on(manage::StopProcess&, ReplyHandler& answer) {
 }
 
 void NodeAdmin::on(manage::ForceBoot&, ReplyHandler& answer) {
-  if (app_running() && view().controller().is_majority_reachable())
-    return answer(admin_error(AdminErrorKind::app_must_stop));
+  if (app_running() && view().controller().is_majority_reachable()) return answer(manage::app_must_stop());
   threads_.front()->run_input(node::ForceRecovery{});
   answer(Done{});
 }
 
 void NodeAdmin::on(manage::SetMaintenance& request, ReplyHandler& answer) {
-  if (!view().controller().serves()) return answer(admin_error(AdminErrorKind::app_must_run));
+  if (!view().controller().serves()) return answer(manage::app_must_run());
   propose(hold(std::move(answer)), broker::SetDraining{identity_.self, request.on, identity_.incarnation});
 }
 
@@ -183,7 +182,8 @@ void NodeAdmin::on(manage::SetSetting& request, ReplyHandler& answer) {
 }
 
 manage::ClusterStatus NodeAdmin::cluster_status() const {
-  manage::ClusterStatus status = view().status(membership_check_.has_lost_majority(read_clocks().instant_ms));
+  manage::ClusterStatus status =
+      manage::cluster_status(view(), membership_check_.has_lost_majority(read_clocks().instant_ms));
   if (status.cluster_name.empty()) status.cluster_name = settings_.session.cluster_name;
   return status;
 }
@@ -236,16 +236,20 @@ void NodeAdmin::apply_effects(node::MembershipEffects effects) {
   for (node::OperatorProposal& proposal : effects.proposals) propose(proposal.request, std::move(proposal.command));
   for (node::RpcCall& call : effects.calls)
     send_call(peer_driver_.peers(), run_dir_, std::move(call), [this](const node::RpcResult& result) { step(result); });
-  for (node::QueueLossReply& loss : effects.queue_losses) report_queue_loss(std::move(loss));
-  for (node::OperatorReply& one : effects.replies) reply(one.request, std::move(one.reply));
+  for (node::OperatorReply& one : effects.replies) reply_to_operator(std::move(one));
 }
 
-// Only this node knows how many messages its queues have.
-void NodeAdmin::report_queue_loss(node::QueueLossReply loss) {
+void NodeAdmin::reply_to_operator(node::OperatorReply one) {
+  if (std::holds_alternative<Done>(one.reply)) return reply(one.request, Done{});
+  if (auto* text = std::get_if<std::string>(&one.reply)) return reply(one.request, std::move(*text));
+  const auto& failure = std::get<cluster::MembershipError>(one.reply);
+  manage::AdminError error = manage::admin_error(failure);
+  if (failure.queues.empty() || failure.node != identity_.name) return reply(one.request, std::move(error));
+  // Only this node knows how many messages its queues have.
   run_local({manage::QueryKind::queues, "", {"vhost", "name", "messages"}},
-            [this, loss = std::move(loss)](const manage::Rows& rows) mutable {
-              manage::add_message_counts(loss.queues, rows);
-              reply(loss.request, manage::queues_would_be_lost(identity_.name, std::move(loss.queues)));
+            [this, request = one.request, error = std::move(error)](const manage::Rows& rows) mutable {
+              manage::add_message_counts(error.details.get_array(), rows);
+              reply(request, std::move(error));
             });
 }
 

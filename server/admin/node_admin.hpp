@@ -80,7 +80,7 @@ class NodeAdmin {
   };
 
   template <class Command>
-  requires std::constructible_from<node::MembershipCommand, Command>
+  requires std::constructible_from<cluster::MembershipCommand, Command>
   void on(Command& command, ReplyHandler& answer) {
     step(node::OperatorRequest{hold(std::move(answer)), std::move(command)});
   }
@@ -119,7 +119,7 @@ class NodeAdmin {
 
   void step(const node::MembershipInput& input);
   void apply_effects(node::MembershipEffects effects);
-  void report_queue_loss(node::QueueLossReply loss);
+  void reply_to_operator(node::OperatorReply one);
   // The node has the data of a backup, and has not served since.
   bool is_restoring() const;
   void continue_restore();

@@ -138,7 +138,7 @@ NodeReply StartupSocket::reply_to(const manage::NodeCommand& request) {
   if (std::holds_alternative<manage::StopProcess>(request)) return Done{};
   // A node that only reads its data would forget these two, and start as usual.
   const bool forces_boot = std::holds_alternative<manage::ForceBoot>(request);
-  if (!ends_without_operator_ && (forces_boot || std::holds_alternative<manage::StopApp>(request))) {
+  if (!ends_without_operator_ && (forces_boot || std::holds_alternative<cluster::StopApp>(request))) {
     if (forces_boot) is_forced_ = true;
     return Done{};
   }

@@ -20,11 +20,11 @@ TEST_CASE("the same seed gives the same event log, byte for byte") {
 }
 
 TEST_CASE("the same seed gives the same event log of a cluster") {
-  for (const sim::cluster::Mix mix : {sim::cluster::Mix::definitions, sim::cluster::Mix::mirrors})
+  for (const sim::multi_node::Mix mix : {sim::multi_node::Mix::definitions, sim::multi_node::Mix::mirrors})
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {
-      const sim::cluster::Outcome first = sim::cluster::World(seed, mix, true).run();
+      const sim::multi_node::Outcome first = sim::multi_node::World(seed, mix, true).run();
       CHECK(first.story.size() > 1000);
-      CHECK((first.story == sim::cluster::World(seed, mix, true).run().story));
+      CHECK((first.story == sim::multi_node::World(seed, mix, true).run().story));
       CHECK(first.violations.empty());
     }
 }

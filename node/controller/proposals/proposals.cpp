@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/catalog/codec/command_codec.hpp"
-#include "manage/service/errors.hpp"
+#include "cluster/membership/commands.hpp"
 #include "node/controller/disc_rule.hpp"
 #include "node/controller/proposals/command_kind.hpp"
 
@@ -146,7 +146,7 @@ void Proposals::check_pending_removals(const ClusterView& view, Instant now, Ste
          view, now, effects);
   for (const PendingRemoval& removal : finished.rejected) {
     const std::string message =
-        manage::admin_error(manage::AdminErrorKind::still_running, view.name_of(removal.node)).message;
+        cluster::membership_error(cluster::MembershipErrorKind::still_running, view.name_of(removal.node)).message;
     effects.output.admin_replies.push_back({removal.admin_request, precondition_error(message), false});
   }
 }

@@ -11,12 +11,12 @@ TEST_CASE("a ping is answered at once") {
 
 TEST_CASE("join_cluster passes on the member and the node type") {
   const AdminFixture rig;
-  const auto plain = node_command<JoinCluster>(rig, "join_cluster", JsonMap{{"member", "b@h"}});
+  const auto plain = node_command<cluster::JoinCluster>(rig, "join_cluster", JsonMap{{"member", "b@h"}});
   CHECK(plain.member == "b@h");
   CHECK(plain.kind == broker::NodeKind::disc);
   CHECK_FALSE(plain.accept_loss);
-  const auto ram = node_command<JoinCluster>(rig, "join_cluster",
-                                             JsonMap{{"member", "b@h"}, {"ram", true}, {"accept_loss", true}}, false);
+  const auto ram = node_command<cluster::JoinCluster>(
+      rig, "join_cluster", JsonMap{{"member", "b@h"}, {"ram", true}, {"accept_loss", true}}, false);
   CHECK(ram.kind == broker::NodeKind::ram);
   CHECK(ram.accept_loss);
 }
@@ -31,15 +31,15 @@ TEST_CASE("join_cluster rejects the node itself and contradictory node types") {
 
 TEST_CASE("a node changes its type") {
   const AdminFixture rig;
-  CHECK(node_command<ChangeNodeType>(rig, "change_cluster_node_type", JsonMap{{"kind", "disk"}}, false).kind ==
+  CHECK(node_command<cluster::ChangeNodeType>(rig, "change_cluster_node_type", JsonMap{{"kind", "disk"}}, false).kind ==
         broker::NodeKind::disc);
-  CHECK(node_command<ChangeNodeType>(rig, "change_cluster_node_type", JsonMap{{"kind", "ram"}}, false).kind ==
+  CHECK(node_command<cluster::ChangeNodeType>(rig, "change_cluster_node_type", JsonMap{{"kind", "ram"}}, false).kind ==
         broker::NodeKind::ram);
 }
 
 TEST_CASE("only a stopped member can be removed") {
   const AdminFixture rig;
-  CHECK(node_command<ForgetNode>(rig, "forget_cluster_node", JsonMap{{"member", "b@h"}}).member == "b@h");
+  CHECK(node_command<cluster::ForgetNode>(rig, "forget_cluster_node", JsonMap{{"member", "b@h"}}).member == "b@h");
   CHECK(request_error(rig, "forget_cluster_node", JsonMap{{"member", "x@h"}}).kind == "not_a_cluster_node");
   CHECK(request_error(rig, "forget_cluster_node", JsonMap{{"member", "a@h"}}).kind == "still_running");
 }
@@ -50,17 +50,17 @@ TEST_CASE("a node with a stopped broker removes another one only with the offlin
   const JsonMap offline = JsonMap{{"member", "b@h"}, {"offline", true}};
   CHECK(request_error(rig, "forget_cluster_node", online, false).kind == "offline_node_no_offline_flag");
   CHECK(request_error(rig, "forget_cluster_node", offline, true).kind == "online_node_offline_flag");
-  CHECK(node_command<ForgetNode>(rig, "forget_cluster_node", offline, false).offline);
+  CHECK(node_command<cluster::ForgetNode>(rig, "forget_cluster_node", offline, false).offline);
 }
 
 TEST_CASE("commands for the node are passed on") {
   const AdminFixture rig;
-  CHECK(node_command<Reset>(rig, "force_reset", {}, false).force);
-  CHECK(node_command<Reset>(rig, "reset", JsonMap{{"accept_loss", true}}, false).accept_loss);
+  CHECK(node_command<cluster::Reset>(rig, "force_reset", {}, false).force);
+  CHECK(node_command<cluster::Reset>(rig, "reset", JsonMap{{"accept_loss", true}}, false).accept_loss);
   CHECK(node_command<SetMaintenance>(rig, "drain", {}).on);
   CHECK_FALSE(node_command<SetMaintenance>(rig, "revive", {}).on);
-  node_command<StartApp>(rig, "start_app", {}, false);
-  node_command<StopApp>(rig, "stop_app", {});
+  node_command<cluster::StartApp>(rig, "start_app", {}, false);
+  node_command<cluster::StopApp>(rig, "stop_app", {});
   node_command<StopProcess>(rig, "stop", {});
   node_command<ForceBoot>(rig, "force_boot", {}, false);
   node_command<GetClusterStatus>(rig, "cluster_status", {});

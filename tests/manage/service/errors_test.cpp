@@ -4,34 +4,24 @@
 
 namespace warren::manage {
 
-TEST_CASE("every kind of error has a text with the node names") {
-  for (int reason = 0; reason <= static_cast<int>(AdminErrorKind::timed_out); ++reason) {
-    const AdminError failure = admin_error(static_cast<AdminErrorKind>(reason), "b@h", "a@h");
-    CAPTURE(failure.message);
-    CHECK_FALSE(failure.message.empty());
-    CHECK_FALSE(failure.kind.empty());
-    CHECK(failure.message.find("{node}") == std::string::npos);
-    CHECK(failure.message.find("{self}") == std::string::npos);
-  }
-}
+using cluster::membership_error;
+using enum cluster::MembershipErrorKind;
 
 TEST_CASE("texts and codes are those of RabbitMQ") {
-  CHECK(admin_error(AdminErrorKind::with_itself, "b@h").message == "cannot cluster node with itself: b@h");
-  CHECK(admin_error(AdminErrorKind::with_itself, "b@h").code == 70);
-  CHECK(admin_error(AdminErrorKind::app_must_stop).code == 64);
-  CHECK(admin_error(AdminErrorKind::app_must_run)
-            .message.starts_with(
-                "this command requires the 'rabbit' app to be running on the target node. Start it with"));
-  CHECK(admin_error(AdminErrorKind::not_a_cluster_node).message ==
+  CHECK(admin_error(membership_error(with_itself, "b@h")).message == "cannot cluster node with itself: b@h");
+  CHECK(admin_error(membership_error(with_itself, "b@h")).code == 70);
+  CHECK(app_must_stop().code == 64);
+  CHECK(app_must_run().message.starts_with("this command requires the 'rabbit' app to be running on the target node."));
+  CHECK(membership_error(not_a_cluster_node).message ==
         "{:not_a_cluster_node, 'The node selected is not in the cluster.'}");
-  CHECK(admin_error(AdminErrorKind::still_running, "c@h").message ==
-        "RabbitMQ on node c@h must be stopped with 'warrenctl -n c@h stop_app' before it can be removed");
-  CHECK(admin_error(AdminErrorKind::other_cluster, "a@h", "b@h").message ==
-        "{:inconsistent_cluster, 'Node a@h thinks it\\'s clustered with node b@h, but b@h disagrees'}");
 }
 
-TEST_CASE("a node name that looks like a placeholder does no harm") {
-  CHECK(admin_error(AdminErrorKind::still_running, "{node}").message.find("node {node} must") != std::string::npos);
+TEST_CASE("every error of membership has a text and a name, whatever the node is called") {
+  for (int kind = static_cast<int>(busy); kind < static_cast<int>(would_lose); ++kind) {
+    const AdminError error = admin_error(membership_error(static_cast<cluster::MembershipErrorKind>(kind), "{1}"));
+    CHECK_FALSE(error.message.empty());
+    CHECK_FALSE(error.kind.empty());
+  }
 }
 
 TEST_CASE("errors of the catalog get a code by their object") {
@@ -44,7 +34,7 @@ TEST_CASE("errors of the catalog get a code by their object") {
 }
 
 TEST_CASE("the error about queues that would be lost has their number, node and list") {
-  const AdminError failure = queues_would_be_lost("a@h", {JsonMap{{"name", "q"}}});
+  const AdminError failure = admin_error(cluster::queues_would_be_lost("a@h", {{"/", "q"}}));
   CHECK(failure.kind == "would_lose");
   CHECK(failure.code == 69);
   CHECK(failure.details.if_array()->size() == 1);

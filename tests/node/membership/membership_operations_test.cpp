@@ -30,7 +30,7 @@ struct OperationsFixture {
     operations->step(input, {node().identity, *node().catalog, *node().controller}, effects);
     return effects;
   }
-  MembershipEffects request(MembershipCommand command) {
+  MembershipEffects request(cluster::MembershipCommand command) {
     return step(OperatorRequest{++last_request, std::move(command)});
   }
   MembershipEffects respond(const MembershipEffects& asked, std::string response) {
@@ -78,7 +78,7 @@ bool is_done(const MembershipEffects& effects) {
 
 std::string error_in(const MembershipEffects& effects) {
   REQUIRE(effects.replies.size() == 1);
-  const auto* error = std::get_if<manage::AdminError>(&effects.replies.front().reply);
+  const auto* error = std::get_if<cluster::MembershipError>(&effects.replies.front().reply);
   return error == nullptr ? std::string() : error->message;
 }
 
@@ -87,7 +87,7 @@ std::string error_in(const MembershipEffects& effects) {
 TEST_CASE("a stopped node without a cluster joins one, and restarts when its new identity is durable") {
   OperationsFixture fixture({NodeKind::disc});
   fixture.stop_app();
-  const MembershipEffects check = fixture.request(manage::JoinCluster{"a@h"});
+  const MembershipEffects check = fixture.request(cluster::JoinCluster{"a@h"});
   CHECK(check.calls.front().to == "a@h");
   const MembershipEffects join = fixture.respond(check, status_response("a@h"));
   CHECK(request_in<JoinRequest>(join).name == "n1");
@@ -106,7 +106,7 @@ TEST_CASE("a stopped node without a cluster joins one, and restarts when its new
 
 TEST_CASE("a running node stops to join, and serves again afterwards") {
   OperationsFixture fixture({NodeKind::disc});
-  const MembershipEffects stop = fixture.respond(fixture.request(manage::JoinCluster{"a@h"}), status_response("a@h"));
+  const MembershipEffects stop = fixture.respond(fixture.request(cluster::JoinCluster{"a@h"}), status_response("a@h"));
   CHECK(stop.set_serving == false);
   CHECK(stop.calls.empty());
   CHECK(fixture.step(ServingChanged{true}).calls.empty());
@@ -124,7 +124,7 @@ TEST_CASE("a running node stops to join, and serves again afterwards") {
 TEST_CASE("a node keeps its data and its cluster if the member to join does not answer as expected") {
   OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
   fixture.stop_app();
-  const MembershipEffects check = fixture.request(manage::JoinCluster{"a@h:5"});
+  const MembershipEffects check = fixture.request(cluster::JoinCluster{"a@h:5"});
   MembershipEffects failed;
   SUBCASE("no answer") {
     failed = fixture.fail(check, "the cluster secrets differ");
@@ -146,7 +146,7 @@ TEST_CASE("a node joins a cluster that it is in already only if that has removed
   OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
   using enum cluster::MemberState;
   const auto respond = [&](cluster::MemberState membership) {
-    return fixture.respond(fixture.request(manage::JoinCluster{"n2"}), status_response("n2", false, membership));
+    return fixture.respond(fixture.request(cluster::JoinCluster{"n2"}), status_response("n2", false, membership));
   };
   const auto is_member = [](const MembershipEffects& effects) {
     return effects.replies.size() == 1 && std::holds_alternative<std::string>(effects.replies.front().reply);
@@ -160,9 +160,9 @@ TEST_CASE("a node joins a cluster that it is in already only if that has removed
 
 TEST_CASE("a member leaves its cluster before it founds one") {
   OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
-  CHECK_FALSE(error_in(fixture.request(manage::Reset{})).empty());
+  CHECK_FALSE(error_in(fixture.request(cluster::Reset{})).empty());
   fixture.stop_app();
-  const MembershipEffects leave = fixture.request(manage::Reset{});
+  const MembershipEffects leave = fixture.request(cluster::Reset{});
   const broker::NodeDefinition& peer = *fixture.node().catalog->find_node("n2");
   CHECK(leave.calls.front().to == peer.host + ":" + std::to_string(peer.cluster_port));
   CHECK(request_in<LeaveRequest>(leave).generation == ControllerCluster::kGeneration);
@@ -175,11 +175,11 @@ TEST_CASE("a member leaves its cluster before it founds one") {
   }
   SUBCASE("rejected, and then repeated") {
     CHECK(error_in(fixture.respond(leave, encode(LeaveResponse{"busy"}))) == "busy");
-    CHECK(request_in<LeaveRequest>(fixture.request(manage::Reset{})).name == "n1");
+    CHECK(request_in<LeaveRequest>(fixture.request(cluster::Reset{})).name == "n1");
   }
   SUBCASE("forced") {
     CHECK_FALSE(error_in(fixture.fail(leave)).empty());
-    CHECK(fixture.request(manage::Reset{true}).store.has_value());
+    CHECK(fixture.request(cluster::Reset{true}).store.has_value());
   }
 }
 
@@ -188,7 +188,7 @@ TEST_CASE("a member that is in another cluster by now cannot remove this node, s
   fixture.stop_app();
   const LeaveResponse elsewhere{{}, true};
   SUBCASE("before it founds a cluster") {
-    const MembershipEffects leave = fixture.respond(fixture.request(manage::Reset{}), encode(elsewhere));
+    const MembershipEffects leave = fixture.respond(fixture.request(cluster::Reset{}), encode(elsewhere));
     CHECK_FALSE(leave.store.has_value());
     CHECK(request_in<LeaveRequest>(leave).node_id == 1);
     SUBCASE("which removes it") { CHECK(fixture.respond(leave, encode(LeaveResponse{})).store.has_value()); }
@@ -196,7 +196,7 @@ TEST_CASE("a member that is in another cluster by now cannot remove this node, s
     SUBCASE("which does not answer") { CHECK_FALSE(error_in(fixture.fail(leave)).empty()); }
   }
   SUBCASE("before it joins again with another type") {
-    const MembershipEffects first = fixture.request(manage::ChangeNodeType{NodeKind::ram});
+    const MembershipEffects first = fixture.request(cluster::ChangeNodeType{NodeKind::ram});
     const MembershipEffects second = fixture.respond(first, encode(elsewhere));
     CHECK(request_in<LeaveRequest>(second).node_id == 1);
     SUBCASE("through the member that removed it") {
@@ -213,8 +213,8 @@ TEST_CASE("a member that is in another cluster by now cannot remove this node, s
 TEST_CASE("a change of the node type joins the same cluster as a new member") {
   OperationsFixture fixture({NodeKind::disc, NodeKind::disc}, 2);
   fixture.stop_app();
-  CHECK(is_done(fixture.request(manage::ChangeNodeType{NodeKind::disc})));
-  const MembershipEffects leave = fixture.request(manage::ChangeNodeType{NodeKind::ram});
+  CHECK(is_done(fixture.request(cluster::ChangeNodeType{NodeKind::disc})));
+  const MembershipEffects leave = fixture.request(cluster::ChangeNodeType{NodeKind::ram});
   const MembershipEffects join = fixture.respond(leave, encode(LeaveResponse{}));
   CHECK(join.calls.front().to.starts_with("n1:"));
   CHECK(request_in<JoinRequest>(join).kind == NodeKind::ram);
@@ -223,18 +223,19 @@ TEST_CASE("a change of the node type joins the same cluster as a new member") {
 TEST_CASE("only one change of membership runs at a time, and a failed one ends") {
   OperationsFixture fixture({NodeKind::disc});
   fixture.stop_app();
-  const MembershipEffects check = fixture.request(manage::JoinCluster{"a@h"});
-  for (const MembershipCommand& other : std::vector<MembershipCommand>{manage::Reset{}, manage::StartApp{}})
+  const MembershipEffects check = fixture.request(cluster::JoinCluster{"a@h"});
+  for (const cluster::MembershipCommand& other :
+       std::vector<cluster::MembershipCommand>{cluster::Reset{}, cluster::StartApp{}})
     CHECK(error_in(fixture.request(other)).starts_with("node n1 is joining or leaving a cluster"));
   CHECK_FALSE(error_in(fixture.fail(check)).empty());
-  CHECK(fixture.request(manage::Reset{}).store.has_value());
+  CHECK(fixture.request(cluster::Reset{}).store.has_value());
   CHECK(error_in(fixture.step(IdentityStored{"disk full"})) == "disk full");
-  CHECK(fixture.request(manage::StartApp{}).set_serving == true);
+  CHECK(fixture.request(cluster::StartApp{}).set_serving == true);
 }
 
 TEST_CASE("start_app and stop_app are done when the broker has started or stopped") {
   OperationsFixture fixture({NodeKind::disc});
-  const MembershipEffects stop = fixture.request(manage::StopApp{});
+  const MembershipEffects stop = fixture.request(cluster::StopApp{});
   CHECK(stop.set_serving == false);
   CHECK(stop.replies.empty());
   CHECK(fixture.step(ServingChanged{true}).replies.empty());
@@ -243,10 +244,10 @@ TEST_CASE("start_app and stop_app are done when the broker has started or stoppe
 
 TEST_CASE("a running node removes another one, but not itself") {
   OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
-  CHECK(error_in(fixture.request(manage::ForgetNode{"n1"})).find("must be stopped") != std::string::npos);
-  CHECK_FALSE(error_in(fixture.request(manage::ForgetNode{"n9"})).empty());
-  CHECK_FALSE(error_in(fixture.request(manage::ForgetNode{"n2", true})).empty());
-  const MembershipEffects removal = fixture.request(manage::ForgetNode{"n2"});
+  CHECK(error_in(fixture.request(cluster::ForgetNode{"n1"})).find("must be stopped") != std::string::npos);
+  CHECK_FALSE(error_in(fixture.request(cluster::ForgetNode{"n9"})).empty());
+  CHECK_FALSE(error_in(fixture.request(cluster::ForgetNode{"n2", true})).empty());
+  const MembershipEffects removal = fixture.request(cluster::ForgetNode{"n2"});
   REQUIRE(removal.proposals.size() == 1);
   const auto command = std::get<broker::RemoveNode>(removal.proposals.front().command);
   CHECK(command.node == NodeId(2));
@@ -257,7 +258,7 @@ TEST_CASE("a running node removes another one, but not itself") {
 TEST_CASE("a node ends when its cluster has removed it, unless it may have asked for that") {
   OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
   CHECK(fixture.step(RemovedFromCluster{"n2"}).removed_by == "n2");
-  const MembershipEffects stop = fixture.respond(fixture.request(manage::JoinCluster{"a@h"}), status_response("a@h"));
+  const MembershipEffects stop = fixture.respond(fixture.request(cluster::JoinCluster{"a@h"}), status_response("a@h"));
   CHECK(stop.set_serving == false);
   fixture.stop_app();
   const MembershipEffects leave = fixture.step(ServingChanged{false});

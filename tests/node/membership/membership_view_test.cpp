@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "manage/listings/cluster_status.hpp"
 #include "tests/node/controller/test_cluster.hpp"
 
 namespace warren::cluster_view_test {
@@ -58,7 +59,7 @@ TEST_CASE("without a majority the missing nodes are named, and count as not runn
   CHECK(view.no_majority() == "1 of its 3 nodes can be reached; missing: n2, n3");
   CHECK(view.unreachable_peers() == std::vector<NodeId>{NodeId(2), NodeId(3)});
   CHECK(view.find_running_peer() == nullptr);
-  const manage::ClusterStatus status = view.status(true);
+  const manage::ClusterStatus status = manage::cluster_status(view, true);
   REQUIRE(status.members.size() == 3);
   CHECK_FALSE(status.members[1].running);
   CHECK(status.no_majority == view.no_majority());
@@ -79,9 +80,9 @@ TEST_CASE("only durable queues of the node are listed") {
     queue.owner = NodeId(1);
     REQUIRE(catalog.apply(broker::DeclareQueue{queue}).ok());
   }
-  const manage::JsonList queues = view_of(cluster, 1).durable_queues_of(NodeId(1));
+  const std::vector<cluster::QueueName> queues = view_of(cluster, 1).durable_queues_of(NodeId(1));
   REQUIRE(queues.size() == 1);
-  CHECK(manage::text_of(*queues.front().if_object(), "name") == "durable");
+  CHECK(queues.front().name == "durable");
   CHECK(view_of(cluster, 1).durable_queues_of(NodeId(2)).empty());
 }
 

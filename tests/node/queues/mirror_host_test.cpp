@@ -17,14 +17,14 @@ struct MirrorHostFixture : testing::MirroredHostFixture {
   MirrorHostFixture() : queue(host_queue("q", kPeerNode)), definition(*catalog.queue(queue)) {}
   void receive(mirror::ReplicationBody content, Epoch epoch) {
     outbound_replication.clear();
-    mirrors.on_replication(kPeerNode, {{queue, epoch}, std::move(content)}, now, effects);
-    mirrors.send_acks(effects);
+    mirrors.on_replication(kPeerNode, {{queue, epoch}, std::move(content)}, now, effects.of_mirrors());
+    mirrors.send_acks(effects.of_mirrors());
   }
 
   QueueId queue;
   broker::QueueDefinition definition;
   QueuePaging paging{storage, 0};
-  MirrorHost mirrors{catalog, paging};
+  MirrorHost mirrors{catalog, paging.lists()};
 };
 
 }  // namespace
@@ -58,8 +58,8 @@ TEST_CASE("the contents of a mirror can be taken, and count as memory until then
 TEST_CASE("a dropped mirror is gone") {
   MirrorHostFixture f;
   f.mirrors.add(f.definition, {}, {});
-  f.mirrors.drop(f.queue, f.effects);
-  f.mirrors.drop(f.queue, f.effects);
+  f.mirrors.drop(f.queue, f.effects.of_mirrors());
+  f.mirrors.drop(f.queue, f.effects.of_mirrors());
   CHECK(f.mirrors.find(f.queue) == nullptr);
 }
 

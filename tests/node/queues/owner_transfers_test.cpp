@@ -16,7 +16,7 @@ namespace {
 struct OwnerTransfersFixture : testing::MirroredHostFixture {
   OwnerTransfersFixture() : queue(host_queue("q")) { run_catch_up(queue); }
   const broker::QueueDefinition& definition() const { return *catalog.queue(queue); }
-  void step() { transfers.step(definition().ref, host.replicator(queue), now, effects); }
+  void step() { transfers.step(definition().ref, host.replicator(queue), now, effects.of_transfers()); }
   bool hold() {
     broker::AddressedCommand command{definition().ref, broker::Inspect{}};
     return transfers.hold(queue, {&command, 1});
@@ -44,7 +44,7 @@ TEST_CASE("commands are held only for a queue in transfer, and come back first w
   CHECK(f.transfers.target(f.queue) == kPeerNode);
   CHECK(f.hold());
   f.requeued_commands.push_back({f.definition().ref, broker::Purge{}});
-  f.transfers.end(f.queue, f.effects);
+  f.transfers.end(f.queue, f.effects.of_transfers());
   REQUIRE(f.requeued_commands.size() == 2);
   CHECK(std::holds_alternative<broker::Inspect>(f.requeued_commands.front().command));
   CHECK(f.transfers.empty());

@@ -16,12 +16,12 @@ struct PagingFixture {
     storage.chunk_bytes = 10'000;
     for (int i = 0; i < 10; ++i) large.publish(broker::testing::message("large", 5'000));
     small.publish(broker::testing::message("small", 100));
-    paging.update(large_messages);
-    paging.update(small_messages);
+    paging.lists().update(large_messages);
+    paging.lists().update(small_messages);
   }
   ~PagingFixture() {
-    paging.remove(large_messages);
-    paging.remove(small_messages);
+    paging.lists().remove(large_messages);
+    paging.lists().remove(small_messages);
     CHECK(paging.memory_bytes() == 0);
   }
 
@@ -29,8 +29,8 @@ struct PagingFixture {
   QueuePaging paging{storage, 0};
   QueueFixture large;
   QueueFixture small;
-  PagedMessages large_messages{large.queue.messages()};
-  PagedMessages small_messages{small.queue.messages()};
+  broker::PagedMessages large_messages{large.queue.messages()};
+  broker::PagedMessages small_messages{small.queue.messages()};
 };
 
 }  // namespace
@@ -47,7 +47,7 @@ TEST_CASE("the largest queue is paged out, and its messages leave memory when th
     CHECK(write.messages.front().message->routing_key() == "large");
     f.large.queue.messages().on_chunk_written(write.key.level, write.key.first);
   }
-  f.paging.update(f.large_messages);
+  f.paging.lists().update(f.large_messages);
   CHECK(f.paging.ready_bytes() <= before - 20'000);
 }
 
@@ -56,7 +56,7 @@ TEST_CASE("unacked messages count by themselves, and are paged out by themselves
   f.storage.unacked_bytes = 1'000;
   CHECK(f.paging.unacked_excess_bytes() == 0);
   for (int i = 0; i < 4; ++i) f.large.get(false);
-  f.paging.update(f.large_messages);
+  f.paging.lists().update(f.large_messages);
   CHECK(f.paging.unacked_excess_bytes() >= 19'000);
   CHECK(f.paging.is_overfull());
   StoreJob job;

@@ -6,7 +6,7 @@
 #include "base/bytes.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 // Time beyond the failure detector's timeout: for proposals in progress, checks at intervals, and slow links.
@@ -208,4 +208,4 @@ void ClusterChecks::check_messages() {
   }
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

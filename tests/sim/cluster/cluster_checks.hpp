@@ -13,7 +13,7 @@
 #include "tests/sim/cluster/member.hpp"
 #include "tests/sim/sim_context.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 enum class EntityType : std::uint8_t { vhost, user, exchange, queue };
 
@@ -125,4 +125,4 @@ class ClusterChecks {
   std::map<std::pair<std::uint64_t, std::uint64_t>, Seen> catalogs_;  // by generation and revision
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

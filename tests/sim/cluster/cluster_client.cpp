@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr ChannelNumber kChannel = 1;
@@ -369,4 +369,4 @@ void ClusterClient::on_protocol_error(std::string_view what) {
   sim_.fail("the server follows the protocol", "g{} received {}", number_, what);
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -15,7 +15,7 @@
 #include "tests/sim/cluster/cluster_checks.hpp"
 #include "tests/sim/cluster/mirrors/mirror_checks.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 class ClusterClient : WireListener {
  public:
@@ -120,4 +120,4 @@ class ClusterClient : WireListener {
   std::vector<std::size_t> queues_left_;
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

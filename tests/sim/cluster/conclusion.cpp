@@ -4,7 +4,7 @@
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 // Failures from just before the end of the faults are detected within this time.
@@ -273,4 +273,4 @@ void World::drain_queues() {
   if (!clients_.front()->drained()) sim_.fail("queues can be drained", "{}", clients_.front()->describe_state());
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

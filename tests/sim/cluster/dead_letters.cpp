@@ -3,7 +3,7 @@
 
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr Micros kDeadLettersMax = 20 * kSecond;
@@ -49,4 +49,4 @@ void World::wait_for_dead_letters() {
   if (!sim_.failed() && !arrived()) sim_.fail("dead letters arrive", "not all of {} have", waits_for);
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -4,7 +4,7 @@
 #include "base/password.hpp"
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr std::uint64_t kWatermarkBytes = 1 << 30;
@@ -298,4 +298,4 @@ void World::toggle_serving(Member& member) {
   feed(member, node::SetServing{on});
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -17,7 +17,7 @@ struct Options {
   std::uint64_t first = 1;
   std::uint64_t seeds = 1;
   bool story = false;
-  warren::sim::cluster::Mix mix = warren::sim::cluster::Mix::definitions;
+  warren::sim::multi_node::Mix mix = warren::sim::multi_node::Mix::definitions;
 };
 
 std::optional<Options> read_options(int count, char** arguments) {
@@ -35,9 +35,9 @@ std::optional<Options> read_options(int count, char** arguments) {
     else if (argument == "--seed")
       options.first = std::strtoull(value, nullptr, 10);
     else if (argument == "--mix" && std::string_view(value) == "mirrors")
-      options.mix = warren::sim::cluster::Mix::mirrors;
+      options.mix = warren::sim::multi_node::Mix::mirrors;
     else if (argument == "--mix" && std::string_view(value) == "membership")
-      options.mix = warren::sim::cluster::Mix::membership;
+      options.mix = warren::sim::multi_node::Mix::membership;
     else if (argument != "--mutant" || !warren::enable_mutant(value))
       return std::nullopt;
   }
@@ -59,7 +59,7 @@ int main(int count, char** arguments) {
   std::map<std::string, long> counts;
   int failed = 0;
   for (std::uint64_t seed = first; seed < first + seeds && failed < kFailedMax; ++seed) {
-    const warren::sim::cluster::Outcome outcome = warren::sim::cluster::World(seed, mix, story).run();
+    const warren::sim::multi_node::Outcome outcome = warren::sim::multi_node::World(seed, mix, story).run();
     for (const auto& [name, times] : outcome.counts) counts[name] += times;
     if (story) fmt::print("{}", outcome.story);
     if ((seed - first + 1) % kProgressEach == 0) fmt::print("{} seeds\n", seed - first + 1), std::fflush(stdout);

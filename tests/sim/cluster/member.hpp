@@ -11,7 +11,7 @@
 #include "tests/sim/world/event_queue.hpp"
 #include "tests/sim/world/storage.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 // Index in World::members_. It never changes, while the node id is valid for one membership.
 using MemberIndex = std::size_t;
@@ -62,4 +62,4 @@ struct Member {
   }
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

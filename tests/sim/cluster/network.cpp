@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 Micros Network::arrival(MemberIndex from, MemberIndex to, Micros now) {
   const auto slow = slow_.find({from, to});
@@ -35,4 +35,4 @@ std::pair<bool, bool> Network::resume_streams(const Member& a, const Member& b) 
   return lost;
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -11,7 +11,7 @@
 #include "base/rng.hpp"
 #include "tests/sim/cluster/member.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 // From the first to the second.
 using Direction = std::pair<MemberIndex, MemberIndex>;
@@ -78,4 +78,4 @@ class Network {
   std::map<Direction, BatchStream> streams_;
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

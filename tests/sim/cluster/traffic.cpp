@@ -4,7 +4,7 @@
 #include "node/wire/batch_codec.hpp"
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr Micros kConnectAgain = 20 * kMilli;
@@ -132,4 +132,4 @@ void World::on_event(Member& member, ProcessEnded& event) {
   if (member.up()) feed(member, node::PeerEnded{event.node, event.process});
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -4,7 +4,7 @@
 
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr std::uint64_t kSessionShift = 48;
@@ -188,4 +188,4 @@ void World::on_event(Member&, ClientTurn& event) {
   if (!output.empty()) feed(server, node::ClientBytes{client.session(), output});
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

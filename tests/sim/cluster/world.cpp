@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr WallSeconds kWallStart = 1'700'000'000;
@@ -172,7 +172,9 @@ void World::deliver_to_clients(Member& member, node::ShardEffects& effects) {
 void World::on_reply(Member& member, const node::AdminReply& reply) {
   const auto found = pending_requests_.find({member.index, reply.request_id});
   if (found == pending_requests_.end())
-    return reply_to_operator(reply.request_id, reply.error ? manage::NodeReply(*reply.error) : Done{});
+    return reply_to_operator(
+        reply.request_id,
+        reply.error ? cluster::MembershipReply(cluster::MembershipError{.message = reply.error->text}) : Done{});
   const OperatorRequest request = found->second;
   pending_requests_.erase(found);
   if (request.trial) {
@@ -208,4 +210,4 @@ Member* World::any_up() {
   return nullptr;
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -23,7 +23,7 @@
 #include "tests/sim/cluster/mirrors/scenario.hpp"
 #include "tests/sim/cluster/network.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 // The main subject of the workload.
 enum class Mix : std::uint8_t { definitions, mirrors, membership };
@@ -189,10 +189,11 @@ class World {
   // membership/operators.cpp
   void form_by_search();
   void change_membership();
-  void run_script(Member& member, std::vector<node::MembershipCommand> script, std::size_t next);
+  void run_script(Member& member, std::vector<cluster::MembershipCommand> script, std::size_t next);
   void remove_member(Member& member);
-  void send_command(Member& member, node::MembershipCommand command, std::function<void(const CommandReply&)> on_reply);
-  void reply_to_operator(std::uint64_t request, manage::NodeReply reply);
+  void send_command(Member& member, cluster::MembershipCommand command,
+                    std::function<void(const CommandReply&)> on_reply);
+  void reply_to_operator(std::uint64_t request, cluster::MembershipReply reply);
   void check_commands_answered();
   bool reunite();
   void choose_anchor();
@@ -327,4 +328,4 @@ class World {
   bool faults_off_ = false;
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

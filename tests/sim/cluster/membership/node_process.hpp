@@ -12,7 +12,7 @@
 #include "node/membership/membership_check.hpp"
 #include "node/membership/membership_operations.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 struct NodeProcess {
   // ---- on disk ----
@@ -42,13 +42,12 @@ struct NodeProcess {
 };
 
 // The reply to an operator; none: the connection was lost.
-using CommandReply = std::optional<manage::NodeReply>;
+using CommandReply = std::optional<cluster::MembershipReply>;
 
 // Returns the error, or an empty text.
 inline std::string error_of(const CommandReply& reply) {
   if (!reply) return "connection lost";
-  if (const auto* error = std::get_if<manage::AdminError>(&*reply)) return error->message;
-  if (const auto* error = std::get_if<broker::ClientError>(&*reply)) return error->text;
+  if (const auto* error = std::get_if<cluster::MembershipError>(&*reply)) return error->message;
   return {};
 }
 
@@ -66,4 +65,4 @@ struct PendingRpc {
   std::function<void(const node::RpcResult&)> on_result;
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

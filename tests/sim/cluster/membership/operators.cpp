@@ -2,10 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "manage/service/errors.hpp"
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 // A change has up to three RPCs of ten seconds.
@@ -25,16 +24,16 @@ void World::form_by_search() {
     schedule(random(rng_.one_in(4) ? 4 * kSecond : kSecond), member->index, Restart{});
 }
 
-void World::send_command(Member& member, node::MembershipCommand command,
+void World::send_command(Member& member, cluster::MembershipCommand command,
                          std::function<void(const CommandReply&)> on_reply) {
   const std::uint64_t id = ++requests_;
   if (!processes_of_[member.index].operations) return on_reply(std::nullopt);
-  const bool may_wait = std::holds_alternative<manage::StartApp>(command);
+  const bool may_wait = std::holds_alternative<cluster::StartApp>(command);
   pending_commands_[id] = {member.index, sim_.now, may_wait, std::move(on_reply)};
   step_membership(member, node::OperatorRequest{id, std::move(command)});
 }
 
-void World::reply_to_operator(std::uint64_t request, manage::NodeReply reply) {
+void World::reply_to_operator(std::uint64_t request, cluster::MembershipReply reply) {
   const auto found = pending_commands_.find(request);
   if (found == pending_commands_.end()) return;
   const PendingCommand command = std::move(found->second);
@@ -62,30 +61,30 @@ void World::change_membership() {
   const std::uint64_t choice = rng_.below(8);
   if (choice == 0) return remove_member(member);
   process.is_busy = true;
-  std::vector<node::MembershipCommand> script;
-  if (choice > 2 || rng_.one_in(2)) script.emplace_back(manage::StopApp{});
+  std::vector<cluster::MembershipCommand> script;
+  if (choice > 2 || rng_.one_in(2)) script.emplace_back(cluster::StopApp{});
   const broker::NodeKind kind = rng_.one_in(4) ? broker::NodeKind::ram : broker::NodeKind::disc;
   switch (choice) {
     case 1:
     case 2:
-    case 3: script.emplace_back(manage::JoinCluster{other.identity.name, kind, true}); break;
-    case 4: script.emplace_back(manage::ChangeNodeType{kind, true}); break;
-    case 5: script.emplace_back(manage::Reset{true, true}); break;
-    default: script.emplace_back(manage::Reset{false, !rng_.one_in(4)});
+    case 3: script.emplace_back(cluster::JoinCluster{other.identity.name, kind, true}); break;
+    case 4: script.emplace_back(cluster::ChangeNodeType{kind, true}); break;
+    case 5: script.emplace_back(cluster::Reset{true, true}); break;
+    default: script.emplace_back(cluster::Reset{false, !rng_.one_in(4)});
   }
-  script.emplace_back(manage::StartApp{});
+  script.emplace_back(cluster::StartApp{});
   run_script(member, std::move(script), 0);
 }
 
-void World::run_script(Member& member, std::vector<node::MembershipCommand> script, std::size_t next) {
+void World::run_script(Member& member, std::vector<cluster::MembershipCommand> script, std::size_t next) {
   if (next == script.size() || faults_off_) {
     processes_of_[member.index].is_busy = false;
     return;
   }
-  const node::MembershipCommand command = script[next];
-  if (!std::holds_alternative<manage::StartApp>(command) && !std::holds_alternative<manage::StopApp>(command))
+  const cluster::MembershipCommand command = script[next];
+  if (!std::holds_alternative<cluster::StartApp>(command) && !std::holds_alternative<cluster::StopApp>(command))
     checks_.on_leaving(member.identity.self);
-  if (const auto* reset = std::get_if<manage::Reset>(&command); reset != nullptr && reset->force)
+  if (const auto* reset = std::get_if<cluster::Reset>(&command); reset != nullptr && reset->force)
     processes_of_[member.index].was_wiped = true;
   sim_.log("{} gets command {}", member.identity.name, command.index());
   send_command(member, command, [this, &member, script = std::move(script), next](const CommandReply& reply) {
@@ -110,7 +109,7 @@ void World::remove_member(Member& member) {
   const Removal removal{member.identity.generation, member.identity.self};
   sim_.log("{} is asked to remove {}", (*by)->identity.name, member.identity.name);
   crash(member, CrashKind::process, kSecond + random(4 * kSecond));
-  send_command(**by, manage::ForgetNode{member.identity.name, false, true},
+  send_command(**by, cluster::ForgetNode{member.identity.name, false, true},
                [this, &member, removal](const CommandReply& reply) {
                  processes_of_[member.index].is_busy = false;
                  const std::string error = error_of(reply);
@@ -134,7 +133,7 @@ bool World::reunite() {
   // A new node can only join a cluster that serves.
   for (const auto& member : members_)
     if (member->up() && !member->controller()->serves())
-      send_command(*member, manage::StartApp{}, [](const CommandReply&) {});
+      send_command(*member, cluster::StartApp{}, [](const CommandReply&) {});
   choose_anchor();
   if (!restore_anchor()) return false;
   check_clusters();
@@ -218,7 +217,7 @@ std::string World::bring_to_anchor(Member& member) {
   start_process(member);
   // A new node joins by itself.
   if (wait_for(process.search ? kArrivesWithin : kSecond, arrived) || sim_.failed()) return {};
-  const auto ask = [&](Member& at, node::MembershipCommand command) {
+  const auto ask = [&](Member& at, cluster::MembershipCommand command) {
     std::optional<std::string> error;
     send_command(at, std::move(command), [&](const CommandReply& reply) { error = error_of(reply); });
     if (!wait_for(kCommandMax, [&] { return error.has_value(); }) && !sim_.failed())
@@ -226,7 +225,7 @@ std::string World::bring_to_anchor(Member& member) {
     return error.value_or("no reply");
   };
   checks_.on_leaving(member.identity.self);
-  std::string error = ask(member, manage::JoinCluster{anchor.identity.name, broker::NodeKind::disc, true});
+  std::string error = ask(member, cluster::JoinCluster{anchor.identity.name, broker::NodeKind::disc, true});
   sim_.log("{} joins {}: {}", member.identity.name, anchor.identity.name, error.empty() ? "done" : error);
   // Its cluster cannot agree to its removal: it was the only disc node, or definitions cannot be changed because the
   // disc nodes or a majority have left. A reset by force is always possible.
@@ -236,8 +235,8 @@ std::string World::bring_to_anchor(Member& member) {
                             (!has_disc_member(former) || has_lost_majority(former));
   if (is_last_disc || is_read_only) {
     process.was_wiped = true;
-    ask(member, manage::StopApp{});
-    sim_.log("{} is reset by force: {}", member.identity.name, ask(member, manage::Reset{true, true}));
+    ask(member, cluster::StopApp{});
+    sim_.log("{} is reset by force: {}", member.identity.name, ask(member, cluster::Reset{true, true}));
   }
   // The cluster still has a member of this name, which was reset by force or never started. A new node only logs that.
   const broker::NodeDefinition* listed =
@@ -245,12 +244,12 @@ std::string World::bring_to_anchor(Member& member) {
   if (listed != nullptr && (process.search || error.find("inconsistent_cluster") != std::string::npos)) {
     checks_.on_leaving(listed->id);
     sim_.log("{} is removed: {}", member.identity.name,
-             ask(anchor, manage::ForgetNode{member.identity.name, false, true}));
+             ask(anchor, cluster::ForgetNode{member.identity.name, false, true}));
   }
   if (sim_.failed()) return error;
   wait_for(3 * kSecond, [&] { return member.up() && !member.leaving && processes_of_[member.index].operations; });
   if (member.up() && !member.controller()->serves())
-    send_command(member, manage::StartApp{}, [](const CommandReply&) {});
+    send_command(member, cluster::StartApp{}, [](const CommandReply&) {});
   wait_for(kArrivesWithin, arrived);
   return error;
 }
@@ -283,4 +282,4 @@ void World::check_clusters() {
   }
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -1,10 +1,8 @@
 // Starts processes of nodes that have an identity or look for a cluster, and carries out the effects of
 // node/membership. The counterpart of server/membership and server/admin/node_admin.
-#include "manage/service/errors.hpp"
-#include "node/settings/cluster_settings.hpp"
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr Micros kRestartAfterError = kSecond;
@@ -12,9 +10,8 @@ constexpr Micros kFileWriteMax = 20 * kMilli;
 constexpr Micros kCopyDelayMax = 4 * kSecond;
 
 bool asks_to_join(const std::string& request) {
-  warren::cluster::FormationMessage formation;
-  if (warren::cluster::decode(request, formation))
-    return std::holds_alternative<warren::cluster::RejoinRequest>(formation);
+  cluster::FormationMessage formation;
+  if (cluster::decode(request, formation)) return std::holds_alternative<cluster::RejoinRequest>(formation);
   node::RpcMessage message;
   return node::decode(request, message) && std::holds_alternative<node::JoinRequest>(message);
 }
@@ -167,8 +164,6 @@ void World::apply_effects(Member& member, node::MembershipEffects effects) {
   for (node::RpcCall& call : effects.calls)
     send_rpc(member, std::move(call),
              [this, &member](const node::RpcResult& result) { step_membership(member, result); });
-  for (const node::QueueLossReply& loss : effects.queue_losses)
-    reply_to_operator(loss.request, manage::queues_would_be_lost(member.identity.name, loss.queues));
   for (const node::OperatorReply& reply : effects.replies) reply_to_operator(reply.request, reply.reply);
 }
 
@@ -263,4 +258,4 @@ void World::finish_rpc(std::uint64_t id, bool ok, const std::string& text) {
   if (processes_of_[rpc.from].number == rpc.process) rpc.on_result({rpc.call, ok, text});
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

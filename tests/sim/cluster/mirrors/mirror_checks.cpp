@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 std::string to_text(const broker::PositionSet& ranges) {
@@ -396,4 +396,4 @@ void MirrorChecks::check_contents(const broker::Catalog& catalog) {
   }
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -15,7 +15,7 @@
 #include "tests/sim/cluster/cluster_checks.hpp"
 #include "tests/sim/cluster/member.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 // An event after which a fault is likely to reveal a bug.
 struct Trigger {
@@ -141,4 +141,4 @@ class MirrorChecks {
   std::map<std::pair<std::size_t, std::uint64_t>, std::size_t> last_drained_;  // by queue and sender
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

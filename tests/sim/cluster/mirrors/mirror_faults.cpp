@@ -3,7 +3,7 @@
 
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 // After this time a node counts as down.
@@ -138,4 +138,4 @@ void World::fill_disk(Member& member) {
   sim_.log("the disk of {} fills", member.identity.name);
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -4,7 +4,7 @@
 
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr Micros kQuiet = 500 * kMilli;
@@ -187,4 +187,4 @@ void World::mirror_all_queues() {
   }
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -4,7 +4,7 @@
 
 #include "broker/queue/storage/contents.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 // Includes messages in chunks that may be incomplete.
@@ -51,4 +51,4 @@ void RestartCheck::starts(const Member& member, const node::RecoveredNode& recov
   }
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

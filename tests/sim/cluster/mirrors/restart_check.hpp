@@ -9,7 +9,7 @@
 #include "tests/sim/cluster/member.hpp"
 #include "tests/sim/sim_context.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 // The page cache survives a kill, so the disk has every step. After a power loss or a disk error acked messages may
 // come back: then this check compares nothing.
@@ -27,4 +27,4 @@ class RestartCheck {
   std::map<std::pair<MemberIndex, QueueId>, broker::PositionSet> positions_;
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

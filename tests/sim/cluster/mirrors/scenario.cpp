@@ -6,7 +6,7 @@
 
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr Micros kSlowDisk = 500 * kMilli;
@@ -137,4 +137,4 @@ void World::split_in_two() {
   schedule(kApart + static_cast<Micros>(mirror_rng_.below(kApart)), 0, HealNetwork{});
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

@@ -8,7 +8,7 @@
 #include "base/ids.hpp"
 #include "tests/sim/cluster/network.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 
 enum class Scenario : std::uint8_t {
   none,
@@ -34,4 +34,4 @@ struct ScenarioTarget {
   std::optional<std::size_t> had = {};  // messages on `node` at the start; when it has more, its stream is reset
 };
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

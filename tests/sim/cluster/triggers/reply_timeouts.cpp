@@ -1,7 +1,7 @@
 // Checks that clients and operators get a reply in time, whatever the state of the cluster.
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 constexpr Micros kReplyCheckEach = 100 * kMilli;
@@ -85,4 +85,4 @@ void World::check_publishers_answered() {
     sim_.fail("publishers get confirms in time", "{}", (*client)->describe_state());
 }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

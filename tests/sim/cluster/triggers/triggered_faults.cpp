@@ -4,7 +4,7 @@
 #include "node/controller/control_messages.hpp"
 #include "tests/sim/cluster/world.hpp"
 
-namespace warren::sim::cluster {
+namespace warren::sim::multi_node {
 namespace {
 
 // A write is on its way to the disk for about this time.
@@ -167,4 +167,4 @@ void World::crash_after_commit(Member& by) {
 
 CrashKind World::random_kind_of_crash() { return trigger_rng_.one_in(2) ? CrashKind::power : CrashKind::process; }
 
-}  // namespace warren::sim::cluster
+}  // namespace warren::sim::multi_node

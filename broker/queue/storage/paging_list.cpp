@@ -1,8 +1,8 @@
-#include "node/queues/paging_list.hpp"
+#include "broker/queue/storage/paging_list.hpp"
 
 #include <bit>
 
-namespace warren::node {
+namespace warren::broker {
 
 void PagingList::set(Entry& entry, std::size_t bytes) {
   total_bytes_ += bytes - entry.bytes;
@@ -26,4 +26,17 @@ void PagingList::move(Entry& entry, unsigned size_class) {
   occupied_ |= std::uint64_t{1} << (size_class - 1);
 }
 
-}  // namespace warren::node
+void PagingLists::update(PagedMessages& paged) {
+  const MemoryUse memory = paged.messages.memory();
+  ready.set(paged.ready, memory.ready_bytes);
+  if (memory.unacked_bytes != 0 && paged.unacked == nullptr)
+    paged.unacked = std::make_unique<PagingList::Entry>(PagingList::Entry{.owner = &paged});
+  if (paged.unacked != nullptr) unacked.set(*paged.unacked, memory.unacked_bytes);
+}
+
+void PagingLists::remove(PagedMessages& paged) {
+  ready.set(paged.ready, 0);
+  if (paged.unacked != nullptr) unacked.set(*paged.unacked, 0);
+}
+
+}  // namespace warren::broker

@@ -1,4 +1,4 @@
-#include "node/queues/paging_list.hpp"
+#include "broker/queue/storage/paging_list.hpp"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 
 namespace warren::paging_list_test {
 
-using namespace warren::node;
+using namespace warren::broker;
 
 TEST_CASE("the list returns one of the largest queues, and the sum of all") {
   PagingList list;

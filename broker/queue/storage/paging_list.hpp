@@ -4,10 +4,12 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "base/intrusive_list.hpp"
+#include "broker/queue/storage/queue_messages.hpp"
 
-namespace warren::node {
+namespace warren::broker {
 
 struct PagedMessages;
 
@@ -41,4 +43,26 @@ class PagingList {
   std::size_t total_bytes_ = 0;
 };
 
-}  // namespace warren::node
+// The messages of a queue or mirror, and their entries in the lists of PagingLists.
+struct PagedMessages {
+  explicit PagedMessages(QueueMessages& all) : messages(all), ready{.owner = this} {}
+  PagedMessages(const PagedMessages&) = delete;
+  PagedMessages& operator=(const PagedMessages&) = delete;
+
+  QueueMessages& messages;
+  PagingList::Entry ready;
+  std::unique_ptr<PagingList::Entry> unacked = {};  // null before the first unacked message
+};
+
+// The queues and mirrors of one shard, by their ready and by their unacked messages in memory.
+struct PagingLists {
+  PagingList ready;
+  PagingList unacked;
+
+  // Must be called whenever the messages may have changed.
+  void update(PagedMessages& paged);
+  // Must be called before the messages are destroyed.
+  void remove(PagedMessages& paged);
+};
+
+}  // namespace warren::broker

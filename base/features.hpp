@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace warren::manage {
+namespace warren {
 
 // Version 0.1 announces none, and so has level 0.
 using FeatureLevel = std::uint16_t;
@@ -25,4 +25,4 @@ inline constexpr Feature kClusterDiagnosis{"cluster_diagnosis", 1,
                                            "every node reports its problems to the command doctor"};
 inline constexpr Feature kFeatures[] = {kClusterDiagnosis, kMessageInspection};
 
-}  // namespace warren::manage
+}  // namespace warren

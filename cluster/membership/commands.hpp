@@ -1,0 +1,82 @@
+// Commands with which operators change the members of a cluster, and their errors.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "base/result.hpp"
+#include "broker/catalog/definitions.hpp"
+
+namespace warren::cluster {
+
+// Joins the cluster of `member`. Destroys the node's former data.
+struct JoinCluster {
+  std::string member;
+  broker::NodeKind kind = broker::NodeKind::disc;
+  // Accept the loss of durable queues with messages that exist only here; otherwise: MembershipErrorKind::would_lose.
+  bool accept_loss = false;
+};
+struct Reset {
+  bool force = false;
+  bool accept_loss = false;
+};
+struct ForgetNode {
+  std::string member;
+  bool offline = false;
+  bool accept_loss = false;
+};
+struct ChangeNodeType {
+  broker::NodeKind kind = broker::NodeKind::disc;
+  bool accept_loss = false;
+};
+
+struct StartApp {};
+struct StopApp {};
+
+using MembershipCommand = std::variant<JoinCluster, Reset, ChangeNodeType, ForgetNode, StartApp, StopApp>;
+
+// Scripts see these names, most of which are RabbitMQ's.
+enum class MembershipErrorKind : std::uint8_t {
+  failed,  // the message has the reason
+  busy,    // another change is running
+  app_running,
+  with_itself,
+  node_unreachable,
+  clustering_only_disc_node,
+  resetting_only_disc_node,
+  no_running_cluster_nodes,
+  not_clustered,
+  no_online_cluster_nodes,
+  not_a_cluster_node,
+  still_running,
+  offline_node_no_offline_flag,
+  online_node_offline_flag,
+  removing_node_from_offline_node,
+  would_lose,
+};
+
+struct QueueName {
+  std::string vhost;
+  std::string name;
+};
+
+struct MembershipError {
+  MembershipErrorKind kind = MembershipErrorKind::failed;
+  std::string message;
+  std::string node = {};               // the node that the message names; empty: none
+  std::vector<QueueName> queues = {};  // would_lose: the durable queues that exist only on `node`
+};
+
+// A string is a text for people after a success.
+using MembershipReply = std::variant<Done, std::string, MembershipError>;
+
+// Returns the error with RabbitMQ's text. Requires: `kind` is neither `failed` nor `would_lose`.
+MembershipError membership_error(MembershipErrorKind kind, std::string_view node = {});
+MembershipError queues_would_be_lost(std::string_view node, std::vector<QueueName> queues);
+// Empty for `failed`.
+std::string_view name_of(MembershipErrorKind kind);
+
+}  // namespace warren::cluster

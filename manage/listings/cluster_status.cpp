@@ -1,0 +1,75 @@
+#include "manage/listings/cluster_status.hpp"
+
+#include <algorithm>
+
+#include "node/status/alarm_text.hpp"
+
+namespace warren::manage {
+namespace {
+
+// Running nodes that the running node cannot reach, or that are in another partition.
+std::vector<std::string> unseen_by(const node::MembershipView& view, const broker::NodeDefinition& node) {
+  std::vector<std::string> names;
+  view.catalog().for_each_node([&](const broker::NodeDefinition& other) {
+    if (other.id == node.id || !other.running) return;
+    const bool unseen = node.id == view.self().self ? view.controller().detector().is_unreachable(other.id)
+                                                    : view.controller().detector().reachability(node.id, other.id) ==
+                                                          cluster::Reachability::unreachable;
+    if (unseen) names.push_back(other.name);
+  });
+  for (const NodeId unreached : view.controller().partitioned_from(node.id))
+    if (const broker::NodeDefinition* other = view.catalog().node(unreached);
+        other != nullptr && std::ranges::find(names, other->name) == names.end())
+      names.push_back(other->name);
+  return names;
+}
+
+MemberStatus status_of(const node::MembershipView& view, const broker::NodeDefinition& node) {
+  MemberStatus member;
+  member.name = node.name;
+  member.kind = node::node_kind_text(node.kind);
+  member.running = node.id == view.self().self ? view.is_app_running() : node.running;
+  member.draining = node.draining;
+  if (const node::NodeStatus* state = view.controller().status_of(node.id)) {
+    member.version = state->version;
+    member.feature_level = state->feature_level;
+    member.alarms = node::alarm_names(state->alarms);
+    for (const node::ListenerInfo& listener : state->listeners)
+      member.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
+  }
+  const cluster::FailureDetector& detector = view.controller().detector();
+  member.is_reachable = node.id == view.self().self || !detector.is_unreachable(node.id);
+  view.catalog().for_each_node([&](const broker::NodeDefinition& other) {
+    if (!member.is_reachable || other.id == node.id) return;
+    const bool is_silent = node.id == view.self().self
+                               ? detector.is_unreachable(other.id)
+                               : detector.reachability(node.id, other.id) == cluster::Reachability::unreachable;
+    if (!is_silent) member.reaches.push_back(other.name);
+  });
+  if (node.running) member.cannot_see = unseen_by(view, node);
+  return member;
+}
+
+}  // namespace
+
+ClusterStatus cluster_status(const node::MembershipView& view, bool lost_majority) {
+  ClusterStatus status;
+  status.cluster_name = view.catalog().cluster_name();
+  status.node = view.self().name;
+  if (const broker::NodeDefinition* leader = view.catalog().node(view.controller().status().leader))
+    status.leader = leader->name;
+  status.waits_for = view.waits_for();
+  status.no_majority = view.no_majority();
+  const node::PartitionMode mode = view.controller().view().handling.mode;
+  status.pauses_minority =
+      mode == node::PartitionMode::pause_minority || mode == node::PartitionMode::pause_if_all_down;
+  const std::vector<NodeId> missing = lost_majority ? view.unreachable_peers() : std::vector<NodeId>{};
+  view.catalog().for_each_node([&](const broker::NodeDefinition& node) {
+    MemberStatus member = status_of(view, node);
+    if (std::ranges::find(missing, node.id) != missing.end()) member.running = false;
+    status.members.push_back(std::move(member));
+  });
+  return status;
+}
+
+}  // namespace warren::manage
