@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::cluster {
 namespace {

@@ -15,7 +15,7 @@
 #include <string_view>
 
 #include "base/ids.hpp"
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::cluster {
 

@@ -106,5 +106,5 @@ manage_sources = files(
   'messages/message_arguments.cpp',
   'messages/route_explanation.cpp',
 )
-manage_lib = static_library('manage', manage_sources, include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: [broker_dep, manage_protocol_dep, manage_http_dep, web_dep])
-manage_dep = declare_dependency(link_with: manage_lib, dependencies: [broker_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_lib = static_library('manage', manage_sources, include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, manage_protocol_dep, manage_http_dep, web_dep])

@@ -1,3 +1,12 @@
-mirror_sources = files('verification.cpp', 'mirror.cpp', 'mirror_paging.cpp', 'replicator.cpp', 'catch_up.cpp', 'digest_scan.cpp')
+mirror_sources = files(
+  'catch_up.cpp',
+  'digest_scan.cpp',
+  'mirror.cpp',
+  'mirror_host.cpp',
+  'mirror_paging.cpp',
+  'owner_transfers.cpp',
+  'replicator.cpp',
+  'verification.cpp',
+)
 mirror_lib = static_library('mirror', mirror_sources, include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: broker_dep)
 mirror_dep = declare_dependency(link_with: mirror_lib, dependencies: broker_dep)

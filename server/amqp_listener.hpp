@@ -9,8 +9,8 @@
 #include <functional>
 #include <optional>
 
-#include "node/settings/listener_settings.hpp"
 #include "persist/disk/disk_file.hpp"
+#include "server/settings/listener_settings.hpp"
 #include "server/transport/port_claim.hpp"
 
 namespace warren::server {
@@ -18,7 +18,7 @@ namespace warren::server {
 class AmqpListener {
  public:
   struct ListenerOptions {
-    node::ListenerSettings where;
+    ListenerSettings where;
     bool choose_port = false;  // if the port is taken, use a free one
     bool only_ipv6 = false;    // "::" does not accept IPv4
   };
@@ -40,7 +40,7 @@ class AmqpListener {
   bool is_listening() const { return listening_.has_value(); }
   // Differs from the configured port if the node may choose another one. Callable from any thread.
   std::uint16_t port() const { return port_; }
-  const node::ListenerSettings& settings() const { return options_.where; }
+  const ListenerSettings& settings() const { return options_.where; }
 
  private:
   class AcceptLoop;

@@ -21,43 +21,43 @@ namespace {
 
 constexpr const char* kTlsSection = "ssl_options";
 
-std::vector<node::ListenerSettings> wanted_listeners(const node::Settings& settings) {
+std::vector<ListenerSettings> wanted_listeners(const Settings& settings) {
   if (!settings.amqp.listeners.empty()) return settings.amqp.listeners;
   return {{settings.listen_address, settings.amqp_port, false}};
 }
 
-std::shared_ptr<TlsServer> open_tls(asio::io_context& context, const node::Settings& settings) {
-  if (std::ranges::none_of(settings.amqp.listeners, &node::ListenerSettings::tls)) return nullptr;
+std::shared_ptr<TlsServer> open_tls(asio::io_context& context, const Settings& settings) {
+  if (std::ranges::none_of(settings.amqp.listeners, &ListenerSettings::tls)) return nullptr;
   auto server = TlsServer::open(context, settings.amqp.tls, kTlsSection);
   if (!server) throw std::runtime_error(server.error());
   return *std::move(server);
 }
 
-Networks read_proxy_networks(const node::Settings& settings) {
+Networks read_proxy_networks(const Settings& settings) {
   auto networks = Networks::parse(settings.amqp.proxy_networks);
   if (!networks) throw std::runtime_error("invalid network of trusted proxies: " + networks.error());
   return *std::move(networks);
 }
 
-bool is_ipv4(const node::ListenerSettings& listener) {
+bool is_ipv4(const ListenerSettings& listener) {
   boost::system::error_code ignored;
   return asio::ip::make_address(listener.address, ignored).is_v4();
 }
 
 }  // namespace
 
-AmqpListeners::AmqpListeners(asio::io_context& context, const node::Settings& settings,
+AmqpListeners::AmqpListeners(asio::io_context& context, const Settings& settings,
                              const std::vector<std::unique_ptr<ShardThread>>& threads)
     : settings_(settings),
       threads_(threads),
       tls_(open_tls(context, settings)),
       handshakes_(context, settings.amqp, read_proxy_networks(settings),
                   [this](AcceptedClient client) { pass_to_shard(std::move(client)); }) {
-  const std::vector<node::ListenerSettings> wanted = wanted_listeners(settings);
-  for (const node::ListenerSettings& where : wanted) {
+  const std::vector<ListenerSettings> wanted = wanted_listeners(settings);
+  for (const ListenerSettings& where : wanted) {
     // Otherwise "::" would take the port of the other listener.
     const bool shares_port = std::ranges::any_of(
-        wanted, [&](const node::ListenerSettings& other) { return other.port == where.port && is_ipv4(other); });
+        wanted, [&](const ListenerSettings& other) { return other.port == where.port && is_ipv4(other); });
     add_listener(context, {where, settings.port_auto && !where.tls && where.port == settings.amqp_port, shares_port});
   }
 }
@@ -106,7 +106,7 @@ void AmqpListeners::on_listening(const AmqpListener& listener) const {
       "warren {} listens for AMQP{} on port {} ({}), data in {}; stop it with Ctrl-C or SIGTERM", settings_.name,
       listener.settings().tls ? " over TLS" : "", listener.port(), listener.settings().address, settings_.data_dir);
   // A collector of JSON lines reads the console.
-  settings_.log.console_format == node::LogFormat::json ? log(std::move(line)) : fmt::print("{}\n", line);
+  settings_.log.console_format == LogFormat::json ? log(std::move(line)) : fmt::print("{}\n", line);
   std::fflush(stdout);
   if (std::ranges::all_of(listeners_, [](const auto& one) { return one->is_listening(); }))
     notify_service_manager("READY=1");
@@ -125,8 +125,8 @@ void AmqpListeners::pass_to_shard(AcceptedClient client) {
   threads_[next_shard_++ % threads_.size()]->accept_client(std::move(client));
 }
 
-std::vector<node::ListenerSettings> AmqpListeners::addresses() const {
-  std::vector<node::ListenerSettings> all;
+std::vector<ListenerSettings> AmqpListeners::addresses() const {
+  std::vector<ListenerSettings> all;
   for (const std::unique_ptr<AmqpListener>& listener : listeners_)
     all.push_back({listener->settings().address, listener->port(), listener->settings().tls});
   return all;

@@ -6,10 +6,10 @@
 #include <memory>
 #include <vector>
 
-#include "node/settings/settings.hpp"
 #include "server/amqp_listener.hpp"
 #include "server/client_handshakes.hpp"
 #include "server/descriptor_limit.hpp"
+#include "server/settings/settings.hpp"
 #include "server/transport/tls_server.hpp"
 
 namespace warren::server {
@@ -22,7 +22,7 @@ class AmqpListeners {
  public:
   // Takes the ports and reads the TLS files, but does not listen yet. Throws std::runtime_error with a message for the
   // operator.
-  AmqpListeners(boost::asio::io_context& context, const node::Settings& settings,
+  AmqpListeners(boost::asio::io_context& context, const Settings& settings,
                 const std::vector<std::unique_ptr<ShardThread>>& threads);
 
   // Accepts clients, or no longer.
@@ -39,19 +39,19 @@ class AmqpListeners {
   bool lacks_descriptors() { return descriptors_.exhausted(lowest_free_descriptor()); }
 
   // The addresses, with the ports that are in use. Callable from any thread.
-  std::vector<node::ListenerSettings> addresses() const;
+  std::vector<ListenerSettings> addresses() const;
   // Null: no listener uses TLS. Callable from any thread.
   const TlsServer* tls() const { return tls_.get(); }
 
  private:
   void add_listener(boost::asio::io_context& context, const AmqpListener::ListenerOptions& options);
   void on_listening(const AmqpListener& listener) const;
-  bool has_handshake(const node::ListenerSettings& where) const { return where.tls || settings_.amqp.proxy_protocol; }
+  bool has_handshake(const ListenerSettings& where) const { return where.tls || settings_.amqp.proxy_protocol; }
   // Without a handshake these two run on the thread of the first shard, which saves a wake-up per client.
   void on_accepted(const AmqpListener& listener, boost::asio::ip::tcp::socket socket);
   void pass_to_shard(AcceptedClient client);
 
-  const node::Settings& settings_;
+  const Settings& settings_;
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
   DescriptorLimit descriptors_{raise_descriptor_limit()};
   std::shared_ptr<TlsServer> tls_;  // null: no listener uses TLS

@@ -71,9 +71,9 @@ bool ClientConnection::read_some(Instant now) {
   const std::size_t bytes = stream_.read_some({body.data(), body.size()}, rest, error);
   if (error && error != asio::error::would_block) finish();
   if (error) return false;
-  if (!body.empty()) thread_.run_input(node::ClientBytes{session_, {body.data(), std::min(bytes, body.size())}});
+  if (!body.empty()) thread_.run_input(shard::ClientBytes{session_, {body.data(), std::min(bytes, body.size())}});
   if (bytes > body.size())
-    thread_.run_input(node::ClientBytes{session_, {static_cast<const char*>(rest.data()), bytes - body.size()}});
+    thread_.run_input(shard::ClientBytes{session_, {static_cast<const char*>(rest.data()), bytes - body.size()}});
   thread_.pacing.on_read(pace_, bytes, thread_.last_work, now);
   return bytes == body.size() + rest.size();
 }
@@ -97,7 +97,7 @@ void ClientConnection::write_some(bool resumed) {
     const std::size_t bytes = stream_.write_some(next_buffers(output_, sent_bytes_), error);
     if (error == asio::error::would_block) {
       wait_writable();
-      if (resumed && progress) thread_.run_input(node::PartlySent{session_});
+      if (resumed && progress) thread_.run_input(shard::PartlySent{session_});
       return;
     }
     if (error) return finish();
@@ -114,7 +114,7 @@ void ClientConnection::write_some(bool resumed) {
 void ClientConnection::on_written() {
   if (closed_) return;
   writing_ = false;
-  thread_.run_input(node::ClientBytesSent{session_, sent_bytes_, std::move(output_)});
+  thread_.run_input(shard::ClientBytesSent{session_, sent_bytes_, std::move(output_)});
   if (close_when_written_ && !writing_) finish();
 }
 

@@ -7,9 +7,9 @@
 
 #include "base/ids.hpp"
 #include "broker/session/output.hpp"
-#include "node/shard_io.hpp"
 #include "server/client_pacing.hpp"
 #include "server/transport/byte_stream.hpp"
+#include "shard/shard_io.hpp"
 
 namespace warren::server {
 
@@ -17,7 +17,7 @@ namespace warren::server {
 class SessionThread {
  public:
   // Passes an input to the shard and applies the effects. May be called while effects are being applied.
-  virtual void run_input(node::ShardInput input) = 0;
+  virtual void run_input(shard::ShardInput input) = 0;
   // The connection of this session is closed.
   virtual void on_closed(SessionId session) = 0;
   // See Session::body_space().

@@ -46,8 +46,8 @@ struct ClientHandshakes::PendingClient {
   std::unique_ptr<TlsSession> tls = {};
 };
 
-ClientHandshakes::ClientHandshakes(asio::io_context& context, const node::AmqpListenerSettings& settings,
-                                   Networks proxies, ReadyHandler on_ready)
+ClientHandshakes::ClientHandshakes(asio::io_context& context, const AmqpListenerSettings& settings, Networks proxies,
+                                   ReadyHandler on_ready)
     : settings_(settings), proxies_(std::move(proxies)), on_ready_(std::move(on_ready)), timer_(context) {}
 
 bool ClientHandshakes::is_full() const { return pending_.size() >= kPendingClientsMax; }

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "broker/session/session_state.hpp"
-#include "node/settings/listener_settings.hpp"
+#include "server/settings/listener_settings.hpp"
 #include "server/transport/networks.hpp"
 #include "server/transport/tls_server.hpp"
 #include "server/transport/tls_session.hpp"
@@ -34,7 +34,7 @@ class ClientHandshakes {
   using ReadyHandler = std::function<void(AcceptedClient)>;
 
   // `proxies`: the networks whose PROXY headers are trusted. Requires: the references outlive this object.
-  ClientHandshakes(boost::asio::io_context& context, const node::AmqpListenerSettings& settings, Networks proxies,
+  ClientHandshakes(boost::asio::io_context& context, const AmqpListenerSettings& settings, Networks proxies,
                    ReadyHandler on_ready);
 
   // `tls`: of the listener that accepted the socket; null: it is in plain text. A client that breaks the rules is
@@ -64,7 +64,7 @@ class ClientHandshakes {
   void log_refusal(const std::string& line);
   void check_deadlines();
 
-  const node::AmqpListenerSettings& settings_;
+  const AmqpListenerSettings& settings_;
   const Networks proxies_;
   const ReadyHandler on_ready_;
   std::map<std::uint64_t, PendingClientRef> pending_;  // in the order of their start

@@ -79,7 +79,7 @@ Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files
   return files;
 }
 
-Result<std::vector<broker::Command>, std::string> first_definitions(const node::Settings& settings, ShardIndex shards) {
+Result<std::vector<broker::Command>, std::string> first_definitions(const Settings& settings, ShardIndex shards) {
   const std::uint32_t salt = std::random_device()();
   std::vector<broker::Command> first{cluster_id_parameter()};
   if (settings.definitions_file.empty()) {
@@ -96,7 +96,7 @@ Result<std::vector<broker::Command>, std::string> first_definitions(const node::
   return first;
 }
 
-void import_definitions_files(const node::Settings& settings, const broker::Catalog& catalog, AdminGateway& gateway,
+void import_definitions_files(const Settings& settings, const broker::Catalog& catalog, AdminGateway& gateway,
                               std::function<void()> done) {
   const auto import = std::make_shared<FileImport>(FileImport{gateway, {}, std::move(done)});
   const auto files = read_definitions_files(settings.definitions_file);

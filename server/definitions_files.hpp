@@ -7,7 +7,7 @@
 
 #include "base/result.hpp"
 #include "manage/definitions/initial.hpp"
-#include "node/settings/settings.hpp"
+#include "server/settings/settings.hpp"
 
 namespace warren::server {
 
@@ -17,11 +17,11 @@ class AdminGateway;
 Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files(const std::string& path);
 
 // The definitions of a new cluster: those of the files, or else the default user and vhost.
-Result<std::vector<broker::Command>, std::string> first_definitions(const node::Settings& settings, ShardIndex shards);
+Result<std::vector<broker::Command>, std::string> first_definitions(const Settings& settings, ShardIndex shards);
 
 // Imports the configured files, then calls `done`. An error is logged and ends the import, because the cluster has
 // definitions without it. Runs on the thread of the first shard. Requires: the gateway outlives the import.
-void import_definitions_files(const node::Settings& settings, const broker::Catalog& catalog, AdminGateway& gateway,
+void import_definitions_files(const Settings& settings, const broker::Catalog& catalog, AdminGateway& gateway,
                               std::function<void()> done);
 
 }  // namespace warren::server

@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "manage/local/run_directory.hpp"
-#include "node/settings/settings.hpp"
 #include "server/descriptor_limit.hpp"
 #include "server/log.hpp"
 #include "server/server.hpp"
+#include "server/settings/settings.hpp"
 
 namespace {
 
@@ -50,7 +50,7 @@ int report_error(const std::string& message, int code) {
 }
 
 // For --check-config.
-int report_valid(const warren::node::Settings& settings) {
+int report_valid(const warren::server::Settings& settings) {
   for (const std::string& notice : settings.notices) fmt::print("{}\n", notice);
   fmt::print("{}: the configuration is valid\n", settings.config_file);
   return 0;
@@ -61,12 +61,12 @@ int report_valid(const warren::node::Settings& settings) {
 int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   for (const std::string& argument : arguments) {
-    if (argument == "--help") return fmt::print("{}", warren::node::usage()), 0;
+    if (argument == "--help") return fmt::print("{}", warren::server::usage()), 0;
     if (argument == "--version") return fmt::print("warren {}\n", WARREN_VERSION), 0;
   }
   const auto read_settings = [&arguments] {
-    return warren::node::read_settings(arguments, {read_file, list_folder, environment},
-                                       warren::manage::default_node_name());
+    return warren::server::read_settings(arguments, {read_file, list_folder, environment},
+                                         warren::manage::default_node_name());
   };
   auto settings = read_settings();
   if (!settings) return report_error(settings.error(), kUsage);

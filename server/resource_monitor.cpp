@@ -29,7 +29,7 @@ std::uint64_t descriptors_used() {
   return count;
 }
 
-node::ResourceLimits resource_limits(const node::Settings& settings) {
+shard::ResourceLimits resource_limits(const Settings& settings) {
   const auto memory =
       static_cast<double>(settings.memory_total_bytes != 0 ? settings.memory_total_bytes : memory_total_bytes());
   return {settings.memory_watermark_absolute ? settings.memory_watermark_bytes
@@ -40,11 +40,10 @@ node::ResourceLimits resource_limits(const node::Settings& settings) {
 
 }  // namespace
 
-ResourceMonitor::ResourceMonitor(boost::asio::io_context& context, const node::Settings& settings,
-                                 AmqpListeners& listeners, const NodeDisk& disk,
-                                 const std::vector<std::unique_ptr<ShardThread>>& threads)
+ResourceMonitor::ResourceMonitor(boost::asio::io_context& context, const Settings& settings, AmqpListeners& listeners,
+                                 const NodeDisk& disk, const std::vector<std::unique_ptr<ShardThread>>& threads)
     : settings_(settings), listeners_(listeners), disk_(disk), threads_(threads), timer_(context) {
-  const node::ResourceLimits limits = resource_limits(settings);
+  const shard::ResourceLimits limits = resource_limits(settings);
   memory_limit_bytes_ = limits.memory_high_watermark_bytes;
   disk_limit_bytes_ = limits.disk_free_limit_bytes;
 }
@@ -58,18 +57,18 @@ void ResourceMonitor::start() {
   });
 }
 
-void ResourceMonitor::set_limits(const node::Settings& settings) {
-  const node::ResourceLimits limits = resource_limits(settings);
+void ResourceMonitor::set_limits(const Settings& settings) {
+  const shard::ResourceLimits limits = resource_limits(settings);
   memory_limit_bytes_ = limits.memory_high_watermark_bytes;
   disk_limit_bytes_ = limits.disk_free_limit_bytes;
   report();
 }
 
 Result<Done, std::string> ResourceMonitor::apply(const manage::SetSetting& wanted) {
-  node::Settings settings = settings_;
-  Result<Done, std::string> read = node::apply_setting(settings, wanted.name, wanted.value);
+  Settings settings = settings_;
+  Result<Done, std::string> read = apply_setting(settings, wanted.name, wanted.value);
   if (!read) return read;
-  const node::ResourceLimits limits = resource_limits(settings);
+  const shard::ResourceLimits limits = resource_limits(settings);
   if (wanted.name.starts_with("disk"))
     disk_limit_bytes_ = limits.disk_free_limit_bytes;
   else
@@ -79,8 +78,8 @@ Result<Done, std::string> ResourceMonitor::apply(const manage::SetSetting& wante
 }
 
 void ResourceMonitor::report() {
-  const node::ResourceUsage resources{live_bytes(),   available_disk_bytes(),         limits(),
-                                      client_count(), listeners_.lacks_descriptors(), memory_resident_bytes()};
+  const shard::ResourceUsage resources{live_bytes(),   available_disk_bytes(),         limits(),
+                                       client_count(), listeners_.lacks_descriptors(), memory_resident_bytes()};
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(resources);
 }
 

@@ -9,8 +9,8 @@
 
 #include "manage/protocol/status.hpp"
 #include "manage/service/node_command.hpp"
-#include "node/settings/settings.hpp"
-#include "node/shard_io.hpp"
+#include "server/settings/settings.hpp"
+#include "shard/shard_io.hpp"
 
 namespace warren::server {
 
@@ -21,17 +21,17 @@ class ShardThread;
 // Requires: the constructor's references outlive it.
 class ResourceMonitor {
  public:
-  ResourceMonitor(boost::asio::io_context& context, const node::Settings& settings, AmqpListeners& listeners,
+  ResourceMonitor(boost::asio::io_context& context, const Settings& settings, AmqpListeners& listeners,
                   const NodeDisk& disk, const std::vector<std::unique_ptr<ShardThread>>& threads);
 
   // Reports now, and then at intervals.
   void start();
   void stop() { timer_.cancel(); }
   // The memory watermark and the disk limit of these settings take effect now.
-  void set_limits(const node::Settings& settings);
+  void set_limits(const Settings& settings);
   // As above, for one setting by its name. The settings of the node stay unchanged. Callable from any thread.
   Result<Done, std::string> apply(const manage::SetSetting& wanted);
-  node::ResourceLimits limits() const { return {memory_limit_bytes_, disk_limit_bytes_}; }
+  shard::ResourceLimits limits() const { return {memory_limit_bytes_, disk_limit_bytes_}; }
   // Sets the resources in the status. Callable from any thread.
   void describe(manage::ProcessStatus& status) const;
 
@@ -41,7 +41,7 @@ class ResourceMonitor {
   std::uint64_t client_count() const;
   std::uint64_t available_disk_bytes() const;
 
-  const node::Settings& settings_;
+  const Settings& settings_;
   AmqpListeners& listeners_;
   const NodeDisk& disk_;
   const std::vector<std::unique_ptr<ShardThread>>& threads_;

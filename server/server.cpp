@@ -32,7 +32,7 @@ namespace {
 constexpr std::chrono::seconds kShutdownTimeout{4};
 constexpr std::chrono::milliseconds kLastResponsesDelay{50};
 
-std::shared_ptr<TlsServer> read_tls(asio::io_context& context, const node::TlsFiles& files) {
+std::shared_ptr<TlsServer> read_tls(asio::io_context& context, const TlsFiles& files) {
   if (!files.is_configured()) return nullptr;
   auto server = TlsServer::open(context, files);
   if (!server) throw std::runtime_error(server.error());
@@ -44,9 +44,9 @@ std::shared_ptr<TlsServer> read_tls(asio::io_context& context, const node::TlsFi
 ShardIndex default_shards() { return static_cast<ShardIndex>(std::max(1u, cores() / 2)); }
 
 // A node without a configured name keeps the name in its data directory.
-node::Settings with_stored_name(node::Settings settings) {
+Settings with_stored_name(Settings settings) {
   if (settings.name_given) return settings;
-  if (const auto stored = read_identity(settings.data_dir)) node::set_node_name(settings, stored->identity.name);
+  if (const auto stored = read_identity(settings.data_dir)) set_node_name(settings, stored->identity.name);
   return settings;
 }
 
@@ -56,7 +56,7 @@ std::string interface_of(const std::string& address) {
 
 }  // namespace
 
-Server::Server(node::Settings settings, ReadSettings read_settings)
+Server::Server(Settings settings, ReadSettings read_settings)
     : settings_(with_stored_name(std::move(settings))),
       log_writer_(settings_.log, settings_.name),
       read_settings_(std::move(read_settings)),
@@ -73,7 +73,7 @@ Server::Server(node::Settings settings, ReadSettings read_settings)
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
   ClusterEntry entry(context_, settings_, run_dir_,
                      [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; });
-  node::RecoveredNode recovered = disk_->recover(shards);
+  shard::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
   make_shards(std::move(recovered), shards);
   open_peers(entry.peer_settings(identity_.incarnation));
@@ -85,7 +85,7 @@ Server::~Server() = default;
 
 // ---- start ----
 
-void Server::make_shards(node::RecoveredNode recovered, ShardIndex shards) {
+void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
   for (const std::string& line : disk_->open_messages()) log({line, LogLevel::warning});
   for (const std::string& line : recovered.log) log({line, LogLevel::warning});
   std::vector<broker::Command> definitions;
@@ -95,11 +95,11 @@ void Server::make_shards(node::RecoveredNode recovered, ShardIndex shards) {
     definitions = *std::move(first);
   }
   for (ShardIndex shard = 0; shard < shards; ++shard) {
-    node::ShardSettings of_shard = shard_settings(shard, shards);
-    node::RecoveredShard& part = recovered.shards[shard];
+    shard::ShardSettings of_shard = shard_settings(shard, shards);
+    shard::RecoveredShard& part = recovered.shards[shard];
     of_shard.initial_commands = definitions;
     of_shard.catalog_image = recovered.catalog_image;
-    if (shard == node::kControllerShard) of_shard.raft_state = std::move(recovered.raft_state);
+    if (shard == shard::kControllerShard) of_shard.raft_state = std::move(recovered.raft_state);
     of_shard.queues = std::move(part.queues);
     of_shard.wal = std::move(part.wal);
     of_shard.bodies = std::move(part.bodies);
@@ -108,9 +108,9 @@ void Server::make_shards(node::RecoveredNode recovered, ShardIndex shards) {
   }
 }
 
-node::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards) const {
-  const node::ResourceLimits limits = resources_->limits();
-  node::ShardSettings of_shard;
+shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards) const {
+  const shard::ResourceLimits limits = resources_->limits();
+  shard::ShardSettings of_shard;
   of_shard.shard = shard;
   of_shard.shards = shards;
   of_shard.has_shard_affinity = settings_.has_shard_affinity;
@@ -240,17 +240,17 @@ void Server::open_metrics(HttpRequestHandler log_in) {
 // ---- status ----
 
 // Returns the addresses on which this node accepts clients and peers.
-std::vector<node::ListenerInfo> Server::listeners() const {
-  std::vector<node::ListenerInfo> addresses{{interface_of(settings_.cluster.listen_address), settings_.cluster.port,
-                                             "clustering", "inter-node and CLI tool communication"}};
+std::vector<cluster::ListenerInfo> Server::listeners() const {
+  std::vector<cluster::ListenerInfo> addresses{{interface_of(settings_.cluster.listen_address), settings_.cluster.port,
+                                                "clustering", "inter-node and CLI tool communication"}};
   if (identity_.kind != broker::NodeKind::witness)
-    for (const node::ListenerSettings& one : amqp_listeners_->addresses())
+    for (const ListenerSettings& one : amqp_listeners_->addresses())
       addresses.push_back({interface_of(one.address), one.port, one.tls ? "amqp/ssl" : "amqp",
                            one.tls ? "AMQP 0-9-1 over TLS" : "AMQP 0-9-1"});
-  for (const node::ListenerSettings& one : settings_.management.listeners)
+  for (const ListenerSettings& one : settings_.management.listeners)
     addresses.push_back(
         {interface_of(one.address), one.port, one.tls ? "https" : "http", one.tls ? "HTTP API over TLS" : "HTTP API"});
-  for (const node::ListenerSettings& one : settings_.prometheus.listeners)
+  for (const ListenerSettings& one : settings_.prometheus.listeners)
     addresses.push_back({interface_of(one.address), one.port, one.tls ? "https/prometheus" : "http/prometheus",
                          one.tls ? "Prometheus exporter API over TLS" : "Prometheus exporter API over HTTP"});
   return addresses;
@@ -273,7 +273,7 @@ manage::ProcessStatus Server::process_status() const {
   status.log_file = settings_.log.file;
   status.shards = static_cast<ShardIndex>(threads_.size());
   resources_->describe(status);
-  for (const node::ListenerInfo& listener : listeners())
+  for (const cluster::ListenerInfo& listener : listeners())
     status.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   status.connection_limit = settings_.session.connection_max;
   status.has_suspended_listeners = amqp_listeners_->is_suspended();

@@ -9,8 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "node/controller/identity.hpp"
-#include "node/settings/settings.hpp"
+#include "cluster/controller/identity.hpp"
 #include "server/admin/admin_gateway.hpp"
 #include "server/admin/control_socket.hpp"
 #include "server/admin/node_admin.hpp"
@@ -25,6 +24,7 @@
 #include "server/metrics/metrics_site.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/resource_monitor.hpp"
+#include "server/settings/settings.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {
@@ -34,11 +34,11 @@ class Server {
   enum class StopReason { stopped, restart };
 
   // Reads the settings again, as at the start of the process. The error is a message for the operator.
-  using ReadSettings = std::function<Result<node::Settings, std::string>()>;
+  using ReadSettings = std::function<Result<Settings, std::string>()>;
 
   // Opens the data directory and the ports; a new node finds its cluster. Throws std::runtime_error with a message for
   // the operator if that fails.
-  Server(node::Settings settings, ReadSettings read_settings);
+  Server(Settings settings, ReadSettings read_settings);
   ~Server();
 
   // Serves until SIGTERM or SIGINT, then closes all clients and returns after at most five seconds. Returns `restart`
@@ -55,8 +55,8 @@ class Server {
     std::size_t ended_threads = 0;
   };
 
-  void make_shards(node::RecoveredNode recovered, ShardIndex shards);
-  node::ShardSettings shard_settings(ShardIndex shard, ShardIndex shards) const;
+  void make_shards(shard::RecoveredNode recovered, ShardIndex shards);
+  shard::ShardSettings shard_settings(ShardIndex shard, ShardIndex shards) const;
   void open_peers(PeerSettings link);
   ProcessControl process_control();
   void open_admin_interfaces(std::unique_ptr<StartupSocket> startup);
@@ -68,19 +68,19 @@ class Server {
   bool has_remote_user() const;
   const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics(HttpRequestHandler log_in);
-  std::vector<node::ListenerInfo> listeners() const;
+  std::vector<cluster::ListenerInfo> listeners() const;
   manage::ProcessStatus process_status() const;
   void await_signal();
   void reload();
   void stop();
   void on_thread_ended();
 
-  node::Settings settings_;
+  Settings settings_;
   LogWriter log_writer_;  // before everything that logs from a thread of its own
   const ReadSettings read_settings_;
   const Instant started_ms_;
   const std::string run_dir_;
-  node::NodeIdentity identity_;
+  cluster::NodeIdentity identity_;
   Stop stop_;
   bool is_serving_ = false;
   std::atomic<FileImportState> file_import_;  // of load_definitions

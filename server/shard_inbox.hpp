@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/shard_batch.hpp"
+#include "shard/shard_batch.hpp"
 
 namespace warren::server {
 
@@ -14,21 +14,21 @@ namespace warren::server {
 class ShardInbox {
  public:
   // True: the receiver must be woken, because the inbox was empty.
-  bool push(node::ShardBatch batch) {
+  bool push(shard::ShardBatch batch) {
     const std::lock_guard lock(mutex_);
     batches_.push_back(std::move(batch));
     return batches_.size() == 1;
   }
 
   // Takes all batches. `batches` should be empty; its memory is reused.
-  void take(std::vector<node::ShardBatch>& batches) {
+  void take(std::vector<shard::ShardBatch>& batches) {
     const std::lock_guard lock(mutex_);
     batches_.swap(batches);
   }
 
  private:
   std::mutex mutex_;
-  std::vector<node::ShardBatch> batches_;
+  std::vector<shard::ShardBatch> batches_;
 };
 
 }  // namespace warren::server

@@ -35,21 +35,21 @@ std::uint64_t random_first_session() {
 
 }  // namespace
 
-ShardThread::ShardThread(node::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
+ShardThread::ShardThread(shard::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
                          persist::WalWriter wal)
     : index_(settings.shard),
       threads_(all),
       work_(asio::make_work_guard(context_)),
       shard_(std::move(settings)),
       disk_(disk, std::move(wal), context_, disk_calls_,
-            [this](node::ShardInput input) { run_input(std::move(input)); }),
+            [this](shard::ShardInput input) { run_input(std::move(input)); }),
       timer_(context_),
       last_session_(random_first_session()) {}
 
 void ShardThread::start(std::chrono::microseconds poll_time, std::function<void()> ended) {
   thread_ = std::thread([this, poll_time, ended = std::move(ended)] {
     // Recovered queues have deadlines, and may have records to write.
-    run_input(node::Tick{});
+    run_input(shard::Tick{});
     run_event_loop(context_, poll_time);
     ended();
   });
@@ -84,10 +84,10 @@ tcp::socket ShardThread::adopt_socket(int descriptor) {
 
 void ShardThread::start_connection(ByteStream stream, broker::session::ClientAddress address) {
   const SessionId id((static_cast<std::uint64_t>(index_) << kShardShift) | ++last_session_);
-  add_connection(id, std::move(stream), node::ClientConnected{id, std::move(address)});
+  add_connection(id, std::move(stream), shard::ClientConnected{id, std::move(address)});
 }
 
-void ShardThread::add_connection(SessionId id, ByteStream stream, node::ShardInput first) {
+void ShardThread::add_connection(SessionId id, ByteStream stream, shard::ShardInput first) {
   const auto added = std::make_shared<ClientConnection>(*this, id, std::move(stream));
   connections_.emplace(id.value, added);
   client_count_ = connections_.size();
@@ -100,7 +100,7 @@ void ShardThread::remove_connection(SessionId id) {
   client_count_ = connections_.size();
 }
 
-void ShardThread::move_connection(node::MoveSession move) {
+void ShardThread::move_connection(shard::MoveSession move) {
   ClientConnection* const leaving = connection(move.session);
   const int descriptor = leaving == nullptr ? -1 : leaving->release();
   remove_connection(move.session);
@@ -115,25 +115,25 @@ void ShardThread::move_connection(node::MoveSession move) {
     if (tcp::socket socket = to.adopt_socket(descriptor); socket.is_open())
       return to.add_connection(move.session, ByteStream(std::move(socket)), std::move(move.input));
     to.run_input(std::move(move.input));
-    to.run_input(node::ClientDisconnected{move.session});
+    to.run_input(shard::ClientDisconnected{move.session});
   });
 }
 
-void ShardThread::post_input(node::ShardInput input) {
+void ShardThread::post_input(shard::ShardInput input) {
   asio::post(context_, [this, input = std::move(input)]() mutable { run_input(std::move(input)); });
 }
 
-void ShardThread::post_batch(node::ShardBatch batch) {
+void ShardThread::post_batch(shard::ShardBatch batch) {
   if (inbox_.push(std::move(batch))) asio::post(context_, [this] { receive_batches(); });
 }
 
 void ShardThread::receive_batches() {
   inbox_.take(received_batches_);
-  for (node::ShardBatch& batch : received_batches_) run_input(node::BatchReceived{std::move(batch)});
+  for (shard::ShardBatch& batch : received_batches_) run_input(shard::BatchReceived{std::move(batch)});
   received_batches_.clear();
 }
 
-void ShardThread::run_input(node::ShardInput input) {
+void ShardThread::run_input(shard::ShardInput input) {
   if (is_running_input_) {
     pending_inputs_.push_back(std::move(input));
     return;
@@ -158,7 +158,7 @@ void ShardThread::run_input(node::ShardInput input) {
 void ShardThread::run_pending_inputs() {
   while (!pending_inputs_.empty()) {
     running_inputs_.swap(pending_inputs_);
-    for (node::ShardInput& next : running_inputs_) {
+    for (shard::ShardInput& next : running_inputs_) {
       effects_.clear();
       shard_.step(std::move(next), read_clocks(), effects_);
       apply_effects(effects_);
@@ -187,26 +187,26 @@ std::span<char> ShardThread::body_space(SessionId id) const {
   return session == nullptr ? std::span<char>() : session->body_space();
 }
 
-void ShardThread::apply_effects(node::ShardEffects& effects) {
+void ShardThread::apply_effects(shard::ShardEffects& effects) {
   // First, because what a client is sent must be in the WAL.
   for (ByteBuffer& write : effects.wal_writes) disk_.append(std::move(write), effects.wal_needs_sync);
   disk_.apply_effects(effects);
-  for (node::SendToShard& send : effects.shard_batches) threads_[send.to]->post_batch(std::move(send.batch));
+  for (shard::SendToShard& send : effects.shard_batches) threads_[send.to]->post_batch(std::move(send.batch));
   const bool sends_to_peers = !effects.peer_batches.empty() || !effects.control_messages.empty();
   peer_driver_->apply_effects(index_, effects);
   // Output to other nodes is written by a posted handler. It must not wait for a sync, so that all nodes sync at once.
   if (sends_to_peers) sync_soon();
-  for (node::WriteSocket& write : effects.writes)
+  for (shard::WriteSocket& write : effects.writes)
     if (ClientConnection* to = connection(write.session)) to->write(std::move(write.output));
-  for (const node::SetReading& reading : effects.readings)
+  for (const shard::SetReading& reading : effects.readings)
     if (ClientConnection* client = connection(reading.session)) client->set_reading(reading.on);
-  for (const node::CloseSocket& close : effects.closes) {
+  for (const shard::CloseSocket& close : effects.closes) {
     const auto found = connections_.find(close.session.value);
     if (found == connections_.end()) continue;
     const std::shared_ptr<ClientConnection> leaving = found->second;
     leaving->close(close.at_once);
   }
-  for (node::MoveSession& move : effects.moves) move_connection(std::move(move));
+  for (shard::MoveSession& move : effects.moves) move_connection(std::move(move));
   for (const LogLine& line : effects.log) log(line);
   set_wakeup(effects.wake_at_ms);
 }
@@ -218,20 +218,20 @@ void ShardThread::set_wakeup(Instant at_ms) {
   timer_.async_wait([this](error_code error) {
     if (error) return;
     wakeup_at_ms_ = kNever;
-    run_input(node::Tick{});
+    run_input(shard::Tick{});
   });
 }
 
 void ShardThread::shut_down() {
   asio::post(context_, [this] {
     shutting_down_ = true;
-    run_input(node::Shutdown{});
+    run_input(shard::Shutdown{});
     stop_if_idle();
   });
 }
 
 void ShardThread::on_closed(SessionId session) {
-  run_input(node::ClientDisconnected{session});
+  run_input(shard::ClientDisconnected{session});
   // The connection may be in the middle of a call: erase it later.
   asio::post(context_, [this, session] {
     remove_connection(session);

@@ -13,11 +13,11 @@
 #include <unordered_map>
 #include <vector>
 
-#include "node/shard.hpp"
 #include "server/client_connection.hpp"
 #include "server/client_handshakes.hpp"
 #include "server/disk/shard_disk.hpp"
 #include "server/shard_inbox.hpp"
+#include "shard/shard.hpp"
 
 namespace warren::server {
 
@@ -26,7 +26,7 @@ class PeerDriver;
 // Unless noted otherwise, functions run on the shard's own thread.
 class ShardThread final : public SessionThread {
  public:
-  ShardThread(node::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
+  ShardThread(shard::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
               persist::WalWriter wal);
 
   // Callable from any thread, down to disk_calls(). `ended` is called on the shard's thread after its loop has ended.
@@ -37,8 +37,8 @@ class ShardThread final : public SessionThread {
   // A connection of this process, over one end of a socket pair.
   void accept_internal(int descriptor, broker::session::ClientAddress peer);
   void accept_client(AcceptedClient client);
-  void post_input(node::ShardInput input);
-  void post_batch(node::ShardBatch batch);
+  void post_input(shard::ShardInput input);
+  void post_batch(shard::ShardBatch batch);
   // Ends the loop when the shard has no more clients, or when its time is up.
   void shut_down();
   void abort() { context_.stop(); }
@@ -46,15 +46,15 @@ class ShardThread final : public SessionThread {
 
   boost::asio::io_context& context() { return context_; }
   DiskCalls& disk_calls() { return disk_calls_; }
-  const node::Shard& shard() const { return shard_; }
+  const shard::Shard& shard() const { return shard_; }
   const persist::WalWriter& wal() const { return disk_.wal(); }
 
-  void run_input(node::ShardInput input) override;
+  void run_input(shard::ShardInput input) override;
   void on_closed(SessionId session) override;
   std::span<char> body_space(SessionId session) const override;
 
  private:
-  void apply_effects(node::ShardEffects& effects);
+  void apply_effects(shard::ShardEffects& effects);
   void run_pending_inputs();
   void sync_soon();
   void receive_batches();
@@ -63,9 +63,9 @@ class ShardThread final : public SessionThread {
   boost::asio::ip::tcp::socket adopt_socket(int descriptor);
   void start_connection(ByteStream stream, broker::session::ClientAddress address);
   // `first`: the input that gives the session to the shard.
-  void add_connection(SessionId id, ByteStream stream, node::ShardInput first);
+  void add_connection(SessionId id, ByteStream stream, shard::ShardInput first);
   void remove_connection(SessionId id);
-  void move_connection(node::MoveSession move);
+  void move_connection(shard::MoveSession move);
   // Keeps the loop running until a connection has arrived. False: it has ended. Callable from any thread.
   bool expect_connection() { return arriving_connections_.fetch_add(1) >= 0; }
   void stop_if_idle();
@@ -75,21 +75,21 @@ class ShardThread final : public SessionThread {
   std::vector<std::unique_ptr<ShardThread>>& threads_;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
-  node::Shard shard_;
+  shard::Shard shard_;
   DiskCalls disk_calls_;
   ShardDisk disk_;
   std::thread thread_;
   ShardInbox inbox_;
-  std::vector<node::ShardBatch> received_batches_;
+  std::vector<shard::ShardBatch> received_batches_;
   boost::asio::steady_timer timer_;
   Instant wakeup_at_ms_ = kNever;
   std::unordered_map<std::uint64_t, std::shared_ptr<ClientConnection>> connections_;
   std::atomic<std::size_t> client_count_{0};           // size of connections_, for other threads
   std::atomic<std::int64_t> arriving_connections_{0};  // from other shards; negative once the loop has ended
   std::uint64_t last_session_;
-  std::vector<node::ShardInput> pending_inputs_;  // received while another input is being processed
-  std::vector<node::ShardInput> running_inputs_;
-  node::ShardEffects effects_;
+  std::vector<shard::ShardInput> pending_inputs_;  // received while another input is being processed
+  std::vector<shard::ShardInput> running_inputs_;
+  shard::ShardEffects effects_;
   PeerDriver* peer_driver_ = nullptr;
   bool is_running_input_ = false;
   bool sync_scheduled_ = false;

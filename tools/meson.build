@@ -35,8 +35,8 @@ logdump_sources = files(
   'logdump/text.cpp',
 )
 logdump_lib = static_library('logdump', logdump_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp',
-  dependencies: [node_dep, persist_disk_dep])
-logdump_dep = declare_dependency(link_with: logdump_lib, dependencies: [node_dep, persist_disk_dep])
+  dependencies: [shard_dep, persist_disk_dep])
+logdump_dep = declare_dependency(link_with: logdump_lib, dependencies: [shard_dep, persist_disk_dep])
 logdump_main = files('logdump.cpp')
 logdump_test_sources = files(
   '../tests/tools/logdump/journal_dump_test.cpp',

@@ -5,7 +5,7 @@
 
 #include "base/check.hpp"
 #include "base/records.hpp"
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::raft {
 namespace {

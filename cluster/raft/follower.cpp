@@ -1,7 +1,7 @@
 // Follower: appends the leader's entries (paper, 5.3).
 #include "base/check.hpp"
 #include "base/mutants.hpp"
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 #include "cluster/raft/raft.hpp"
 
 namespace warren::raft {

@@ -1,6 +1,6 @@
 // Leader: accepts proposals, replicates and commits entries (paper, 5.3 and 5.4.2; thesis, 6.2).
 #include "base/mutants.hpp"
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 #include "cluster/raft/raft.hpp"
 
 namespace warren::raft {

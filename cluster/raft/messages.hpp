@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/record_tags.hpp"
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 #include "cluster/raft/types.hpp"
 
 namespace warren::raft {

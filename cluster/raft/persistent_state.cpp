@@ -2,7 +2,7 @@
 
 #include "base/bytes.hpp"
 #include "base/records.hpp"
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::raft {
 namespace {

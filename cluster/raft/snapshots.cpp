@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 #include "cluster/raft/raft.hpp"
 
 namespace warren::raft {

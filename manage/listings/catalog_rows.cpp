@@ -14,20 +14,21 @@ namespace {
 
 using broker::Catalog;
 
-struct ExchangeFacts {
+struct ListedExchange {
   const broker::Exchange& exchange;
   std::string_view vhost;
 };
 
-const Column<ExchangeFacts> kExchangeCells[] = {
-    {"name", [](const ExchangeFacts& facts) { return facts.exchange.definition.name; }},
-    {"type", [](const ExchangeFacts& facts) { return facts.exchange.definition.type; }},
-    {"durable", [](const ExchangeFacts& facts) { return facts.exchange.definition.durable; }},
-    {"auto_delete", [](const ExchangeFacts& facts) { return facts.exchange.definition.auto_delete; }},
-    {"internal", [](const ExchangeFacts& facts) { return facts.exchange.definition.internal; }},
-    {"arguments", [](const ExchangeFacts& facts) { return value_of(facts.exchange.definition.arguments); }},
-    {"policy", [](const ExchangeFacts& facts) { return policy_name(facts.exchange.policy, broker::PolicyKind::user); }},
-    {"vhost", [](const ExchangeFacts& facts) { return facts.vhost; }},
+const Column<ListedExchange> kExchangeCells[] = {
+    {"name", [](const ListedExchange& facts) { return facts.exchange.definition.name; }},
+    {"type", [](const ListedExchange& facts) { return facts.exchange.definition.type; }},
+    {"durable", [](const ListedExchange& facts) { return facts.exchange.definition.durable; }},
+    {"auto_delete", [](const ListedExchange& facts) { return facts.exchange.definition.auto_delete; }},
+    {"internal", [](const ListedExchange& facts) { return facts.exchange.definition.internal; }},
+    {"arguments", [](const ListedExchange& facts) { return value_of(facts.exchange.definition.arguments); }},
+    {"policy",
+     [](const ListedExchange& facts) { return policy_name(facts.exchange.policy, broker::PolicyKind::user); }},
+    {"vhost", [](const ListedExchange& facts) { return facts.vhost; }},
 };
 
 struct BindingFacts {
@@ -225,8 +226,8 @@ JsonList exchange_rows(const Catalog& catalog, std::string_view vhost, const Col
                     [](const broker::Exchange* exchange) -> const std::string& { return exchange->definition.name; });
   JsonList rows;
   for (const broker::Exchange* exchange : exchanges)
-    rows.emplace_back(select_columns(std::span<const Column<ExchangeFacts>>(kExchangeCells), columns,
-                                     ExchangeFacts{*exchange, vhost}));
+    rows.emplace_back(select_columns(std::span<const Column<ListedExchange>>(kExchangeCells), columns,
+                                     ListedExchange{*exchange, vhost}));
   return rows;
 }
 

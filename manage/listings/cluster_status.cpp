@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "node/status/alarm_text.hpp"
+#include "cluster/controller/status/alarm_text.hpp"
 
 namespace warren::manage {
 namespace {
 
 // Running nodes that the running node cannot reach, or that are in another partition.
-std::vector<std::string> unseen_by(const node::MembershipView& view, const broker::NodeDefinition& node) {
+std::vector<std::string> unseen_by(const cluster::MembershipView& view, const broker::NodeDefinition& node) {
   std::vector<std::string> names;
   view.catalog().for_each_node([&](const broker::NodeDefinition& other) {
     if (other.id == node.id || !other.running) return;
@@ -24,17 +24,17 @@ std::vector<std::string> unseen_by(const node::MembershipView& view, const broke
   return names;
 }
 
-MemberStatus status_of(const node::MembershipView& view, const broker::NodeDefinition& node) {
+MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDefinition& node) {
   MemberStatus member;
   member.name = node.name;
-  member.kind = node::node_kind_text(node.kind);
+  member.kind = cluster::node_kind_text(node.kind);
   member.running = node.id == view.self().self ? view.is_app_running() : node.running;
   member.draining = node.draining;
-  if (const node::NodeStatus* state = view.controller().status_of(node.id)) {
+  if (const cluster::NodeStatus* state = view.controller().status_of(node.id)) {
     member.version = state->version;
     member.feature_level = state->feature_level;
-    member.alarms = node::alarm_names(state->alarms);
-    for (const node::ListenerInfo& listener : state->listeners)
+    member.alarms = cluster::alarm_names(state->alarms);
+    for (const cluster::ListenerInfo& listener : state->listeners)
       member.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   }
   const cluster::FailureDetector& detector = view.controller().detector();
@@ -52,7 +52,7 @@ MemberStatus status_of(const node::MembershipView& view, const broker::NodeDefin
 
 }  // namespace
 
-ClusterStatus cluster_status(const node::MembershipView& view, bool lost_majority) {
+ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majority) {
   ClusterStatus status;
   status.cluster_name = view.catalog().cluster_name();
   status.node = view.self().name;
@@ -60,9 +60,9 @@ ClusterStatus cluster_status(const node::MembershipView& view, bool lost_majorit
     status.leader = leader->name;
   status.waits_for = view.waits_for();
   status.no_majority = view.no_majority();
-  const node::PartitionMode mode = view.controller().view().handling.mode;
+  const cluster::PartitionMode mode = view.controller().view().handling.mode;
   status.pauses_minority =
-      mode == node::PartitionMode::pause_minority || mode == node::PartitionMode::pause_if_all_down;
+      mode == cluster::PartitionMode::pause_minority || mode == cluster::PartitionMode::pause_if_all_down;
   const std::vector<NodeId> missing = lost_majority ? view.unreachable_peers() : std::vector<NodeId>{};
   view.catalog().for_each_node([&](const broker::NodeDefinition& node) {
     MemberStatus member = status_of(view, node);

@@ -1,5 +1,5 @@
 // Operations that browse, move and purge messages. This node checks them, and the queue's owner runs them
-// (node/messages).
+// (shard/messages).
 #include <fmt/format.h>
 
 #include "broker/session/checks/permissions.hpp"

@@ -9,12 +9,12 @@
 #include <set>
 #include <variant>
 
+#include "cluster/controller/status/alarm_text.hpp"
+#include "cluster/membership/restored_member.hpp"
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/cluster_status.hpp"
 #include "manage/listings/node_cells.hpp"
 #include "manage/service/errors.hpp"
-#include "node/membership/restored_member.hpp"
-#include "node/status/alarm_text.hpp"
 #include "persist/disk/backup.hpp"
 #include "server/admin/task_connection.hpp"
 #include "server/clocks.hpp"
@@ -39,14 +39,14 @@ std::set<NodeId> owners_of(const std::vector<QueueId>& queues, const broker::Cat
   return owners;
 }
 
-node::NodeIdentity with_port(node::NodeIdentity identity, std::uint16_t port) {
+cluster::NodeIdentity with_port(cluster::NodeIdentity identity, std::uint16_t port) {
   identity.cluster_port = port;
   return identity;
 }
 
 }  // namespace
 
-NodeAdmin::NodeAdmin(const node::Settings& settings, std::string run_dir, const node::NodeIdentity& identity,
+NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluster::NodeIdentity& identity,
                      const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver,
                      ProcessControl process)
     : settings_(settings),
@@ -63,12 +63,12 @@ NodeAdmin::NodeAdmin(const node::Settings& settings, std::string run_dir, const 
   schedule_check();
 }
 
-const node::Shard& NodeAdmin::shard() const { return threads_.front()->shard(); }
+const shard::Shard& NodeAdmin::shard() const { return threads_.front()->shard(); }
 
 const broker::Catalog& NodeAdmin::catalog() const { return shard().catalog(); }
 
 manage::NodeCondition NodeAdmin::condition() const {
-  const node::MembershipView cluster = view();
+  const cluster::MembershipView cluster = view();
   return {cluster.waits_for(), cluster.no_majority(), cluster.unreachable_peers()};
 }
 
@@ -88,10 +88,10 @@ void NodeAdmin::run(manage::AmqpTask task, std::string user, std::string vhost,
 
 void NodeAdmin::forward(const manage::AdminRequest& request, ResultHandler answer) {
   const broker::NodeDefinition* member = catalog().find_node(request.node);
-  forwarder_.forward(
-      request,
-      member == nullptr ? resolve_seed(request.node, run_dir_) : node::SeedAddress{member->host, member->cluster_port},
-      std::move(answer));
+  forwarder_.forward(request,
+                     member == nullptr ? resolve_seed(request.node, run_dir_)
+                                       : cluster::SeedAddress{member->host, member->cluster_port},
+                     std::move(answer));
 }
 
 std::uint64_t NodeAdmin::hold(ReplyHandler answer) {
@@ -108,11 +108,11 @@ void NodeAdmin::reply(std::uint64_t request, manage::NodeReply reply) {
 }
 
 void NodeAdmin::propose(std::uint64_t request, broker::Command command) {
-  threads_.front()->run_input(node::AdminProposal{request, user_, std::move(command)});
+  threads_.front()->run_input(shard::AdminProposal{request, user_, std::move(command)});
 }
 
-void NodeAdmin::on_replies(std::vector<node::AdminReply>& replies) {
-  for (node::AdminReply& admin_reply : replies)
+void NodeAdmin::on_replies(std::vector<cluster::AdminReply>& replies) {
+  for (cluster::AdminReply& admin_reply : replies)
     reply(admin_reply.request_id,
           admin_reply.error ? manage::NodeReply(*std::move(admin_reply.error)) : manage::NodeReply(Done{}));
 }
@@ -166,7 +166,7 @@ void NodeAdmin::on(manage::StopProcess&, ReplyHandler& answer) {
 
 void NodeAdmin::on(manage::ForceBoot&, ReplyHandler& answer) {
   if (app_running() && view().controller().is_majority_reachable()) return answer(manage::app_must_stop());
-  threads_.front()->run_input(node::ForceRecovery{});
+  threads_.front()->run_input(shard::ForceRecovery{});
   answer(Done{});
 }
 
@@ -193,14 +193,15 @@ manage::ProcessStatus NodeAdmin::process_status() const {
   const broker::NodeDefinition* self = catalog().node(identity_.self);
   if (!app_running()) status.waits_for = view().waits_for();
   if (is_restoring())
-    status.waits_for = node::restored_member_waits_for(catalog(), node::resign_from_queues(catalog(), identity_.self));
+    status.waits_for =
+        cluster::restored_member_waits_for(catalog(), cluster::resign_from_queues(catalog(), identity_.self));
   status.app_running = app_running() && status.waits_for.empty();
   // The broker accepts AMQP clients only while it runs.
   if (!status.app_running)
     std::erase_if(status.listeners, [](const auto& listener) { return listener.protocol.starts_with("amqp"); });
   status.paused = view().controller().is_paused();
   status.draining = self != nullptr && self->draining;
-  status.alarms = node::alarm_names(shard().own_alarms());
+  status.alarms = cluster::alarm_names(shard().own_alarms());
   status.queues = catalog().queue_count();
   catalog().for_each_vhost([&](const broker::VhostDefinition&) { ++status.vhosts; });
   return status;
@@ -208,17 +209,17 @@ manage::ProcessStatus NodeAdmin::process_status() const {
 
 // ---- membership ----
 
-void NodeAdmin::step(const node::MembershipInput& input) {
-  node::MembershipEffects effects;
+void NodeAdmin::step(const cluster::MembershipInput& input) {
+  cluster::MembershipEffects effects;
   operations_.step(input, view(), effects);
   apply_effects(std::move(effects));
 }
 
-void NodeAdmin::apply_effects(node::MembershipEffects effects) {
+void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
   if (effects.store) {
     const Result<Done, std::string> stored =
         write_identity(settings_.data_dir, {std::move(effects.store->identity), effects.store->erase_data});
-    step(node::IdentityStored{stored ? std::string() : stored.error()});
+    step(cluster::IdentityStored{stored ? std::string() : stored.error()});
   }
   if (effects.restart) process_.restart();
   if (!effects.removed_by.empty()) {
@@ -229,17 +230,18 @@ void NodeAdmin::apply_effects(node::MembershipEffects effects) {
                     identity_.name, effects.removed_by, folder));
   }
   if (effects.set_serving) {
-    threads_.front()->run_input(node::SetServing{*effects.set_serving});
-    step(node::ServingChanged{shard().serving()});
+    threads_.front()->run_input(shard::SetServing{*effects.set_serving});
+    step(cluster::ServingChanged{shard().serving()});
   }
-  if (effects.force_recovery) threads_.front()->run_input(node::ForceRecovery{});
-  for (node::OperatorProposal& proposal : effects.proposals) propose(proposal.request, std::move(proposal.command));
-  for (node::RpcCall& call : effects.calls)
-    send_call(peer_driver_.peers(), run_dir_, std::move(call), [this](const node::RpcResult& result) { step(result); });
-  for (node::OperatorReply& one : effects.replies) reply_to_operator(std::move(one));
+  if (effects.force_recovery) threads_.front()->run_input(shard::ForceRecovery{});
+  for (cluster::OperatorProposal& proposal : effects.proposals) propose(proposal.request, std::move(proposal.command));
+  for (cluster::RpcCall& call : effects.calls)
+    send_call(peer_driver_.peers(), run_dir_, std::move(call),
+              [this](const cluster::RpcResult& result) { step(result); });
+  for (cluster::OperatorReply& one : effects.replies) reply_to_operator(std::move(one));
 }
 
-void NodeAdmin::reply_to_operator(node::OperatorReply one) {
+void NodeAdmin::reply_to_operator(cluster::OperatorReply one) {
   if (std::holds_alternative<Done>(one.reply)) return reply(one.request, Done{});
   if (auto* text = std::get_if<std::string>(&one.reply)) return reply(one.request, std::move(*text));
   const auto& failure = std::get<cluster::MembershipError>(one.reply);
@@ -260,24 +262,24 @@ bool NodeAdmin::is_restoring() const {
 }
 
 void NodeAdmin::continue_restore() {
-  const node::ClusterView cluster = view().controller().view();
+  const cluster::ClusterView cluster = view().controller().view();
   const bool is_admitted =
       cluster.is_voter() && cluster.raft.leader && cluster.raft.configuration == cluster.applied_configuration;
   if (!is_admitted || cluster.raft.applied != cluster.raft.commit || !pending_replies_.empty()) return;
-  node::Resignation resignation = node::resign_from_queues(catalog(), identity_.self);
-  if (resignation.is_complete) return threads_.front()->run_input(node::SetServing{true});
+  cluster::Resignation resignation = cluster::resign_from_queues(catalog(), identity_.self);
+  if (resignation.is_complete) return threads_.front()->run_input(shard::SetServing{true});
   if (resignation.commands.empty() && !std::exchange(has_logged_restore_wait_, true))
-    log({"recovery: this node waits for " + node::restored_member_waits_for(catalog(), resignation),
+    log({"recovery: this node waits for " + cluster::restored_member_waits_for(catalog(), resignation),
          LogLevel::warning});
   for (broker::Command& command : resignation.commands)
     run(manage::ChangeCatalog{std::move(command)}, {}, [](const manage::NodeReply&) {});
 }
 
 void NodeAdmin::schedule_check() {
-  check_timer_.expires_after(std::chrono::milliseconds(node::MembershipCheck::kInterval_ms));
+  check_timer_.expires_after(std::chrono::milliseconds(cluster::MembershipCheck::kInterval_ms));
   check_timer_.async_wait([this](boost::system::error_code error) {
     if (error) return;
-    node::MembershipCheckEffects effects;
+    cluster::MembershipCheckEffects effects;
     membership_check_.step(view(), read_clocks().instant_ms, effects);
     apply_effects(std::move(effects));
     if (is_restoring()) continue_restore();
@@ -285,24 +287,24 @@ void NodeAdmin::schedule_check() {
   });
 }
 
-void NodeAdmin::apply_effects(node::MembershipCheckEffects effects) {
+void NodeAdmin::apply_effects(cluster::MembershipCheckEffects effects) {
   for (const LogLine& line : effects.log) log(line);
-  for (node::RpcCall& call : effects.calls)
-    send_call(peer_driver_.peers(), run_dir_, std::move(call), [this](const node::RpcResult& result) {
-      node::MembershipCheckEffects more;
+  for (cluster::RpcCall& call : effects.calls)
+    send_call(peer_driver_.peers(), run_dir_, std::move(call), [this](const cluster::RpcResult& result) {
+      cluster::MembershipCheckEffects more;
       membership_check_.on_result(result, view(), more);
       apply_effects(std::move(more));
     });
-  for (std::string& node : effects.removed_by) step(node::RemovedFromCluster{std::move(node)});
+  for (std::string& node : effects.removed_by) step(cluster::RemovedFromCluster{std::move(node)});
 }
 
-void NodeAdmin::apply_effects(node::FormationServiceEffects effects) {
+void NodeAdmin::apply_effects(cluster::FormationServiceEffects effects) {
   for (const LogLine& line : effects.log) log(line);
   for (const auto& reply : effects.replies) peer_driver_.peers().reply(reply.rpc_id, reply.response);
   for (auto& proposal : effects.proposals)
     propose(hold([this, rpc_id = proposal.rpc_id](const manage::NodeReply& reply) {
               const auto* error = std::get_if<broker::ClientError>(&reply);
-              node::FormationServiceEffects more;
+              cluster::FormationServiceEffects more;
               formation_service_.on_proposal_result(rpc_id, error == nullptr ? std::string() : error->text, more);
               apply_effects(std::move(more));
             }),
@@ -310,7 +312,7 @@ void NodeAdmin::apply_effects(node::FormationServiceEffects effects) {
 }
 
 bool NodeAdmin::on_rpc(std::uint64_t rpc_id, const std::string& request) {
-  node::FormationServiceEffects effects;
+  cluster::FormationServiceEffects effects;
   if (formation_service_.on_request(rpc_id, request, view(), effects)) return apply_effects(std::move(effects)), true;
   return forwarder_.on_rpc(rpc_id, request) || on_query(rpc_id, request);
 }
@@ -330,13 +332,14 @@ void NodeAdmin::run(const manage::ShardQuery& query, RowsHandler found) {
       others.push_back(&node);
   });
   gathering.pending = 1 + others.size();
-  const std::string line = node::encode(node::QueryRequest{manage::encode_query(query)});
+  const std::string line = cluster::encode(cluster::QueryRequest{manage::encode_query(query)});
   const int timeout_ms = kRowsTimeout_ms + static_cast<int>(query.timeout_ms);
   for (const broker::NodeDefinition* node : others)
     peer_driver_.peers().call(
         node->host, node->cluster_port, line, timeout_ms, [this, number](bool ok, std::string text) {
-          node::RpcMessage message;
-          const auto* answer = ok && node::decode(text, message) ? std::get_if<node::QueryResponse>(&message) : nullptr;
+          cluster::RpcMessage message;
+          const auto* answer =
+              ok && cluster::decode(text, message) ? std::get_if<cluster::QueryResponse>(&message) : nullptr;
           if (answer == nullptr) return on_rows(number, {});
           Result<manage::Rows, std::string> rows = manage::decode_rows(answer->rows);
           on_rows(number, rows ? *std::move(rows) : manage::Rows{});
@@ -353,11 +356,11 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
     manage::find_node_problems(process_status(), catalog(), problems);
     problems.append_rows(pending_listings_[number].rows);
   }
-  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(node::RunQuery{number, query});
+  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(shard::RunQuery{number, query});
 }
 
-void NodeAdmin::on_query_results(std::vector<node::QueryResult> results) {
-  for (node::QueryResult& one : results) on_rows(one.query_id, std::move(one.rows));
+void NodeAdmin::on_query_results(std::vector<shard::QueryResult> results) {
+  for (shard::QueryResult& one : results) on_rows(one.query_id, std::move(one.rows));
 }
 
 void NodeAdmin::on_rows(std::uint64_t number, manage::Rows rows) {
@@ -372,13 +375,13 @@ void NodeAdmin::on_rows(std::uint64_t number, manage::Rows rows) {
 }
 
 bool NodeAdmin::on_query(std::uint64_t rpc_id, const std::string& request) {
-  node::RpcMessage message;
-  const auto* rows = node::decode(request, message) ? std::get_if<node::QueryRequest>(&message) : nullptr;
+  cluster::RpcMessage message;
+  const auto* rows = cluster::decode(request, message) ? std::get_if<cluster::QueryRequest>(&message) : nullptr;
   if (rows == nullptr) return false;
   const std::optional<manage::ShardQuery> wanted = manage::decode_query(rows->line);
   if (!wanted) return peer_driver_.peers().reply(rpc_id, {}), true;
   run_local(*wanted, [this, rpc_id](const manage::Rows& found) {
-    peer_driver_.peers().reply(rpc_id, node::encode(node::QueryResponse{manage::encode_rows(found)}));
+    peer_driver_.peers().reply(rpc_id, cluster::encode(cluster::QueryResponse{manage::encode_rows(found)}));
   });
   return true;
 }

@@ -11,18 +11,18 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/controller/controller.hpp"
+#include "cluster/membership/formation_service.hpp"
+#include "cluster/membership/membership_check.hpp"
+#include "cluster/membership/membership_operations.hpp"
 #include "manage/definitions/import_run.hpp"
 #include "manage/service/node_command.hpp"
 #include "manage/service/request_step.hpp"
 #include "manage/service/shard_query.hpp"
-#include "node/controller/controller.hpp"
-#include "node/membership/formation_service.hpp"
-#include "node/membership/membership_check.hpp"
-#include "node/membership/membership_operations.hpp"
-#include "node/settings/settings.hpp"
-#include "node/shard.hpp"
 #include "server/admin/request_forwarder.hpp"
 #include "server/peers/peer_driver.hpp"
+#include "server/settings/settings.hpp"
+#include "shard/shard.hpp"
 
 namespace warren::server {
 
@@ -38,14 +38,14 @@ struct ProcessControl {
   std::function<void(std::string folder, std::function<void(manage::NodeReply)> answer)> write_backup;
 };
 
-// Drives node/membership. Runs on the thread of the first shard, where it also calls its handlers. Requires: the
+// Drives cluster/membership. Runs on the thread of the first shard, where it also calls its handlers. Requires: the
 // constructor's references outlive it.
 class NodeAdmin {
  public:
   using ReplyHandler = std::function<void(manage::NodeReply)>;
   using RowsHandler = std::function<void(manage::Rows)>;
 
-  NodeAdmin(const node::Settings& settings, std::string run_dir, const node::NodeIdentity& identity,
+  NodeAdmin(const Settings& settings, std::string run_dir, const cluster::NodeIdentity& identity,
             const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver, ProcessControl process);
 
   void run(manage::NodeCommand request, std::string user, ReplyHandler answer);
@@ -66,9 +66,9 @@ class NodeAdmin {
   manage::ClusterStatus cluster_status() const;
 
   // Effects of shards that answer requests. Findings may come from any shard.
-  void on_replies(std::vector<node::AdminReply>& replies);
-  void on_serving_changed(bool on) { step(node::ServingChanged{on}); }
-  void on_query_results(std::vector<node::QueryResult> results);
+  void on_replies(std::vector<cluster::AdminReply>& replies);
+  void on_serving_changed(bool on) { step(cluster::ServingChanged{on}); }
+  void on_query_results(std::vector<shard::QueryResult> results);
   // Handles an RPC of another node. False: it is not for this class.
   bool on_rpc(std::uint64_t rpc_id, const std::string& request);
 
@@ -82,7 +82,7 @@ class NodeAdmin {
   template <class Command>
   requires std::constructible_from<cluster::MembershipCommand, Command>
   void on(Command& command, ReplyHandler& answer) {
-    step(node::OperatorRequest{hold(std::move(answer)), std::move(command)});
+    step(cluster::OperatorRequest{hold(std::move(answer)), std::move(command)});
   }
   void on(manage::ChangeCatalog& request, ReplyHandler& answer);
   void on(manage::ImportDefinitions& request, ReplyHandler& answer);
@@ -101,8 +101,8 @@ class NodeAdmin {
   void on(manage::GetProcessStatus&, ReplyHandler& answer) { answer(process_status()); }
   manage::ProcessStatus process_status() const;
 
-  const node::Shard& shard() const;
-  node::MembershipView view() const { return {identity_, catalog(), *shard().controller()}; }
+  const shard::Shard& shard() const;
+  cluster::MembershipView view() const { return {identity_, catalog(), *shard().controller()}; }
   // Returns the number under which reply() finds the handler.
   std::uint64_t hold(ReplyHandler answer);
   void reply(std::uint64_t request, manage::NodeReply reply);
@@ -117,21 +117,21 @@ class NodeAdmin {
   // Proposes the next commands, or answers the request after the last reply.
   void continue_import(const std::shared_ptr<Import>& import);
 
-  void step(const node::MembershipInput& input);
-  void apply_effects(node::MembershipEffects effects);
-  void reply_to_operator(node::OperatorReply one);
+  void step(const cluster::MembershipInput& input);
+  void apply_effects(cluster::MembershipEffects effects);
+  void reply_to_operator(cluster::OperatorReply one);
   // The node has the data of a backup, and has not served since.
   bool is_restoring() const;
   void continue_restore();
   void schedule_check();
-  void apply_effects(node::MembershipCheckEffects effects);
-  void apply_effects(node::FormationServiceEffects effects);
+  void apply_effects(cluster::MembershipCheckEffects effects);
+  void apply_effects(cluster::FormationServiceEffects effects);
   bool on_query(std::uint64_t rpc_id, const std::string& request);
   void on_rows(std::uint64_t number, manage::Rows rows);
 
-  const node::Settings& settings_;
+  const Settings& settings_;
   const std::string run_dir_;
-  const node::NodeIdentity identity_;
+  const cluster::NodeIdentity identity_;
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
   PeerDriver& peer_driver_;
   ProcessControl process_;
@@ -140,9 +140,9 @@ class NodeAdmin {
   std::map<std::uint64_t, ReplyHandler> pending_replies_;
   std::map<std::uint64_t, PendingListing> pending_listings_;
   std::string user_;  // of the current request
-  node::MembershipOperations operations_;
-  node::MembershipCheck membership_check_;
-  node::FormationService formation_service_;
+  cluster::MembershipOperations operations_;
+  cluster::MembershipCheck membership_check_;
+  cluster::FormationService formation_service_;
   boost::asio::steady_timer check_timer_;
   bool has_logged_restore_wait_ = false;
 };

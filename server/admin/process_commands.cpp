@@ -14,10 +14,10 @@
 #include <variant>
 
 #include "manage/service/errors.hpp"
-#include "node/settings/effective_settings.hpp"
-#include "node/settings/values.hpp"
 #include "server/amqp_listeners.hpp"
 #include "server/log/log_writer.hpp"
+#include "server/settings/effective_settings.hpp"
+#include "server/settings/values.hpp"
 
 namespace warren::server {
 namespace {
@@ -28,9 +28,9 @@ using manage::JsonValue;
 
 JsonMap named_value(std::string_view name, std::string_view value) { return {{"name", name}, {"value", value}}; }
 
-JsonValue settings_rows(const node::Settings& settings) {
+JsonValue settings_rows(const Settings& settings) {
   JsonList rows;
-  for (const auto& [name, value] : node::effective_settings(settings)) rows.emplace_back(named_value(name, value));
+  for (const auto& [name, value] : effective_settings(settings)) rows.emplace_back(named_value(name, value));
   return rows;
 }
 
@@ -113,9 +113,9 @@ manage::NodeReply ProcessCommands::on(const manage::RotateLogs&) {
 }
 
 manage::NodeReply ProcessCommands::on(const manage::SetLogLevel& command) {
-  node::LogSettings settings = log_.settings();
+  LogSettings settings = log_.settings();
   LogLevel level{};
-  if (!node::parse_log_level(command.level, level))
+  if (!parse_log_level(command.level, level))
     return manage::invalid_argument(fmt::format(
         "unknown log level '{}': use debug, info, notice, warning, error, critical or none", command.level));
   if (command.category.empty() || command.category == "default") {
@@ -156,7 +156,7 @@ manage::NodeReply ProcessCommands::on(const manage::AcceptClients& command) {
 manage::NodeReply ProcessCommands::on(const manage::GetProcessFacts& command) {
   switch (command.facts) {
     case manage::ProcessFacts::settings: {
-      node::Settings settings = settings_;
+      Settings settings = settings_;
       settings.log = log_.settings();
       return manage::JsonReply{settings_rows(settings)};
     }

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "manage/service/node_command.hpp"
-#include "node/settings/settings.hpp"
+#include "server/settings/settings.hpp"
 
 namespace warren::server {
 
@@ -14,7 +14,7 @@ class LogWriter;
 // Lives on the thread of the listeners. Requires: the constructor's references outlive it.
 class ProcessCommands {
  public:
-  ProcessCommands(const node::Settings& settings, LogWriter& log, AmqpListeners& listeners)
+  ProcessCommands(const Settings& settings, LogWriter& log, AmqpListeners& listeners)
       : settings_(settings), log_(log), listeners_(listeners) {}
 
   manage::NodeReply run(const manage::ProcessCommand& command);
@@ -27,7 +27,7 @@ class ProcessCommands {
   manage::NodeReply on(const manage::AcceptClients& command);
   manage::NodeReply on(const manage::GetProcessFacts& command);
 
-  const node::Settings& settings_;
+  const Settings& settings_;
   LogWriter& log_;
   AmqpListeners& listeners_;
 };

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "manage/protocol/request.hpp"
-#include "node/settings/cluster_settings.hpp"
 #include "server/admin/control_socket.hpp"
 #include "server/peers/peers.hpp"
+#include "server/settings/cluster_settings.hpp"
 
 namespace warren::server {
 
@@ -22,7 +22,7 @@ class RequestForwarder {
   // `run` runs requests of other nodes here. Until it is set, they are rejected.
   void set_run(RunHandler run) { run_ = std::move(run); }
   // Calls `answer` once. Requests and results have kRpcBytesMax at most, and a result must arrive within two minutes.
-  void forward(const manage::AdminRequest& request, const node::SeedAddress& to, ResultHandler answer);
+  void forward(const manage::AdminRequest& request, const cluster::SeedAddress& to, ResultHandler answer);
   // False: the RPC is no request of an operator.
   bool on_rpc(std::uint64_t rpc_id, const std::string& bytes);
 

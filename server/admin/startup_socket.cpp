@@ -30,7 +30,7 @@ manage::AdminError waiting_error(std::string_view node, std::string_view waits_f
 
 }  // namespace
 
-StartupSocket::StartupSocket(const node::Settings& settings, std::string run_dir)
+StartupSocket::StartupSocket(const Settings& settings, std::string run_dir)
     : name_(settings.name),
       cluster_name_(settings.session.cluster_name),
       data_dir_(settings.data_dir),

@@ -12,8 +12,8 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/service/request_step.hpp"
-#include "node/settings/settings.hpp"
 #include "server/admin/control_socket.hpp"
+#include "server/settings/settings.hpp"
 
 namespace warren::server {
 
@@ -22,7 +22,7 @@ namespace warren::server {
 class StartupSocket {
  public:
   // If a node of the same name is running, that node keeps its socket.
-  StartupSocket(const node::Settings& settings, std::string run_dir);
+  StartupSocket(const Settings& settings, std::string run_dir);
   ~StartupSocket();
 
   // Sets the status for operators: what the node does or waits for, as part of a sentence, and the missing nodes.

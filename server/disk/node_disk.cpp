@@ -13,10 +13,10 @@
 #include <system_error>
 
 #include "cluster/raft/persistent_state.hpp"
-#include "node/storage/log_entries.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
+#include "shard/storage/log_entries.hpp"
 
 namespace warren::server {
 namespace {
@@ -65,14 +65,14 @@ std::uint64_t segment_bytes(const std::string& folder) {
 }
 
 // The cluster has continued since the backup.
-void distrust_backup(const std::string& folder, node::RecoveredNode& recovered) {
+void distrust_backup(const std::string& folder, shard::RecoveredNode& recovered) {
   std::optional<IdentityOnDisk> stored = read_identity(folder);
   if (!stored)
     throw std::runtime_error(
         fmt::format("the restore to {} was interrupted: empty that folder and restore again", folder));
   broker::Catalog catalog;
   recovered.catalog_image->restore(catalog);
-  if (catalog.node_count() == 1 && !node::has_other_members(recovered.raft_state)) {
+  if (catalog.node_count() == 1 && !shard::has_other_members(recovered.raft_state)) {
     // Nodes that have joined since must not take this one for their peer.
     stored->identity.generation = random_identity();
     recovered.log.emplace_back("recovery: the data comes from a backup of a single node, and begins a new cluster");
@@ -88,7 +88,7 @@ void distrust_backup(const std::string& folder, node::RecoveredNode& recovered) 
 
 }  // namespace
 
-NodeDisk::NodeDisk(const node::Settings& settings) : settings_(settings) {
+NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   const std::string& folder = settings.data_dir;
   make_folder(folder);
   lock_ = std::make_unique<persist::FolderLock>(or_throw(persist::FolderLock::take(folder)));
@@ -111,17 +111,17 @@ NodeDisk::NodeDisk(const node::Settings& settings) : settings_(settings) {
 
 NodeDisk::~NodeDisk() = default;
 
-node::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
-  node::StorageSettings storage;
+shard::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
+  shard::StorageSettings storage;
   storage.enabled = true;
   storage.ready_bytes = std::max<std::size_t>(settings_.hot_messages_bytes / shards, storage.chunk_bytes);
   storage.catch_up_max_bytes_per_s = settings_.catch_up_max_bytes_per_s;
   return storage;
 }
 
-node::RecoveredNode NodeDisk::recover(ShardIndex shards) {
-  node::RecoveredNode recovered =
-      or_throw(node::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks()));
+shard::RecoveredNode NodeDisk::recover(ShardIndex shards) {
+  shard::RecoveredNode recovered =
+      or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks()));
   if (std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker))
     distrust_backup(settings_.data_dir, recovered);
   return recovered;

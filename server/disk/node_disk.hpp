@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "node/settings/settings.hpp"
-#include "node/storage/recovery.hpp"
 #include "persist/disk/disk_folder.hpp"
 #include "persist/store/file_store.hpp"
 #include "persist/wal/writer.hpp"
 #include "server/disk/backup_runner.hpp"
 #include "server/disk/disk_thread.hpp"
+#include "server/settings/settings.hpp"
+#include "shard/storage/recovery.hpp"
 
 namespace warren::server {
 
@@ -20,12 +20,12 @@ namespace warren::server {
 class NodeDisk {
  public:
   // Throws std::runtime_error with a message for the operator if the directory cannot be used.
-  explicit NodeDisk(const node::Settings& settings);
+  explicit NodeDisk(const Settings& settings);
   ~NodeDisk();
 
-  node::StorageSettings storage_settings(ShardIndex shards) const;
+  shard::StorageSettings storage_settings(ShardIndex shards) const;
   // Reads store and WALs. Throws as above.
-  node::RecoveredNode recover(ShardIndex shards);
+  shard::RecoveredNode recover(ShardIndex shards);
   // Opens the WAL of a shard at the end of its recovered part. Throws as above.
   persist::WalWriter open_wal(ShardIndex shard, persist::WalTail tail);
 
@@ -44,7 +44,7 @@ class NodeDisk {
   const std::vector<std::string>& open_messages() const { return store_->messages(); }
 
  private:
-  const node::Settings& settings_;
+  const Settings& settings_;
   std::unique_ptr<persist::FolderLock> lock_;
   std::unique_ptr<persist::DiskFolder> wal_folder_;
   std::unique_ptr<persist::DiskFolder> store_folder_;

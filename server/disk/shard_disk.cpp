@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "node/storage/run_store_job.hpp"
 #include "persist/disk/disk_file.hpp"
+#include "shard/storage/run_store_job.hpp"
 
 namespace warren::server {
 
@@ -36,7 +36,7 @@ void prepare_for_short_syncs(persist::File& file, std::uint64_t bytes) {
 }  // namespace
 
 ShardDisk::ShardDisk(NodeDisk& disk, persist::WalWriter wal, asio::io_context& context, DiskCalls& calls,
-                     std::function<void(node::ShardInput)> on_input)
+                     std::function<void(shard::ShardInput)> on_input)
     : disk_(disk),
       wal_(std::move(wal)),
       context_(context),
@@ -45,9 +45,9 @@ ShardDisk::ShardDisk(NodeDisk& disk, persist::WalWriter wal, asio::io_context& c
       retry_timer_(context),
       sync_timer_(context) {}
 
-void ShardDisk::apply_effects(node::ShardEffects& effects) {
+void ShardDisk::apply_effects(shard::ShardEffects& effects) {
   if (effects.free_before_segment != 0) wal_.recycle_before(effects.free_before_segment);
-  for (node::StoreJob& job : effects.jobs) run(std::move(job));
+  for (shard::StoreJob& job : effects.jobs) run(std::move(job));
   for (const broker::ChunkRequest& load : effects.loads) read(load);
 }
 
@@ -63,7 +63,7 @@ void ShardDisk::append(ByteBuffer write, bool needs_sync) {
     calls_.run([&] { wal_.start_writeback(); });
   pending_writes_.push_back({++last_write_, result.location.lsn});
   if (result.new_segment)
-    on_input_(node::WalSegmentStarted{result.location.segment, wal_.recovery_start(result.location.segment).lsn});
+    on_input_(shard::WalSegmentStarted{result.location.segment, wal_.recovery_start(result.location.segment).lsn});
   report_wal_health();
   preallocate_segment();
 }
@@ -118,7 +118,7 @@ void ShardDisk::sync_on_thread() {
 
 void ShardDisk::finish_sync(persist::SyncTask task, persist::IoResult outcome) {
   wal_.finish_sync(std::move(task), std::move(outcome));
-  node::WalDurable durable;
+  shard::WalDurable durable;
   while (!pending_writes_.empty() && pending_writes_.front().end_lsn <= wal_.durable_lsn()) {
     durable.write = pending_writes_.pop_front().write;
     durable.buffers.push_back(wal_.new_buffer());
@@ -147,7 +147,7 @@ void ShardDisk::report_wal_health() {
   const bool has_error = wal_.error().has_value();
   if (has_error == failing_) return;
   failing_ = has_error;
-  on_input_(node::WalHealth{!has_error, has_error ? wal_.error()->message : std::string()});
+  on_input_(shard::WalHealth{!has_error, has_error ? wal_.error()->message : std::string()});
   if (has_error) retry_later();
 }
 
@@ -165,11 +165,11 @@ void ShardDisk::retry_later() {
   });
 }
 
-void ShardDisk::run(node::StoreJob job) {
+void ShardDisk::run(shard::StoreJob job) {
   ++running_jobs_;
-  auto done = std::make_shared<node::StoreJobDone>(node::StoreJobDone{std::move(job), {}});
+  auto done = std::make_shared<shard::StoreJobDone>(shard::StoreJobDone{std::move(job), {}});
   disk_.writer().post([this, done] {
-    if (persist::IoResult outcome = node::run_store_job(done->job, disk_.store()); !outcome)
+    if (persist::IoResult outcome = shard::run_store_job(done->job, disk_.store()); !outcome)
       done->error = outcome.error();
     asio::post(context_, [this, done] {
       --running_jobs_;
@@ -182,7 +182,7 @@ void ShardDisk::run(node::StoreJob job) {
 void ShardDisk::read(const broker::ChunkRequest& load) {
   ++running_jobs_;
   disk_.reader().post([this, load] {
-    auto read = std::make_shared<node::ChunkReply>(node::read_chunk(load, disk_.store()));
+    auto read = std::make_shared<shard::ChunkReply>(shard::read_chunk(load, disk_.store()));
     asio::post(context_, [this, read] {
       --running_jobs_;
       on_input_(std::move(*read));

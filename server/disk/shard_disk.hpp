@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "base/ring.hpp"
-#include "node/shard_io.hpp"
 #include "persist/wal/writer.hpp"
 #include "server/disk/disk_calls.hpp"
 #include "server/disk/node_disk.hpp"
+#include "shard/shard_io.hpp"
 
 namespace warren::server {
 
@@ -22,12 +22,12 @@ namespace warren::server {
 class ShardDisk {
  public:
   ShardDisk(NodeDisk& disk, persist::WalWriter wal, boost::asio::io_context& context, DiskCalls& calls,
-            std::function<void(node::ShardInput)> on_input);
+            std::function<void(shard::ShardInput)> on_input);
 
   // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or after a delay.
   void append(ByteBuffer write, bool needs_sync);
   // Applies the other effects that concern the disk. Requires: the WAL writes of the same step were appended.
-  void apply_effects(node::ShardEffects& effects);
+  void apply_effects(shard::ShardEffects& effects);
   // Returns whether writes wait for sync_now().
   bool has_unsynced() const { return is_sync_due_ && wal_.has_unsynced() && !wal_.sync_running(); }
   // The next sync is short enough for this thread, but blocks it, and so should cover several writes.
@@ -40,7 +40,7 @@ class ShardDisk {
 
  private:
   struct PendingWrite {
-    node::WriteNumber write = 0;
+    shard::WriteNumber write = 0;
     std::uint64_t end_lsn = 0;  // LSN after the write
   };
 
@@ -52,18 +52,18 @@ class ShardDisk {
   void preallocate_segment();
   void report_wal_health();
   void retry_later();
-  void run(node::StoreJob job);
+  void run(shard::StoreJob job);
   void read(const broker::ChunkRequest& load);
 
   NodeDisk& disk_;
   persist::WalWriter wal_;
   boost::asio::io_context& context_;
   DiskCalls& calls_;
-  std::function<void(node::ShardInput)> on_input_;
+  std::function<void(shard::ShardInput)> on_input_;
   boost::asio::steady_timer retry_timer_;
   boost::asio::steady_timer sync_timer_;
   Ring<PendingWrite> pending_writes_;
-  node::WriteNumber last_write_ = 0;
+  shard::WriteNumber last_write_ = 0;
   std::uint64_t unsynced_bytes_ = 0;        // written since the last sync began
   std::size_t unsynced_writes_ = 0;         // as above, number of writes
   std::uint64_t bytes_per_sync_ = 0;        // a moving average

@@ -40,7 +40,7 @@ manage::HttpResponse login_failed() {
 }
 
 // A browser adds its stored login to the forms of any site, and says where they come from.
-bool is_forged_by_other_site(const RequestHeader& request, const node::HttpListenerSettings& settings) {
+bool is_forged_by_other_site(const RequestHeader& request, const HttpListenerSettings& settings) {
   const std::string_view site = request["sec-fetch-site"];
   const std::string_view origin = request[http::field::origin];
   if (request.method() != http::verb::post || (site != "cross-site" && site != "same-site")) return false;

@@ -43,7 +43,7 @@ bool has_item(std::string_view items, Fits&& fits) {
   return false;
 }
 
-void add_cors(ResponseHeader& header, const RequestHeader& request, const node::HttpListenerSettings& settings) {
+void add_cors(ResponseHeader& header, const RequestHeader& request, const HttpListenerSettings& settings) {
   const std::string_view origin = request[http::field::origin];
   const auto& allowed = settings.allowed_origins;
   const auto is_allowed = [&](std::string_view wanted) { return std::ranges::find(allowed, wanted) != allowed.end(); };
@@ -73,7 +73,7 @@ bool accepts_gzip(const RequestHeader& request) {
 }
 
 ResponseHeader response_header(const manage::HttpResponse& response, const RequestHeader& request,
-                               const node::HttpListenerSettings& settings) {
+                               const HttpListenerSettings& settings) {
   ResponseHeader header{http::int_to_status(response.status), 11};
   const auto now = std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
   header.set(http::field::date, fmt::format("{:%a, %d %b %Y %H:%M:%S GMT}", fmt::gmtime(now)));

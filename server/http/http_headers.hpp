@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "manage/http/http_response.hpp"
-#include "node/settings/listener_settings.hpp"
+#include "server/settings/listener_settings.hpp"
 
 namespace warren::server {
 
@@ -22,7 +22,7 @@ bool accepts_gzip(const RequestHeader& request);
 
 // The header of the response, without the length of its body.
 ResponseHeader response_header(const manage::HttpResponse& response, const RequestHeader& request,
-                               const node::HttpListenerSettings& settings);
+                               const HttpListenerSettings& settings);
 // With the empty line that ends it.
 std::string header_text(const ResponseHeader& header);
 

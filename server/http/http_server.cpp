@@ -17,12 +17,12 @@ HttpServer::~HttpServer() {
 std::vector<std::string> HttpServer::add(HttpSite site, const std::string& section) {
   std::vector<std::string> errors;
   const auto shared = std::make_shared<const HttpSite>(std::move(site));
-  for (const node::ListenerSettings& where : shared->settings.listeners)
+  for (const ListenerSettings& where : shared->settings.listeners)
     if (std::string why = open(shared, where, section); !why.empty()) errors.push_back(std::move(why));
   return errors;
 }
 
-std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const node::ListenerSettings& where,
+std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const ListenerSettings& where,
                              const std::string& section) {
   SiteListener added{where, {}, {}, {}};
   if (where.tls) {

@@ -36,14 +36,14 @@ class HttpServer {
 
  private:
   struct SiteListener {
-    node::ListenerSettings where;
+    ListenerSettings where;
     std::shared_ptr<TlsServer> tls;  // null: in plain text
     std::unique_ptr<HttpListener> listener;
     std::unique_ptr<HttpListener> ipv6_loopback;  // set while `listener` has the loopback address of IPv4
   };
 
   // Returns an error text; empty: the listener is open.
-  std::string open(const std::shared_ptr<const HttpSite>& site, const node::ListenerSettings& where,
+  std::string open(const std::shared_ptr<const HttpSite>& site, const ListenerSettings& where,
                    const std::string& section);
 
   boost::asio::io_context& context_;

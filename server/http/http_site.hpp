@@ -8,8 +8,8 @@
 #include <string>
 
 #include "manage/http/routes.hpp"
-#include "node/settings/listener_settings.hpp"
 #include "server/http/http_auth.hpp"
+#include "server/settings/listener_settings.hpp"
 
 namespace warren::server {
 
@@ -36,7 +36,7 @@ using HttpRequestHandler = std::function<void(HttpCaller, std::shared_ptr<manage
 struct HttpSite {
   HttpRequestHandler on_request;
   std::span<const manage::Route> routes = manage::routes();
-  node::HttpListenerSettings settings = {};
+  HttpListenerSettings settings = {};
   bool needs_login = true;                        // otherwise requests may have no credentials
   std::string_view accepts = "application/json";  // clients that refuse this type get status 406; empty: not checked
   bool starts_on_loopback = false;                // until HttpServer::leave_loopback()

@@ -20,18 +20,18 @@ constexpr std::chrono::seconds kReportEach{5};
 constexpr std::size_t kBurstLines = 16;
 constexpr std::chrono::milliseconds kBurstTime{5};
 
-LogLevel level_of(const node::LogSettings& settings, LogCategory category) {
+LogLevel level_of(const LogSettings& settings, LogCategory category) {
   const auto found = settings.categories.find(name_of(category));
   return found == settings.categories.end() ? settings.level : found->second;
 }
 
 }  // namespace
 
-LogWriter::Outputs::Outputs(const node::LogSettings& from) : settings(from), console(STDERR_FILENO) {
+LogWriter::Outputs::Outputs(const LogSettings& from) : settings(from), console(STDERR_FILENO) {
   if (!from.file.empty()) file.emplace(from.file, from.rotate_bytes, from.rotated_files);
 }
 
-LogWriter::LogWriter(const node::LogSettings& settings, std::string node) : node_(std::move(node)) {
+LogWriter::LogWriter(const LogSettings& settings, std::string node) : node_(std::move(node)) {
   configure(settings);
   thread_ = std::thread([this] { run(); });
   set_log_writer(this);
@@ -69,7 +69,7 @@ void LogWriter::flush() {
   changed_.wait(lock, [this] { return lines_.empty() && !is_writing_; });
 }
 
-void LogWriter::configure(const node::LogSettings& settings) {
+void LogWriter::configure(const LogSettings& settings) {
   if (&settings != &settings_) settings_ = settings;
   for (std::size_t category = 0; category < kLogCategories; ++category)
     levels_[category] = level_of(settings, static_cast<LogCategory>(category));
@@ -133,7 +133,7 @@ void LogWriter::report_left_out(std::vector<TimedLine>& lines) {
 }
 
 void LogWriter::write(const TimedLine& timed, Outputs& outputs) {
-  const node::LogSettings& settings = outputs.settings;
+  const LogSettings& settings = outputs.settings;
   if (outputs.file && timed.line.level >= settings.file_level) write_to_file(timed, outputs);
   // Without its file, the log must be readable somewhere.
   if (!(settings.console && timed.line.level >= settings.console_level) && !outputs.file_failed) return;
@@ -156,8 +156,8 @@ void LogWriter::write_to_file(const TimedLine& timed, Outputs& outputs) {
   outputs.file_failed = failed;
 }
 
-std::string LogWriter::text_of(const TimedLine& timed, node::LogFormat format) const {
-  return format == node::LogFormat::json ? json_line(timed.line, timed.time, node_) : text_line(timed.line, timed.time);
+std::string LogWriter::text_of(const TimedLine& timed, LogFormat format) const {
+  return format == LogFormat::json ? json_line(timed.line, timed.time, node_) : text_line(timed.line, timed.time);
 }
 
 }  // namespace warren::server

@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "base/log_line.hpp"
-#include "node/settings/log_settings.hpp"
 #include "server/log/log_format.hpp"
 #include "server/log/log_limiter.hpp"
 #include "server/log/log_outputs.hpp"
+#include "server/settings/log_settings.hpp"
 
 namespace warren::server {
 
@@ -25,7 +25,7 @@ namespace warren::server {
 class LogWriter {
  public:
   // `node`: its name, for lines in JSON.
-  LogWriter(const node::LogSettings& settings, std::string node);
+  LogWriter(const LogSettings& settings, std::string node);
   // Writes what is left.
   ~LogWriter();
   LogWriter(const LogWriter&) = delete;
@@ -36,9 +36,9 @@ class LogWriter {
   // Waits until all lines are written.
   void flush();
   // Replaces the settings, and opens the file again. Callable from any thread.
-  void configure(const node::LogSettings& settings);
+  void configure(const LogSettings& settings);
   // The last ones. Requires: configure() does not run.
-  const node::LogSettings& settings() const { return settings_; }
+  const LogSettings& settings() const { return settings_; }
 
  private:
   struct TimedLine {
@@ -46,9 +46,9 @@ class LogWriter {
     LogTime time;
   };
   struct Outputs {
-    explicit Outputs(const node::LogSettings& from);
+    explicit Outputs(const LogSettings& from);
 
-    node::LogSettings settings;
+    LogSettings settings;
     LogConsole console;
     std::string for_console;  // whole lines that wait for one write
     std::optional<LogFile> file;
@@ -61,10 +61,10 @@ class LogWriter {
   void write_to_file(const TimedLine& timed, Outputs& outputs);
   void pause_in_burst(std::size_t lines);
   void report_left_out(std::vector<TimedLine>& lines);
-  std::string text_of(const TimedLine& timed, node::LogFormat format) const;
+  std::string text_of(const TimedLine& timed, LogFormat format) const;
 
   const std::string node_;
-  node::LogSettings settings_;
+  LogSettings settings_;
   std::array<std::atomic<LogLevel>, kLogCategories> levels_;  // least level of each category
   std::mutex mutex_;                                          // for the members down to is_stopping_
   std::condition_variable changed_;

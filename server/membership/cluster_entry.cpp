@@ -21,27 +21,26 @@ using boost::system::error_code;
 
 namespace {
 
-std::string secret_path(const node::Settings& settings) {
+std::string secret_path(const Settings& settings) {
   if (!settings.cluster.secret_file.empty()) return settings.cluster.secret_file;
   const char* home = std::getenv("HOME");
   return (home != nullptr && *home != '\0' ? std::string(home) : settings.data_dir) + "/.warren_secret";
 }
 
-ClusterSecret read_secret(const node::Settings& settings) {
+ClusterSecret read_secret(const Settings& settings) {
   Result<ClusterSecret, std::string> secret = read_or_create_secret(secret_path(settings));
   if (!secret) throw std::runtime_error(secret.error());
   return *std::move(secret);
 }
 
-void write_or_throw(const node::Settings& settings, const node::StoredIdentity& identity) {
+void write_or_throw(const Settings& settings, const cluster::StoredIdentity& identity) {
   if (const Result<Done, std::string> written = write_identity(settings.data_dir, identity); !written)
     throw std::runtime_error(written.error());
 }
 
 }  // namespace
 
-ClusterEntry::ClusterEntry(boost::asio::io_context& context, node::Settings& settings, std::string run_dir,
-                           CurrentTls tls)
+ClusterEntry::ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, CurrentTls tls)
     : settings_(settings),
       run_dir_(std::move(run_dir)),
       tls_(std::move(tls)),
@@ -77,7 +76,7 @@ void ClusterEntry::choose_port() {
 void ClusterEntry::publish_address() const {
   register_node(run_dir_,
                 {settings_.name, settings_.cluster.name_given ? settings_.session.cluster_name : std::string{},
-                 node::host_of_node(settings_.name), settings_.cluster.port, ::getpid()});
+                 cluster::host_of_node(settings_.name), settings_.cluster.port, ::getpid()});
 }
 
 PeerSettings ClusterEntry::peer_settings(std::uint64_t incarnation) {
@@ -92,30 +91,30 @@ PeerSettings ClusterEntry::peer_settings(std::uint64_t incarnation) {
   return link;
 }
 
-node::NodeIdentity ClusterEntry::find_identity(bool is_new, StartupSocket& startup) {
-  node::NodeIdentity identity;
+cluster::NodeIdentity ClusterEntry::find_identity(bool is_new, StartupSocket& startup) {
+  cluster::NodeIdentity identity;
   if (const std::optional<IdentityOnDisk> stored = read_identity(settings_.data_dir)) {
     identity = stored_identity(*stored);
   } else {
     const bool seeks = is_new && (settings_.cluster.name_given || !settings_.cluster.seeds.empty());
-    identity = seeks ? find_cluster(startup) : node::founder_identity(settings_.name, random_identity());
+    identity = seeks ? find_cluster(startup) : cluster::founder_identity(settings_.name, random_identity());
     identity.cluster_port = settings_.cluster.port;
     write_or_throw(settings_, {identity});
   }
-  identity.host = node::host_of_node(identity.name);
+  identity.host = cluster::host_of_node(identity.name);
   identity.cluster_port = settings_.cluster.port;
   identity.incarnation = random_identity();
   identity.boot_id = boot_id();
   return identity;
 }
 
-node::NodeIdentity ClusterEntry::stored_identity(const node::StoredIdentity& stored) const {
+cluster::NodeIdentity ClusterEntry::stored_identity(const cluster::StoredIdentity& stored) const {
   if (stored.identity.name != settings_.name)
     throw std::runtime_error(fmt::format("the data folder {} belongs to node {}: use --name {}, or another --data-dir",
                                          settings_.data_dir, stored.identity.name, stored.identity.name));
   // A broker that was stopped for a membership change stays stopped for this start only.
   if (!stored.identity.serves) {
-    node::StoredIdentity next = stored;
+    cluster::StoredIdentity next = stored;
     next.identity.serves = true;
     write_or_throw(settings_, next);
   }
@@ -123,7 +122,7 @@ node::NodeIdentity ClusterEntry::stored_identity(const node::StoredIdentity& sto
 }
 
 // Chooses another port if another program has taken it meanwhile.
-node::NodeIdentity ClusterEntry::find_cluster(StartupSocket& startup) {
+cluster::NodeIdentity ClusterEntry::find_cluster(StartupSocket& startup) {
   constexpr int kAttempts = 4;
   publish_address();
   std::optional<ClusterSearchDriver> search;

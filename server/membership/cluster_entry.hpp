@@ -6,11 +6,11 @@
 #include <memory>
 #include <string>
 
-#include "node/membership/membership_io.hpp"
-#include "node/settings/settings.hpp"
+#include "cluster/membership/membership_io.hpp"
 #include "server/admin/startup_socket.hpp"
 #include "server/peers/secret.hpp"
 #include "server/peers/types.hpp"
+#include "server/settings/settings.hpp"
 #include "server/transport/port_claim.hpp"
 
 namespace warren::server {
@@ -20,10 +20,10 @@ class ClusterEntry {
  public:
   // Chooses the port for peers, and sets it in `settings`. Functions throw std::runtime_error with a message for the
   // operator.
-  ClusterEntry(boost::asio::io_context& context, node::Settings& settings, std::string run_dir, CurrentTls tls);
+  ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, CurrentTls tls);
 
   // `is_new`: the data directory has no data.
-  node::NodeIdentity find_identity(bool is_new, StartupSocket& startup);
+  cluster::NodeIdentity find_identity(bool is_new, StartupSocket& startup);
   // Frees the port: the caller will listen on it.
   PeerSettings peer_settings(std::uint64_t incarnation);
   // Publishes the address for other nodes of this machine.
@@ -31,10 +31,10 @@ class ClusterEntry {
 
  private:
   void choose_port();
-  node::NodeIdentity stored_identity(const node::StoredIdentity& stored) const;
-  node::NodeIdentity find_cluster(StartupSocket& startup);
+  cluster::NodeIdentity stored_identity(const cluster::StoredIdentity& stored) const;
+  cluster::NodeIdentity find_cluster(StartupSocket& startup);
 
-  node::Settings& settings_;
+  Settings& settings_;
   const std::string run_dir_;
   const CurrentTls tls_;
   ClusterSecret secret_;

@@ -26,8 +26,8 @@ std::uint64_t wall_us() {
   return static_cast<std::uint64_t>(duration_cast<microseconds>(system_clock::now().time_since_epoch()).count());
 }
 
-node::ClusterSearchSettings search_settings(const node::Settings& settings) {
-  node::ClusterSearchSettings search;
+cluster::ClusterSearchSettings search_settings(const Settings& settings) {
+  cluster::ClusterSearchSettings search;
   search.name = settings.name;
   search.kind = settings.cluster.kind;
   search.cluster_port = settings.cluster.port;
@@ -41,16 +41,16 @@ node::ClusterSearchSettings search_settings(const node::Settings& settings) {
 
 }  // namespace
 
-void send_call(Peers& peers, const std::string& run_dir, node::RpcCall call,
-               std::function<void(const node::RpcResult&)> on_result) {
-  const node::SeedAddress to = resolve_seed(call.to, run_dir);
+void send_call(Peers& peers, const std::string& run_dir, cluster::RpcCall call,
+               std::function<void(const cluster::RpcResult&)> on_result) {
+  const cluster::SeedAddress to = resolve_seed(call.to, run_dir);
   peers.call(to.host, to.port, std::move(call.request), call.timeout_ms,
              [number = call.call, on_result = std::move(on_result)](bool ok, std::string text) {
                on_result({number, ok, std::move(text)});
              });
 }
 
-ClusterSearchDriver::ClusterSearchDriver(const node::Settings& settings, const PeerSettings& link, std::string run_dir,
+ClusterSearchDriver::ClusterSearchDriver(const Settings& settings, const PeerSettings& link, std::string run_dir,
                                          StartupSocket& startup)
     : settings_(settings),
       run_dir_(std::move(run_dir)),
@@ -67,13 +67,13 @@ ClusterSearchDriver::~ClusterSearchDriver() {
 PeerEvents ClusterSearchDriver::events() {
   PeerEvents events;
   events.on_control = [](NodeId, std::string) {};
-  events.on_batch = [](NodeId, ShardIndex, node::ShardBatch) {};
+  events.on_batch = [](NodeId, ShardIndex, shard::ShardBatch) {};
   events.on_reset = [](NodeId, bool) {};
   events.on_process_ended = [](NodeId, std::uint64_t) {};
   events.on_connected = [](NodeId, std::uint64_t) {};
   events.log = [](const LogLine& line) { log(line); };
   events.on_rpc = [this](std::uint64_t rpc_id, const std::string& request) {
-    node::ClusterSearchEffects effects;
+    cluster::ClusterSearchEffects effects;
     const std::string response = search_.on_request(request, effects);
     apply_effects(std::move(effects));
     if (error_.empty()) peers_.reply(rpc_id, response);
@@ -89,17 +89,17 @@ void ClusterSearchDriver::find_local_nodes() {
   search_.set_local_nodes(names);
 }
 
-node::NodeIdentity ClusterSearchDriver::run() {
+cluster::NodeIdentity ClusterSearchDriver::run() {
   while (!has_ended()) {
     find_local_nodes();
     if (startup_socket_.is_forced()) search_.force_bootstrap();
-    node::ClusterSearchEffects effects;
+    cluster::ClusterSearchEffects effects;
     search_.step(clock_ms(), effects);
     apply_effects(std::move(effects));
     if (has_ended()) break;
     report_status();
     const Instant interval_ms =
-        clock_ms() < started_at_ + kSlowAfter_ms ? node::ClusterSearch::kInterval_ms : kSlowInterval_ms;
+        clock_ms() < started_at_ + kSlowAfter_ms ? cluster::ClusterSearch::kInterval_ms : kSlowInterval_ms;
     context_.restart();
     context_.run_for(std::chrono::milliseconds(interval_ms));
   }
@@ -107,16 +107,16 @@ node::NodeIdentity ClusterSearchDriver::run() {
   return *std::move(identity_);
 }
 
-void ClusterSearchDriver::apply_effects(node::ClusterSearchEffects effects) {
+void ClusterSearchDriver::apply_effects(cluster::ClusterSearchEffects effects) {
   for (const LogLine& line : effects.log) log(line);
   if (!effects.error.empty()) error_ = effects.error;
   if (effects.vote)
     if (const Result<Done, std::string> stored = write_founder_vote(settings_.data_dir, *effects.vote); !stored)
       error_ = stored.error();
   if (!error_.empty()) return;
-  for (node::RpcCall& call : effects.calls)
-    send_call(peers_, run_dir_, std::move(call), [this](const node::RpcResult& result) {
-      node::ClusterSearchEffects more;
+  for (cluster::RpcCall& call : effects.calls)
+    send_call(peers_, run_dir_, std::move(call), [this](const cluster::RpcResult& result) {
+      cluster::ClusterSearchEffects more;
       search_.on_result(result, clock_ms(), more);
       apply_effects(std::move(more));
     });

@@ -1,4 +1,4 @@
-// Runs node/membership/cluster_search when a new node starts.
+// Runs cluster/membership/cluster_search when a new node starts.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -6,46 +6,45 @@
 #include <optional>
 #include <string>
 
-#include "node/membership/cluster_search.hpp"
-#include "node/settings/settings.hpp"
+#include "cluster/membership/cluster_search.hpp"
 #include "server/admin/startup_socket.hpp"
 #include "server/peers/peers.hpp"
+#include "server/settings/settings.hpp"
 
 namespace warren::server {
 
 // Sends the request to the address that its text means on this host, and passes on the result.
-void send_call(Peers& peers, const std::string& run_dir, node::RpcCall call,
-               std::function<void(const node::RpcResult&)> on_result);
+void send_call(Peers& peers, const std::string& run_dir, cluster::RpcCall call,
+               std::function<void(const cluster::RpcResult&)> on_result);
 
 // Requires: the constructor's references outlive it.
 class ClusterSearchDriver {
  public:
   // Throws std::runtime_error with a message if the cluster port cannot be opened.
-  ClusterSearchDriver(const node::Settings& settings, const PeerSettings& link, std::string run_dir,
-                      StartupSocket& startup);
+  ClusterSearchDriver(const Settings& settings, const PeerSettings& link, std::string run_dir, StartupSocket& startup);
   ~ClusterSearchDriver();
 
   // Blocks until this node has a cluster. Throws std::runtime_error with a message if the cluster rejects the node or
   // the configuration is wrong.
-  node::NodeIdentity run();
+  cluster::NodeIdentity run();
 
  private:
   bool has_ended() const { return identity_ || !error_.empty(); }
   PeerEvents events();
   void find_local_nodes();
-  void apply_effects(node::ClusterSearchEffects effects);
+  void apply_effects(cluster::ClusterSearchEffects effects);
   void report_status();
 
-  const node::Settings& settings_;
+  const Settings& settings_;
   const std::string run_dir_;
   StartupSocket& startup_socket_;
   boost::asio::io_context context_{1};
-  node::ClusterSearch search_;
+  cluster::ClusterSearch search_;
   Peers peers_;
   const Instant started_at_;
-  std::optional<node::NodeIdentity> identity_;  // the result
-  std::string error_;                           // why there is none
-  Instant notify_at_ = 0;                       // the service manager, which would otherwise end the start
+  std::optional<cluster::NodeIdentity> identity_;  // the result
+  std::string error_;                              // why there is none
+  Instant notify_at_ = 0;                          // the service manager, which would otherwise end the start
 };
 
 }  // namespace warren::server

@@ -12,8 +12,8 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "node/settings/cluster_settings.hpp"
 #include "persist/crc32c.hpp"
+#include "server/settings/cluster_settings.hpp"
 
 namespace warren::server {
 namespace {
@@ -31,21 +31,21 @@ std::string error_of(const char* what, const std::string& path) {
 }
 
 std::string identity_text(const StoredIdentity& stored) {
-  const node::NodeIdentity& identity = stored.identity;
+  const cluster::NodeIdentity& identity = stored.identity;
   std::string text = fmt::format(
       "format {}\nname {}\nnode {}\nkind {}\ngeneration {}\nport {}\nfounder {:d}\nserves {:d}\nwipe {:d}\n", kFormat,
-      identity.name, identity.self.value, node::node_kind_text(identity.kind), identity.generation,
+      identity.name, identity.self.value, cluster::node_kind_text(identity.kind), identity.generation,
       identity.cluster_port, identity.bootstraps, identity.serves, stored.erase_data);
   for (const broker::NodeDefinition& contact : identity.known_nodes)
-    text += fmt::format("contact {} {} {} {} {}\n", contact.id.value, contact.name, node::node_kind_text(contact.kind),
-                        contact.host, contact.cluster_port);
+    text += fmt::format("contact {} {} {} {} {}\n", contact.id.value, contact.name,
+                        cluster::node_kind_text(contact.kind), contact.host, contact.cluster_port);
   return text;
 }
 
 bool parse_line(const std::string& line, StoredIdentity& stored) {
   std::istringstream words(line);
   std::string key, text;
-  node::NodeIdentity& identity = stored.identity;
+  cluster::NodeIdentity& identity = stored.identity;
   words >> key;
   if (key == "format") {
     int format = 0;
@@ -53,7 +53,7 @@ bool parse_line(const std::string& line, StoredIdentity& stored) {
   }
   if (key == "name") return static_cast<bool>(words >> identity.name);
   if (key == "node") return static_cast<bool>(words >> identity.self.value);
-  if (key == "kind") return words >> text && node::parse_node_kind(text, identity.kind);
+  if (key == "kind") return words >> text && cluster::parse_node_kind(text, identity.kind);
   if (key == "generation") return static_cast<bool>(words >> identity.generation);
   if (key == "port") return static_cast<bool>(words >> identity.cluster_port);
   if (key == "founder") return static_cast<bool>(words >> identity.bootstraps);
@@ -63,7 +63,7 @@ bool parse_line(const std::string& line, StoredIdentity& stored) {
   broker::NodeDefinition contact;
   if (!(words >> contact.id.value >> contact.name >> text >> contact.host >> contact.cluster_port)) return false;
   identity.known_nodes.push_back(contact);
-  return node::parse_node_kind(text, identity.known_nodes.back().kind);
+  return cluster::parse_node_kind(text, identity.known_nodes.back().kind);
 }
 
 // Appends a checksum of the text as its last line.

@@ -8,11 +8,11 @@
 #include <string_view>
 
 #include "base/result.hpp"
-#include "node/membership/membership_io.hpp"
+#include "cluster/membership/membership_io.hpp"
 
 namespace warren::server {
 
-using node::StoredIdentity;
+using cluster::StoredIdentity;
 
 struct IdentityOnDisk : StoredIdentity {
   // An error of one of the two files; empty: both are equal.
@@ -27,7 +27,7 @@ Result<Done, std::string> write_identity(const std::string& data_dir, const Stor
 // Deletes the WALs and the store. The identity stays.
 void erase_data_files(const std::string& data_dir);
 
-// The vote of a new node on the founder of its cluster (node/membership/cluster_search); empty: none.
+// The vote of a new node on the founder of its cluster (cluster/membership/cluster_search); empty: none.
 std::string read_founder_vote(const std::string& data_dir);
 Result<Done, std::string> write_founder_vote(const std::string& data_dir, std::string_view vote);
 

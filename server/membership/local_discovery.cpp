@@ -73,8 +73,8 @@ std::vector<LocalNode> registered_nodes(const std::string& run_dir) {
   return nodes;
 }
 
-node::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir) {
-  node::SeedAddress address = node::parse_seed(named);
+cluster::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir) {
+  cluster::SeedAddress address = cluster::parse_seed(named);
   if (address.port != 0) return address;
   address.port = kDefaultClusterPort;
   for (const LocalNode& node : registered_nodes(run_dir))

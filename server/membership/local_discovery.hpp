@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/settings/cluster_settings.hpp"
+#include "server/settings/cluster_settings.hpp"
 
 namespace warren::server {
 
@@ -26,6 +26,6 @@ std::vector<LocalNode> registered_nodes(const std::string& run_dir);
 
 // Resolves NAME, NAME:PORT or HOST:PORT as an operator gives it. Without a port, uses the one that a node of this
 // machine has published, or the default.
-node::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir);
+cluster::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir);
 
 }  // namespace warren::server

@@ -20,14 +20,14 @@ void MetricsScraper::continue_on_shard(const std::shared_ptr<Scrape>& scrape) co
 
 // The first shard comes last: it has the controller, and add_node() must follow the counters of all shards.
 void MetricsScraper::step(const std::shared_ptr<Scrape>& scrape) const {
-  const node::Shard& shard = shards_[scrape->shard].shard;
+  const shard::Shard& shard = shards_[scrape->shard].shard;
   if (scrape->sampler.sample_some(shard, scrape->samples)) return continue_on_shard(scrape);
   if (scrape->shard > 0) {
     --scrape->shard;
     scrape->sampler = {};
     return continue_on_shard(scrape);
   }
-  scrape->samples.add_node(node::node_facts(shard, std::move(scrape->process), cluster_name_));
+  scrape->samples.add_node(shard::node_facts(shard, std::move(scrape->process), cluster_name_));
   scrape->done(std::move(scrape->samples));
 }
 

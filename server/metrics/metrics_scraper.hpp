@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "manage/metrics/metric_samples.hpp"
-#include "node/status/metric_sampler.hpp"
+#include "shard/status/metric_sampler.hpp"
 
 namespace warren::server {
 
@@ -18,7 +18,7 @@ using SamplesHandler = std::function<void(manage::MetricSamples)>;
 // A shard and the context of its thread.
 struct ScrapedShard {
   boost::asio::io_context& context;
-  const node::Shard& shard;
+  const shard::Shard& shard;
 };
 
 // A scrape visits one shard after another, and lets its thread do other work every 0.3 ms. Requires: the threads end
@@ -38,7 +38,7 @@ class MetricsScraper {
     manage::ProcessStatus process;
     SamplesHandler done;
     std::size_t shard = 0;
-    node::MetricSampler sampler = {};
+    shard::MetricSampler sampler = {};
   };
 
   void continue_on_shard(const std::shared_ptr<Scrape>& scrape) const;

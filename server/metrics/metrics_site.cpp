@@ -64,8 +64,8 @@ class MetricsResponder {
 
 }  // namespace
 
-HttpSite metrics_site(const node::HttpListenerSettings& http, const node::MetricsSettings& settings,
-                      SampleCollector collect, HttpRequestHandler log_in) {
+HttpSite metrics_site(const HttpListenerSettings& http, const MetricsSettings& settings, SampleCollector collect,
+                      HttpRequestHandler log_in) {
   HttpSite site;
   site.routes = kRoutes;
   site.settings = http;

@@ -3,9 +3,9 @@
 
 #include <functional>
 
-#include "node/settings/listener_settings.hpp"
 #include "server/http/http_site.hpp"
 #include "server/metrics/metrics_scraper.hpp"
+#include "server/settings/listener_settings.hpp"
 
 namespace warren::server {
 
@@ -14,7 +14,7 @@ using SampleCollector = std::function<void(manage::ScrapeRequest, SamplesHandler
 
 // `log_in`: answers a request with an empty result if its user may read the metrics. It is not called if the settings
 // say that no login is needed.
-HttpSite metrics_site(const node::HttpListenerSettings& http, const node::MetricsSettings& settings,
-                      SampleCollector collect, HttpRequestHandler log_in);
+HttpSite metrics_site(const HttpListenerSettings& http, const MetricsSettings& settings, SampleCollector collect,
+                      HttpRequestHandler log_in);
 
 }  // namespace warren::server

@@ -22,4 +22,4 @@
 #include <variant>
 #include <vector>
 
-#include "node/shard_io.hpp"
+#include "shard/shard_io.hpp"

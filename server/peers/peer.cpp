@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/bytes.hpp"
-#include "node/wire/batch_codec.hpp"
+#include "shard/wire/batch_codec.hpp"
 
 namespace warren::server {
 
@@ -26,11 +26,11 @@ constexpr std::size_t kAckEveryBytes = 64 << 10;
 constexpr std::chrono::milliseconds kAckDelay{10};
 
 // A batch frame holds the receiver's shard and the batch.
-FrameBytes batch_frame(ShardIndex to_shard, const node::ShardBatch& batch) {
+FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch) {
   ByteBuffer bytes;
   bytes.extend(cluster::kLinkFrameHeaderBytes);
   store_big(bytes.extend(sizeof to_shard), to_shard);
-  node::encode(batch, bytes);
+  shard::encode(batch, bytes);
   std::string header;
   cluster::append_frame_header(header, LinkFrame::batch, bytes.size() - cluster::kLinkFrameHeaderBytes);
   std::memcpy(bytes.data(), header.data(), header.size());
@@ -114,7 +114,7 @@ void Peer::on_control(LinkFrame kind, std::string_view payload) {
   control_connection_->reconnect();
 }
 
-void Peer::send_batch(ShardIndex to_shard, const node::ShardBatch& batch) {
+void Peer::send_batch(ShardIndex to_shard, const shard::ShardBatch& batch) {
   FrameBytes frame = batch_frame(to_shard, batch);
   const bool too_long = frame->size() - cluster::kLinkFrameHeaderBytes > cluster::kBatchBytesMax;
   if (too_long || !batches_.push(frame)) {
@@ -152,8 +152,8 @@ void Peer::on_batch_frame(LinkFrame kind, std::string_view payload) {
 }
 
 void Peer::on_batch(std::string_view payload) {
-  node::ShardBatch batch;
-  if (payload.size() < sizeof(ShardIndex) || !node::decode(payload.substr(sizeof(ShardIndex)), batch))
+  shard::ShardBatch batch;
+  if (payload.size() < sizeof(ShardIndex) || !shard::decode(payload.substr(sizeof(ShardIndex)), batch))
     return reset_on_error("an undecodable batch");
   batches_.received(payload.size());
   if (batches_.bytes_since_ack() >= kAckEveryBytes)

@@ -27,7 +27,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   void send_control(std::string_view bytes);
   // See FrameSocket::send_now().
   void send_control_now(const FrameBytes& frame);
-  void send_batch(ShardIndex to_shard, const node::ShardBatch& batch);
+  void send_batch(ShardIndex to_shard, const shard::ShardBatch& batch);
   // Drops the stream. The peer learns it at the next connection.
   void reset();
   // Simulates a network failure, for tests.

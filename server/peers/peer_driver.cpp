@@ -9,7 +9,7 @@
 
 namespace warren::server {
 
-PeerDriver::PeerDriver(const node::NodeIdentity& identity, PeerSettings settings,
+PeerDriver::PeerDriver(const cluster::NodeIdentity& identity, PeerSettings settings,
                        const std::vector<std::unique_ptr<ShardThread>>& threads)
     : identity_(identity),
       threads_(threads),
@@ -21,31 +21,31 @@ PeerDriver::PeerDriver(const node::NodeIdentity& identity, PeerSettings settings
 PeerEvents PeerDriver::events() {
   PeerEvents events;
   events.on_control = [this](NodeId from, std::string bytes) {
-    threads_.front()->run_input(node::ControlReceived{from, std::move(bytes)});
+    threads_.front()->run_input(shard::ControlReceived{from, std::move(bytes)});
   };
-  events.on_batch = [this](NodeId from, ShardIndex to, node::ShardBatch batch) {
+  events.on_batch = [this](NodeId from, ShardIndex to, shard::ShardBatch batch) {
     ShardThread& thread = *threads_[to % threads_.size()];
     if (&thread == threads_.front().get())
-      thread.run_input(node::PeerBatchReceived{from, std::move(batch)});
+      thread.run_input(shard::PeerBatchReceived{from, std::move(batch)});
     else
-      thread.post_input(node::PeerBatchReceived{from, std::move(batch)});
+      thread.post_input(shard::PeerBatchReceived{from, std::move(batch)});
   };
   events.on_reset = [this](NodeId node, bool ended) {
     for (const std::unique_ptr<ShardThread>& thread : threads_)
       if (&thread == &threads_.front())
-        thread->run_input(node::PeerReset{node, ended});
+        thread->run_input(shard::PeerReset{node, ended});
       else
-        thread->post_input(node::PeerReset{node, ended});
+        thread->post_input(shard::PeerReset{node, ended});
   };
   events.on_process_ended = [this](NodeId node, std::uint64_t incarnation) {
-    threads_.front()->run_input(node::PeerEnded{node, incarnation});
+    threads_.front()->run_input(shard::PeerEnded{node, incarnation});
   };
   events.on_connected = [this](NodeId node, std::uint64_t incarnation) {
-    threads_.front()->run_input(node::PeerConnected{node, incarnation});
+    threads_.front()->run_input(shard::PeerConnected{node, incarnation});
   };
   events.on_rpc = [this](std::uint64_t rpc_id, std::string request) {
     if (admin_->on_rpc(rpc_id, request)) return;
-    threads_.front()->run_input(node::RpcReceived{rpc_id, std::move(request)});
+    threads_.front()->run_input(shard::RpcReceived{rpc_id, std::move(request)});
   };
   events.log = [](const LogLine& line) { log(line); };
   return events;
@@ -56,18 +56,18 @@ void PeerDriver::set_admin(NodeAdmin& admin, std::function<void(bool)> serving) 
   on_serving_changed_ = std::move(serving);
 }
 
-void PeerDriver::apply_effects(ShardIndex from, node::ShardEffects& effects) {
-  if (from == node::kControllerShard) apply_controller_effects(effects);
+void PeerDriver::apply_effects(ShardIndex from, shard::ShardEffects& effects) {
+  if (from == shard::kControllerShard) apply_controller_effects(effects);
   if (effects.peer_batches.empty() && effects.query_results.empty()) return;
   auto rest = [this, batches = std::move(effects.peer_batches), results = std::move(effects.query_results)]() mutable {
-    for (node::SendToPeer& send : batches) peers_.send_batch(send.node, send.to, send.batch);
+    for (shard::SendToPeer& send : batches) peers_.send_batch(send.node, send.to, send.batch);
     if (!results.empty()) admin_->on_query_results(std::move(results));
   };
-  if (from == node::kControllerShard) return rest();
+  if (from == shard::kControllerShard) return rest();
   boost::asio::post(threads_.front()->context(), std::move(rest));
 }
 
-void PeerDriver::apply_controller_effects(node::ShardEffects& effects) {
+void PeerDriver::apply_controller_effects(shard::ShardEffects& effects) {
   if (effects.peers) {
     std::vector<PeerAddress> peers;
     for (const broker::NodeDefinition& peer : *effects.peers)
@@ -75,19 +75,19 @@ void PeerDriver::apply_controller_effects(node::ShardEffects& effects) {
     peers_.set_peers(peers);
     if (!peers.empty() && !heartbeat_thread_)
       heartbeat_thread_ = std::make_unique<HeartbeatThread>(threads_.front()->disk_calls(), heartbeat_, [this] {
-        peers_.send_control_now(node::encode(node::KeepAlive{}));
+        peers_.send_control_now(cluster::encode(cluster::KeepAlive{}));
       });
   }
   for (const NodeId node : effects.peer_resets) peers_.reset(node);
   for (auto& [to, bytes] : effects.control_messages) peers_.send_control(to, bytes);
-  for (node::RpcReply& reply : effects.rpc_replies) peers_.reply(reply.rpc_id, reply.response);
+  for (cluster::RpcReply& reply : effects.rpc_replies) peers_.reply(reply.rpc_id, reply.response);
   const std::uint64_t revision = threads_.front()->shard().catalog().revision().value;
   if (std::exchange(watched_revision_, revision) != revision && catalog_watcher_ && catalog_watcher_())
     catalog_watcher_ = nullptr;
   if (!effects.admin_replies.empty()) admin_->on_replies(effects.admin_replies);
   if (effects.refuse_clients)
     for (std::size_t shard = 1; shard < threads_.size(); ++shard)
-      threads_[shard]->post_input(node::RefuseClients{*effects.refuse_clients});
+      threads_[shard]->post_input(shard::RefuseClients{*effects.refuse_clients});
   if (!effects.serving) return;
   on_serving_changed_(*effects.serving);
   admin_->on_serving_changed(*effects.serving);

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "node/shard_io.hpp"
 #include "server/peers/heartbeat_thread.hpp"
 #include "server/peers/peers.hpp"
+#include "shard/shard_io.hpp"
 
 namespace warren::server {
 
@@ -20,12 +20,12 @@ class PeerDriver {
  public:
   // Opens the cluster port. Throws std::runtime_error with a message if it cannot. Requires: the threads outlive it,
   // and none has started.
-  PeerDriver(const node::NodeIdentity& identity, PeerSettings settings,
+  PeerDriver(const cluster::NodeIdentity& identity, PeerSettings settings,
              const std::vector<std::unique_ptr<ShardThread>>& threads);
 
   std::uint16_t port() const { return peers_.port(); }
   // Sends a shard's messages to peers. Called on that shard's thread.
-  void apply_effects(ShardIndex from, node::ShardEffects& effects);
+  void apply_effects(ShardIndex from, shard::ShardEffects& effects);
   // Called before any thread starts. `serving` is called on the first shard's thread, with whether clients may connect.
   void set_admin(NodeAdmin& admin, std::function<void(bool)> serving);
   // Calls `watcher` after each change of the catalog, before operators get their replies, until it returns true.
@@ -33,10 +33,10 @@ class PeerDriver {
   Peers& peers() { return peers_; }
 
  private:
-  void apply_controller_effects(node::ShardEffects& effects);
+  void apply_controller_effects(shard::ShardEffects& effects);
   PeerEvents events();
 
-  const node::NodeIdentity identity_;
+  const cluster::NodeIdentity identity_;
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
   NodeAdmin* admin_ = nullptr;
   std::function<void(bool)> on_serving_changed_;

@@ -80,7 +80,7 @@ void Peers::send_control_now(std::string_view bytes) {
   for (const auto& [node, peer] : peers_) peer->send_control_now(frame);
 }
 
-void Peers::send_batch(NodeId to, ShardIndex to_shard, const node::ShardBatch& batch) {
+void Peers::send_batch(NodeId to, ShardIndex to_shard, const shard::ShardBatch& batch) {
   if (const auto found = peers_.find(to); found != peers_.end()) return found->second->send_batch(to_shard, batch);
   // Callers wait for a response or for this event.
   asio::post(context_.io, [this, alive = std::weak_ptr(context_.alive), to] {

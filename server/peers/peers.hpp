@@ -42,7 +42,7 @@ class Peers {
   void send_control_now(std::string_view bytes);
   // Delivers all batches in order while both processes run and neither resets the stream. Otherwise
   // PeerEvents::on_reset is called.
-  void send_batch(NodeId to, ShardIndex to_shard, const node::ShardBatch& batch);
+  void send_batch(NodeId to, ShardIndex to_shard, const shard::ShardBatch& batch);
   // The controller has marked the node as down: both sides drop all batches in flight.
   void reset(NodeId node);
 

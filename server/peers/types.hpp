@@ -10,8 +10,8 @@
 
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
-#include "node/shard_batch.hpp"
 #include "server/peers/handshake.hpp"
+#include "shard/shard_batch.hpp"
 
 namespace warren::server {
 
@@ -33,7 +33,7 @@ struct PeerSettings {
 
 struct PeerEvents {
   std::function<void(NodeId from, std::string bytes)> on_control;
-  std::function<void(NodeId from, ShardIndex to, node::ShardBatch)> on_batch;
+  std::function<void(NodeId from, ShardIndex to, shard::ShardBatch)> on_batch;
   // The stream of batches was reset, and everything in flight in either direction is lost. `ended`: so has the peer's
   // process.
   std::function<void(NodeId, bool ended)> on_reset;

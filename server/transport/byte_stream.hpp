@@ -67,7 +67,7 @@ class ByteStream {
   template <class Handler>
   void wait_readable(Handler handler) {
     if (tls_ && tls_->has_input())
-      return boost::asio::post(get_executor(), [handler = std::move(handler)]() mutable { handler(Error()); });
+      return boost::asio::post(socket_.get_executor(), [handler = std::move(handler)]() mutable { handler(Error()); });
     socket_.async_wait(tls_ ? tls_->read_waits_for() : socket_.wait_read, std::move(handler));
   }
   template <class Handler>

@@ -99,7 +99,7 @@ std::string join_ciphers(const std::vector<std::string>& ciphers, bool tls13) {
 
 // Enables the configured versions and ciphers. A version for which no cipher is configured is disabled. Versions before
 // 1.2 are ignored: settings of older brokers may list them next to newer ones.
-std::string set_protocol(SSL_CTX* context, const node::TlsSettings& settings, const std::string& section) {
+std::string set_protocol(SSL_CTX* context, const TlsSettings& settings, const std::string& section) {
   const auto enabled = [&](const char* version) {
     return std::ranges::find(settings.versions, version) != settings.versions.end();
   };
@@ -119,7 +119,7 @@ std::string set_protocol(SSL_CTX* context, const node::TlsSettings& settings, co
   return "";
 }
 
-std::string set_verification(SSL_CTX* context, const node::TlsSettings& settings, const FileLoader& files) {
+std::string set_verification(SSL_CTX* context, const TlsSettings& settings, const FileLoader& files) {
   SSL_CTX_set_verify_depth(context, settings.depth);
   if (!settings.verify_peer) return "";
   SSL_CTX_set_verify(
@@ -138,7 +138,7 @@ std::string take_tls_reason() {
   return reason != nullptr ? reason : "no reason was given";
 }
 
-TlsContext::ReadResult TlsContext::read(const node::TlsFiles& files) {
+TlsContext::ReadResult TlsContext::read(const TlsFiles& files) {
   std::shared_ptr<SSL_CTX> context = make_context();
   SSL_CTX* const raw = context.get();
   SSL_CTX_set_options(raw, SSL_OP_NO_TICKET);
@@ -152,7 +152,7 @@ TlsContext::ReadResult TlsContext::read(const node::TlsFiles& files) {
   return std::make_shared<const TlsContext>(std::move(context));
 }
 
-TlsContext::ReadResult TlsContext::read(const node::TlsSettings& settings, const std::string& section) {
+TlsContext::ReadResult TlsContext::read(const TlsSettings& settings, const std::string& section) {
   std::shared_ptr<SSL_CTX> context = make_context();
   SSL_CTX* const raw = context.get();
   // OpenSSL resumes sessions with client certificates only within a named context.

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "base/result.hpp"
-#include "node/settings/cluster_settings.hpp"
-#include "node/settings/tls_settings.hpp"
+#include "server/settings/cluster_settings.hpp"
+#include "server/settings/tls_settings.hpp"
 
 namespace warren::server {
 
@@ -19,10 +19,10 @@ class TlsContext {
   using ReadResult = Result<std::shared_ptr<const TlsContext>, std::string>;
 
   // For connections between nodes. Both sides present a certificate and verify the other one. No session is resumed.
-  static ReadResult read(const node::TlsFiles& files);
+  static ReadResult read(const TlsFiles& files);
   // For a server. Clients resume sessions with tickets, which cost the server no memory. `section` is the common part
   // of the settings' names: "ssl_options".
-  static ReadResult read(const node::TlsSettings& settings, const std::string& section);
+  static ReadResult read(const TlsSettings& settings, const std::string& section);
 
   explicit TlsContext(std::shared_ptr<SSL_CTX> context) : context_(std::move(context)) {}
   SSL_CTX* get() const { return context_.get(); }

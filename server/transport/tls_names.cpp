@@ -16,8 +16,8 @@
 
 namespace warren::server {
 
-using CertificateName = node::AmqpListenerSettings::CertificateName;
-using AlternativeName = node::AmqpListenerSettings::AlternativeName;
+using CertificateName = AmqpListenerSettings::CertificateName;
+using AlternativeName = AmqpListenerSettings::AlternativeName;
 
 namespace {
 
@@ -170,7 +170,7 @@ std::chrono::sys_seconds expiry_time(const X509* certificate) {
   return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&parts)));
 }
 
-std::string certificate_user(const X509* certificate, const node::AmqpListenerSettings& settings) {
+std::string certificate_user(const X509* certificate, const AmqpListenerSettings& settings) {
   const X509_NAME* const subject = X509_get_subject_name(certificate);
   switch (settings.user_from) {
     case CertificateName::distinguished_name: return distinguished_name(subject);
@@ -181,7 +181,7 @@ std::string certificate_user(const X509* certificate, const node::AmqpListenerSe
   return {};
 }
 
-broker::session::ClientTls describe_client(const SSL* tls, const node::AmqpListenerSettings& settings) {
+broker::session::ClientTls describe_client(const SSL* tls, const AmqpListenerSettings& settings) {
   const SSL_CIPHER* const cipher = SSL_get_current_cipher(tls);
   const int cipher_id = SSL_CIPHER_get_cipher_nid(cipher);
   broker::session::ClientTls about{.protocol = SSL_get_version(tls),

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "broker/session/session_state.hpp"
-#include "node/settings/listener_settings.hpp"
+#include "server/settings/listener_settings.hpp"
 
 namespace warren::server {
 
@@ -18,10 +18,10 @@ std::string distinguished_name(const X509_NAME* name);
 std::chrono::sys_seconds expiry_time(const X509* certificate);
 
 // Returns the user name that the certificate contains where the settings say; empty: it has none there.
-std::string certificate_user(const X509* certificate, const node::AmqpListenerSettings& settings);
+std::string certificate_user(const X509* certificate, const AmqpListenerSettings& settings);
 
 // Describes a connection after its handshake. The certificate is set if the client has sent one, which is then
 // verified.
-broker::session::ClientTls describe_client(const SSL* tls, const node::AmqpListenerSettings& settings);
+broker::session::ClientTls describe_client(const SSL* tls, const AmqpListenerSettings& settings);
 
 }  // namespace warren::server

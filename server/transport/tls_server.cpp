@@ -31,20 +31,20 @@ std::string date_text(std::chrono::sys_seconds time) {
 
 }  // namespace
 
-TlsServer::TlsServer(boost::asio::io_context& context, node::TlsSettings settings, std::string section,
+TlsServer::TlsServer(boost::asio::io_context& context, TlsSettings settings, std::string section,
                      std::function<TlsContext::ReadResult()> read)
     : settings_(std::move(settings)), section_(std::move(section)), read_(std::move(read)), timer_(context) {}
 
 Result<std::shared_ptr<TlsServer>, std::string> TlsServer::open(boost::asio::io_context& context,
-                                                                const node::TlsSettings& settings,
+                                                                const TlsSettings& settings,
                                                                 const std::string& section) {
   return std::make_shared<TlsServer>(context, settings, section, [=] { return TlsContext::read(settings, section); })
       ->start();
 }
 
 Result<std::shared_ptr<TlsServer>, std::string> TlsServer::open(boost::asio::io_context& context,
-                                                                const node::TlsFiles& files) {
-  node::TlsSettings watched;
+                                                                const TlsFiles& files) {
+  TlsSettings watched;
   watched.certificate_file = files.certificate;
   watched.key_file = files.key;
   watched.ca_file = files.authorities;

@@ -13,7 +13,7 @@
 
 #include "base/result.hpp"
 #include "manage/protocol/status.hpp"
-#include "node/settings/tls_settings.hpp"
+#include "server/settings/tls_settings.hpp"
 #include "server/transport/tls_context.hpp"
 
 namespace warren::server {
@@ -32,11 +32,9 @@ class TlsServer : public std::enable_shared_from_this<TlsServer> {
   // Reads the files, and reads them again when they have changed. `section` is the common part of the settings' names:
   // "ssl_options". The error is a message for the operator that names the setting and its file.
   static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context,
-                                                              const node::TlsSettings& settings,
-                                                              const std::string& section);
+                                                              const TlsSettings& settings, const std::string& section);
   // For connections between nodes, in both directions.
-  static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context,
-                                                              const node::TlsFiles& files);
+  static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context, const TlsFiles& files);
 
   // For the next connection. Callable from any thread.
   std::shared_ptr<const TlsContext> context() const;
@@ -52,7 +50,7 @@ class TlsServer : public std::enable_shared_from_this<TlsServer> {
   void check_files();
 
   // Use open().
-  TlsServer(boost::asio::io_context& context, node::TlsSettings settings, std::string section,
+  TlsServer(boost::asio::io_context& context, TlsSettings settings, std::string section,
             std::function<TlsContext::ReadResult()> read);
 
  private:
@@ -62,7 +60,7 @@ class TlsServer : public std::enable_shared_from_this<TlsServer> {
   FileStates read_file_states() const;
   void check_later(std::chrono::seconds delay);
 
-  const node::TlsSettings settings_;
+  const TlsSettings settings_;
   const std::string section_;
   const std::function<TlsContext::ReadResult()> read_;
   boost::asio::steady_timer timer_;

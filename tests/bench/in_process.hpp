@@ -8,7 +8,7 @@
 #include "amqp/frame_writer.hpp"
 #include "base/password.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "node/shard.hpp"
+#include "shard/shard.hpp"
 
 namespace warren::bench {
 
@@ -49,13 +49,13 @@ class InProcessShard {
   // Opens a connection with a channel.
   SessionId connect() {
     const SessionId session(++last_session_);
-    step(node::ClientConnected{session, {"bench", true, "127.0.0.1"}});
+    step(shard::ClientConnected{session, {"bench", true, "127.0.0.1"}});
     receive(session, connection_opening().view());
     return session;
   }
 
   // Passes bytes to the session and accepts the shard's output, like a socket that is never full.
-  void receive(SessionId session, std::string_view bytes) { step(node::ClientBytes{session, bytes}); }
+  void receive(SessionId session, std::string_view bytes) { step(shard::ClientBytes{session, bytes}); }
 
   template <class Method>
   void send(SessionId session, const Method& method) {
@@ -67,32 +67,32 @@ class InProcessShard {
   std::uint64_t written_bytes() const { return written_bytes_; }
 
  private:
-  static node::ShardSettings settings() {
+  static shard::ShardSettings settings() {
     constexpr std::uint32_t kSalt = 1;
-    node::ShardSettings settings;
+    shard::ShardSettings settings;
     settings.initial_commands = broker::default_definitions(hash_password("guest", kSalt));
     settings.memory_high_watermark_bytes = ~std::uint64_t{0};
     return settings;
   }
 
-  void step(node::ShardInput input) {
+  void step(shard::ShardInput input) {
     effects_.clear();
     shard_.step(std::move(input), {++now_ms_, 0}, effects_);
     while (!effects_.writes.empty()) {
       writes_.swap(effects_.writes);
-      for (node::WriteSocket& write : writes_) {
+      for (shard::WriteSocket& write : writes_) {
         const std::size_t bytes = write.output.size();
         written_bytes_ += bytes;
         // Further output is written in a later round, as with a socket.
-        shard_.step(node::ClientBytesSent{write.session, bytes, std::move(write.output)}, {now_ms_, 0}, effects_);
+        shard_.step(shard::ClientBytesSent{write.session, bytes, std::move(write.output)}, {now_ms_, 0}, effects_);
       }
       writes_.clear();
     }
   }
 
-  node::Shard shard_;
-  node::ShardEffects effects_;
-  std::vector<node::WriteSocket> writes_;
+  shard::Shard shard_;
+  shard::ShardEffects effects_;
+  std::vector<shard::WriteSocket> writes_;
   std::uint64_t last_session_ = 0;
   std::uint64_t written_bytes_ = 0;
   Instant now_ms_ = 0;

@@ -5,7 +5,7 @@
 
 #include "amqp/properties.hpp"
 #include "base/check.hpp"
-#include "node/wire/batch_codec.hpp"
+#include "shard/wire/batch_codec.hpp"
 #include "tests/bench/timing.hpp"
 
 namespace warren::bench {
@@ -23,7 +23,7 @@ broker::MessageRef small_message() {
 
 template <class Fill>
 void measure(const char* name, Fill fill) {
-  node::ShardBatch batch;
+  shard::ShardBatch batch;
   for (std::size_t i = 0; i < kItems; ++i) fill(batch, i);
   RoundTimes writing;
   RoundTimes reading;
@@ -33,8 +33,8 @@ void measure(const char* name, Fill fill) {
     const double begin = thread_ns();
     encode(batch, bytes);
     const double written = thread_ns();
-    node::ShardBatch back;
-    WARREN_CHECK(node::decode(bytes.view(), back), "an encoded batch can be decoded");
+    shard::ShardBatch back;
+    WARREN_CHECK(shard::decode(bytes.view(), back), "an encoded batch can be decoded");
     back = {};
     reading.add(thread_ns() - written, kItems);
     writing.add(written - begin, kItems);
@@ -44,18 +44,18 @@ void measure(const char* name, Fill fill) {
 }
 
 void measure_all() {
-  measure("enqueue", [](node::ShardBatch& batch, std::size_t i) {
+  measure("enqueue", [](shard::ShardBatch& batch, std::size_t i) {
     batch.queue_commands.push_back({kQueue, broker::Enqueue{small_message(), kSession, kChannel, 100'000 + i}});
   });
-  measure("delivery", [held = std::vector<broker::MessageRef>()](node::ShardBatch& batch, std::size_t i) mutable {
+  measure("delivery", [held = std::vector<broker::MessageRef>()](shard::ShardBatch& batch, std::size_t i) mutable {
     held.push_back(small_message());
     batch.session_events.push_back(
         {kSession, broker::Delivery{held.back(), kQueue, 100'000 + i, kChannel, broker::ConsumerId(1), false}});
   });
-  measure("confirmed", [](node::ShardBatch& batch, std::size_t i) {
+  measure("confirmed", [](shard::ShardBatch& batch, std::size_t i) {
     batch.session_events.push_back({kSession, broker::PublishConfirmed{kChannel, 100'000 + i, 100'000 + i}});
   });
-  measure("settle", [](node::ShardBatch& batch, std::size_t i) {
+  measure("settle", [](shard::ShardBatch& batch, std::size_t i) {
     batch.queue_commands.push_back(
         {kQueue, broker::Ack{kSession, kChannel, 100'000 + i, 100'000 + i, broker::AckOutcome::acked}});
   });

@@ -3,10 +3,10 @@
 #include <string>
 
 #include "base/check.hpp"
-#include "node/wire/batch_codec.hpp"
+#include "shard/wire/batch_codec.hpp"
 
 using namespace warren;
-using namespace warren::node;
+using namespace warren::shard;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   ShardBatch batch;

@@ -5,7 +5,7 @@ foreach target : ['frame_reader', 'method', 'properties', 'store', 'table', 'wal
   test(target + '_fuzz_replay', replay, args: [meson.current_source_dir() / 'corpus' / target], timeout: 60)
 endforeach
 
-batch_replay = executable('batch_fuzz_replay', 'batch_fuzz.cpp', 'replay.cpp', include_directories: root_include, dependencies: node_dep)
+batch_replay = executable('batch_fuzz_replay', 'batch_fuzz.cpp', 'replay.cpp', include_directories: root_include, dependencies: shard_dep)
 test('batch_fuzz_replay', batch_replay, args: [meson.current_source_dir() / 'corpus' / 'batch'], timeout: 60)
 
 handshake_replay = executable('handshake_fuzz_replay', 'handshake_fuzz.cpp', 'replay.cpp', include_directories: root_include, dependencies: server_dep)

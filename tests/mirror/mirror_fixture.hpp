@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "mirror/mirror.hpp"
-#include "node/storage/recovered_queues.hpp"
+#include "shard/storage/recovered_queues.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 
 namespace warren::mirror::testing {
@@ -45,7 +45,7 @@ struct MirrorFixture {
   }
   // The positions that recovery would find if the node crashed now with these chunks in the store.
   std::vector<broker::PositionRange> recovered_positions(const std::vector<broker::ChunkMeta>& notes) const {
-    node::RecoveredQueues queues;
+    shard::RecoveredQueues queues;
     for (const broker::ChunkMeta& note : notes) queues.add(note);
     broker::WalRecordReader walk(wal.view());
     while (const broker::WalRecord* record = walk.next()) CHECK(queues.apply(*record));

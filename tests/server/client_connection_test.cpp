@@ -9,7 +9,7 @@
 
 #include "amqp/frame_writer.hpp"
 #include "base/password.hpp"
-#include "node/shard.hpp"
+#include "shard/shard.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/method_reader.hpp"
 #include "tests/server/transport/certificates.hpp"
@@ -28,34 +28,34 @@ namespace {
 class OneClient final : public SessionThread {
  public:
   explicit OneClient(ByteStream stream) {
-    node::ShardSettings settings;
+    shard::ShardSettings settings;
     settings.memory_high_watermark_bytes = 1 << 30;
     settings.initial_commands = broker::default_definitions(hash_password("guest", 1));
-    shard_ = std::make_unique<node::Shard>(std::move(settings));
-    run_input(node::Tick{});
+    shard_ = std::make_unique<shard::Shard>(std::move(settings));
+    run_input(shard::Tick{});
     const SessionId session(1);
     connection_ = std::make_shared<ClientConnection>(*this, session, std::move(stream));
-    run_input(node::ClientConnected{session, {"client", true, "127.0.0.1"}});
+    run_input(shard::ClientConnected{session, {"client", true, "127.0.0.1"}});
     connection_->start();
   }
 
-  void run_input(node::ShardInput input) override {
-    if (const auto* read = std::get_if<node::ClientBytes>(&input);
+  void run_input(shard::ShardInput input) override {
+    if (const auto* read = std::get_if<shard::ClientBytes>(&input);
         read && read->bytes.data() == body_space(read->session).data())
       ++direct_reads;
     inputs_.push_back(std::move(input));
     if (inputs_.size() > 1) return;
     for (; !inputs_.empty(); inputs_.pop_front()) {
-      node::ShardEffects effects;
+      shard::ShardEffects effects;
       shard_->step(std::move(inputs_.front()), {1000, 1'700'000'000, 0}, effects);
-      for (node::WriteSocket& write : effects.writes) connection_->write(std::move(write.output));
-      for (const node::SetReading& reading : effects.readings) connection_->set_reading(reading.on);
-      for (const node::CloseSocket& close : effects.closes) connection_->close(close.at_once);
+      for (shard::WriteSocket& write : effects.writes) connection_->write(std::move(write.output));
+      for (const shard::SetReading& reading : effects.readings) connection_->set_reading(reading.on);
+      for (const shard::CloseSocket& close : effects.closes) connection_->close(close.at_once);
     }
   }
   void on_closed(SessionId session) override {
     closed = true;
-    run_input(node::ClientDisconnected{session});
+    run_input(shard::ClientDisconnected{session});
   }
   std::span<char> body_space(SessionId id) const override { return shard_->sessions().session(id)->body_space(); }
 
@@ -63,9 +63,9 @@ class OneClient final : public SessionThread {
   int direct_reads = 0;  // into a message
 
  private:
-  std::unique_ptr<node::Shard> shard_;
+  std::unique_ptr<shard::Shard> shard_;
   std::shared_ptr<ClientConnection> connection_;
-  std::deque<node::ShardInput> inputs_;
+  std::deque<shard::ShardInput> inputs_;
 };
 
 // Returns the whole output, while the socket takes `take` bytes at a time.

@@ -21,7 +21,7 @@ constexpr const char* kProxyHeader = "PROXY TCP4 10.1.2.3 10.9.9.9 54321 5671\r\
 
 // A listener's side, and the last client that was ready for AMQP.
 struct Entrance {
-  explicit Entrance(node::AmqpListenerSettings its_settings) : settings(std::move(its_settings)) {
+  explicit Entrance(server::AmqpListenerSettings its_settings) : settings(std::move(its_settings)) {
     if (settings.tls.certificate_file.empty()) return;
     auto opened = TlsServer::open(io, settings.tls, "ssl_options");
     REQUIRE(opened.ok());
@@ -43,7 +43,7 @@ struct Entrance {
   }
 
   boost::asio::io_context io;
-  const node::AmqpListenerSettings settings;
+  const server::AmqpListenerSettings settings;
   std::shared_ptr<TlsServer> tls;
   std::optional<AcceptedClient> ready;
   ClientHandshakes handshakes{io, settings, *Networks::parse(settings.proxy_networks),
@@ -53,14 +53,14 @@ struct Entrance {
 // A client without a certificate, which trusts every server.
 std::shared_ptr<SSL_CTX> unverified_context() { return {SSL_CTX_new(TLS_method()), SSL_CTX_free}; }
 
-node::AmqpListenerSettings with_tls(const node::TlsSettings& tls) {
-  node::AmqpListenerSettings settings;
+server::AmqpListenerSettings with_tls(const server::TlsSettings& tls) {
+  server::AmqpListenerSettings settings;
   settings.tls = tls;
   return settings;
 }
 
-node::AmqpListenerSettings behind_proxy(std::vector<std::string> networks = {}) {
-  node::AmqpListenerSettings settings;
+server::AmqpListenerSettings behind_proxy(std::vector<std::string> networks = {}) {
+  server::AmqpListenerSettings settings;
   settings.proxy_protocol = true;
   settings.proxy_networks = std::move(networks);
   return settings;
@@ -123,7 +123,7 @@ TEST_CASE("a client with an invalid certificate, or without a required one, is r
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
   const CertificateAuthority stranger(folder, "stranger");
-  node::TlsSettings files = authority.create_server_files("server", true);
+  server::TlsSettings files = authority.create_server_files("server", true);
   files.requires_peer_certificate = true;
   Entrance entrance(with_tls(files));
   const auto foreign =
@@ -186,7 +186,7 @@ TEST_CASE("the addresses of a client behind a proxy are those of the PROXY heade
 TEST_CASE("a PROXY header may come before the TLS handshake") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
-  node::AmqpListenerSettings settings = behind_proxy();
+  server::AmqpListenerSettings settings = behind_proxy();
   settings.tls = authority.create_server_files("server");
   Entrance entrance(settings);
   const TlsContext context(unverified_context());

@@ -19,17 +19,18 @@ MAY_INCLUDE = {
     "base": {"base"},
     "amqp": {"amqp", "base"},
     "mirror": {"mirror", "broker", "amqp", "base"},
-    "cluster": {"cluster", "base"},
+    "cluster/raft": {"cluster/raft", "base"},
+    "cluster": {"cluster", "broker", "amqp", "base"},
     "persist": {"persist", "base"},
     "broker": {"broker", "amqp", "base"},
-    "node": {"node", "manage/protocol", "manage/client", "manage/service", "manage/listings", "manage/metrics", "manage/doctor"}
+    "shard": {"shard", "manage/protocol", "manage/client", "manage/service", "manage/listings", "manage/metrics", "manage/doctor"}
     | {"broker", "mirror", "cluster", "persist", "amqp", "base"},
-    "server": {"server", "node", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"},
-    "tools/logdump": {"tools/logdump", "node/storage", "broker", "persist", "amqp", "base"},
+    "server": {"server", "shard", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"},
+    "tools/logdump": {"tools/logdump", "shard/storage", "broker", "persist", "amqp", "base"},
     "tools": {"tools", "persist", "manage", "amqp", "base"},
 }
 IO_MODULES = {"persist/disk", "persist/store", "manage/http", "manage/local", "server", "tools", "tools/logdump"}
-FOLDERS = ["amqp", "base", "broker", "cluster", "manage", "mirror", "node", "persist", "server", "tools"]
+FOLDERS = ["amqp", "base", "broker", "cluster", "manage", "mirror", "persist", "server", "shard", "tools"]
 
 # Headers of the standard library that do I/O, read a clock or block.
 IO_HEADERS = set(

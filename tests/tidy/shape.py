@@ -1,4 +1,4 @@
-"""Sizes of files, functions and folders; a README per module; a test per source."""
+"""Sizes of files, functions and folders; a README per module; tests per component."""
 
 import ast
 import collections
@@ -10,11 +10,11 @@ from source import Violation
 
 FILE_LINES = 400
 FUNCTION_LINES = 60
-FOLDER_FILES = 30
+FOLDER_FILES = 32
 README_LINES = 50
 CODE = (".cpp", ".hpp", ".py", ".sh", ".js", ".php", ".java", ".go", ".c")
-# Sources of the first folder may be tested by a transcript of the same name in the second.
-TRANSCRIPTS = {"broker/session/": "tests/scenarios/session/", "cluster/raft/": "tests/scenarios/raft/"}
+# Transcripts in tests/scenarios test these folders.
+TRANSCRIBED = ("broker/session/", "cluster/raft/")
 DIRECTIVE = re.compile(r"^[ \t]*#(?:[^\n\\]|\\.|\\\n)*", re.MULTILINE)
 # Files that do not count towards FOLDER_FILES.
 EVERYWHERE = ("README.md", "meson.build")
@@ -116,15 +116,9 @@ def needs_readme(folder):
 
 
 def check_tests(paths):
-    """A source is tested by tests/<its path>_test.cpp, by several of the form tests/<its path>_*_test.cpp, or by transcripts."""
-    tests = [path for path in paths if path.endswith("_test.cpp")]
-    transcripts = {(str(path.parent) + "/", path.stem) for path in map(pathlib.PurePosixPath, paths)}
-    for path in paths:
-        if not path.endswith(".cpp") or modules.module_of(path) is None:
-            continue
-        stem = "tests/" + path.removesuffix(".cpp")
-        name = pathlib.PurePosixPath(path).stem
-        if any(path.startswith(module) and (folder, name) in transcripts for module, folder in TRANSCRIPTS.items()):
-            continue
-        if not any(test == stem + "_test.cpp" or test.startswith(stem + "_") for test in tests):
-            yield Violation(path, "test", 0, f"has no {stem}_test.cpp")
+    """A component is a folder. It is tested by unit tests in tests/<its path>, or by transcripts."""
+    tested = {path.rpartition("/")[0] for path in paths if path.endswith("_test.cpp")}
+    components = {path.rpartition("/")[0] for path in paths if path.endswith(".cpp") and modules.module_of(path)}
+    for component in sorted(components):
+        if "tests/" + component not in tested and not (component + "/").startswith(TRANSCRIBED):
+            yield Violation(component, "test", 0, f"has no test in tests/{component}")

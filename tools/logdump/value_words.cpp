@@ -7,7 +7,7 @@
 
 #include "base/bytes.hpp"
 #include "broker/catalog/codec/definition_records.hpp"
-#include "node/storage/store_codec.hpp"
+#include "shard/storage/store_codec.hpp"
 #include "tools/logdump/text.hpp"
 
 namespace warren::logdump {
@@ -158,7 +158,7 @@ std::string erased_text(const DefinitionKey& key) {
 }
 
 bool print_meta(std::string_view key, std::string_view value, const Print& print) {
-  const auto checkpoint = node::decode_checkpoint(key, value);
+  const auto checkpoint = shard::decode_checkpoint(key, value);
   if (!checkpoint) return false;
   print(fmt::format("meta: checkpoint of shard {}: segment {}, LSN {}", checkpoint->shard, checkpoint->segment,
                     checkpoint->position));
@@ -166,7 +166,7 @@ bool print_meta(std::string_view key, std::string_view value, const Print& print
 }
 
 bool print_queue(std::string_view key, std::string_view value, const Print& print) {
-  const auto meta = node::decode_queue_meta(key, value);
+  const auto meta = shard::decode_queue_meta(key, value);
   if (!meta) return false;
   std::string words = fmt::format("queues: queue {}, next position {}", meta->queue.value, meta->next_position);
   for (std::size_t level = 0; level < meta->delivered.size(); ++level)
@@ -181,7 +181,7 @@ std::string chunk_text(const broker::ChunkKey& key) {
 }
 
 bool print_chunk(std::string_view key, std::string_view value, const Print& print) {
-  const auto meta = node::decode_chunk_meta(key, value);
+  const auto meta = shard::decode_chunk_meta(key, value);
   if (!meta) return false;
   std::size_t removed = 0;
   for (const std::uint64_t word : meta->removed) removed += static_cast<std::size_t>(__builtin_popcountll(word));
@@ -198,8 +198,8 @@ bool print_messages(const broker::ChunkKey& key, std::string_view value, std::si
   broker::VarintReader reader(value);
   Position position = 0;
   while (!reader.at_end()) {
-    node::ChunkedMessage one;
-    if (!node::read_chunked_message(reader, position, one)) return false;
+    shard::ChunkedMessage one;
+    if (!shard::read_chunked_message(reader, position, one)) return false;
     print(fmt::format("  position {}{}: {}{}", one.position, one.redelivered ? ", redelivered" : "",
                       message_text(one.message, quote_max),
                       one.deadline == kNever ? std::string() : ", expires " + time_text(one.deadline)));
@@ -224,8 +224,8 @@ bool print_value(persist::StoreTable table, std::string_view key, std::string_vi
     case persist::StoreTable::chunks: return print_chunk(key, value, print);
     case persist::StoreTable::bodies: break;
   }
-  if (const auto chunk = node::decode_chunk_key(key)) return print_messages(*chunk, value, quote_max, print);
-  const auto body = node::decode_body_key(key);
+  if (const auto chunk = shard::decode_chunk_key(key)) return print_messages(*chunk, value, quote_max, print);
+  const auto body = shard::decode_body_key(key);
   if (!body) return false;
   print(fmt::format("bodies: body {:#x}, {} bytes {}", body->value, value.size(), quoted(value, quote_max)));
   return true;

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::raft {
 namespace {

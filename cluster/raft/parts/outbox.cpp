@@ -5,7 +5,7 @@
 
 #include "base/check.hpp"
 #include "base/mutants.hpp"
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::raft {
 

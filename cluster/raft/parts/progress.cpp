@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::raft {
 

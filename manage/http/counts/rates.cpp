@@ -55,13 +55,13 @@ std::uint32_t seconds_in(std::string_view text) {
 }
 
 // Null: the request has no such range.
-const std::string* parameter(const QueryParameters& query, std::string_view kind, std::string_view suffix) {
+const std::string* sample_parameter(const QueryParameters& query, std::string_view kind, std::string_view suffix) {
   const auto found = query.find(fmt::format("{}_{}", kind, suffix));
   return found == query.end() ? nullptr : &found->second;
 }
 
 bool has_range(const QueryParameters& query, const RangeKind& kind) {
-  return parameter(query, kind.name, "age") != nullptr && parameter(query, kind.name, "incr") != nullptr;
+  return sample_parameter(query, kind.name, "age") != nullptr && sample_parameter(query, kind.name, "incr") != nullptr;
 }
 
 // A whole number without a fraction.

@@ -4,14 +4,14 @@
 
 #include <memory>
 
-#include "tests/node/sessions/moving_node.hpp"
+#include "tests/shard/sessions/moving_node.hpp"
 
 namespace warren::shard_choice_test {
 
-using namespace warren::node;
-using node::testing::kClientShard;
-using node::testing::kQueueShard;
-using node::testing::MovingNode;
+using namespace warren::shard;
+using shard::testing::kClientShard;
+using shard::testing::kQueueShard;
+using shard::testing::MovingNode;
 
 TEST_CASE("a session moves at most once") {
   MovingNode node;

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 #include "tests/cluster/raft/sim/kinds.hpp"
 
 namespace warren::configuration_test {

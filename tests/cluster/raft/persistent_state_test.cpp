@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 #include "tests/base/hex.hpp"
 #include "tests/cluster/raft/sim/kinds.hpp"
 

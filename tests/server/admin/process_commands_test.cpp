@@ -40,7 +40,7 @@ TEST_CASE("a log is continued at a position, and at the beginning of a shorter f
 
 TEST_CASE("log levels change until the process ends, and unknown ones are rejected") {
   const LogFolder folder;
-  node::Settings settings;
+  Settings settings;
   settings.listen_address = "127.0.0.1";
   settings.amqp_port = 0;
   settings.log.console = false;

@@ -9,8 +9,8 @@
 namespace warren::startup_socket_test {
 
 struct StartingNode {
-  static node::Settings named(std::string name) {
-    node::Settings settings;
+  static server::Settings named(std::string name) {
+    server::Settings settings;
     settings.name = std::move(name);
     return settings;
   }

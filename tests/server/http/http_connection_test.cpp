@@ -23,7 +23,7 @@ bool has(const std::string& answer, std::string_view part) { return answer.find(
 }  // namespace
 
 TEST_CASE("a connection closes after its last request") {
-  node::HttpListenerSettings settings;
+  HttpListenerSettings settings;
   settings.requests_per_connection = 2;
   RunningListener listener(echo, settings);
   const std::string one = request("GET /api/whoami", "");
@@ -66,7 +66,7 @@ TEST_CASE("a client may wait for permission to send a body") {
 }
 
 TEST_CASE("a body that is too long or too slow gets a reason") {
-  node::HttpListenerSettings settings;
+  HttpListenerSettings settings;
   settings.body_bytes_max = 100'000;
   settings.idle_timeout_ms = 100;
   RunningListener listener(echo, settings);
@@ -80,7 +80,7 @@ TEST_CASE("a body that is too long or too slow gets a reason") {
 }
 
 TEST_CASE("paths have the configured prefix") {
-  node::HttpListenerSettings settings;
+  HttpListenerSettings settings;
   settings.path_prefix = "/rabbit";
   RunningListener listener(echo, settings);
   CHECK(listener.send_request(request("GET /rabbit/api/whoami", "")).starts_with("HTTP/1.1 200 "));

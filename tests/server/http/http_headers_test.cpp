@@ -35,7 +35,7 @@ TEST_CASE("only clients that ask for it get compressed responses") {
 }
 
 TEST_CASE("allowed web sites may read responses") {
-  node::HttpListenerSettings settings;
+  HttpListenerSettings settings;
   settings.allowed_origins = {"https://a"};
   RequestHeader request = request_with(http::field::origin, "https://a");
   CHECK(value_of(response_header({}, request, settings), "Access-Control-Allow-Origin") == "https://a");
@@ -48,7 +48,7 @@ TEST_CASE("allowed web sites may read responses") {
 }
 
 TEST_CASE("configured headers are sent") {
-  node::HttpListenerSettings settings;
+  HttpListenerSettings settings;
   settings.headers["X-Frame-Options"] = "DENY";
   const ResponseHeader header = response_header({.status = 301, .location = "/api/index.html"}, {}, settings);
   CHECK(value_of(header, "Location") == "/api/index.html");

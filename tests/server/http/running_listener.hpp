@@ -20,13 +20,13 @@
 namespace warren::server::testing {
 
 inline std::shared_ptr<const HttpSite> site_of(HttpRequestHandler on_request,
-                                               const node::HttpListenerSettings& settings = {}) {
+                                               const HttpListenerSettings& settings = {}) {
   return std::make_shared<const HttpSite>(HttpSite{.on_request = std::move(on_request), .settings = settings});
 }
 
 class RunningListener {
  public:
-  explicit RunningListener(HttpRequestHandler on_request, const node::HttpListenerSettings& settings = {})
+  explicit RunningListener(HttpRequestHandler on_request, const HttpListenerSettings& settings = {})
       : RunningListener(site_of(std::move(on_request), settings)) {}
   explicit RunningListener(std::shared_ptr<const HttpSite> site) : listener_(context_, std::move(site)) {
     REQUIRE(listener_.open("127.0.0.1", 0) == "");

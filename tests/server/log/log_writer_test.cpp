@@ -15,8 +15,8 @@ using server::testing::LogFolder;
 
 namespace {
 
-node::LogSettings settings_of(const LogFolder& folder, const std::string& file) {
-  node::LogSettings settings;
+server::LogSettings settings_of(const LogFolder& folder, const std::string& file) {
+  server::LogSettings settings;
   settings.console = false;
   settings.file = folder.name(file);
   return settings;
@@ -26,9 +26,9 @@ node::LogSettings settings_of(const LogFolder& folder, const std::string& file) 
 
 TEST_CASE("the log writer writes the lines that the levels of their categories and of the file permit") {
   const LogFolder folder;
-  node::LogSettings settings = settings_of(folder, "a.log");
+  server::LogSettings settings = settings_of(folder, "a.log");
   settings.categories["connection"] = LogLevel::error;
-  settings.file_format = node::LogFormat::json;
+  settings.file_format = server::LogFormat::json;
   {
     const LogWriter writer(settings, "n@h");
     server::log({"accepted", LogLevel::info, LogCategory::connection});

@@ -1,13 +1,13 @@
 #include "server/metrics/metrics_scraper.hpp"
 
 #include "manage/metrics/exposition.hpp"
-#include "tests/node/lone_shard.hpp"
+#include "tests/shard/lone_shard.hpp"
 
 namespace warren::server::testing {
 
 TEST_CASE("a scrape adds up the values of all shards, each on its own thread") {
-  node::testing::SingleShard first;
-  node::testing::SingleShard second;
+  shard::testing::SingleShard first;
+  shard::testing::SingleShard second;
   first.connect();
   second.connect();
   boost::asio::io_context first_thread;

@@ -18,7 +18,7 @@ std::string response_to(const RunningListener& listener, const std::string& path
 bool contains(std::string_view text, std::string_view part) { return text.find(part) != std::string_view::npos; }
 
 struct MetricsFixture {
-  explicit MetricsFixture(const node::MetricsSettings& settings = {}) {
+  explicit MetricsFixture(const MetricsSettings& settings = {}) {
     listener.emplace(std::make_shared<const HttpSite>(metrics_site({}, settings, collect_nothing, echo)));
   }
   std::optional<RunningListener> listener;

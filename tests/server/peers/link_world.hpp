@@ -41,7 +41,7 @@ struct PeerNode {
         world.io, PeerSettings{{name, std::move(secret), [tls] { return tls; }}, "127.0.0.1", port, incarnation},
         PeerEvents{
             [this](NodeId from, std::string bytes) { control[from].push_back(bytes); },
-            [this](NodeId from, ShardIndex to, const node::ShardBatch& batch) {
+            [this](NodeId from, ShardIndex to, const shard::ShardBatch& batch) {
               batches[from].push_back(batch.catalog_revision.value);
               shards.push_back(to);
               bytes += batch.publish_bytes;
@@ -62,7 +62,7 @@ struct PeerNode {
 
   PeerAddress address(std::uint64_t stream = 0) const { return {id, name, "127.0.0.1", peers->port(), stream}; }
   void send(NodeId to, std::uint64_t first, std::uint64_t last) {
-    node::ShardBatch batch;
+    shard::ShardBatch batch;
     for (; first <= last; ++first) {
       batch.catalog_revision = Revision(first);
       peers->send_batch(to, 3, batch);

@@ -77,7 +77,7 @@ TEST_CASE("a large batch arrives whole among many small ones") {
   TwoNodes nodes;
   const broker::MessageRef large =
       broker::make_message("", "q", std::string_view("\0\0", 2), std::string(20 << 20, 'x'), {});
-  node::ShardBatch batch;
+  shard::ShardBatch batch;
   batch.catalog_revision = Revision(1);
   batch.publish_bytes = large->body_bytes();
   batch.queue_commands.push_back({{QueueId(1), Epoch(1)}, broker::Enqueue{large, {}, {}, 0}});
@@ -225,7 +225,7 @@ TEST_CASE("event handlers may call Peers, and may remove the peer of the event")
   one = std::make_unique<Peers>(
       world.io, PeerSettings{{"w1", "secret"}, "127.0.0.1", 0, 1},
       PeerEvents{[](NodeId, const std::string&) {},
-                 [&](NodeId from, ShardIndex, const node::ShardBatch&) {
+                 [&](NodeId from, ShardIndex, const shard::ShardBatch&) {
                    ++batches;
                    one->send_batch(from, 0, {});
                    one->set_peers({});

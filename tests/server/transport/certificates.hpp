@@ -48,20 +48,20 @@ class CertificateAuthority {
   }
 
   // Creates the files of a node, signed by this authority. The node trusts `trusted`, or this authority.
-  node::TlsFiles create_node_files(const std::string& node, long seconds = kYear_s,
-                                   const CertificateAuthority* trusted = nullptr) const {
+  TlsFiles create_node_files(const std::string& node, long seconds = kYear_s,
+                             const CertificateAuthority* trusted = nullptr) const {
     const Key key = new_key();
     const Certificate certificate = certify(key.get(), node, seconds);
-    const node::TlsFiles files{(trusted != nullptr ? trusted : this)->file(), folder_.file(node + ".pem"),
-                               folder_.file(node + ".key")};
+    const TlsFiles files{(trusted != nullptr ? trusted : this)->file(), folder_.file(node + ".pem"),
+                         folder_.file(node + ".key")};
     write(files.certificate, certificate.get());
     write(files.key, key.get(), nullptr);
     return files;
   }
   // Creates the files of a server for clients. It asks for certificates of this authority if `verify` is set.
-  node::TlsSettings create_server_files(const std::string& server, bool verify = false) const {
-    const node::TlsFiles files = create_node_files(server);
-    node::TlsSettings settings;
+  TlsSettings create_server_files(const std::string& server, bool verify = false) const {
+    const TlsFiles files = create_node_files(server);
+    TlsSettings settings;
     settings.certificate_file = files.certificate;
     settings.key_file = files.key;
     settings.ca_file = files.authorities;
@@ -123,7 +123,7 @@ class CertificateAuthority {
   Certificate certificate_;
 };
 
-inline std::shared_ptr<const TlsContext> load_tls_context(const node::TlsFiles& files) {
+inline std::shared_ptr<const TlsContext> load_tls_context(const TlsFiles& files) {
   auto context = TlsContext::read(files);
   REQUIRE(context.ok());
   return *context;

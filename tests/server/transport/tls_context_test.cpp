@@ -13,7 +13,7 @@ using namespace warren::server::testing;
 
 namespace {
 
-std::string tls_error(const node::TlsFiles& files) {
+std::string tls_error(const server::TlsFiles& files) {
   const auto context = TlsContext::read(files);
   REQUIRE_FALSE(context.ok());
   return context.error();
@@ -24,9 +24,9 @@ std::string tls_error(const node::TlsFiles& files) {
 TEST_CASE("missing TLS files are reported with their setting") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
-  node::TlsFiles files = authority.create_node_files("one");
+  server::TlsFiles files = authority.create_node_files("one");
   CHECK(TlsContext::read(files).ok());
-  node::TlsFiles lacking = files;
+  server::TlsFiles lacking = files;
   lacking.authorities = folder.file("none");
   CHECK(tls_error(lacking) ==
         "cannot use the file " + folder.file("none") + " of cluster.ssl_options.cacertfile: No such file or directory");
@@ -41,10 +41,10 @@ TEST_CASE("missing TLS files are reported with their setting") {
 TEST_CASE("invalid TLS files are rejected with the reason") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
-  const node::TlsFiles files = authority.create_node_files("one");
+  const server::TlsFiles files = authority.create_node_files("one");
   const std::string prose = folder.file("prose");
   std::ofstream(prose) << "no certificate\n";
-  node::TlsFiles wrong = files;
+  server::TlsFiles wrong = files;
   wrong.authorities = prose;
   CHECK(tls_error(wrong).find("of cluster.ssl_options.cacertfile: ") != std::string::npos);
   wrong = files;
@@ -62,14 +62,14 @@ TEST_CASE("invalid TLS files are rejected with the reason") {
 TEST_CASE("errors of a server's files name the setting and the file") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
-  const node::TlsSettings settings = authority.create_server_files("one", true);
+  const server::TlsSettings settings = authority.create_server_files("one", true);
   const auto error_after = [&](const auto& change) {
-    node::TlsSettings changed = settings;
+    server::TlsSettings changed = settings;
     change(changed);
     const auto context = TlsContext::read(changed, "ssl_options");
     return context ? std::string("none") : context.error();
   };
-  using Settings = node::TlsSettings;
+  using Settings = server::TlsSettings;
   CHECK(error_after([](Settings&) {}) == "none");
   CHECK(error_after([](Settings& to) { to.certificate_file = "/none"; }) ==
         "cannot use the file /none of ssl_options.certfile: No such file or directory");
@@ -91,7 +91,7 @@ TEST_CASE("errors of a server's files name the setting and the file") {
 TEST_CASE("the key of a server may have a password") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
-  node::TlsSettings settings = authority.create_server_files("one");
+  server::TlsSettings settings = authority.create_server_files("one");
   settings.certificate_file = authority.file();
   settings.key_file = folder.file("locked");
   authority.write_locked_key(settings.key_file);

@@ -12,7 +12,7 @@
 namespace warren::tls_names_test {
 
 using namespace warren::server;
-using Settings = node::AmqpListenerSettings;
+using Settings = server::AmqpListenerSettings;
 
 namespace {
 

@@ -16,7 +16,7 @@ using namespace warren::server::testing;
 namespace {
 
 struct RunningServer {
-  explicit RunningServer(const node::TlsSettings& settings) {
+  explicit RunningServer(const server::TlsSettings& settings) {
     auto opened = TlsServer::open(io, settings, "ssl_options");
     REQUIRE(opened.ok());
     tls = *opened;
@@ -36,8 +36,8 @@ void replace(const std::string& path, const std::string& with) {
 TEST_CASE("new files are used once they stay the same") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
-  const node::TlsSettings settings = authority.create_server_files("one");
-  const node::TlsFiles renewed = authority.create_node_files("two");
+  const server::TlsSettings settings = authority.create_server_files("one");
+  const server::TlsFiles renewed = authority.create_node_files("two");
   const RunningServer server(settings);
   const auto first = server.tls->context();
   server.tls->check_files();
@@ -57,8 +57,8 @@ TEST_CASE("new files are used once they stay the same") {
 TEST_CASE("invalid files leave the previous ones in use until they are repaired") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
-  const node::TlsSettings settings = authority.create_server_files("one");
-  const node::TlsFiles renewed = authority.create_node_files("two");
+  const server::TlsSettings settings = authority.create_server_files("one");
+  const server::TlsFiles renewed = authority.create_node_files("two");
   const RunningServer server(settings);
   std::ofstream(settings.certificate_file) << "nothing";
   server.tls->reload();

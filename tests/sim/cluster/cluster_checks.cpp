@@ -58,7 +58,7 @@ std::string describe_group(const raft::Configuration& configuration) {
 }
 
 void ClusterChecks::observe(Member& member) {
-  const node::Controller* controller = member.controller();
+  const cluster::Controller* controller = member.controller();
   if (controller == nullptr || sim_.failed()) return;
   const raft::Status& status = controller->status();
   const std::uint64_t generation = controller->generation().id;
@@ -160,13 +160,13 @@ void ClusterChecks::on_majority_lost(const broker::Catalog& catalog) {
 }
 
 // After a partition one of two generations is abandoned, with everything that it committed since.
-bool ClusterChecks::is_abandoned(std::uint64_t generation, const node::LogGeneration& last) const {
+bool ClusterChecks::is_abandoned(std::uint64_t generation, const cluster::LogGeneration& last) const {
   return generation != last.id && std::ranges::find(last.ancestors, generation) == last.ancestors.end();
 }
 
 void ClusterChecks::check_definitions(const Member& any) {
   const broker::Catalog& catalog = any.shard->catalog();
-  const node::LogGeneration& last = any.controller()->generation();
+  const cluster::LogGeneration& last = any.controller()->generation();
   for (std::size_t number = 0; number < entities_.size(); ++number) {
     const Entity& entity = entities_[number];
     const bool stands = exists_in(catalog, entity);
@@ -186,7 +186,7 @@ void ClusterChecks::check_definitions(const Member& any) {
 }
 
 void ClusterChecks::check_exclusive_queue(const Member& any, const Entity& queue) {
-  const node::LogGeneration& last = any.controller()->generation();
+  const cluster::LogGeneration& last = any.controller()->generation();
   if (is_abandoned(queue.created_in, last) || leaving_.contains(queue.owner)) return;
   // Known gap: if a pair of nodes splits twice, a queue that was declared while its node rejoined after the first split
   // can be missing after the second.

@@ -108,7 +108,7 @@ class ClusterChecks {
   std::map<std::string, long> counts;
 
  private:
-  bool is_abandoned(std::uint64_t generation, const node::LogGeneration& last) const;
+  bool is_abandoned(std::uint64_t generation, const cluster::LogGeneration& last) const;
 
   SimContext& sim_;
   std::vector<Entity> entities_;

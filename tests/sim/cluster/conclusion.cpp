@@ -70,7 +70,7 @@ void World::heal() {
     }
     if (member->up() && member->leaving) continue;
     if (!member->up()) start(*member);
-    if (member->up() && !member->controller()->serves()) feed(*member, node::SetServing{true});
+    if (member->up() && !member->controller()->serves()) feed(*member, shard::SetServing{true});
   }
 }
 
@@ -103,7 +103,7 @@ bool World::force_recovery() {
   sim_.log("{}: forced recovery requested", best->identity.name);
   if (mix_ == Mix::membership) checks_.on_majority_lost(best->shard->catalog());
   if (mix_ == Mix::mirrors) mirrors_.allow_loss_of_unknown(best->shard->catalog());
-  feed(*best, node::ForceRecovery{});
+  feed(*best, shard::ForceRecovery{});
   return true;
 }
 
@@ -262,7 +262,7 @@ void World::drain_queues() {
     Member& server = *members_[client->at()];
     const SessionId session = client->session();
     client->on_disconnect();
-    feed(server, node::ClientDisconnected{session});
+    feed(server, shard::ClientDisconnected{session});
   }
   for (const auto& client : clients_) client->drain({});
   wait_for_dead_letters();

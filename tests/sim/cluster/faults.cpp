@@ -100,12 +100,12 @@ void World::form_by_operator() {
 
 void World::start(Member& member) {
   if (member.up() || !member.member) return;
-  std::optional<node::RecoveredNode> recovered = member.storage->start(clock(member));
+  std::optional<shard::RecoveredNode> recovered = member.storage->start(clock(member));
   if (!recovered) return sim_.fail("a disk without faults can be recovered", "{}", member.identity.name);
   if (with_story_) sim_.log("{} finds on its disk:\n{}", member.identity.name, describe(*recovered));
   restarts_.starts(member, *recovered);
   member.identity.incarnation = ++processes_ + 5000;
-  node::ShardSettings settings;
+  shard::ShardSettings settings;
   settings.identity = member.identity;
   if (mix_ != Mix::membership) settings.identity.bootstraps = member.index == 0 && member.identity.self == NodeId(1);
   settings.controller = group_;
@@ -125,7 +125,7 @@ void World::start(Member& member) {
   settings.wal = std::move(recovered->shards.front().wal);
   settings.bodies = std::move(recovered->shards.front().bodies);
   std::vector<std::string> warnings;
-  const node::StoredRaftState agreement = node::read_raft_state(settings.raft_state, warnings);
+  const cluster::StoredRaftState agreement = cluster::read_raft_state(settings.raft_state, warnings);
   member.last_acked = agreement.hard_state && agreement.hard_state->boot_id == member.identity.boot_id
                           ? agreement.hard_state->last_acked
                           : raft::LogId{};
@@ -133,7 +133,7 @@ void World::start(Member& member) {
   const raft::Index applied = agreement.applied ? agreement.applied->log_id.index : 0;
   sim_.log("{} starts as node {}, incarnation {}; last applied {}, {} entries in its log", member.identity.name,
            member.identity.self.value, member.identity.incarnation, applied, agreement.entries.size());
-  member.shard = std::make_unique<node::Shard>(std::move(settings));
+  member.shard = std::make_unique<shard::Shard>(std::move(settings));
   if (std::exchange(member.lost_power, false)) checks_.on_state_lost(member);
   member.armed_ms = kNever;
   member.seen_revision = {};
@@ -142,7 +142,7 @@ void World::start(Member& member) {
   member.leaving = member.serving = false;
   member.watched = {};
   member.rejects_since = -1;
-  feed(member, node::ResourceUsage{0, 1ull << 40});
+  feed(member, shard::ResourceUsage{0, 1ull << 40});
 }
 
 void World::crash(Member& member, CrashKind kind, Micros down_for) {
@@ -191,7 +191,7 @@ void World::stop(Member& member) {
   ++checks_.counts["nodes were stopped"];
   sim_.log("{}: stop requested", member.identity.name);
   member.leaving = true;
-  feed(member, node::Shutdown{});
+  feed(member, shard::Shutdown{});
   schedule(20 * kMilli, member.index, CheckShutdown{});
 }
 
@@ -295,7 +295,7 @@ void World::toggle_serving(Member& member) {
   if (!member.up() || member.leaving) return;
   const bool on = !member.controller()->serves();
   sim_.log("{}: requested to {}", member.identity.name, on ? "serve" : "stop serving");
-  feed(member, node::SetServing{on});
+  feed(member, shard::SetServing{on});
 }
 
 }  // namespace warren::sim::multi_node

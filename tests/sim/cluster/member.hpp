@@ -7,7 +7,7 @@
 #include <string>
 
 #include "cluster/raft/types.hpp"
-#include "node/shard.hpp"
+#include "shard/shard.hpp"
 #include "tests/sim/world/event_queue.hpp"
 #include "tests/sim/world/storage.hpp"
 
@@ -18,17 +18,17 @@ using MemberIndex = std::size_t;
 
 struct Member {
   MemberIndex index = 0;
-  node::NodeIdentity identity;
+  cluster::NodeIdentity identity;
   EventQueue disk_events;
   std::unique_ptr<Storage> storage;
-  std::unique_ptr<node::Shard> shard;  // null: it is not running
-  Storage::Inputs inputs;              // from the disk, to process at once
-  bool member = false;                 // has a node id: it bootstrapped the cluster or joined it
-  bool leaving = false;                // it is stopping in order
-  bool retiring = false;               // it stays down until it is removed
-  bool lost_power = false;             // and has not started since
-  bool serving = false;                // accepts clients
-  bool busy = false;                   // its steps do little, and the next one comes late
+  std::unique_ptr<shard::Shard> shard;  // null: it is not running
+  Storage::Inputs inputs;               // from the disk, to process at once
+  bool member = false;                  // has a node id: it bootstrapped the cluster or joined it
+  bool leaving = false;                 // it is stopping in order
+  bool retiring = false;                // it stays down until it is removed
+  bool lost_power = false;              // and has not started since
+  bool serving = false;                 // accepts clients
+  bool busy = false;                    // its steps do little, and the next one comes late
   Instant clock_offset_ms = 0;
   Instant armed_ms = kNever;
   Micros frozen_until = 0;
@@ -55,9 +55,9 @@ struct Member {
   bool up() const { return shard != nullptr; }
   bool frozen(Micros now) const { return frozen_until > now; }
   bool disc() const { return identity.kind == broker::NodeKind::disc; }
-  const node::Controller* controller() const { return shard == nullptr ? nullptr : shard->controller(); }
+  const cluster::Controller* controller() const { return shard == nullptr ? nullptr : shard->controller(); }
   bool leads() const {
-    const node::Controller* own = controller();
+    const cluster::Controller* own = controller();
     return own != nullptr && own->status().role == raft::Role::leader;
   }
 };

@@ -1,7 +1,7 @@
 // Traffic between nodes. Control messages may get lost one by one. Batches get lost only with their whole stream.
 #include <algorithm>
 
-#include "node/wire/batch_codec.hpp"
+#include "shard/wire/batch_codec.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -43,17 +43,17 @@ void World::on_event(Member& member, Control& event) {
   const bool is_peer = mix_ != Mix::membership || (event.sender == from.identity.self && are_peers(from, member));
   if (!arrives || !is_peer) return;
   if (from.up() && network_.linked(event.from, member.index)) resume_streams(from, member);
-  feed(member, node::ControlReceived{event.sender, std::move(event.bytes)});
+  feed(member, shard::ControlReceived{event.sender, std::move(event.bytes)});
 }
 
 // ---- batches ----
 
-void World::send_batch(Member& from, node::SendToPeer& post) {
+void World::send_batch(Member& from, shard::SendToPeer& post) {
   if (!from.peers.contains(post.node)) return;
   for (const auto& member : members_) {
     if (member->identity.self != post.node || !knows(from, *member)) continue;
     std::string bytes;
-    node::encode(post.batch, bytes);
+    shard::encode(post.batch, bytes);
     network_.stream(from.index, member->index).frames.push_back(std::move(bytes));
     return schedule_batch(from, member->index, network_.batch_delay(from.index, member->index));
   }
@@ -79,13 +79,13 @@ void World::on_event(Member& member, BatchDue& event) {
   const std::string bytes = std::move(stream.frames.front());
   stream.frames.pop_front();
   if (!stream.frames.empty()) schedule_batch(from, member.index, network_.batch_delay(event.from, member.index));
-  node::ShardBatch batch;
-  if (!node::decode(bytes, batch)) return sim_.fail("messages between nodes can be decoded", "cannot decode a batch");
+  shard::ShardBatch batch;
+  if (!shard::decode(bytes, batch)) return sim_.fail("messages between nodes can be decoded", "cannot decode a batch");
   ++checks_.counts["batches between nodes"];
   sim_.log("batch {} -> {}: {} for queues, {} for sessions, catalog revision {}", from.identity.name,
            member.identity.name, batch.queue_commands.size(), batch.session_events.size(),
            batch.catalog_revision.value);
-  feed(member, node::PeerBatchReceived{from.identity.self, std::move(batch)});
+  feed(member, shard::PeerBatchReceived{from.identity.self, std::move(batch)});
 }
 
 void World::resume_streams(Member& a, Member& b) {
@@ -100,11 +100,11 @@ void World::resume_streams(Member& a, Member& b) {
   const auto [first, second] = network_.resume_streams(a, b);
   if (first) sim_.log("{} has lost its batch stream with {}", a.identity.name, b.identity.name);
   if (second) sim_.log("{} has lost its batch stream with {}", b.identity.name, a.identity.name);
-  if (first) feed(a, node::PeerReset{b.identity.self, b_ended});
-  if (second) feed(b, node::PeerReset{a.identity.self, a_ended});
+  if (first) feed(a, shard::PeerReset{b.identity.self, b_ended});
+  if (second) feed(b, shard::PeerReset{a.identity.self, a_ended});
   if (!news) return;
-  feed(a, node::PeerConnected{b.identity.self, b.identity.incarnation});
-  feed(b, node::PeerConnected{a.identity.self, a.identity.incarnation});
+  feed(a, shard::PeerConnected{b.identity.self, b.identity.incarnation});
+  feed(b, shard::PeerConnected{a.identity.self, a.identity.incarnation});
 }
 
 // Drops the batches of both directions. The peer learns of it at the next handshake.
@@ -125,11 +125,11 @@ void World::on_event(Member& member, StreamReset& event) {
   pending_resets_.erase({member.index, event.with});
   if (!member.up() || member.identity.incarnation != event.process) return;
   sim_.log("{} resets its batch stream with {}", member.identity.name, event.node.value);
-  feed(member, node::PeerReset{event.node, false});
+  feed(member, shard::PeerReset{event.node, false});
 }
 
 void World::on_event(Member& member, ProcessEnded& event) {
-  if (member.up()) feed(member, node::PeerEnded{event.node, event.process});
+  if (member.up()) feed(member, shard::PeerEnded{event.node, event.process});
 }
 
 }  // namespace warren::sim::multi_node

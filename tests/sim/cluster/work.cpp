@@ -30,7 +30,7 @@ void World::propose(Member& at, broker::Command command, OperatorRequest request
   if (!at.up()) return;
   request.at = sim_.now;
   pending_requests_.emplace(std::pair{at.index, ++requests_}, request);
-  feed(at, node::AdminProposal{requests_, "operator", std::move(command)});
+  feed(at, shard::AdminProposal{requests_, "operator", std::move(command)});
 }
 
 void World::define(Member& at) {
@@ -96,8 +96,8 @@ void World::bind_random(Member& at) {
   if (source.type != EntityType::exchange || destination.type != EntityType::queue) return;
   const broker::Bind bind{vhost->id, source.name, broker::DestinationKind::queue, destination.name, "k", {}};
   ++requests_;
-  feed(at, node::AdminProposal{requests_, "operator",
-                               rng_.one_in(4) ? broker::Command(broker::Unbind{bind}) : broker::Command(bind)});
+  feed(at, shard::AdminProposal{requests_, "operator",
+                                rng_.one_in(4) ? broker::Command(broker::Unbind{bind}) : broker::Command(bind)});
 }
 
 // ---- members of the cluster ----
@@ -174,7 +174,7 @@ void World::on_event(Member&, ClientTurn& event) {
     if (faults_off_ && leader() != nullptr && !is_in_catalog(server)) return;
     const SessionId session(std::uint64_t{0} << kSessionShift | ++server.sessions_given);
     client.connect(server.index, session);
-    feed(server, node::ClientConnected{session, {fmt::format("client {}", event.client), true, "127.0.0.1"}});
+    feed(server, shard::ClientConnected{session, {fmt::format("client {}", event.client), true, "127.0.0.1"}});
   }
   Member& server = *members_[client.at()];
   if (!client.connected() || server.frozen(sim_.now)) return;
@@ -182,10 +182,10 @@ void World::on_event(Member&, ClientTurn& event) {
   if (!faults_off_ && rng_.one_in(60)) {
     const SessionId session = client.session();
     client.on_disconnect();
-    return feed(server, node::ClientDisconnected{session});
+    return feed(server, shard::ClientDisconnected{session});
   }
   const std::string output = client.take_output();
-  if (!output.empty()) feed(server, node::ClientBytes{client.session(), output});
+  if (!output.empty()) feed(server, shard::ClientBytes{client.session(), output});
 }
 
 }  // namespace warren::sim::multi_node

@@ -101,17 +101,17 @@ void World::on_event(Member& member, Wake&) {
   member.ticked_at = sim_.now;
   if (member.ticks_at_once > kTicksAtOnceMax)
     sim_.fail("wake-ups end", "{} schedules wake-ups without end", member.identity.name);
-  feed(member, node::Tick{});
+  feed(member, shard::Tick{});
 }
 
 // ---- steps ----
 
-void World::feed(Member& member, node::ShardInput input) {
+void World::feed(Member& member, shard::ShardInput input) {
   step(member, std::move(input));
   while (member.up() && !member.inputs.empty()) step(member, member.inputs.pop_front());
 }
 
-void World::step(Member& member, node::ShardInput input) {
+void World::step(Member& member, shard::ShardInput input) {
   if (!member.up() || sim_.failed()) return;
   effects_.clear();
   member.shard->step(std::move(input), clock(member), effects_);
@@ -123,7 +123,7 @@ void World::step(Member& member, node::ShardInput input) {
   inject_mirror_faults();
 }
 
-void World::apply_effects(Member& member, node::ShardEffects& effects) {
+void World::apply_effects(Member& member, shard::ShardEffects& effects) {
   member.storage->apply_effects(0, effects, member.inputs);
   for (const LogLine& line : effects.log) {
     sim_.log("{} logs: {}", member.identity.name, line.text);
@@ -140,36 +140,36 @@ void World::apply_effects(Member& member, node::ShardEffects& effects) {
   }
   for (const NodeId node : effects.peer_resets) reset_stream(member, node);
   for (auto& [to, bytes] : effects.control_messages) send_control(member, to, std::move(bytes));
-  for (node::SendToPeer& post : effects.peer_batches) send_batch(member, post);
+  for (shard::SendToPeer& post : effects.peer_batches) send_batch(member, post);
   if (effects.serving) member.serving = *effects.serving;
   if (effects.serving && mix_ == Mix::membership)
-    defer(member, 0, [this, &member, on = *effects.serving] { step_membership(member, node::ServingChanged{on}); });
-  for (node::RpcReply& reply : effects.rpc_replies)
+    defer(member, 0, [this, &member, on = *effects.serving] { step_membership(member, cluster::ServingChanged{on}); });
+  for (cluster::RpcReply& reply : effects.rpc_replies)
     respond_to_rpc(member, reply.rpc_id, true, std::move(reply.response));
   deliver_to_clients(member, effects);
-  for (const node::AdminReply& reply : effects.admin_replies) on_reply(member, reply);
+  for (const cluster::AdminReply& reply : effects.admin_replies) on_reply(member, reply);
   arm(member, effects.wake_at_ms);
 }
 
-void World::deliver_to_clients(Member& member, node::ShardEffects& effects) {
+void World::deliver_to_clients(Member& member, shard::ShardEffects& effects) {
   const auto client_of = [&](SessionId session) -> ClusterClient* {
     for (const auto& client : clients_)
       if (client->connected() && client->at() == member.index && client->session() == session) return client.get();
     return nullptr;
   };
-  for (node::WriteSocket& write : effects.writes) {
+  for (shard::WriteSocket& write : effects.writes) {
     std::string bytes;
     append_output(bytes, write.output);
-    member.inputs.push_back(node::ClientBytesSent{write.session, write.output.size(), std::move(write.output)});
+    member.inputs.push_back(shard::ClientBytesSent{write.session, write.output.size(), std::move(write.output)});
     if (ClusterClient* client = client_of(write.session)) client->on_bytes(bytes, member, disc_seen_at_);
   }
-  for (const node::CloseSocket& close : effects.closes) {
+  for (const shard::CloseSocket& close : effects.closes) {
     if (ClusterClient* client = client_of(close.session)) client->on_disconnect();
-    member.inputs.push_back(node::ClientDisconnected{close.session});
+    member.inputs.push_back(shard::ClientDisconnected{close.session});
   }
 }
 
-void World::on_reply(Member& member, const node::AdminReply& reply) {
+void World::on_reply(Member& member, const cluster::AdminReply& reply) {
   const auto found = pending_requests_.find({member.index, reply.request_id});
   if (found == pending_requests_.end())
     return reply_to_operator(

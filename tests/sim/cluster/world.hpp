@@ -113,11 +113,11 @@ class World {
   void run_until(Micros end);
   bool run_next_event(Micros end);
   void run_disk_event(Member& member);
-  void feed(Member& member, node::ShardInput input);
-  void step(Member& member, node::ShardInput input);
-  void apply_effects(Member& member, node::ShardEffects& effects);
-  void deliver_to_clients(Member& member, node::ShardEffects& effects);
-  void on_reply(Member& member, const node::AdminReply& reply);
+  void feed(Member& member, shard::ShardInput input);
+  void step(Member& member, shard::ShardInput input);
+  void apply_effects(Member& member, shard::ShardEffects& effects);
+  void deliver_to_clients(Member& member, shard::ShardEffects& effects);
+  void on_reply(Member& member, const cluster::AdminReply& reply);
   void arm(Member& member, Instant at_ms);
   void note_disc_nodes();
 
@@ -140,7 +140,7 @@ class World {
 
   // traffic.cpp: messages between nodes
   void send_control(Member& from, NodeId to, std::string bytes);
-  void send_batch(Member& from, node::SendToPeer& post);
+  void send_batch(Member& from, shard::SendToPeer& post);
   void schedule_batch(Member& from, MemberIndex to, Micros delay);
   void reset_stream(Member& member, NodeId with);
   void resume_streams(Member& a, Member& b);
@@ -175,13 +175,13 @@ class World {
   void new_disk(Member& member);
   void start_search(Member& member);
   void step_search(Member& member);
-  void step_membership(Member& member, const node::MembershipInput& input);
+  void step_membership(Member& member, const cluster::MembershipInput& input);
   void check_membership(Member& member);
-  void apply_effects(Member& member, node::ClusterSearchEffects effects);
-  void apply_effects(Member& member, node::MembershipEffects effects);
-  void apply_effects(Member& member, node::MembershipCheckEffects effects);
-  void apply_effects(Member& member, node::FormationServiceEffects effects);
-  void send_rpc(Member& from, node::RpcCall call, std::function<void(const node::RpcResult&)> on_result);
+  void apply_effects(Member& member, cluster::ClusterSearchEffects effects);
+  void apply_effects(Member& member, cluster::MembershipEffects effects);
+  void apply_effects(Member& member, cluster::MembershipCheckEffects effects);
+  void apply_effects(Member& member, cluster::FormationServiceEffects effects);
+  void send_rpc(Member& from, cluster::RpcCall call, std::function<void(const cluster::RpcResult&)> on_result);
   void receive_rpc(Member& member, std::uint64_t id, const std::string& request);
   void respond_to_rpc(Member& by, std::uint64_t id, bool ok, std::string text);
   void finish_rpc(std::uint64_t id, bool ok, const std::string& text);
@@ -298,8 +298,8 @@ class World {
   RestartCheck restarts_;
   std::vector<std::unique_ptr<ClusterClient>> clients_;
   std::multimap<Micros, ScheduledEvent> schedule_;
-  std::map<std::pair<MemberIndex, node::AdminRequestId>, OperatorRequest> pending_requests_;
-  node::AdminRequestId requests_ = 0;
+  std::map<std::pair<MemberIndex, cluster::AdminRequestId>, OperatorRequest> pending_requests_;
+  cluster::AdminRequestId requests_ = 0;
   std::uint64_t processes_ = 0;
   std::vector<NodeProcess> processes_of_;  // by member; empty ones except in the mix of membership changes
   std::uint64_t last_process_ = 0;
@@ -317,9 +317,9 @@ class World {
   Micros fault_every_ = 0;
   std::uint64_t trigger_each_ = 0;  // one trigger in N causes a fault; 0: none
   Micros quiet_until_ = 0;          // no other fault disturbs a triggered one until then
-  node::ControllerSettings group_;
+  cluster::ControllerSettings group_;
   StoragePlan storage_plan_;
-  node::ShardEffects effects_;
+  shard::ShardEffects effects_;
   std::set<Direction> pending_resets_;  // of streams; the first node has not processed the reset yet
   Micros next_fault_at_ = 0;
   std::uint64_t fault_rarity_ = 0;  // one trigger in N, times its rarity, causes a fault; 0: none

@@ -351,7 +351,7 @@ void Simulation::check_disk() {
 
 void Simulation::check_empty() {
   for (std::uint32_t shard = 0; shard < world_.shards(); ++shard) {
-    const node::Shard& instance = world_.shard(shard);
+    const shard::Shard& instance = world_.shard(shard);
     if (instance.sessions().size() != 0 || instance.queue_count() != 0)
       sim_.fail("nothing is left behind", "shard {} keeps {} sessions and {} queues", shard, instance.sessions().size(),
                 instance.queue_count());

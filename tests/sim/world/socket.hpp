@@ -8,7 +8,7 @@
 
 #include "base/ids.hpp"
 #include "broker/session/output.hpp"
-#include "node/shard_io.hpp"
+#include "shard/shard_io.hpp"
 #include "tests/sim/sim_context.hpp"
 
 namespace warren::sim {
@@ -46,9 +46,9 @@ class Stream {
 
 struct Socket {
   SessionId session;
-  std::uint32_t shard = 0;                // index in the world
-  std::uint32_t endpoint = 0;             // index in the world
-  std::optional<node::MoveSession> move;  // its session is on the way to another shard
+  std::uint32_t shard = 0;                 // index in the world
+  std::uint32_t endpoint = 0;              // index in the world
+  std::optional<shard::MoveSession> move;  // its session is on the way to another shard
 
   Stream up;
   bool up_planned = false;

@@ -43,8 +43,8 @@ SocketNumber World::connect(std::uint32_t endpoint, std::uint32_t shard) {
     events_.add(sim_.now + 1, EventKind::ended, number);
     return number;
   }
-  feed(shard, node::ClientConnected{socket.session,
-                                    {fmt::format("client {} socket {}", endpoint, number), true, "127.0.0.1"}});
+  feed(shard, shard::ClientConnected{socket.session,
+                                     {fmt::format("client {} socket {}", endpoint, number), true, "127.0.0.1"}});
   return number;
 }
 
@@ -79,14 +79,14 @@ void World::on_up(SocketNumber number) {
   if (socket.up.empty() || !socket.server_reads || socket.server_done) return;
   const std::size_t bytes = std::min(piece_of(socket.up.size(), network_, rng_), limits::kReadBytesMax);
   if (bytes == 1) sim_.marks.hit(Mark::one_byte_chunk);
-  feed(socket.shard, node::ClientBytes{socket.session, socket.up.front(bytes)});
+  feed(socket.shard, shard::ClientBytes{socket.session, socket.up.front(bytes)});
   if (!socket.up.empty()) socket.up.drop(bytes);
   plan_up(number);
 }
 
 // ---- from the server to the client ----
 
-void World::begin_write(Socket& socket, SocketNumber number, node::WriteSocket& write) {
+void World::begin_write(Socket& socket, SocketNumber number, shard::WriteSocket& write) {
   if (socket.writing) sim_.fail("one write at a time", "socket {} got a write while another was under way", number);
   if (write.output.size() > limits::kOutputBytesMax + kOutputSlackBytes)
     sim_.fail("bounds", "socket {} has {} bytes of output", number, write.output.size());
@@ -116,13 +116,13 @@ void World::on_take(SocketNumber number) {
   socket.written.drop(bytes);
   plan_down(number);
   if (!socket.written.empty()) {
-    if (bytes != 0) feed(socket.shard, node::PartlySent{socket.session});
+    if (bytes != 0) feed(socket.shard, shard::PartlySent{socket.session});
     return plan_take(number);
   }
   const std::size_t whole = socket.writing->size();
   broker::session::Output emptied = std::move(*socket.writing);
   socket.writing.reset();
-  feed(socket.shard, node::ClientBytesSent{socket.session, whole, std::move(emptied)});
+  feed(socket.shard, shard::ClientBytesSent{socket.session, whole, std::move(emptied)});
   if (socket.closing && !socket.writing) close(number);
 }
 
@@ -153,7 +153,7 @@ void World::set_reading(SocketNumber number, bool on) {
 
 // ---- between shards ----
 
-void World::begin_move(node::MoveSession move) {
+void World::begin_move(shard::MoveSession move) {
   SocketNumber number = kNoSocket;
   Socket& socket = socket_of(move.session, number);
   if (socket.writing) sim_.fail("one write at a time", "socket {} moved while a write was under way", number);
@@ -166,11 +166,11 @@ void World::begin_move(node::MoveSession move) {
 
 void World::on_move(SocketNumber number) {
   Socket& socket = sockets_[number];
-  node::MoveSession move = *std::exchange(socket.move, std::nullopt);
+  shard::MoveSession move = *std::exchange(socket.move, std::nullopt);
   socket.shard = move.to;
   socket.server_reads = true;
   feed(move.to, std::move(move.input));
-  if (socket.server_done) feed(move.to, node::ClientDisconnected{socket.session});
+  if (socket.server_done) feed(move.to, shard::ClientDisconnected{socket.session});
   plan_up(number);
 }
 

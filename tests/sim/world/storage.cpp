@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "node/storage/run_store_job.hpp"
+#include "shard/storage/run_store_job.hpp"
 
 namespace warren::sim {
 namespace {
@@ -23,7 +23,7 @@ void Storage::plan(EventKind kind, std::uint32_t shard, Micros more) {
 
 // ---- effects ----
 
-void Storage::apply_effects(std::uint32_t number, node::ShardEffects& effects, Inputs& inputs) {
+void Storage::apply_effects(std::uint32_t number, shard::ShardEffects& effects, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
   for (ByteBuffer& chunk : effects.wal_writes) append(number, std::move(chunk), inputs);
   if (disk_.crashed()) return;
@@ -31,10 +31,10 @@ void Storage::apply_effects(std::uint32_t number, node::ShardEffects& effects, I
     shard.writer->recycle_before(effects.free_before_segment);
     sim_.marks.hit(Mark::segment_recycled);
   }
-  for (node::StoreJob& job : effects.jobs) {
+  for (shard::StoreJob& job : effects.jobs) {
     if (shard.job) sim_.fail("one job at a time", "shard {} asks for a job while another is under way", number);
     shard.job = std::move(job);
-    if (rng_.one_in(2)) shard.job_done = node::run_store_job(*shard.job, *store_);
+    if (rng_.one_in(2)) shard.job_done = shard::run_store_job(*shard.job, *store_);
     plan(EventKind::job, number);
   }
   for (const broker::ChunkRequest& load : effects.loads) {
@@ -50,7 +50,7 @@ void Storage::append(std::uint32_t number, ByteBuffer chunk, Inputs& inputs) {
   shard.pending_writes.push_back({++shard.writes, result.location.lsn});
   if (result.new_segment)
     inputs.push_back(
-        node::WalSegmentStarted{result.location.segment, shard.writer->recovery_start(result.location.segment).lsn});
+        shard::WalSegmentStarted{result.location.segment, shard.writer->recovery_start(result.location.segment).lsn});
   update_writer(number, inputs);
 }
 
@@ -63,7 +63,7 @@ void Storage::update_writer(std::uint32_t number, Inputs& inputs) {
     failed_ = true;
     if (!std::exchange(shard.wal_healthy, false)) return;
     sim_.marks.hit(Mark::wal_failed);
-    inputs.push_back(node::WalHealth{false, writer.error()->message});
+    inputs.push_back(shard::WalHealth{false, writer.error()->message});
     return plan(EventKind::wal_retry, number, kRetry);
   }
   if (writer.has_unsynced() && !shard.sync) {
@@ -95,11 +95,11 @@ void Storage::end_sync(std::uint32_t number, Inputs& inputs) {
   if (!shard.synced) shard.synced = shard.sync->run();
   if (!*shard.synced) failed_ = true;
   shard.writer->finish_sync(*std::exchange(shard.sync, std::nullopt), *std::exchange(shard.synced, std::nullopt));
-  node::WriteNumber durable = 0;
+  shard::WriteNumber durable = 0;
   while (!shard.pending_writes.empty() && shard.pending_writes.front().second <= shard.writer->durable_lsn())
     durable = shard.pending_writes.pop_front().first;
   if (durable == 0) return;
-  node::WalDurable news{durable, {}};
+  shard::WalDurable news{durable, {}};
   if (rng_.one_in(2)) news.buffers.push_back(shard.writer->new_buffer());
   inputs.push_back(std::move(news));
 }
@@ -108,13 +108,13 @@ void Storage::retry(std::uint32_t number, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
   if (shard.sync || !shard.writer->retry()) return plan(EventKind::wal_retry, number, kRetry);
   shard.wal_healthy = true;
-  inputs.push_back(node::WalHealth{});
+  inputs.push_back(shard::WalHealth{});
 }
 
 void Storage::end_job(std::uint32_t number, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
-  if (!shard.job_done) shard.job_done = node::run_store_job(*shard.job, *store_);
-  node::StoreJobDone done{*std::exchange(shard.job, std::nullopt), {}};
+  if (!shard.job_done) shard.job_done = shard::run_store_job(*shard.job, *store_);
+  shard::StoreJobDone done{*std::exchange(shard.job, std::nullopt), {}};
   sim_.log("store: shard {} has written {} chunks, erased {}, {} definitions, {} checkpoints{}", number,
            done.job.writes.size(), done.job.erased_chunks.size(), done.job.definitions.size(),
            done.job.checkpoints.size(), *shard.job_done ? "" : ": refused");
@@ -132,14 +132,14 @@ void Storage::end_job(std::uint32_t number, Inputs& inputs) {
 
 void Storage::end_load(std::uint32_t number, Inputs& inputs) {
   sim_.marks.hit(Mark::chunk_read);
-  inputs.push_back(node::read_chunk(shards_[number].loads.pop_front(), *store_));
+  inputs.push_back(shard::read_chunk(shards_[number].loads.pop_front(), *store_));
 }
 
 // ---- crash and recovery ----
 
 void Storage::crash(CrashKind kind) {
   for (ShardStorage& shard : shards_) {
-    if (shard.job && !shard.job_done && rng_.one_in(2)) (void)node::run_store_job(*shard.job, *store_);
+    if (shard.job && !shard.job_done && rng_.one_in(2)) (void)shard::run_store_job(*shard.job, *store_);
     if (shard.sync && !shard.synced && rng_.one_in(2)) (void)shard.sync->run();
     shard = {};
   }
@@ -153,11 +153,11 @@ std::string Storage::dry_run_recovery(const Now& now) const {
   copy.set({});
   const auto folder = copy.folder(kFolder);
   const auto store = copy.store();
-  auto recovered = node::recover(*folder, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now);
+  auto recovered = shard::recover(*folder, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now);
   return recovered ? describe(*recovered) : "nothing: " + recovered.error().message;
 }
 
-std::optional<node::RecoveredNode> Storage::start(const Now& now) {
+std::optional<shard::RecoveredNode> Storage::start(const Now& now) {
   if (plan_.interrupt_each == 0) return read(now);
   const std::string expected = dry_run_recovery(now);
   sim_.log("the disk contains:\n{}", expected);
@@ -171,7 +171,7 @@ std::optional<node::RecoveredNode> Storage::start(const Now& now) {
     sim_.log("recovery round {}{}", ++rounds, interrupted ? " is interrupted" : " comes to its end and is killed");
     if (interrupted) sim_.marks.hit(Mark::recovery_interrupted);
   }
-  std::optional<node::RecoveredNode> recovered = read(now);
+  std::optional<shard::RecoveredNode> recovered = read(now);
   if (recovered && disk_.settings().sync_error_each == 0 && disk_.settings().flip_each == 0)
     if (const std::string found = describe(*recovered); found != expected)
       sim_.fail("recovery is repeatable", "after {} rounds this was found:\n{}\ninstead of\n{}", rounds, found,
@@ -179,10 +179,10 @@ std::optional<node::RecoveredNode> Storage::start(const Now& now) {
   return recovered;
 }
 
-std::optional<node::RecoveredNode> Storage::read(const Now& now) {
+std::optional<shard::RecoveredNode> Storage::read(const Now& now) {
   folder_ = disk_.folder(kFolder);
   store_ = disk_.store();
-  auto recovered = node::recover(*folder_, *store_, static_cast<ShardIndex>(shards_.size()), plan_.node, now);
+  auto recovered = shard::recover(*folder_, *store_, static_cast<ShardIndex>(shards_.size()), plan_.node, now);
   if (!recovered) {
     sim_.log("recovery fails: {}", recovered.error().message);
     return std::nullopt;
@@ -197,7 +197,7 @@ std::optional<node::RecoveredNode> Storage::read(const Now& now) {
   return std::move(*recovered);
 }
 
-bool Storage::open(node::RecoveredNode& recovered) {
+bool Storage::open(shard::RecoveredNode& recovered) {
   for (std::uint32_t number = 0; number < shards_.size(); ++number) {
     persist::WalSettings settings;
     settings.shard = number;
@@ -215,7 +215,7 @@ bool Storage::open(node::RecoveredNode& recovered) {
   return true;
 }
 
-std::string describe(const node::RecoveredNode& recovered) {
+std::string describe(const shard::RecoveredNode& recovered) {
   std::string text;
   broker::Catalog catalog;
   (void)recovered.catalog_image->restore(catalog);

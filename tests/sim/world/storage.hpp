@@ -10,9 +10,9 @@
 
 #include "base/ring.hpp"
 #include "base/rng.hpp"
-#include "node/shard_io.hpp"
-#include "node/storage/recovery.hpp"
 #include "persist/wal/writer.hpp"
+#include "shard/shard_io.hpp"
+#include "shard/storage/recovery.hpp"
 #include "tests/sim/sim_context.hpp"
 #include "tests/sim/world/disk/disk.hpp"
 #include "tests/sim/world/event_queue.hpp"
@@ -21,7 +21,7 @@ namespace warren::sim {
 
 struct StoragePlan {
   bool enabled = false;
-  node::StorageSettings node;
+  shard::StorageSettings node;
   std::uint64_t segment_bytes = 8192;
   DiskSettings disk;
   std::uint64_t interrupt_each = 0;  // one recovery in N is interrupted; 0: none
@@ -34,7 +34,7 @@ class Storage {
   Storage(SimContext& sim, EventQueue& events, std::uint64_t seed, const StoragePlan& plan, ShardIndex shards);
 
   // Runs recovery; simulated crashes may interrupt and repeat it. Returns nothing if the disk fails: try again later.
-  std::optional<node::RecoveredNode> start(const Now& now);
+  std::optional<shard::RecoveredNode> start(const Now& now);
   // Sets the number of shards for the next start. Requires: the node is down.
   void set_shards(ShardIndex shards) {
     shards_.clear();
@@ -44,8 +44,8 @@ class Storage {
   void crash(CrashKind kind);
 
   // Applies the storage part of a step's effects. Appends results that the shard must process at once to `inputs`.
-  using Inputs = Ring<node::ShardInput>;
-  void apply_effects(std::uint32_t shard, node::ShardEffects& effects, Inputs& inputs);
+  using Inputs = Ring<shard::ShardInput>;
+  void apply_effects(std::uint32_t shard, shard::ShardEffects& effects, Inputs& inputs);
   // Handles a storage event.
   void on_event(EventKind kind, std::uint32_t shard, Inputs& inputs);
 
@@ -61,19 +61,19 @@ class Storage {
  private:
   struct ShardStorage {
     std::optional<persist::WalWriter> writer;
-    node::WriteNumber writes = 0;
-    Ring<std::pair<node::WriteNumber, std::uint64_t>> pending_writes;  // not durable yet; with the LSN after each
+    shard::WriteNumber writes = 0;
+    Ring<std::pair<shard::WriteNumber, std::uint64_t>> pending_writes;  // not durable yet; with the LSN after each
     std::optional<persist::SyncTask> sync;
     std::optional<persist::IoResult> synced;  // result of `sync`, if it has run already
-    std::optional<node::StoreJob> job;
+    std::optional<shard::StoreJob> job;
     std::optional<persist::IoResult> job_done;  // result of `job`, if it has run already
     Ring<broker::ChunkRequest> loads;
     std::optional<persist::Preallocation> preallocation;
     bool wal_healthy = true;
   };
 
-  std::optional<node::RecoveredNode> read(const Now& now);
-  bool open(node::RecoveredNode& recovered);
+  std::optional<shard::RecoveredNode> read(const Now& now);
+  bool open(shard::RecoveredNode& recovered);
   std::string dry_run_recovery(const Now& now) const;
   void plan(EventKind kind, std::uint32_t shard, Micros more = 0);
   void append(std::uint32_t number, ByteBuffer chunk, Inputs& inputs);
@@ -95,6 +95,6 @@ class Storage {
 };
 
 // Returns the recovered state as text, to compare two recoveries.
-std::string describe(const node::RecoveredNode& recovered);
+std::string describe(const shard::RecoveredNode& recovered);
 
 }  // namespace warren::sim

@@ -13,7 +13,7 @@ constexpr std::uint64_t kSessionMask = (std::uint64_t{1} << kShardShift) - 1;
 constexpr WallSeconds kWallStart = 1'700'000'000;
 constexpr Micros kRestartDelay = 20 * kMilli;
 constexpr Micros kDiskCrashDownMax = 100 * kMilli;
-constexpr std::uint64_t kShardsMax = 4;
+constexpr std::uint64_t kWorldShardsMax = 4;
 constexpr std::uint64_t kWatermarkBytes = 1 << 30;
 // Batches on their way may exceed the credit by the last read of each publisher.
 constexpr std::int64_t kRouteSlackBytes = 16 << 20;
@@ -47,7 +47,7 @@ void World::change_shards() {
   std::uint64_t given = 0;
   for (const SimShard& shard : shards_) given = std::max(given, shard.sessions_given);
   const std::size_t before = shards_.size();
-  shards_.resize(1 + dice.below(kShardsMax));
+  shards_.resize(1 + dice.below(kWorldShardsMax));
   for (std::size_t index = before; index < shards_.size(); ++index) {
     shards_[index].index = static_cast<ShardIndex>(index);
     shards_[index].sessions_given = given;
@@ -64,7 +64,7 @@ void World::change_shards() {
 // ---- the node ----
 
 void World::start_node() {
-  std::optional<node::RecoveredNode> recovered;
+  std::optional<shard::RecoveredNode> recovered;
   change_shards();
   if (storage_plan_.enabled) {
     recovered = storage_.start(now());
@@ -74,7 +74,7 @@ void World::start_node() {
     }
   }
   for (SimShard& shard : shards_) {
-    node::ShardSettings settings;
+    shard::ShardSettings settings;
     settings.shard = shard.index;
     settings.shards = static_cast<ShardIndex>(shards_.size());
     settings.has_shard_affinity = seed_ % 2 == 0;
@@ -88,12 +88,12 @@ void World::start_node() {
     settings.storage.enabled = storage_plan_.enabled;
     if (recovered) {
       settings.catalog_image = recovered->catalog_image;
-      if (shard.index == node::kControllerShard) settings.raft_state = recovered->raft_state;
+      if (shard.index == shard::kControllerShard) settings.raft_state = recovered->raft_state;
       settings.queues = std::move(recovered->shards[shard.index].queues);
       settings.wal = std::move(recovered->shards[shard.index].wal);
       settings.bodies = std::move(recovered->shards[shard.index].bodies);
     }
-    shard.instance = std::make_unique<node::Shard>(std::move(settings));
+    shard.instance = std::make_unique<shard::Shard>(std::move(settings));
   }
   up_ = true;
   ++starts_;
@@ -129,7 +129,7 @@ Now World::now() const {
           static_cast<std::int32_t>(sim_.now / kMilli % (kSecond / kMilli))};
 }
 
-void World::feed(std::uint32_t shard, node::ShardInput input) {
+void World::feed(std::uint32_t shard, shard::ShardInput input) {
   step_shard(shard, std::move(input));
   feed_pending(shard);
 }
@@ -139,7 +139,7 @@ void World::feed_pending(std::uint32_t shard) {
   while (!inputs_.empty()) step_shard(shard, inputs_.pop_front());
 }
 
-void World::step_shard(std::uint32_t shard, node::ShardInput input) {
+void World::step_shard(std::uint32_t shard, shard::ShardInput input) {
   if (!up_ || storage_.disk().crashed()) return;
   effects_.clear();
   shards_[shard].instance->step(std::move(input), now(), effects_);
@@ -152,7 +152,7 @@ void World::check_memory(std::uint32_t shard) {
   if (!storage_plan_.enabled || !up_ || storage_.failed() || storage_.has_job(shard)) return;
   // The shard continues its work at once.
   if (!inputs_.empty() || effects_.wake_at_ms <= now().instant_ms) return;
-  const node::QueueHost& host = shards_[shard].instance->queues();
+  const shard::QueueHost& host = shards_[shard].instance->queues();
   // Dead letters that were sent stay in memory until they are confirmed.
   bool any_dead = false;
   host.for_each([&](QueueId id) { any_dead |= host.has(id) && host.queue(id).stats().unconfirmed_dead != 0; });
@@ -169,30 +169,30 @@ void World::crash_with_disk() {
     crash(rng_.one_in(2) ? CrashKind::process : CrashKind::power, 1 + below(rng_, kDiskCrashDownMax));
 }
 
-void World::apply_effects(std::uint32_t shard, node::ShardEffects& effects) {
+void World::apply_effects(std::uint32_t shard, shard::ShardEffects& effects) {
   if (storage_plan_.enabled) {
     storage_.apply_effects(shard, effects, inputs_);
     if (storage_.disk().crashed()) return;
   }
   SocketNumber number = kNoSocket;
-  for (node::SendToShard& message : effects.shard_batches) post(shard, message);
-  for (node::WriteSocket& write : effects.writes) {
+  for (shard::SendToShard& message : effects.shard_batches) post(shard, message);
+  for (shard::WriteSocket& write : effects.writes) {
     Socket& socket = socket_of(write.session, number);
     if (!socket.server_done) begin_write(socket, number, write);
   }
-  for (const node::SetReading& reading : effects.readings) {
+  for (const shard::SetReading& reading : effects.readings) {
     Socket& socket = socket_of(reading.session, number);
     socket.server_reads = reading.on;
     if (!reading.on) sim_.marks.hit(Mark::reading_switched_off);
     sim_.log("socket {} is {}", number, reading.on ? "read again" : "not read");
     plan_up(number);
   }
-  for (const node::CloseSocket& close_effect : effects.closes) {
+  for (const shard::CloseSocket& close_effect : effects.closes) {
     Socket& socket = socket_of(close_effect.session, number);
     socket.closing = true;
     if (!socket.writing) close(number);
   }
-  for (node::MoveSession& move : effects.moves) begin_move(std::move(move));
+  for (shard::MoveSession& move : effects.moves) begin_move(std::move(move));
   for (const LogLine& line : effects.log) {
     sim_.log("shard {} logs: {}", shard, line.text);
     if (line.text.find("missed heartbeats") != std::string::npos) sim_.marks.hit(Mark::missed_heartbeats);
@@ -215,19 +215,19 @@ void World::on_tick(std::uint32_t shard) {
   // An earlier tick has replaced this one.
   if (shards_[shard].armed_ms > sim_.now / kMilli) return;
   shards_[shard].armed_ms = kNever;
-  feed(shard, node::Tick{});
+  feed(shard, shard::Tick{});
 }
 
 void World::set_memory_used(std::uint64_t used_bytes) {
   memory_used_bytes_ = used_bytes;
   if (!up_) return;
   for (std::uint32_t shard = 0; shard < shards_.size(); ++shard)
-    feed(shard, node::ResourceUsage{used_bytes, storage_.disk().free_bytes()});
+    feed(shard, shard::ResourceUsage{used_bytes, storage_.disk().free_bytes()});
 }
 
 // ---- batches ----
 
-void World::post(std::uint32_t from, node::SendToShard& post) {
+void World::post(std::uint32_t from, shard::SendToShard& post) {
   const std::uint32_t to = post.to;
   const auto number = static_cast<std::uint32_t>(from * shards_.size() + to);
   ShardRoute& route = routes_[number];
@@ -241,7 +241,7 @@ void World::post(std::uint32_t from, node::SendToShard& post) {
   events_.add(route.last_at, EventKind::batch, number);
 }
 
-void World::record_marks(const node::ShardBatch& batch) {
+void World::record_marks(const shard::ShardBatch& batch) {
   if (batch.credit_bytes != 0) sim_.marks.hit(Mark::publish_credit_returned);
   for (const broker::AddressedCommand& message : batch.queue_commands) {
     if (const auto* ack = std::get_if<broker::Ack>(&message.command)) {
@@ -256,14 +256,14 @@ void World::record_marks(const node::ShardBatch& batch) {
 
 void World::on_batch(std::uint32_t number) {
   ShardRoute& route = routes_[number];
-  node::ShardBatch batch = route.batches.pop_front();
+  shard::ShardBatch batch = route.batches.pop_front();
   const std::uint64_t local_revision =
       shards_[route.to].instance->catalog().revision().value + batch.catalog_commands.size();
   if (batch.catalog_revision.value > local_revision) sim_.marks.hit(Mark::batch_waited_for_catalog);
   sim_.log("batch {} -> {}: {} catalog commands, {} for queues, {} for sessions, {} session messages, {} proposals",
            batch.from, route.to, batch.catalog_commands.size(), batch.queue_commands.size(),
            batch.session_events.size(), batch.session_messages.size(), batch.proposals.size());
-  feed(route.to, node::BatchReceived{std::move(batch)});
+  feed(route.to, shard::BatchReceived{std::move(batch)});
 }
 
 // ---- time ----
@@ -279,7 +279,7 @@ bool World::step() {
     case EventKind::take: on_take(event.subject); break;
     case EventKind::down: on_down(event.subject); break;
     case EventKind::reset:
-      feed(sockets_[event.subject].shard, node::ClientDisconnected{sockets_[event.subject].session});
+      feed(sockets_[event.subject].shard, shard::ClientDisconnected{sockets_[event.subject].session});
       break;
     case EventKind::ended: on_ended(event.subject); break;
     case EventKind::batch: on_batch(event.subject); break;

@@ -8,7 +8,7 @@
 
 #include "base/ring.hpp"
 #include "base/rng.hpp"
-#include "node/shard.hpp"
+#include "shard/shard.hpp"
 #include "tests/sim/sim_context.hpp"
 #include "tests/sim/world/disk/disk_settings.hpp"
 #include "tests/sim/world/event_queue.hpp"
@@ -52,7 +52,7 @@ class World {
   // Whether a disk operation had failed in the incarnation that ended.
   bool disk_failed_before_crash() const { return disk_failed_before_crash_; }
   Storage& storage() { return storage_; }
-  const node::Shard& shard(std::uint32_t index) const { return *shards_[index].instance; }
+  const shard::Shard& shard(std::uint32_t index) const { return *shards_[index].instance; }
   std::uint32_t shards() const { return static_cast<std::uint32_t>(shards_.size()); }
 
   // ---- for clients ----
@@ -69,7 +69,7 @@ class World {
 
  private:
   struct SimShard {
-    std::unique_ptr<node::Shard> instance;  // null while the node is down
+    std::unique_ptr<shard::Shard> instance;  // null while the node is down
     ShardIndex index = 0;
     Instant armed_ms = kNever;
     std::uint64_t sessions_given = 0;
@@ -78,24 +78,24 @@ class World {
   struct ShardRoute {
     std::uint32_t to = 0;
     Micros last_at = 0;
-    Ring<node::ShardBatch> batches;
+    Ring<shard::ShardBatch> batches;
     std::int64_t publish_bytes = 0;  // not yet returned as credit
   };
 
   void start_node();
   void change_shards();
   void lose_socket(SocketNumber number);
-  void feed(std::uint32_t shard, node::ShardInput input);
+  void feed(std::uint32_t shard, shard::ShardInput input);
   void feed_pending(std::uint32_t shard);
-  void step_shard(std::uint32_t shard, node::ShardInput input);
+  void step_shard(std::uint32_t shard, shard::ShardInput input);
   void check_memory(std::uint32_t shard);
   void crash_with_disk();
   Now now() const;
-  void apply_effects(std::uint32_t shard, node::ShardEffects& effects);
-  void post(std::uint32_t from, node::SendToShard& post);
-  void record_marks(const node::ShardBatch& batch);
-  void begin_write(Socket& socket, SocketNumber number, node::WriteSocket& write);
-  void begin_move(node::MoveSession move);
+  void apply_effects(std::uint32_t shard, shard::ShardEffects& effects);
+  void post(std::uint32_t from, shard::SendToShard& post);
+  void record_marks(const shard::ShardBatch& batch);
+  void begin_write(Socket& socket, SocketNumber number, shard::WriteSocket& write);
+  void begin_move(shard::MoveSession move);
   void on_move(SocketNumber number);
   void close(SocketNumber number);
   void reset(SocketNumber number, bool notify_client);
@@ -121,7 +121,7 @@ class World {
   std::vector<ShardRoute> routes_;  // index: from * shards + to
   std::deque<Socket> sockets_;
   std::vector<Endpoint*> endpoints_;
-  node::ShardEffects effects_;
+  shard::ShardEffects effects_;
   StoragePlan storage_plan_;
   Storage storage_;
   Storage::Inputs inputs_;

@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "broker/catalog/codec/definition_records.hpp"
-#include "node/storage/run_store_job.hpp"
+#include "shard/storage/run_store_job.hpp"
 #include "tests/persist/memory_folder.hpp"
 #include "tests/persist/store/store_content.hpp"
 #include "tests/tools/logdump/lines.hpp"
@@ -21,7 +21,7 @@ MemoryFolder small_store() {
   MemoryFolder folder;
   {
     const auto store = persist::open_store(folder);
-    node::StoreJob job;
+    shard::StoreJob job;
     const broker::MessageRef message = testing::sample_message(std::string(3000, 'b'));
     job.bodies.push_back({BodyId(5), message});
     job.writes.push_back(
@@ -32,7 +32,7 @@ MemoryFolder small_store() {
     broker::VhostDefinition vhost{VhostId(1), "/"};
     job.definitions.push_back({broker::vhost_key(vhost.id), broker::encode(vhost), false});
     job.checkpoints.push_back({0, 12, 3456});
-    REQUIRE(node::run_store_job(job, *store).ok());
+    REQUIRE(shard::run_store_job(job, *store).ok());
   }
   return folder;
 }

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "broker/catalog/codec/definition_records.hpp"
-#include "node/storage/store_codec.hpp"
+#include "shard/storage/store_codec.hpp"
 #include "tests/tools/logdump/lines.hpp"
 
 namespace warren::value_words_test {
@@ -56,7 +56,7 @@ TEST_CASE("an undecodable value is not printed") {
     CHECK_FALSE(print_value(table, "key", "value", 10, lines.print));
   CHECK(lines.text.empty());
   // The chunk ends within its first message.
-  CHECK_FALSE(print_value(persist::StoreTable::bodies, node::chunk_key({QueueId(1), 0, 1}), "\x01", 10, lines.print));
+  CHECK_FALSE(print_value(persist::StoreTable::bodies, shard::chunk_key({QueueId(1), 0, 1}), "\x01", 10, lines.print));
 }
 
 }  // namespace warren::value_words_test

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/limits.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::progress_test {
 

@@ -1,5 +1,5 @@
 // The parts of a simulated node beside its shard, in the mix of membership changes: the files that name it, and the
-// state machines of node/membership that server/ drives in a real process.
+// state machines of cluster/membership that server/ drives in a real process.
 #pragma once
 
 #include <cstdint>
@@ -7,27 +7,27 @@
 #include <optional>
 #include <string>
 
-#include "node/membership/cluster_search.hpp"
-#include "node/membership/formation_service.hpp"
-#include "node/membership/membership_check.hpp"
-#include "node/membership/membership_operations.hpp"
+#include "cluster/membership/cluster_search.hpp"
+#include "cluster/membership/formation_service.hpp"
+#include "cluster/membership/membership_check.hpp"
+#include "cluster/membership/membership_operations.hpp"
 
 namespace warren::sim::multi_node {
 
 struct NodeProcess {
   // ---- on disk ----
 
-  std::optional<node::StoredIdentity> identity;
+  std::optional<cluster::StoredIdentity> identity;
   std::string vote;
   bool was_wiped = false;  // an operator has deleted the data, or reset the node by force
 
   // ---- the current process ----
 
   std::uint64_t number = 0;  // 0: it does not run
-  std::optional<node::ClusterSearch> search;
-  std::optional<node::MembershipOperations> operations;
-  std::optional<node::MembershipCheck> check;
-  std::optional<node::FormationService> service;
+  std::optional<cluster::ClusterSearch> search;
+  std::optional<cluster::MembershipOperations> operations;
+  std::optional<cluster::MembershipCheck> check;
+  std::optional<cluster::FormationService> service;
   bool was_removed = false;  // it ended, because its cluster has removed the node
 
   bool is_busy = false;  // an operator changes this node
@@ -62,7 +62,7 @@ struct PendingRpc {
   std::size_t from = 0;
   std::uint64_t process = 0;
   std::uint64_t call = 0;
-  std::function<void(const node::RpcResult&)> on_result;
+  std::function<void(const cluster::RpcResult&)> on_result;
 };
 
 }  // namespace warren::sim::multi_node

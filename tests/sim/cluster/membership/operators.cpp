@@ -30,7 +30,7 @@ void World::send_command(Member& member, cluster::MembershipCommand command,
   if (!processes_of_[member.index].operations) return on_reply(std::nullopt);
   const bool may_wait = std::holds_alternative<cluster::StartApp>(command);
   pending_commands_[id] = {member.index, sim_.now, may_wait, std::move(on_reply)};
-  step_membership(member, node::OperatorRequest{id, std::move(command)});
+  step_membership(member, cluster::OperatorRequest{id, std::move(command)});
 }
 
 void World::reply_to_operator(std::uint64_t request, cluster::MembershipReply reply) {
@@ -172,7 +172,7 @@ bool World::works(const Member& member) const {
   if (!member.up() || member.leaving) return false;
   const raft::Status& status = member.controller()->status();
   return status.commit == status.last.index &&
-         node::MembershipView(member.identity, member.shard->catalog(), *member.controller()).is_up_to_date();
+         cluster::MembershipView(member.identity, member.shard->catalog(), *member.controller()).is_up_to_date();
 }
 
 // No change can be committed while too many members have lost their data. Then an operator forces a recovery.
@@ -274,7 +274,7 @@ void World::check_clusters() {
           std::ranges::find_if(members_, [&](const auto& member) { return member->identity.name == node.name; });
       const NodeProcess& process = processes_of_[(*found)->index];
       if (node.incarnation == 0 || process.was_wiped || !process.identity) return;
-      const node::NodeIdentity& identity = process.identity->identity;
+      const cluster::NodeIdentity& identity = process.identity->identity;
       if (identity.generation != leader->identity.generation || identity.self != node.id)
         sim_.fail("no node is in two clusters", "{} is in another cluster than {}, which lists it", node.name,
                   leader->identity.name);

@@ -1,5 +1,5 @@
 // Starts processes of nodes that have an identity or look for a cluster, and carries out the effects of
-// node/membership. The counterpart of server/membership and server/admin/node_admin.
+// cluster/membership. The counterpart of server/membership and server/admin/node_admin.
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -12,8 +12,8 @@ constexpr Micros kCopyDelayMax = 4 * kSecond;
 bool asks_to_join(const std::string& request) {
   cluster::FormationMessage formation;
   if (cluster::decode(request, formation)) return std::holds_alternative<cluster::RejoinRequest>(formation);
-  node::RpcMessage message;
-  return node::decode(request, message) && std::holds_alternative<node::JoinRequest>(message);
+  cluster::RpcMessage message;
+  return cluster::decode(request, message) && std::holds_alternative<cluster::JoinRequest>(message);
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ void World::start_process(Member& member) {
   const std::uint64_t boot_id = member.identity.boot_id;
   member.identity = process.identity->identity;
   member.identity.boot_id = boot_id;
-  member.identity.host = node::host_of_node(member.identity.name);
+  member.identity.host = cluster::host_of_node(member.identity.name);
   member.identity.cluster_port = 1;
   process.identity->identity.serves = true;
   start(member);
@@ -74,7 +74,7 @@ void World::end_process(Member& member) {
 void World::start_search(Member& member) {
   NodeProcess& process = processes_of_[member.index];
   if (member.storage == nullptr) new_disk(member);
-  node::ClusterSearchSettings settings;
+  cluster::ClusterSearchSettings settings;
   settings.name = member.identity.name;
   settings.kind = member.identity.kind;
   settings.cluster_port = 1;
@@ -91,22 +91,22 @@ void World::start_search(Member& member) {
 void World::step_search(Member& member) {
   NodeProcess& process = processes_of_[member.index];
   if (!process.search) return;
-  node::ClusterSearchEffects effects;
+  cluster::ClusterSearchEffects effects;
   process.search->step(clock(member).instant_ms, effects);
   apply_effects(member, std::move(effects));
   if (!process.search) return;
-  defer(member, node::ClusterSearch::kInterval_ms * kMilli, [this, &member] { step_search(member); });
+  defer(member, cluster::ClusterSearch::kInterval_ms * kMilli, [this, &member] { step_search(member); });
 }
 
-void World::apply_effects(Member& member, node::ClusterSearchEffects effects) {
+void World::apply_effects(Member& member, cluster::ClusterSearchEffects effects) {
   NodeProcess& process = processes_of_[member.index];
   for (const LogLine& line : effects.log) sim_.log("{} logs: {}", member.identity.name, line.text);
   if (effects.vote) process.vote = *effects.vote;
-  for (node::RpcCall& call : effects.calls)
-    send_rpc(member, std::move(call), [this, &member](const node::RpcResult& result) {
+  for (cluster::RpcCall& call : effects.calls)
+    send_rpc(member, std::move(call), [this, &member](const cluster::RpcResult& result) {
       NodeProcess& searching = processes_of_[member.index];
       if (!searching.search) return;
-      node::ClusterSearchEffects more;
+      cluster::ClusterSearchEffects more;
       searching.search->on_result(result, clock(member).instant_ms, more);
       apply_effects(member, std::move(more));
     });
@@ -130,19 +130,19 @@ void World::apply_effects(Member& member, node::ClusterSearchEffects effects) {
 
 // ---- a member ----
 
-void World::step_membership(Member& member, const node::MembershipInput& input) {
+void World::step_membership(Member& member, const cluster::MembershipInput& input) {
   NodeProcess& process = processes_of_[member.index];
   if (!process.operations || !member.up()) return;
-  node::MembershipEffects effects;
+  cluster::MembershipEffects effects;
   process.operations->step(input, {member.identity, member.shard->catalog(), *member.controller()}, effects);
   apply_effects(member, std::move(effects));
 }
 
-void World::apply_effects(Member& member, node::MembershipEffects effects) {
+void World::apply_effects(Member& member, cluster::MembershipEffects effects) {
   if (effects.store)
     defer(member, random(kFileWriteMax), [this, &member, identity = *std::move(effects.store)] {
       processes_of_[member.index].identity = identity;
-      step_membership(member, node::IdentityStored{});
+      step_membership(member, cluster::IdentityStored{});
     });
   if (effects.restart && !member.leaving) stop(member);
   if (!effects.removed_by.empty() && !member.leaving) {
@@ -153,53 +153,53 @@ void World::apply_effects(Member& member, node::MembershipEffects effects) {
   }
   if (effects.set_serving)
     defer(member, 0, [this, &member, on = *effects.set_serving] {
-      feed(member, node::SetServing{on});
-      if (member.up()) step_membership(member, node::ServingChanged{member.shard->serving()});
+      feed(member, shard::SetServing{on});
+      if (member.up()) step_membership(member, cluster::ServingChanged{member.shard->serving()});
     });
-  if (effects.force_recovery) defer(member, 0, [this, &member] { feed(member, node::ForceRecovery{}); });
-  for (node::OperatorProposal& proposal : effects.proposals)
+  if (effects.force_recovery) defer(member, 0, [this, &member] { feed(member, shard::ForceRecovery{}); });
+  for (cluster::OperatorProposal& proposal : effects.proposals)
     defer(member, 0, [this, &member, proposal = std::move(proposal)] {
-      feed(member, node::AdminProposal{proposal.request, "operator", proposal.command});
+      feed(member, shard::AdminProposal{proposal.request, "operator", proposal.command});
     });
-  for (node::RpcCall& call : effects.calls)
+  for (cluster::RpcCall& call : effects.calls)
     send_rpc(member, std::move(call),
-             [this, &member](const node::RpcResult& result) { step_membership(member, result); });
-  for (const node::OperatorReply& reply : effects.replies) reply_to_operator(reply.request, reply.reply);
+             [this, &member](const cluster::RpcResult& result) { step_membership(member, result); });
+  for (const cluster::OperatorReply& reply : effects.replies) reply_to_operator(reply.request, reply.reply);
 }
 
 void World::check_membership(Member& member) {
   NodeProcess& process = processes_of_[member.index];
   if (!process.check || !member.up()) return;
-  node::MembershipCheckEffects effects;
+  cluster::MembershipCheckEffects effects;
   process.check->step({member.identity, member.shard->catalog(), *member.controller()}, clock(member).instant_ms,
                       effects);
   apply_effects(member, std::move(effects));
   if (!process.check) return;
-  defer(member, node::MembershipCheck::kInterval_ms * kMilli, [this, &member] { check_membership(member); });
+  defer(member, cluster::MembershipCheck::kInterval_ms * kMilli, [this, &member] { check_membership(member); });
 }
 
-void World::apply_effects(Member& member, node::MembershipCheckEffects effects) {
+void World::apply_effects(Member& member, cluster::MembershipCheckEffects effects) {
   for (const LogLine& line : effects.log) sim_.log("{} logs: {}", member.identity.name, line.text);
-  for (node::RpcCall& call : effects.calls)
-    send_rpc(member, std::move(call), [this, &member](const node::RpcResult& result) {
+  for (cluster::RpcCall& call : effects.calls)
+    send_rpc(member, std::move(call), [this, &member](const cluster::RpcResult& result) {
       NodeProcess& process = processes_of_[member.index];
       if (!process.check || !member.up()) return;
-      node::MembershipCheckEffects more;
+      cluster::MembershipCheckEffects more;
       process.check->on_result(result, {member.identity, member.shard->catalog(), *member.controller()}, more);
       apply_effects(member, std::move(more));
     });
-  for (const std::string& node : effects.removed_by) step_membership(member, node::RemovedFromCluster{node});
+  for (const std::string& node : effects.removed_by) step_membership(member, cluster::RemovedFromCluster{node});
 }
 
 // ---- RPCs ----
 
-void World::send_rpc(Member& from, node::RpcCall call, std::function<void(const node::RpcResult&)> on_result) {
+void World::send_rpc(Member& from, cluster::RpcCall call, std::function<void(const cluster::RpcResult&)> on_result) {
   const std::uint64_t id = ++last_rpc_;
   pending_rpcs_[id] = {from.index, processes_of_[from.index].number, call.call, std::move(on_result)};
   defer(from, call.timeout_ms * kMilli, [this, id] { finish_rpc(id, false, "no answer"); });
-  const std::string host = node::parse_seed(call.to).host;
+  const std::string host = cluster::parse_seed(call.to).host;
   for (const auto& to : members_) {
-    if (node::host_of_node(to->identity.name) != host || !network_.linked(from.index, to->index) ||
+    if (cluster::host_of_node(to->identity.name) != host || !network_.linked(from.index, to->index) ||
         network_.drops_message())
       continue;
     const Deferred arrival{0, [this, id, to = to.get(), request = call.request] { receive_rpc(*to, id, request); }};
@@ -213,19 +213,19 @@ void World::send_rpc(Member& from, node::RpcCall call, std::function<void(const 
 void World::receive_rpc(Member& member, std::uint64_t id, const std::string& request) {
   NodeProcess& process = processes_of_[member.index];
   if (process.search) {
-    node::ClusterSearchEffects effects;
+    cluster::ClusterSearchEffects effects;
     const std::string response = process.search->on_request(request, effects);
     apply_effects(member, std::move(effects));
     return respond_to_rpc(member, id, true, response);
   }
   if (!member.up()) return respond_to_rpc(member, id, false, "connection refused");
-  node::FormationServiceEffects effects;
-  const node::MembershipView view(member.identity, member.shard->catalog(), *member.controller());
-  if (!process.service->on_request(id, request, view, effects)) return feed(member, node::RpcReceived{id, request});
+  cluster::FormationServiceEffects effects;
+  const cluster::MembershipView view(member.identity, member.shard->catalog(), *member.controller());
+  if (!process.service->on_request(id, request, view, effects)) return feed(member, shard::RpcReceived{id, request});
   apply_effects(member, std::move(effects));
 }
 
-void World::apply_effects(Member& member, node::FormationServiceEffects effects) {
+void World::apply_effects(Member& member, cluster::FormationServiceEffects effects) {
   for (const LogLine& line : effects.log) sim_.log("{} logs: {}", member.identity.name, line.text);
   for (auto& reply : effects.replies) respond_to_rpc(member, reply.rpc_id, true, std::move(reply.response));
   for (auto& proposal : effects.proposals) {
@@ -233,11 +233,11 @@ void World::apply_effects(Member& member, node::FormationServiceEffects effects)
                                       [this, &member, rpc_id = proposal.rpc_id](const CommandReply& reply) {
                                         NodeProcess& process = processes_of_[member.index];
                                         if (!reply || !process.service) return;
-                                        node::FormationServiceEffects more;
+                                        cluster::FormationServiceEffects more;
                                         process.service->on_proposal_result(rpc_id, error_of(reply), more);
                                         apply_effects(member, std::move(more));
                                       }};
-    feed(member, node::AdminProposal{requests_, "operator", std::move(proposal.command)});
+    feed(member, shard::AdminProposal{requests_, "operator", std::move(proposal.command)});
   }
 }
 

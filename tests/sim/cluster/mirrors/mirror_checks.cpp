@@ -73,10 +73,10 @@ const Member* MirrorChecks::running(NodeId id) const {
 }
 
 void MirrorChecks::observe(const Member& member) {
-  const node::Controller* controller = member.controller();
+  const cluster::Controller* controller = member.controller();
   if (controller == nullptr || controller->status().applied == 0 || sim_.failed()) return;
   const broker::Catalog& catalog = member.shard->catalog();
-  const node::LogGeneration& generation = controller->generation();
+  const cluster::LogGeneration& generation = controller->generation();
   const bool younger = std::ranges::find(generation.ancestors, generation_) != generation.ancestors.end();
   const bool news = generation_ == 0 || younger || (generation.id == generation_ && catalog.revision() > revision_);
   if (news) generation_ = generation.id, revision_ = catalog.revision();
@@ -103,7 +103,7 @@ void MirrorChecks::observe(const Member& member) {
   }
 }
 
-void MirrorChecks::observe_mirrors(std::size_t entity, const node::QueueHost& host, QueueRef queue) {
+void MirrorChecks::observe_mirrors(std::size_t entity, const shard::QueueHost& host, QueueRef queue) {
   using State = mirror::MirrorProgress::State;
   const mirror::Replicator* replicator = host.replicator(queue.id);
   if (replicator == nullptr) return;
@@ -158,7 +158,7 @@ std::size_t MirrorChecks::messages_at(std::size_t entity, NodeId node) const {
   const Member* member = running(node);
   if (member == nullptr) return 0;
   const broker::QueueDefinition* queue = find(member->shard->catalog(), checks_.entities()[entity]);
-  const node::QueueHost& host = member->shard->queues();
+  const shard::QueueHost& host = member->shard->queues();
   const mirror::Mirror* copy = queue == nullptr ? nullptr : host.mirrors().find(queue->ref.id);
   return copy == nullptr ? 0 : copy->message_count();
 }
@@ -232,7 +232,7 @@ void MirrorChecks::published(std::size_t number, const Member& server) {
 void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   // A node that has yielded to another generation, but has not received its log yet, still confirms under its own.
   // The step that forces a recovery confirms under the new one.
-  const node::Controller& controller = *server.controller();
+  const cluster::Controller& controller = *server.controller();
   confirmed_[publish] = controller.is_only_member() ? controller.generation().id : server.seen_generation;
   const broker::QueueDefinition* queue =
       find(server.shard->catalog(), checks_.entities()[checks_.publishes()[publish].queue]);
@@ -291,7 +291,7 @@ bool MirrorChecks::confirmer_runs(std::size_t number) const {
   return member != nullptr && member->identity.incarnation == found->second.second;
 }
 
-void MirrorChecks::allow_loss(const node::LogGeneration& last) {
+void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
   // Both sides of a forced recovery may have accepted a message without confirming it.
   for (const auto& [number, generation] : published_in_)
     if (!last.ancestors.empty() && !confirmed_.contains(number)) replayed_.insert(number);

@@ -65,7 +65,7 @@ class MirrorChecks {
   // A client has received this message while it drains the queues.
   void drained(std::size_t publish, bool redelivered);
   // Finds the messages that may be lost. Call before ClusterChecks::check_messages().
-  void allow_loss(const node::LogGeneration& last);
+  void allow_loss(const cluster::LogGeneration& last);
   // Finds reports of divergent messages in the log of a node: republished ones, and ones that were lost.
   void on_log_line(std::string_view line);
   // The node with this catalog is about to force a recovery: messages that it cannot know of may be lost.
@@ -113,7 +113,7 @@ class MirrorChecks {
   // Whether the owner has some of these messages in that epoch.
   bool is_at_owner(const broker::QueueDefinition& queue, QueueRef ref, const broker::PositionSet& some) const;
   void check_mirror(std::size_t entity, const Member& member, const broker::QueueDefinition& queue);
-  void observe_mirrors(std::size_t entity, const node::QueueHost& host, QueueRef queue);
+  void observe_mirrors(std::size_t entity, const shard::QueueHost& host, QueueRef queue);
 
   SimContext& sim_;
   ClusterChecks& checks_;

@@ -38,7 +38,7 @@ void World::set_mirror_policy(Member& at, std::string_view pattern) {
   policy.definition.set("ha-sync-mode", std::string_view(rng_.one_in(6) ? "manual" : "automatic"));
   sim_.log("{} is asked to mirror {}: {}", at.identity.name, pattern, kModes[mode]);
   ++checks_.counts["mirror policies set"];
-  feed(at, node::AdminProposal{++requests_, "operator", broker::SetPolicy{"/", std::move(policy)}});
+  feed(at, shard::AdminProposal{++requests_, "operator", broker::SetPolicy{"/", std::move(policy)}});
 }
 
 void World::mirror_work(Member& at) {
@@ -51,7 +51,7 @@ void World::mirror_work(Member& at) {
     case 3: {
       sim_.log("{} is asked to clear a mirror policy", at.identity.name);
       const broker::ClearPolicy clear{"/", broker::PolicyKind::user, std::string(kSometimes)};
-      return feed(at, node::AdminProposal{++requests_, "operator", clear});
+      return feed(at, shard::AdminProposal{++requests_, "operator", clear});
     }
     default: return transfer_queue(at);
   }
@@ -75,7 +75,7 @@ void World::transfer_queue(Member& at) {
   if (Member* owner = running(queue->owner); owner != nullptr && (!settled || mirror_rng_.one_in(2)))
     return transfer_by_owner(*owner, queue->ref.id, to);
   if (!settled) return;
-  feed(at, node::AdminProposal{++requests_, "operator", broker::TransferOwner{queue->ref.id, queue->ref.epoch, to}});
+  feed(at, shard::AdminProposal{++requests_, "operator", broker::TransferOwner{queue->ref.id, queue->ref.epoch, to}});
 }
 
 // A client publishes several bursts to a queue while the queue moves.
@@ -94,7 +94,7 @@ void World::on_event(Member&, Burst& event) {
   if (!client.connected() || server.frozen(sim_.now)) return;
   client.publish_burst(server, event.entity, kBurstMessages);
   const std::string output = client.take_output();
-  if (!output.empty()) feed(server, node::ClientBytes{client.session(), output});
+  if (!output.empty()) feed(server, shard::ClientBytes{client.session(), output});
 }
 
 // As `warrenctl` does it: the owner first completes what is in progress.
@@ -102,7 +102,7 @@ void World::transfer_by_owner(Member& owner, QueueId queue, NodeId to) {
   manage::ShardQuery question;
   question.kind = manage::QueryKind::transfers;
   question.transfers.push_back({queue, to});
-  feed(owner, node::RunQuery{++requests_, std::move(question)});
+  feed(owner, shard::RunQuery{++requests_, std::move(question)});
 }
 
 // Drains a random node, or revives all drained nodes.
@@ -114,7 +114,7 @@ void World::set_draining(Member& at, bool on) {
   });
   for (const NodeId node : nodes) {
     sim_.log("{} is asked {} node {}", at.identity.name, on ? "to drain" : "to revive", node.value);
-    if (at.up()) feed(at, node::AdminProposal{++requests_, "operator", broker::SetDraining{node, on}});
+    if (at.up()) feed(at, shard::AdminProposal{++requests_, "operator", broker::SetDraining{node, on}});
   }
 }
 
@@ -183,7 +183,7 @@ void World::mirror_all_queues() {
     policy.definition.set("ha-sync-mode", std::string_view("automatic"));
     Member* at = any_up();
     if (at != nullptr)
-      feed(*at, node::AdminProposal{++requests_, "operator", broker::SetPolicy{"/", std::move(policy)}});
+      feed(*at, shard::AdminProposal{++requests_, "operator", broker::SetPolicy{"/", std::move(policy)}});
   }
 }
 

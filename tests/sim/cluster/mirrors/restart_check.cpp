@@ -33,14 +33,14 @@ broker::PositionSet positions_of(const broker::RecoveredQueue& recovered) {
 void RestartCheck::crashes(const Member& member, CrashKind kind) {
   std::erase_if(positions_, [&](const auto& one) { return one.first.first == member.index; });
   if (kind == CrashKind::power || member.storage->failed()) return;
-  const node::QueueHost& host = member.shard->queues();
+  const shard::QueueHost& host = member.shard->queues();
   host.for_each([&](QueueId id) {
     positions_[{member.index, id}] =
         host.has(id) ? host.queue(id).messages().positions() : positions_of(*host.mirrors().find(id));
   });
 }
 
-void RestartCheck::starts(const Member& member, const node::RecoveredNode& recovered) {
+void RestartCheck::starts(const Member& member, const shard::RecoveredNode& recovered) {
   for (const broker::RecoveredQueue& queue : recovered.shards.front().queues) {
     const auto before = positions_.find({member.index, queue.meta.queue});
     if (before == positions_.end()) continue;

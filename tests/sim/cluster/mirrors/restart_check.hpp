@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/queue/storage/position_set.hpp"
-#include "node/storage/recovery.hpp"
+#include "shard/storage/recovery.hpp"
 #include "tests/sim/cluster/member.hpp"
 #include "tests/sim/sim_context.hpp"
 
@@ -20,7 +20,7 @@ class RestartCheck {
   // Notes the messages of the member. Requires: its shard and its disk still exist.
   void crashes(const Member& member, CrashKind kind);
   // Compares them with what the next process of the member recovered.
-  void starts(const Member& member, const node::RecoveredNode& recovered);
+  void starts(const Member& member, const shard::RecoveredNode& recovered);
 
  private:
   SimContext& sim_;

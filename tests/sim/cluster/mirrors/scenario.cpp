@@ -10,11 +10,11 @@ namespace warren::sim::multi_node {
 namespace {
 
 constexpr Micros kSlowDisk = 500 * kMilli;
-constexpr Micros kFaultEach = 600 * kMilli;
-constexpr Micros kPatience = 1500 * kMilli;
+constexpr Micros kScenarioFaultEach = 600 * kMilli;
+constexpr Micros kScenarioPatience = 1500 * kMilli;
 constexpr Micros kLastBack = 250 * kMilli;
 constexpr Micros kLongAway = 2 * kSecond;
-constexpr Micros kMissed = 700 * kMilli;
+constexpr Micros kScenarioMissed = 700 * kMilli;
 // Too short for the node to count as down.
 constexpr Micros kLateJoin = 350 * kMilli;
 constexpr Micros kBatchDelay = 150 * kMilli;
@@ -49,7 +49,8 @@ void World::choose_target(const Trigger& trigger) {
   using Kind = Trigger::Kind;
   const std::vector<NodeId> holders = mirrors_.holders(trigger.entity);
   if (holders.empty() || sim_.now < next_fault_at_) return;
-  const ScenarioTarget target{trigger.entity, holders.front(), trigger.node, trigger.publish, sim_.now + kPatience};
+  const ScenarioTarget target{trigger.entity, holders.front(), trigger.node, trigger.publish,
+                              sim_.now + kScenarioPatience};
   const bool of_disks = scenario_ == Scenario::slow_disk;
   if (trigger.kind != (of_disks ? Kind::published : Kind::catching_up) || (of_disks && !mirror_rng_.one_in(3))) return;
   if (of_disks) return slow_down_disk(target, holders);
@@ -113,12 +114,12 @@ void World::leave_joiner_alone() {
   release_target();
   for (const NodeId node : mirrors_.holders(target.entity))
     if (node != target.node)
-      crash_later(node, CrashKind::process, 0, kMissed + static_cast<Micros>(mirror_rng_.below(kLongAway)));
+      crash_later(node, CrashKind::process, 0, kScenarioMissed + static_cast<Micros>(mirror_rng_.below(kLongAway)));
 }
 
 void World::release_target() {
   const ScenarioTarget target = *std::exchange(target_, {});
-  next_fault_at_ = sim_.now + static_cast<Micros>(mirror_rng_.below(kFaultEach));
+  next_fault_at_ = sim_.now + static_cast<Micros>(mirror_rng_.below(kScenarioFaultEach));
   const Member* owner = running(target.owner);
   Member* node = running(target.node);
   if (node != nullptr && scenario_ == Scenario::slow_disk) node->storage->disk().set(storage_plan_.disk);

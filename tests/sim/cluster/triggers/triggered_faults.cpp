@@ -1,7 +1,7 @@
 // Faults that are triggered by votes, elections and commits.
 #include <variant>
 
-#include "node/controller/control_messages.hpp"
+#include "cluster/controller/control_messages.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -105,12 +105,12 @@ bool World::split_during_change(Member& member) {
 
 // Called for every control message between two nodes.
 void World::on_message_sent(Member& from, Member& to, std::string_view bytes) {
-  node::ControlMessage message;
-  if (!node::decode(bytes, message))
+  cluster::ControlMessage message;
+  if (!cluster::decode(bytes, message))
     return sim_.fail("messages between nodes can be decoded", "cannot decode a control message");
-  if (std::holds_alternative<node::GenerationNotice>(message) && triggers_fault(1))
+  if (std::holds_alternative<cluster::GenerationNotice>(message) && triggers_fault(1))
     return crash_process(from, CrashKind::power, kWriting, trigger_random(kQuickReturn));
-  const auto* encoded = std::get_if<node::EncodedRaftMessage>(&message);
+  const auto* encoded = std::get_if<cluster::EncodedRaftMessage>(&message);
   raft::RaftMessage raft_message;
   if (encoded == nullptr || !raft::decode(encoded->message, raft_message)) return;
   const auto* vote = std::get_if<raft::VoteResponse>(&raft_message.body);
@@ -129,7 +129,7 @@ void World::on_message_sent(Member& from, Member& to, std::string_view bytes) {
 
 // Called after a step that may have changed the state of the member, before another node knows of it.
 void World::on_member_changed(Member& member) {
-  const node::Controller* controller = member.controller();
+  const cluster::Controller* controller = member.controller();
   if (controller == nullptr) return;
   const raft::Status& status = controller->status();
   const Member::Watched before =

@@ -1,0 +1,32 @@
+#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/disc_rule.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace warren::cluster {
+
+std::string ClusterView::name_of(NodeId node) const {
+  const broker::NodeDefinition* known = catalog.node(node);
+  return known == nullptr ? std::to_string(node.value) : known->name;
+}
+
+bool ClusterView::reaches(NodeId node) const {
+  if (node == identity.self) return true;
+  if (detector.is_unreachable(node)) return false;
+  return !handling.keeps_partitions_separate() || tracker.is_voter_in(node, generation.id, tracked_at).value_or(true);
+}
+
+bool ClusterView::has_live_disc_member() const {
+  return std::ranges::any_of(raft.configuration.members(), [this](const raft::Member& member) {
+    return member.kind == kDiscMember && member.voter && reaches(member.id);
+  });
+}
+
+bool ClusterView::is_majority_reachable() const {
+  const auto reachable = std::ranges::count_if(
+      raft.configuration.members(), [this](const raft::Member& member) { return member.voter && reaches(member.id); });
+  return static_cast<std::size_t>(reachable) >= raft.configuration.majority();
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,60 @@
+// This node's view of the cluster, on which the controller's components base their decisions.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+#include "cluster/controller/identity.hpp"
+#include "cluster/controller/members/outages.hpp"
+#include "cluster/controller/proposals/local_proposals.hpp"
+#include "cluster/failure_detector.hpp"
+#include "cluster/partition/generation_tracker.hpp"
+#include "cluster/raft/raft.hpp"
+
+namespace warren::cluster {
+
+// Valid during one step.
+struct ClusterView {
+  const NodeIdentity& identity;
+  const PartitionHandling& handling;
+  const broker::Catalog& catalog;
+  const raft::Status& raft;
+  const raft::Configuration& applied_configuration;
+  const LogGeneration& generation;
+  const FailureDetector& detector;
+  const Outages& outages;
+  const GenerationTracker& tracker;
+  Instant tracked_at = 0;  // time of the tracker's last update
+  const LocalProposals& proposals;
+  ProposalSeq announcement = 0;  // the proposal that announces this node
+
+  const DefinitionLimits& definition_limits;
+
+  bool is_disc_alive = false;  // definitions can be committed, as far as Raft knows
+
+  bool has_peers = false;      // the cluster has other nodes
+  bool is_recovering = false;  // a forced recovery has begun
+
+  // This node's state.
+  bool is_serving = true;  // an operator wants it to serve clients
+  bool is_shutting_down = false;
+  bool is_paused = false;
+  bool is_rejoining = false;  // it follows a winning partition and has not served clients there yet
+
+  const broker::NodeDefinition* self() const { return catalog.node(identity.self); }
+  // The catalog knows this process, not only a former one of this node.
+  bool has_registered() const { return self() != nullptr && self()->incarnation == identity.incarnation; }
+  std::string name_of(NodeId node) const;
+
+  bool is_leader() const { return raft.role == raft::Role::leader; }
+  bool is_voter() const { return raft.configuration.is_voter(identity.self, raft.member_id) && raft.promoted; }
+  bool is_only_member() const { return raft.configuration.members().size() == 1; }
+  // Whether the node is reachable and in this node's generation, so that it counts towards a majority.
+  bool reaches(NodeId node) const;
+  bool has_live_disc_member() const;
+  bool is_majority_reachable() const;
+};
+
+}  // namespace warren::cluster

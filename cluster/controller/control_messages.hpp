@@ -1,0 +1,159 @@
+// Messages between the controllers of two nodes (base/numbered_fields).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "base/record_tags.hpp"
+#include "cluster/controller/disc_rule.hpp"
+#include "cluster/controller/log_command.hpp"
+#include "cluster/controller/raft_state.hpp"
+#include "cluster/controller/status/node_status.hpp"
+#include "cluster/partition/partition_status.hpp"
+#include "cluster/raft/effects.hpp"
+#include "cluster/raft/inputs.hpp"
+#include "cluster/raft/limits.hpp"
+
+namespace warren::cluster {
+
+// Encoded with raft::encode.
+struct EncodedRaftMessage {
+  static constexpr ControlTag kTag = ControlTag::raft_messages;
+  std::string message;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.text(1, self.message);
+  }
+};
+
+// Sent periodically, with the nodes that the sender cannot reach and its status.
+struct Heartbeat {
+  static constexpr ControlTag kTag = ControlTag::heartbeat;
+  std::vector<NodeId> unreachable;
+  NodeStatus status = {};
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.numbers(1, self.unreachable, limits::kMembersMax);
+    visit.record(2, self.status);
+  }
+};
+
+// The sender is alive but blocked by its disk, so it does not report other nodes.
+struct KeepAlive {
+  static constexpr ControlTag kTag = ControlTag::sign_of_life;
+  template <class Self, class Visitor>
+  static void fields(Self&, Visitor&) {}
+};
+
+// Commands for the leader, from another node.
+struct ForwardedProposal {
+  ProposalSeq seq = 0;
+  raft::EntryType type = raft::EntryType::none;
+  std::string log_command;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.seq);
+    visit.choice(2, self.type, kTopology);
+    visit.text(3, self.log_command);
+  }
+};
+struct ForwardProposals {
+  static constexpr ControlTag kTag = ControlTag::forward_proposals;
+  std::vector<ForwardedProposal> proposals;
+  std::uint64_t incarnation = 0;  // of the sender's process; each process numbers its proposals from 1
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.records(1, self.proposals, limits::kProposalsMax);
+    visit.number(2, self.incarnation);
+  }
+};
+
+// The result of a forwarded proposal.
+struct ForwardResult {
+  enum class Outcome : std::uint8_t { none, committed, rejected, unknown };
+  ProposalSeq seq = 0;
+  Outcome outcome = Outcome::none;
+  raft::ProposalError reason = raft::ProposalError::not_leader;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.seq);
+    visit.choice(2, self.outcome, Outcome::unknown);
+    visit.choice(3, self.reason, raft::ProposalError::not_allowed);
+  }
+};
+struct ForwardResults {
+  static constexpr ControlTag kTag = ControlTag::forward_results;
+  std::vector<ForwardResult> results;
+  std::uint64_t incarnation = 0;  // of the process that made the proposals
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.records(1, self.results, limits::kProposalsMax);
+    visit.number(2, self.incarnation);
+  }
+};
+
+// The sender belongs to the cluster but is not a member of the Raft group, at least not under its current member id.
+struct MembershipRequest {
+  static constexpr ControlTag kTag = ControlTag::membership_request;
+  raft::MemberId member_id = 0;
+  std::uint64_t generation = 0;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.member_id);
+    visit.number(2, self.generation);
+  }
+};
+
+// The sender's log has another generation than the receiver's.
+struct GenerationNotice {
+  static constexpr ControlTag kTag = ControlTag::generation_notice;
+  LogGeneration generation;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.record(1, self.generation);
+  }
+};
+
+// The sender has applied the log up to this index.
+struct AppliedNotice {
+  static constexpr ControlTag kTag = ControlTag::applied_notice;
+  raft::Index index = 0;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.index);
+  }
+};
+
+// The nodes of the cluster, for a node that requests membership. It may not know the leader, and a node ignores peers
+// that it does not know.
+struct NodeList {
+  static constexpr ControlTag kTag = ControlTag::node_list;
+  std::vector<NodeInfo> nodes;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.records(1, self.nodes, limits::kMembersMax);
+  }
+};
+
+using ControlMessage =
+    std::variant<EncodedRaftMessage, Heartbeat, ForwardProposals, ForwardResults, MembershipRequest, GenerationNotice,
+                 AppliedNotice, NodeList, PartitionStatus, FollowWinner, KeepAlive>;
+
+std::string encode(const ControlMessage& message);
+// Returns false for malformed input.
+bool decode(std::string_view bytes, ControlMessage& message);
+
+}  // namespace warren::cluster

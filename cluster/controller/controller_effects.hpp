@@ -1,0 +1,111 @@
+// The effects of the controller, and what its components ask of each other.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/log_line.hpp"
+#include "broker/session/session_messages.hpp"
+#include "cluster/controller/control_messages.hpp"
+#include "cluster/controller/controller_inputs.hpp"
+#include "cluster/controller/proposals/local_proposals.hpp"
+#include "cluster/controller/raft_state.hpp"
+#include "cluster/controller/status/node_event.hpp"
+#include "cluster/raft/effects.hpp"
+#include "cluster/raft/inputs.hpp"
+
+namespace warren::cluster {
+
+// A committed catalog command. The shard applies it if Controller::begin_apply allows, then calls
+// Controller::on_applied.
+struct CommittedCommand {
+  raft::LogId log_id;
+  LogCommand command;
+};
+// A committed entry without a catalog command. The shard confirms it with Controller::on_noop.
+struct CommittedNoop {
+  raft::LogId log_id;
+  std::optional<raft::Configuration> configuration = {};  // in force from here on
+};
+// The shard replaces the catalog with this snapshot, then calls Controller::on_snapshot_installed.
+struct CommittedSnapshot {
+  raft::Snapshot snapshot;
+};
+using CommittedItem = std::variant<CommittedCommand, CommittedNoop, CommittedSnapshot>;
+
+// An operator's request. Removing a node that the catalog lists as running waits until it is down, and fails if the
+// node still serves clients.
+struct AdminRequest {
+  AdminRequestId id = 0;
+  std::string user;
+  broker::Command command;
+};
+// Its result.
+struct AdminReply {
+  AdminRequestId request_id = 0;
+  std::optional<broker::ClientError> error;
+  bool changed = false;
+};
+
+struct ControllerEffects {
+  std::vector<raft::Persist> raft_writes;  // in order; confirmed with Controller::on_persisted
+  std::vector<CommittedItem> committed;
+  std::vector<broker::SessionMessage> session_messages;  // ProposalReply, for sessions
+  std::vector<AdminReply> admin_replies;
+  std::vector<QueueId> rejected_deletions;                       // prepared for a deletion that was then rejected
+  std::vector<std::pair<NodeId, std::string>> control_messages;  // control messages and their receivers
+  LogLines log_lines;
+  std::vector<NodeEvent> node_events;
+  bool peers_changed = false;  // call peers() again
+  // Set when another Raft log replaces this node's log. The stored state of the old log must be erased before
+  // `raft_writes` is written.
+  std::optional<LogGeneration> new_generation;
+
+  bool empty() const;
+  // Adds later effects.
+  void append(ControllerEffects&& later);
+};
+
+// A change that the controller proposes by itself: no client and no operator waits for it.
+struct OwnCommand {
+  broker::Command command;
+  NodeId marks_down = {};  // the command marks this other node as down
+};
+
+// This node drops its log and follows another generation.
+struct FollowGeneration {
+  LogGeneration generation;
+  bool aborts_proposals = false;  // their ids have another meaning in that generation
+};
+
+// The id of the proposal that this is the result of.
+inline raft::ProposalId id_of(const raft::ProposalResult& result) {
+  return std::visit([](const auto& any) { return any.proposal_id; }, result);
+}
+
+// The effects of one step of a component. The controller carries them out before it takes the next step.
+struct StepEffects {
+  // `last` is the number of this node's last proposal.
+  explicit StepEffects(ProposalSeq last) : last_proposal(last) {}
+
+  // Returns the number of the proposal.
+  ProposalSeq propose(OwnCommand own);
+  void send(NodeId to, const ControlMessage& message) { output.control_messages.emplace_back(to, encode(message)); }
+
+  ControllerEffects output;
+  ProposalSeq last_proposal;
+  std::vector<OwnCommand> commands;  // to be proposed
+  std::vector<raft::Input> raft_inputs;
+  std::vector<ProposalSeq> applied;  // this node's proposals that the catalog has now
+  bool updates_soon = false;         // the next update of the controller is due at once
+  std::optional<ReachabilityChanged> reachability;
+  bool ends_pause = false;       // this node may serve clients again
+  bool forces_recovery = false;  // this node continues without the other members
+  bool commits_log = false;      // this node treats its whole log as committed
+  std::optional<FollowGeneration> follows;
+};
+
+}  // namespace warren::cluster

@@ -1,0 +1,73 @@
+// Identity and addresses of this node, and the controller's settings.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/catalog/definitions.hpp"
+#include "cluster/controller/disc_rule.hpp"
+#include "cluster/controller/proposals/definition_limits.hpp"
+#include "cluster/controller/status/node_status.hpp"
+#include "cluster/failure_detector.hpp"
+#include "cluster/partition/handling.hpp"
+#include "cluster/raft/settings.hpp"
+
+namespace warren::cluster {
+
+struct NodeIdentity {
+  NodeId self{1};
+  std::string name = "warren@localhost";
+  broker::NodeKind kind = broker::NodeKind::disc;
+  std::string host = "localhost";  // address of the cluster port for other nodes
+  std::uint16_t cluster_port = 0;
+  std::uint64_t generation = 1;   // generation of the Raft log; chosen by the founder
+  std::uint64_t incarnation = 1;  // unique for every process; not zero
+  std::uint64_t boot_id = 1;      // boot id of the operating system
+  // This node founds the cluster, unless its disk has a log already.
+  bool bootstraps = true;
+  // Members that are known before the catalog has arrived.
+  std::vector<broker::NodeDefinition> known_nodes;
+  // Whether the node serves clients from the start, or only after start_app.
+  bool serves = true;
+};
+
+struct ControllerSettings {
+  raft::RaftSettings raft{.heartbeat_ms = 100, .election_ms = 400, .rule = {kDiscMember}};
+  Instant ram_delay_ms = 150;      // election delay of ram nodes
+  Instant witness_delay_ms = 200;  // election delay of witnesses
+  DetectorSettings detector{.heartbeat_ms = 100, .down_after_ms = 600};
+  // A process whose node was down for this time counts as ended, even if it still runs.
+  Instant ended_after_ms = 60'000;
+  NodeStatus status = {};  // initial status of this node
+  PartitionHandling partition = {};
+  DefinitionLimits definition_limits = {};
+
+  // Raft's settings of a node of this kind.
+  raft::RaftSettings raft_of(broker::NodeKind kind) const {
+    raft::RaftSettings settings = raft;
+    settings.storage = log_storage(kind);
+    if (kind == broker::NodeKind::ram) settings.election_delay_ms = ram_delay_ms;
+    if (kind == broker::NodeKind::witness) settings.election_delay_ms = witness_delay_ms;
+    return settings;
+  }
+};
+
+// Address of a seed node, parsed from text such as "w2@host:25673". The port is 0 if not given.
+struct SeedAddress {
+  std::string host;
+  std::uint16_t port = 0;
+};
+// Returns an empty address if the text is invalid.
+SeedAddress parse_seed(std::string_view text);
+
+// The host part of a node name; localhost if there is none.
+std::string host_of_node(std::string_view name);
+
+// Reading also accepts "disk".
+std::string_view node_kind_text(broker::NodeKind kind);
+bool parse_node_kind(std::string_view text, broker::NodeKind& kind);
+
+}  // namespace warren::cluster

@@ -1,0 +1,152 @@
+#include "cluster/controller/members/announcements.hpp"
+#include "cluster/controller/disc_rule.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace warren::cluster {
+namespace {
+
+// If the catalog does not list this node as running, it announces itself again after this time.
+constexpr Instant kAnnounceEach_ms = 500;
+// A stopping node waits this long for its announcement to be applied.
+constexpr Instant kLeaveAtMost_ms = 1000;
+// Without a leader, a node trusts its own state again after this time.
+constexpr Instant kUnsureAtMost_ms = 2000;
+// A stopping node stays for this time after its queues have moved.
+constexpr Instant kLinger_ms = 300;
+// Limit for moving queues before the stop is announced. The remaining ones wait for the node's return.
+constexpr Instant kHandOverAtMost_ms = 2500;
+
+broker::NodeUp node_up(const NodeIdentity& self, Epoch epochs) {
+  return {self.self, self.incarnation, self.host, self.cluster_port, epochs};
+}
+
+bool has_queues_to_transfer(const ClusterView& view) {
+  const NodeId self = view.identity.self;
+  if (!view.has_registered() || !view.self()->running || view.catalog.queues_of(self) == 0) return false;
+  bool any = false;
+  view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    view.catalog.for_each_queue(
+        vhost.id, [&](const broker::QueueDefinition& queue) { any |= queue.owner == self && !queue.in_sync.empty(); });
+  });
+  return any;
+}
+
+// The other members then need no election. Prefers a disc member, because a ram leader would lose its latest entries.
+void transfer_leadership(const ClusterView& view, StepEffects& effects) {
+  const auto& members = view.raft.configuration.members();
+  const auto successor = std::ranges::find_if(members, [&](const raft::Member& member) {
+    return member.voter && member.kind == kDiscMember && member.id != view.identity.self && view.reaches(member.id);
+  });
+  if (view.is_leader() && successor != members.end())
+    effects.raft_inputs.emplace_back(raft::TransferLeadership{0, successor->id});
+}
+
+}  // namespace
+
+// ---- start ----
+
+bool Announcements::must_announce_first(const ClusterView& view) const {
+  return view.is_only_member() && serves_ && !is_shutting_down_ && view.self() != nullptr && !view.has_registered();
+}
+
+std::optional<broker::CatalogProposal> Announcements::admit(broker::CatalogProposal proposal, const ClusterView& view) {
+  if (!must_announce_first(view)) return proposal;
+  waiting_.push_back(std::move(proposal));
+  return std::nullopt;
+}
+
+std::vector<broker::CatalogProposal> Announcements::take_admitted(const ClusterView& view) {
+  if (waiting_.empty() || must_announce_first(view)) return {};
+  return std::exchange(waiting_, {});
+}
+
+void Announcements::step(const AnnounceAgain& input, const ClusterView& view, Instant now, StepEffects& effects) {
+  if (input.at_once) announced_at_ = 0;
+  announce_up(view, now, effects);
+}
+
+// Proposes that the catalog lists this process as running.
+void Announcements::announce_up(const ClusterView& view, Instant now, StepEffects& effects) {
+  // Only as a voter, because a running node counts towards quorums.
+  if (!serves_ || is_shutting_down_ || view.self() == nullptr || !view.raft.leader || !view.is_voter()) return;
+  if (view.is_paused || (view.handling.keeps_partitions_separate() && view.tracker.must_wait())) return;
+  if (view.has_registered() && view.self()->running && !unreported_epochs_) return;
+  if (announced_at_ != 0 && now < announced_at_ + kAnnounceEach_ms) return;
+  if (view.proposals.contains(up_)) return;
+  announced_at_ = std::max<Instant>(now, 1);
+  announced_epochs_ = unreported_epochs_;
+  up_ = effects.propose({node_up(view.identity, unreported_epochs_)});
+}
+
+void Announcements::on_applied(ProposalSeq seq) {
+  if (seq == up_ && announced_epochs_ == unreported_epochs_) unreported_epochs_ = {};
+}
+
+// Proposes NodeUp again. It changes nothing, but when it is applied, this node has also applied all earlier entries.
+void Announcements::step(const ProcessStalled&, const ClusterView& view, Instant now, StepEffects& effects) {
+  if (!view.has_peers || !serves_ || is_shutting_down_ || !view.is_voter() || is_unsure(view.proposals, now)) return;
+  unsure_until_ = now + kUnsureAtMost_ms;
+  stall_check_ = effects.propose({node_up(view.identity, {})});
+}
+
+// ---- stop ----
+
+void Announcements::step(const ServeClients& input, const ClusterView& view, Instant now, StepEffects& effects) {
+  if (std::exchange(serves_, input.on) == input.on) return;
+  announced_at_ = 0;
+  up_ = 0;
+  announce_down_by_ = 0;
+  if (input.on) return announce_up(view, now, effects);
+  announce_down_by_ = now + kHandOverAtMost_ms;
+  announce_down(view, now, effects);
+}
+
+void Announcements::step(const ProcessStops&, const ClusterView& view, Instant now, StepEffects& effects) {
+  // A single node has no peer to inform: its next start cleans up.
+  if (std::exchange(is_shutting_down_, true) || view.is_only_member()) return;
+  leave_by_ = now + kHandOverAtMost_ms + kLinger_ms + kLeaveAtMost_ms;
+  transfer_leadership(view, effects);
+  if (!serves_ && announce_down_by_ == 0) return;
+  announce_down_by_ = now + kHandOverAtMost_ms;
+  announce_down(view, now, effects);
+}
+
+// Waits until the mirrored queues have moved to other nodes.
+void Announcements::announce_down(const ClusterView& view, Instant now, StepEffects& effects) {
+  // Proposals can be applied in another order: NodeUp after NodeDown.
+  const bool is_listed = !serves_ && !is_shutting_down_ && view.has_registered() && view.self()->running;
+  if (is_listed && announce_down_by_ == 0 && !view.proposals.contains(down_))
+    announce_down_by_ = now + kHandOverAtMost_ms;
+  if (announce_down_by_ == 0) return;
+  if (now < announce_down_by_ && has_queues_to_transfer(view)) {
+    // Clients get the last replies from the new owners; unconfirmed messages count as rejected once this node is gone.
+    linger_until_ = now + kLinger_ms;
+    return;
+  }
+  if (now < linger_until_) return;
+  announce_down_by_ = 0;
+  const NodeIdentity& identity = view.identity;
+  // The catalog may still list the former process of this node as running. NodeDown ends only the process it names.
+  if (view.self() != nullptr && view.self()->running && !view.has_registered())
+    effects.propose({broker::NodeDown{identity.self, view.self()->incarnation}});
+  down_ = effects.propose({broker::NodeDown{identity.self, identity.incarnation, true}});
+}
+
+// ---- both ----
+
+void Announcements::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
+  announce_up(view, now, effects);
+  announce_down(view, now, effects);
+}
+
+void Announcements::step(const LogReplaced& input, const ClusterView& view, Instant, StepEffects&) {
+  if (!input.is_dropped) return;
+  announced_at_ = 0;
+  up_ = 0;
+  // The local queues have epochs of the dropped log.
+  report_epochs(view.catalog.last_epoch());
+}
+
+}  // namespace warren::cluster

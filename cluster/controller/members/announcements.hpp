@@ -1,0 +1,88 @@
+// Announces in the catalog that this node starts and stops serving clients.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/controller_inputs.hpp"
+
+namespace warren::cluster {
+
+// An operator starts or stops serving clients (start_app, stop_app).
+struct ServeClients {
+  bool on = true;
+};
+// The process ends. Transfers leadership, too.
+struct ProcessStops {};
+// This process was stalled, and other nodes may have replaced it meanwhile. It proposes an entry and is unsure until
+// that is committed, or until a short timeout if there is no leader.
+struct ProcessStalled {};
+// The announcement may be possible now, or needed again.
+struct AnnounceAgain {
+  bool at_once = false;  // do not wait for the result of the last one
+};
+
+class Announcements {
+ public:
+  explicit Announcements(bool serves) : serves_(serves) {}
+
+  void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const AnnounceAgain& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const ServeClients& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const ProcessStops& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const ProcessStalled& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const LogReplaced& input, const ClusterView& view, Instant now, StepEffects& effects);
+  // This proposal of this node was applied.
+  void on_applied(ProposalSeq seq);
+
+  // NodeUp deletes everything that belongs to a former process, so earlier proposals wait for it. Returns none if the
+  // proposal has to wait.
+  std::optional<broker::CatalogProposal> admit(broker::CatalogProposal proposal, const ClusterView& view);
+  std::vector<broker::CatalogProposal> take_admitted(const ClusterView& view);
+
+  // This node has messages of epochs up to this one, so the catalog must continue above it.
+  void report_epochs(Epoch up_to) { unreported_epochs_ = std::max(unreported_epochs_, up_to); }
+  // The highest epoch that the catalog may not know yet; zero: none.
+  Epoch unreported_epochs() const { return unreported_epochs_; }
+
+  bool serves() const { return serves_; }
+  bool is_shutting_down() const { return is_shutting_down_; }
+  // The proposal that announces this node.
+  ProposalSeq last() const { return up_; }
+  // A client that connects before the last stop is applied would lose its exclusive queues.
+  bool refuses_clients(const LocalProposals& proposals) const { return !serves_ || proposals.is_unapplied(down_); }
+  bool is_unsure(const LocalProposals& proposals, Instant now) const {
+    return stall_check_ != 0 && now < unsure_until_ && proposals.is_unapplied(stall_check_);
+  }
+  // The catalog lists this node as stopped, or the wait for that has timed out.
+  bool has_left(const ClusterView& view, Instant now) const {
+    return is_shutting_down_ && (now >= leave_by_ || !view.catalog.node_running(view.identity.self));
+  }
+
+ private:
+  void announce_up(const ClusterView& view, Instant now, StepEffects& effects);
+  void announce_down(const ClusterView& view, Instant now, StepEffects& effects);
+  bool must_announce_first(const ClusterView& view) const;
+
+  bool serves_;
+  bool is_shutting_down_ = false;
+  Instant leave_by_ = 0;
+
+  ProposalSeq up_ = 0;  // announces this node
+  Instant announced_at_ = 0;
+  Epoch announced_epochs_;
+  Epoch unreported_epochs_;
+  std::vector<broker::CatalogProposal> waiting_;  // until the catalog lists this process
+
+  ProposalSeq down_ = 0;          // announces that this node stops
+  Instant announce_down_by_ = 0;  // latest time for it; zero: done or not needed
+  Instant linger_until_ = 0;
+
+  ProposalSeq stall_check_ = 0;  // the proposal made after a stall; zero: none
+  Instant unsure_until_ = 0;
+};
+
+}  // namespace warren::cluster

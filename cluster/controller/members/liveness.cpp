@@ -1,0 +1,143 @@
+#include "cluster/controller/members/liveness.hpp"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "cluster/controller/status/alarm_text.hpp"
+#include "cluster/controller/status/client_totals.hpp"
+
+namespace warren::cluster {
+
+// ---- the failure detector ----
+
+void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant now, StepEffects& effects) {
+  DetectorEffects found;
+  detector_.step(input, now, found);
+  deadline_ = found.wake_at;
+  if (!found.became_unreachable.empty() || !found.became_reachable.empty()) {
+    report(found, view, now, effects);
+    update_quorum(view, now, effects);
+  }
+  own_status_.serves = view.is_serving && !view.is_shutting_down;
+  const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
+  for (const NodeId to : found.heartbeats) effects.send(to, Heartbeat{unreachable, own_status_});
+  if (!view.is_leader()) return;
+  for (const NodeLiveness& liveness : found.proposals) {
+    const broker::NodeDefinition* node = view.catalog.node(liveness.node);
+    // A second proposal could hit the restarted node.
+    if (liveness.down && node != nullptr && node->running && !view.proposals.has_down_proposal(node->id))
+      effects.propose({outages_.down_command(*node), node->id});
+  }
+}
+
+void Liveness::report(const DetectorEffects& found, const ClusterView& view, Instant now, StepEffects& effects) {
+  for (const NodeId node : found.became_reachable) {
+    const auto silent = unreachable_since_.extract(node);
+    if (silent.empty() || view.catalog.node(node) == nullptr) continue;
+    const std::string name = view.name_of(node);
+    effects.output.log_lines.push_back(
+        fmt::format("peer: node {} reachable again after {} ms", name, now - silent.mapped()));
+    effects.output.node_events.emplace_back(PeerReachability{name, true});
+  }
+  for (const NodeId node : found.became_unreachable) {
+    unreachable_since_[node] = now;
+    if (view.catalog.node(node) == nullptr) continue;
+    const std::string name = view.name_of(node);
+    effects.output.log_lines.push_back(
+        {fmt::format("peer: node {} unreachable: no heartbeat", name), LogLevel::warning});
+    effects.output.node_events.emplace_back(PeerReachability{name, false});
+  }
+  if (!effects.reachability) effects.reachability.emplace();
+  std::vector<NodeId>& all = effects.reachability->became_unreachable;
+  all.insert(all.end(), found.became_unreachable.begin(), found.became_unreachable.end());
+}
+
+void Liveness::step(Received<Heartbeat> heartbeat, const ClusterView& view, Instant now, StepEffects& effects) {
+  const NodeId from = heartbeat.from;
+  const std::uint8_t alarms = heartbeat.message.status.alarms;
+  const std::uint8_t changed = peer_statuses_.on_status(from, std::move(heartbeat.message.status));
+  if (const broker::NodeDefinition* peer = changed == 0 ? nullptr : view.catalog.node(from))
+    for (std::string& line : alarm_log_lines(peer->name, changed, alarms))
+      effects.output.log_lines.push_back({std::move(line), LogLevel::warning});
+  step(ObserverReport{from, std::move(heartbeat.message.unreachable)}, view, now, effects);
+}
+
+void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
+  peer_statuses_.keep([&](NodeId node) { return view.catalog.node(node) != nullptr; });
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.id != self_) step(NodeLiveness{node.id, !node.running}, view, now, effects);
+  });
+  update_quorum(view, now, effects);
+}
+
+// ---- processes ----
+
+void Liveness::step(const IncarnationEnded& input, const ClusterView& view, Instant now, StepEffects& effects) {
+  const broker::NodeDefinition* known = view.catalog.node(input.node);
+  // The end of another process must not hide that the one in the catalog has ended: clients would wait for it.
+  if (known != nullptr && known->running && outages_.has_ended(*known)) return;
+  outages_.on_process_ended(input.node, input.incarnation, now);
+  // A node that announced its stop needs no timeout.
+  if (known == nullptr || known->running || known->incarnation != input.incarnation) return;
+  step(IncarnationEnded{input.node}, view, now, effects);
+  effects.updates_soon = true;
+}
+
+void Liveness::step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects&) {
+  const broker::NodeDefinition* known = view.catalog.node(input.node);
+  if (known != nullptr && known->running && known->incarnation != input.incarnation)
+    outages_.on_process_ended(input.node, known->incarnation, now);
+}
+
+// The leader marks processes as ended when that is known, or after they were down for too long.
+void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
+  update_quorum(view, now, effects);
+  for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
+    if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
+      effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
+}
+
+void Liveness::update_quorum(const ClusterView& view, Instant now, StepEffects& effects) {
+  const bool alive = view.has_live_disc_member();
+  outages_.set_quorum(alive && view.is_majority_reachable(), now);
+  if (std::exchange(is_disc_alive_, alive) == alive) return;
+  if (view.catalog.node_count() > 1)
+    effects.output.log_lines.push_back(
+        {alive ? "cluster contains disc nodes again" : "only running disc node went down", LogLevel::warning});
+  effects.raft_inputs.emplace_back(raft::RequiredMemberAlive{alive});
+}
+
+// ---- state ----
+
+std::vector<NodeId> Liveness::unavailable_nodes(const broker::Catalog& catalog, Instant now) const {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (!node.running) return;
+    const auto silent = unreachable_since_.find(node.id);
+    const bool is_silent = silent != unreachable_since_.end() && now >= silent->second + Outages::kQuorumGrace_ms;
+    if (is_silent || outages_.ended_long_ago(node, now)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+const NodeStatus* Liveness::status_of(NodeId node, const broker::Catalog& catalog) const {
+  if (node == self_) return &own_status_;
+  return catalog.node_running(node) && !detector_.is_unreachable(node) ? peer_statuses_.find(node) : nullptr;
+}
+
+std::uint8_t Liveness::peer_alarms(const broker::Catalog& catalog) const {
+  std::uint8_t alarms = 0;
+  for (const auto& [node, state] : peer_statuses_.all())
+    if (state.alarms != 0 && status_of(node, catalog) != nullptr) alarms |= state.alarms;
+  return alarms;
+}
+
+broker::session::ClientTotals Liveness::peer_connections(const broker::Catalog& catalog) const {
+  broker::session::ClientTotals counts;
+  for (const auto& [node, state] : peer_statuses_.all())
+    if (!state.connections.empty() && status_of(node, catalog) != nullptr) add_counts(counts, state.connections);
+  return counts;
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,81 @@
+// Which nodes run: what the failure detector reports, and the proposals that mark nodes as down. Also keeps the status
+// that each node sends with its heartbeats.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/controller_inputs.hpp"
+#include "cluster/controller/identity.hpp"
+#include "cluster/controller/members/outages.hpp"
+#include "cluster/controller/status/peer_statuses.hpp"
+
+namespace warren::cluster {
+
+// A process of another node has ended.
+struct IncarnationEnded {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+};
+// A process of another node has connected. This proves that the one in the catalog has ended. After a power failure
+// there is no other proof, because no connection was closed.
+struct ProcessConnected {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+};
+
+class Liveness {
+ public:
+  Liveness(NodeId self, const ControllerSettings& settings, Instant now)
+      : self_(self),
+        detector_(self, settings.detector, now),
+        outages_(settings.ended_after_ms),
+        own_status_(settings.status) {}
+
+  void step(const DetectorInput& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(Received<Heartbeat> heartbeat, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const IncarnationEnded& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects& effects);
+  // Updates which nodes can commit, and marks ended processes.
+  void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const GroupChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
+    update_quorum(view, now, effects);
+  }
+  void step(const NodesChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const LogReplaced&, const ClusterView&, Instant, StepEffects&) { is_disc_alive_ = false; }
+  Instant deadline() const { return deadline_; }
+
+  // The next heartbeat sends them.
+  void set_alarms(std::uint8_t alarms) { own_status_.alarms = alarms; }
+  void set_connections(broker::session::ClientTotals counts) { own_status_.connections = std::move(counts); }
+
+  const FailureDetector& detector() const { return detector_; }
+  const Outages& outages() const { return outages_; }
+  bool is_disc_alive() const { return is_disc_alive_; }
+  // Nodes that the catalog lists as running, but that have been unreachable for too long or whose process has ended.
+  // Requests to them fail at once: a new process serves clients only after the catalog lists it.
+  std::vector<NodeId> unavailable_nodes(const broker::Catalog& catalog, Instant now) const;
+  // The last status of a node; null if it is not running or not reachable.
+  const NodeStatus* status_of(NodeId node, const broker::Catalog& catalog) const;
+  // Union of the alarms of all other running nodes.
+  std::uint8_t peer_alarms(const broker::Catalog& catalog) const;
+  broker::session::ClientTotals peer_connections(const broker::Catalog& catalog) const;
+
+ private:
+  void report(const DetectorEffects& found, const ClusterView& view, Instant now, StepEffects& effects);
+  void update_quorum(const ClusterView& view, Instant now, StepEffects& effects);
+
+  NodeId self_;
+  FailureDetector detector_;
+  Instant deadline_ = kNever;
+  Outages outages_;
+  PeerStatuses peer_statuses_;
+  NodeStatus own_status_;
+  std::map<NodeId, Instant> unreachable_since_;
+  bool is_disc_alive_ = false;  // as reported to Raft
+};
+
+}  // namespace warren::cluster

@@ -1,0 +1,71 @@
+// The members of the controller's Raft group, which follow the catalog's list of nodes: the leader adds, promotes and
+// removes them, and a node that is not a member asks for it.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/controller_inputs.hpp"
+
+namespace warren::cluster {
+
+class Membership {
+ public:
+  // The id of every membership change, of which only one is pending at a time.
+  static constexpr raft::ProposalId kChangeId = ~raft::ProposalId{0};
+
+  explicit Membership(std::vector<broker::NodeDefinition> known_nodes) : known_nodes_(std::move(known_nodes)) {}
+
+  void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const NodesChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const GroupChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const LogReplaced& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const raft::RoleChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const raft::RejoinRequested& input, const ClusterView& view, Instant now, StepEffects& effects);
+  // The result of a membership change.
+  void step(const raft::ProposalResult& result, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const Received<MembershipRequest>& request, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const Received<NodeList>& list, const ClusterView& view, Instant now, StepEffects& effects);
+
+  // The catalog has removed this node. The leader must remove it from the Raft group, too.
+  void on_node_removed(const broker::NodeDefinition& node) { removed_nodes_.add(node); }
+  // This configuration is in force at the last entry that the catalog has.
+  void on_configuration_applied(const raft::Configuration& group) { removed_nodes_.keep_members(group); }
+  void restore(std::vector<NodeInfo> removed) { removed_nodes_.restore(std::move(removed)); }
+
+  const std::vector<NodeInfo>& removed_nodes() const { return removed_nodes_.all(); }
+  // All other nodes of the cluster that this node knows.
+  std::vector<broker::NodeDefinition> peers(const ClusterView& view) const;
+  // For the failure detector.
+  ClusterMembers cluster_members(const ClusterView& view) const;
+  // Whether it may know any. A removed node, this one or another, may still be needed as a voter.
+  bool has_peers(const broker::Catalog& catalog, NodeId self) const {
+    const auto is_other = [&](const auto& node) { return node.id != self; };
+    return catalog.node_count() > 1 || std::ranges::any_of(known_nodes_, is_other) ||
+           std::ranges::any_of(removed_nodes_.all(), is_other, &NodeInfo::node);
+  }
+
+ private:
+  using Op = raft::MembershipChange::Op;
+
+  void request_membership(const ClusterView& view, StepEffects& effects) const;
+  void transfer_leadership(const ClusterView& view, StepEffects& effects);
+  void prefer_connected_leader(const ClusterView& view, Instant now, StepEffects& effects);
+  void propose_next_change(const ClusterView& view, StepEffects& effects);
+  raft::MembershipChange next_change(const ClusterView& view);
+  bool is_untried(Op op, NodeId node) const;
+
+  std::vector<broker::NodeDefinition> known_nodes_;
+  RemovedNodes removed_nodes_;
+  std::map<NodeId, raft::MemberId> requests_;  // nodes that request membership, and their member ids
+  bool is_change_pending_ = false;
+  std::vector<std::pair<Op, NodeId>> tried_;  // the changes that Raft has rejected since the last update
+  NodeId transfer_target_;                    // last target of a leader that was removed from the catalog
+  Instant transferred_at_ = 0;
+};
+
+}  // namespace warren::cluster

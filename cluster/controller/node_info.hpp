@@ -1,0 +1,21 @@
+// The address of a node, for nodes whose catalog may not have it.
+#pragma once
+
+#include "broker/catalog/definitions.hpp"
+
+namespace warren::cluster {
+
+struct NodeInfo {
+  broker::NodeDefinition node;  // only the fields below are encoded
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.node.id.value);
+    visit.text(2, self.node.name);
+    visit.choice(3, self.node.kind, broker::NodeKind::witness);
+    visit.text(4, self.node.host);
+    visit.number(5, self.node.cluster_port);
+  }
+};
+
+}  // namespace warren::cluster

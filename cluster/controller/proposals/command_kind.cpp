@@ -1,0 +1,51 @@
+#include "cluster/controller/proposals/command_kind.hpp"
+#include "cluster/controller/disc_rule.hpp"
+
+#include <string>
+#include <variant>
+
+namespace warren::cluster {
+
+bool is_transient(const broker::Command& command, const broker::Catalog& catalog) {
+  const auto survives = [&](VhostId vhost, const std::string& queue) {
+    const broker::QueueDefinition* found = catalog.find_queue(vhost, queue);
+    return found != nullptr && found->survives_restart();
+  };
+  if (const auto* declare = std::get_if<broker::DeclareQueue>(&command)) return !declare->queue.survives_restart();
+  if (const auto* declare = std::get_if<broker::DeclareExchange>(&command)) return !declare->exchange.durable;
+  if (const auto* remove = std::get_if<broker::DeleteQueue>(&command)) {
+    const broker::QueueDefinition* queue = catalog.queue(remove->queue);
+    return queue == nullptr || !queue->survives_restart();
+  }
+  const auto is_transient_binding = [&](const broker::Bind& bind) {
+    return bind.kind == broker::DestinationKind::queue && !survives(bind.vhost, bind.destination);
+  };
+  if (const auto* bind = std::get_if<broker::Bind>(&command)) return is_transient_binding(*bind);
+  if (const auto* unbind = std::get_if<broker::Unbind>(&command)) return is_transient_binding(unbind->binding);
+  // Mirrored queues need a second node; without one, the state of nodes changes no owner.
+  if (std::holds_alternative<broker::NodeUp>(command) || std::holds_alternative<broker::NodeDown>(command))
+    return catalog.node_count() <= 1;
+  return std::holds_alternative<broker::DeleteExclusiveQueues>(command);
+}
+
+// Clean-up after an event and changes of mirrors need no disc node (ARCHITECTURE.md, Definitions).
+raft::EntryType entry_type_of(const broker::Command& command) {
+  const bool topology = std::holds_alternative<broker::DeleteExclusiveQueues>(command) ||
+                        std::holds_alternative<broker::SetInSync>(command) ||
+                        std::holds_alternative<broker::TransferOwner>(command) ||
+                        std::holds_alternative<broker::SyncMirrors>(command);
+  return topology ? kTopology : kDefinitions;
+}
+
+bool is_removal(const broker::Command& command) {
+  return std::holds_alternative<broker::DeleteExchange>(command) ||
+         std::holds_alternative<broker::DeleteQueue>(command) ||
+         std::holds_alternative<broker::DeleteExclusiveQueues>(command);
+}
+
+QueueId deleted_queue(const broker::Command& command) {
+  const auto* remove = std::get_if<broker::DeleteQueue>(&command);
+  return remove == nullptr ? QueueId{} : remove->queue;
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,18 @@
+// How the controller treats a catalog command.
+#pragma once
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/commands.hpp"
+#include "cluster/raft/persistent_state.hpp"
+
+namespace warren::cluster {
+
+// Whether everything that a command creates or changes disappears when its node stops.
+bool is_transient(const broker::Command& command, const broker::Catalog& catalog);
+raft::EntryType entry_type_of(const broker::Command& command);
+// Whether the removal may take more than one command.
+bool is_removal(const broker::Command& command);
+// The queue that the command deletes, if any.
+QueueId deleted_queue(const broker::Command& command);
+
+}  // namespace warren::cluster

@@ -1,0 +1,79 @@
+// This node's pending proposals, in the order in which they were made.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/mutants.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/commands.hpp"
+#include "broker/client_error.hpp"
+#include "broker/session/session_messages.hpp"
+#include "cluster/controller/disc_rule.hpp"
+#include "cluster/controller/log_command.hpp"
+#include "cluster/raft/inputs.hpp"
+
+namespace warren::cluster {
+
+// Identifies an operator's request; chosen by the caller. Zero: none.
+using AdminRequestId = std::uint64_t;
+
+struct LocalProposal {
+  ProposalSeq seq = 0;
+  raft::EntryType type = raft::EntryType::none;
+  std::string log_command;
+  SessionRef session;  // waits for a ProposalReply
+  broker::ChannelRef channel;
+  AdminRequestId admin_request = 0;
+  QueueId deleted_queue;                   // this queue waits for its deletion
+  std::optional<broker::Command> removal;  // a removal, proposed again until it is complete
+  NodeId marks_down;                       // the proposal marks this node as down
+  Instant created_at = 0;
+  Instant sent_at = 0;
+  bool sent = false;       // to the current leader
+  bool committed = false;  // the leader has committed it
+  bool applied = false;    // on this node
+  raft::Index index = 0;   // of the applied entry
+  Instant applied_at = 0;
+  bool changed = false;
+  std::optional<broker::ClientError> error;  // from the catalog
+
+  bool has_requester() const { return static_cast<bool>(session.id) || admin_request != 0; }
+  // The user who requested it; empty: the broker.
+  std::string user() const;
+  // Removing a node decides about the cluster as it is now, so it does not wait for a quorum to return.
+  bool removes_node() const;
+  // Definitions are done when a disc node has them, topology when it is applied.
+  bool is_done() const {
+    return applied && (committed || type == kTopology || !has_requester() || mutant("report_before_disc_node"));
+  }
+};
+
+class LocalProposals {
+ public:
+  LocalProposal& add(LocalProposal proposal);
+  LocalProposal* find(ProposalSeq seq);
+  bool contains(ProposalSeq seq) const;
+  bool is_unapplied(ProposalSeq seq) const;
+  LocalProposal take(ProposalSeq seq);  // requires: it exists
+
+  // A new leader needs all uncommitted proposals again.
+  void mark_unsent();
+  bool has_down_proposal(NodeId node) const;
+  void drop_down_proposals();
+  ProposalSeq last_seq() const { return last_seq_; }
+  // Every proposal below this number has its result.
+  ProposalSeq lowest_pending() const { return proposals_.empty() ? last_seq_ + 1 : proposals_.front().seq; }
+  std::deque<LocalProposal>& all() { return proposals_; }
+  const std::deque<LocalProposal>& all() const { return proposals_; }
+  std::size_t size() const { return proposals_.size(); }
+
+ private:
+  std::deque<LocalProposal> proposals_;  // by number
+  ProposalSeq last_seq_ = 0;
+};
+
+}  // namespace warren::cluster

@@ -1,0 +1,398 @@
+#include "cluster/controller/proposals/proposals.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/catalog/codec/command_codec.hpp"
+#include "cluster/controller/disc_rule.hpp"
+#include "cluster/controller/proposals/command_kind.hpp"
+#include "cluster/membership/commands.hpp"
+
+namespace warren::cluster {
+namespace {
+
+using broker::ClientError;
+
+// A proposal without a result after this time is reported as failed to its requester.
+constexpr Instant kResultWithin_ms = 10'000;
+// A proposal sent to a leader may be lost: it is sent again after this time.
+constexpr Instant kResendAfter_ms = 1000;
+// Longest wait for nodes that have not confirmed an applied change.
+constexpr Instant kApplyWaitAtMost_ms = 150;
+
+ClientError precondition_error(std::string text) { return {amqp::ReplyCode::precondition_failed, std::move(text)}; }
+
+ClientError rejoining_error() {
+  return precondition_error("this node is rejoining the cluster after a network partition; try again later");
+}
+
+ClientError error_of(raft::ProposalError why) {
+  switch (why) {
+    case raft::ProposalError::no_required_member: return *no_disc_error();
+    case raft::ProposalError::too_large: return precondition_error("the definition is too large");
+    default: return precondition_error("the cluster cannot change definitions at present");
+  }
+}
+
+// Retried under the next leader, or when the leader has room.
+bool is_retryable(raft::ProposalError why) {
+  return why == raft::ProposalError::not_leader || why == raft::ProposalError::transferring_leadership ||
+         why == raft::ProposalError::overloaded;
+}
+
+ForwardResult forward_result(ProposalSeq seq, const raft::ProposalResult& result) {
+  if (std::holds_alternative<raft::ProposalCommitted>(result)) return {seq, ForwardResult::Outcome::committed};
+  if (const auto* rejected = std::get_if<raft::ProposalRejected>(&result))
+    return {seq, ForwardResult::Outcome::rejected, rejected->reason};
+  return {seq, ForwardResult::Outcome::unknown};
+}
+
+}  // namespace
+
+std::optional<ClientError> no_disc_error() {
+  return precondition_error("no disc node is running: definitions cannot be changed");
+}
+
+// ---- this node's proposals ----
+
+LocalProposal& Proposals::add(raft::EntryType type, std::string user, const broker::Command& command,
+                              const ClusterView& view, Instant now) {
+  LocalProposal proposal;
+  proposal.seq = pending_.last_seq() + 1;
+  proposal.type = type;
+  proposal.created_at = now;
+  proposal.log_command = encode(LogCommand{view.identity.self, view.identity.incarnation, proposal.seq,
+                                           is_transient(command, view.catalog), std::move(user),
+                                           broker::encode(command), pending_.lowest_pending()});
+  proposal.deleted_queue = deleted_queue(command);
+  if (is_removal(command)) proposal.removal = command;
+  return pending_.add(std::move(proposal));
+}
+
+void Proposals::add(const OwnCommand& own, const ClusterView& view, Instant now) {
+  add(kTopology, {}, own.command, view, now).marks_down = own.marks_down;
+}
+
+void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, Instant now, StepEffects& effects) {
+  if (view.is_rejoining) return reject(proposal, rejoining_error(), now, effects);
+  if (auto why = check_limits(view.definition_limits, proposal.command, view.catalog))
+    return effects.output.session_messages.push_back(
+        {proposal.from, broker::ProposalReply{proposal.channel, *std::move(why), false}});
+  // Proposals without a session are clean-up after an event.
+  const raft::EntryType type = proposal.from.id ? entry_type_of(proposal.command) : kTopology;
+  if (type == kDefinitions)
+    if (std::optional<ClientError> why = lasting_rejection_reason(type, view, now))
+      return reject(proposal, *std::move(why), now, effects);
+  LocalProposal& own = add(type, std::move(proposal.user), proposal.command, view, now);
+  own.session = proposal.from;
+  own.channel = proposal.channel;
+  send(view, now, effects);
+}
+
+void Proposals::reject(const broker::CatalogProposal& proposal, ClientError why, Instant now, StepEffects& effects) {
+  report_rejected(why, proposal.user, now, effects);
+  if (const QueueId queue = deleted_queue(proposal.command)) effects.output.rejected_deletions.push_back(queue);
+  if (proposal.from.id)
+    effects.output.session_messages.push_back(
+        {proposal.from, broker::ProposalReply{proposal.channel, std::move(why), false}});
+}
+
+void Proposals::report_rejected(const ClientError& why, std::string_view user, Instant now, StepEffects& effects) {
+  std::optional<DefinitionRejected> event = rejection_limiter_.record(why.text, user, now);
+  if (!event) return;
+  effects.output.log_lines.push_back({rejection_log_line(*event), LogLevel::warning});
+  effects.output.node_events.emplace_back(*std::move(event));
+}
+
+void Proposals::step(AdminRequest request, const ClusterView& view, Instant now, StepEffects& effects) {
+  const raft::EntryType type = entry_type_of(request.command);
+  if (auto why = check_limits(view.definition_limits, request.command, view.catalog))
+    return effects.output.admin_replies.push_back({request.id, *std::move(why), false});
+  const auto* remove = std::get_if<broker::RemoveNode>(&request.command);
+  if (std::optional<ClientError> why =
+          remove != nullptr ? rejection_reason(type, view) : lasting_rejection_reason(type, view, now)) {
+    report_rejected(*why, request.user, now, effects);
+    effects.output.admin_replies.push_back({request.id, std::move(why), false});
+    return;
+  }
+  // While this node does not serve clients, an operator removes nodes that it may still list as running.
+  if (remove != nullptr && view.is_serving && view.catalog.node_running(remove->node))
+    return pending_removals_.add({request.id, std::move(request.user), remove->node, remove->incarnation}, now);
+  add(type, std::move(request.user), request.command, view, now).admin_request = request.id;
+  send(view, now, effects);
+}
+
+std::optional<ClientError> Proposals::rejection_reason(raft::EntryType type, const ClusterView& view) const {
+  if (type == kDefinitions && !view.is_disc_alive) return no_disc_error();
+  if (!view.is_majority_reachable())
+    return precondition_error("no majority of the cluster is reachable: definitions cannot be changed");
+  if (pending_.size() >= limits::kPendingProposalsMax)
+    return precondition_error("too many changes of definitions are pending; try again later");
+  return std::nullopt;
+}
+
+std::optional<ClientError> Proposals::lasting_rejection_reason(raft::EntryType type, const ClusterView& view,
+                                                               Instant now) const {
+  return view.outages.is_loss_recent(now) && pending_.size() < limits::kPendingProposalsMax
+             ? std::nullopt
+             : rejection_reason(type, view);
+}
+
+void Proposals::check_pending_removals(const ClusterView& view, Instant now, StepEffects& effects) {
+  PendingRemovals::Finished finished = pending_removals_.take_finished(view.catalog, now);
+  for (PendingRemoval& removal : finished.ready)
+    step(AdminRequest{removal.admin_request, std::move(removal.user),
+                      broker::RemoveNode{removal.node, removal.incarnation}},
+         view, now, effects);
+  for (const PendingRemoval& removal : finished.rejected) {
+    const std::string message =
+        membership_error(MembershipErrorKind::still_running, view.name_of(removal.node)).message;
+    effects.output.admin_replies.push_back({removal.admin_request, precondition_error(message), false});
+  }
+}
+
+void Proposals::reject_unreachable(const ClusterView& view, Instant now, StepEffects& effects) {
+  std::vector<std::pair<ProposalSeq, ClientError>> rejected;
+  for (const LocalProposal& own : pending_.all()) {
+    // Clean-up without a requester waits for the next quorum.
+    const bool impatient = own.type == kDefinitions ? own.has_requester() : own.admin_request != 0;
+    if (!impatient) continue;
+    std::optional<ClientError> why = rejection_reason(own.type, view);
+    // A proposal waits only once for a lost quorum, even if the quorum is lost repeatedly.
+    const bool may_wait = now < own.created_at + Outages::kQuorumGrace_ms && !own.removes_node();
+    if (why && may_wait) why = lasting_rejection_reason(own.type, view, now);
+    if (why) {
+      report_rejected(*why, own.user(), now, effects);
+      rejected.emplace_back(own.seq, *std::move(why));
+    } else if (now - own.created_at > kResultWithin_ms) {
+      rejected.emplace_back(own.seq,
+                            precondition_error("the change was not committed in time; it may still be applied"));
+    }
+  }
+  for (auto& [seq, reason] : rejected) complete(seq, std::move(reason), effects);
+  const std::optional<ClientError> why = rejection_reason(kDefinitions, view);
+  if (!why) return;
+  for (const PendingRemoval& removal : pending_removals_.take_all()) {
+    report_rejected(*why, removal.user, now, effects);
+    effects.output.admin_replies.push_back({removal.admin_request, why, false});
+  }
+}
+
+void Proposals::send(const ClusterView& view, Instant now, StepEffects& effects) {
+  const NodeId leader = view.raft.leader;
+  if (!leader) return;
+  const bool is_local = leader == view.identity.self;
+  raft::Propose local;
+  ForwardProposals remote{{}, view.identity.incarnation};
+  for (LocalProposal& own : pending_.all()) {
+    const bool lost = !is_local && !own.committed && now >= own.sent_at + kResendAfter_ms;
+    if (own.sent && !lost) continue;
+    if (local.proposals.size() + remote.proposals.size() >= limits::kProposalsMax) break;
+    own.sent = true;
+    own.sent_at = now;
+    if (is_local)
+      local.proposals.push_back(
+          track({view.identity.self, view.identity.incarnation, own.seq}, own.type, own.log_command));
+    else
+      remote.proposals.push_back({own.seq, own.type, own.log_command});
+  }
+  if (!remote.proposals.empty()) effects.send(leader, std::move(remote));
+  if (!local.proposals.empty()) effects.raft_inputs.emplace_back(std::move(local));
+}
+
+// ---- changes around this node ----
+
+void Proposals::step(const SendProposals&, const ClusterView& view, Instant now, StepEffects& effects) {
+  send(view, now, effects);
+}
+
+void Proposals::step(const ReachabilityChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
+  reject_unreachable(view, now, effects);
+}
+
+void Proposals::step(const NodesChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
+  check_pending_removals(view, now, effects);
+}
+
+void Proposals::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
+  reject_unreachable(view, now, effects);
+  check_pending_removals(view, now, effects);
+  complete_applied(view, now, effects);
+  send(view, now, effects);
+}
+
+void Proposals::step(const raft::RoleChanged& input, const ClusterView&, Instant, StepEffects& effects) {
+  effects.updates_soon = true;
+  pending_.mark_unsent();
+  if (input.role == raft::Role::leader) return;
+  forwarded_.clear();
+  pending_.drop_down_proposals();  // the next leader makes its own
+}
+
+void Proposals::step(const FollowGeneration& input, const ClusterView&, Instant, StepEffects& effects) {
+  while (input.aborts_proposals && pending_.size() != 0)
+    complete(pending_.all().front().seq, rejoining_error(), effects);
+}
+
+void Proposals::step(const LogReplaced& input, const ClusterView&, Instant, StepEffects&) {
+  forwarded_.clear();
+  notices_.on_log_replaced();
+  for (LocalProposal& own : pending_.all()) {
+    own.committed = false;
+    own.applied &= !input.is_dropped;
+  }
+  pending_.mark_unsent();
+}
+
+// ---- results ----
+
+raft::Proposal Proposals::track(ForwardOrigin origin, raft::EntryType type, std::string log_command) {
+  forwarded_[++last_id_] = origin;
+  return {last_id_, type, std::move(log_command)};
+}
+
+void Proposals::step(Received<ForwardProposals> forward, const ClusterView&, Instant, StepEffects& effects) {
+  raft::Propose propose;
+  for (ForwardedProposal& one : forward.message.proposals)
+    propose.proposals.push_back(
+        track({forward.from, forward.message.incarnation, one.seq}, one.type, std::move(one.log_command)));
+  effects.raft_inputs.emplace_back(std::move(propose));
+}
+
+void Proposals::step(const raft::ProposalResult& proposal_result, const ClusterView& view, Instant now,
+                     StepEffects& effects) {
+  const auto found = forwarded_.find(id_of(proposal_result));
+  if (found == forwarded_.end()) return;
+  const ForwardOrigin to = found->second;
+  forwarded_.erase(found);
+  const ForwardResult result = forward_result(to.seq, proposal_result);
+  if (to.node == view.identity.self)
+    on_result(result, view, now, effects);
+  else
+    effects.send(to.node, ForwardResults{{result}, to.incarnation});
+}
+
+void Proposals::step(const Received<ForwardResults>& results, const ClusterView& view, Instant now,
+                     StepEffects& effects) {
+  if (results.message.incarnation != view.identity.incarnation) return;  // from a former process of this node
+  for (const ForwardResult& result : results.message.results) on_result(result, view, now, effects);
+}
+
+void Proposals::on_result(const ForwardResult& result, const ClusterView& view, Instant now, StepEffects& effects) {
+  LocalProposal* own = pending_.find(result.seq);
+  if (own == nullptr) return;
+  if (result.outcome == ForwardResult::Outcome::committed) {
+    own->committed = true;
+    complete_if_done(result.seq, view, now, effects);
+  } else if (result.outcome == ForwardResult::Outcome::rejected && !is_retryable(result.reason) &&
+             own->has_requester() &&
+             !(result.reason == raft::ProposalError::no_required_member && view.outages.is_loss_recent(now))) {
+    if (result.reason != raft::ProposalError::too_large)
+      report_rejected(error_of(result.reason), own->user(), now, effects);
+    complete(result.seq, error_of(result.reason), effects);
+  } else {
+    // Send it again later, or to the next leader. If it was applied meanwhile, the second entry has no effect.
+    own->sent = false;
+  }
+}
+
+void Proposals::complete_if_done(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects) {
+  LocalProposal* own = pending_.find(seq);
+  if (own == nullptr || !own->is_done()) return;
+  if (own->removal && !own->error && view.catalog.is_unfinished(*own->removal))
+    return continue_removal(seq, view, now, effects);
+  if (is_applied_everywhere(*own, view, now)) complete(seq, std::move(own->error), effects);
+}
+
+// Proposes a removal again that one command did not complete. It is sent with the next update, because Raft is
+// applying entries now.
+void Proposals::continue_removal(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects) {
+  const LocalProposal former = pending_.take(seq);
+  LocalProposal& own = add(former.type, former.user(), *former.removal, view, now);
+  own.session = former.session;
+  own.channel = former.channel;
+  own.admin_request = former.admin_request;
+  effects.updates_soon = true;
+}
+
+void Proposals::complete(ProposalSeq seq, std::optional<ClientError> error, StepEffects& effects) {
+  const LocalProposal own = pending_.take(seq);
+  if (error && own.deleted_queue) effects.output.rejected_deletions.push_back(own.deleted_queue);
+  if (own.session.id)
+    effects.output.session_messages.push_back(
+        {own.session, broker::ProposalReply{own.channel, std::move(error), own.changed}});
+  else if (own.admin_request != 0)
+    effects.output.admin_replies.push_back({own.admin_request, std::move(error), own.changed});
+}
+
+// ---- committed commands ----
+
+void Proposals::step(CommandApplied input, const ClusterView& view, Instant now, StepEffects& effects) {
+  const LogCommand& logged = input.item.command;
+  if (input.error) dedup_.record_rejection(logged, *input.error);
+  if (logged.proposer != view.identity.self) return notices_.on_applied(logged.proposer);
+  LocalProposal* own = logged.incarnation == view.identity.incarnation ? pending_.find(logged.seq) : nullptr;
+  if (own == nullptr) return;
+  effects.applied.push_back(logged.seq);
+  // Keep the result of the first time that it was applied.
+  if (!std::exchange(own->applied, true)) {
+    own->index = input.item.log_id.index;
+    own->applied_at = now;
+    own->changed = input.changed;
+    own->error = std::move(input.error);
+  }
+  complete_if_done(logged.seq, view, now, effects);
+}
+
+// Proposals that a snapshot contains never arrive as log entries: completes them here.
+void Proposals::step(SnapshotApplied input, const ClusterView& view, Instant now, StepEffects& effects) {
+  dedup_.restore(std::move(input.proposals));
+  const NodeId self = view.identity.self;
+  std::vector<ProposalSeq> contained;
+  for (const LocalProposal& own : pending_.all())
+    if (!own.applied && dedup_.is_applied(self, view.identity.incarnation, own.seq)) contained.push_back(own.seq);
+  for (const ProposalSeq seq : contained) {
+    LocalProposal* own = pending_.find(seq);
+    effects.applied.push_back(seq);
+    own->applied = true;
+    own->error = dedup_.rejection_of(self, seq);
+    own->changed = !own->error;
+    own->index = view.raft.applied;
+    own->applied_at = now;
+    complete_if_done(seq, view, now, effects);
+  }
+}
+
+void Proposals::step(const BatchApplied& input, const ClusterView&, Instant, StepEffects& effects) {
+  notices_.on_batch_applied(input.last, effects);
+}
+
+void Proposals::step(const Received<AppliedNotice>& notice, const ClusterView& view, Instant now,
+                     StepEffects& effects) {
+  notices_.on_notice(notice.from, notice.message);
+  complete_applied(view, now, effects);
+}
+
+// A client finds a confirmed change on every reachable node, as with RabbitMQ, whose nodes commit together. A
+// starting node serves clients only after all others know it. A slow node delays this by at most kApplyWaitAtMost_ms.
+bool Proposals::is_applied_everywhere(const LocalProposal& own, const ClusterView& view, Instant now) const {
+  if ((!own.has_requester() && own.seq != view.announcement) || now >= own.applied_at + kApplyWaitAtMost_ms)
+    return true;
+  bool everywhere = true;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.id == view.identity.self || !node.running || view.detector.is_unreachable(node.id)) return;
+    everywhere &= notices_.has_applied(node.id, own.index);
+  });
+  return everywhere;
+}
+
+void Proposals::complete_applied(const ClusterView& view, Instant now, StepEffects& effects) {
+  std::vector<ProposalSeq> done;
+  for (const LocalProposal& own : pending_.all()) {
+    if (!own.applied) break;  // applied nearly in this order
+    if (own.is_done() && is_applied_everywhere(own, view, now)) done.push_back(own.seq);
+  }
+  for (const ProposalSeq seq : done) complete_if_done(seq, view, now, effects);
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,119 @@
+// Proposals of catalog commands: those of this node, which it sends to the leader until they have a result, and on the
+// leader those of the other nodes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/proposals/applied_notices.hpp"
+#include "cluster/controller/proposals/local_proposals.hpp"
+#include "cluster/controller/proposals/pending_removals.hpp"
+#include "cluster/controller/proposals/refusal_limiter.hpp"
+#include "cluster/raft/inputs.hpp"
+
+namespace warren::cluster {
+
+// The error for changes of definitions while no disc node is running.
+std::optional<broker::ClientError> no_disc_error();
+
+// The shard has applied a committed command.
+struct CommandApplied {
+  const CommittedCommand& item;
+  bool changed = false;
+  std::optional<broker::ClientError> error = {};
+};
+// The shard has applied all committed items so far.
+struct BatchApplied {
+  raft::Index last = 0;
+};
+// A snapshot with these proposals has replaced the catalog.
+struct SnapshotApplied {
+  std::vector<AppliedProposals> proposals;
+};
+// Sends all unsent proposals to the current leader.
+struct SendProposals {};
+
+class Proposals {
+ public:
+  void step(broker::CatalogProposal proposal, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(AdminRequest request, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const SendProposals& input, const ClusterView& view, Instant now, StepEffects& effects);
+  // Fails pending requests that cannot be committed at present, instead of letting them wait.
+  void step(const ReachabilityChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const NodesChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const raft::RoleChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const FollowGeneration& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const LogReplaced& input, const ClusterView& view, Instant now, StepEffects& effects);
+
+  // ---- results ----
+
+  // From the leader.
+  void step(const Received<ForwardResults>& results, const ClusterView& view, Instant now, StepEffects& effects);
+  // For the leader.
+  void step(Received<ForwardProposals> forward, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const raft::ProposalResult& result, const ClusterView& view, Instant now, StepEffects& effects);
+
+  // ---- committed commands ----
+
+  // Returns false if the command was applied before, because a proposal may be sent twice.
+  bool begin_apply(const LogCommand& command) { return dedup_.record(command); }
+  void step(CommandApplied input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const BatchApplied& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(SnapshotApplied input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const Received<AppliedNotice>& notice, const ClusterView& view, Instant now, StepEffects& effects);
+
+  // ---- state ----
+
+  // Adds a proposal of the controller itself. SendProposals must follow.
+  void add(const OwnCommand& own, const ClusterView& view, Instant now);
+  // Another node reports that it serves clients.
+  void on_serving(NodeId node) { pending_removals_.on_serving(node); }
+  void restore(std::vector<AppliedProposals> applied) { dedup_.restore(std::move(applied)); }
+  const std::vector<AppliedProposals>& applied() const { return dedup_.all(); }
+  const LocalProposals& pending() const { return pending_; }
+  // Why entries of this type cannot be committed at present; none: they can.
+  std::optional<broker::ClientError> rejection_reason(raft::EntryType type, const ClusterView& view) const;
+
+ private:
+  // The proposer of a command that this leader has given to Raft.
+  struct ForwardOrigin {
+    NodeId node;
+    std::uint64_t incarnation = 0;
+    ProposalSeq seq = 0;
+  };
+
+  LocalProposal& add(raft::EntryType type, std::string user, const broker::Command& command, const ClusterView& view,
+                     Instant now);
+  raft::Proposal track(ForwardOrigin origin, raft::EntryType type, std::string log_command);
+  // Like rejection_reason, but none while a short loss of the quorum may still end.
+  std::optional<broker::ClientError> lasting_rejection_reason(raft::EntryType type, const ClusterView& view,
+                                                              Instant now) const;
+  void reject_unreachable(const ClusterView& view, Instant now, StepEffects& effects);
+  void check_pending_removals(const ClusterView& view, Instant now, StepEffects& effects);
+  void send(const ClusterView& view, Instant now, StepEffects& effects);
+  void reject(const broker::CatalogProposal& proposal, broker::ClientError why, Instant now, StepEffects& effects);
+  void report_rejected(const broker::ClientError& why, std::string_view user, Instant now, StepEffects& effects);
+  void on_result(const ForwardResult& result, const ClusterView& view, Instant now, StepEffects& effects);
+  void complete_if_done(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects);
+  void complete(ProposalSeq seq, std::optional<broker::ClientError> error, StepEffects& effects);
+  void continue_removal(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects);
+  void complete_applied(const ClusterView& view, Instant now, StepEffects& effects);
+  bool is_applied_everywhere(const LocalProposal& own, const ClusterView& view, Instant now) const;
+
+  LocalProposals pending_;
+  PendingRemovals pending_removals_;
+  ProposalDedup dedup_;
+  RejectionLimiter rejection_limiter_;
+  std::map<raft::ProposalId, ForwardOrigin> forwarded_;  // by the id given to Raft
+  raft::ProposalId last_id_ = 0;
+  AppliedNotices notices_;
+};
+
+}  // namespace warren::cluster

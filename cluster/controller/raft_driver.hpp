@@ -1,0 +1,75 @@
+// Runs this node's member of the controller's Raft group: starts it from its stored state, hands out its writes and its
+// committed entries, and replaces it when a forced recovery replaces the log.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/identity.hpp"
+#include "cluster/raft/raft.hpp"
+
+namespace warren::cluster {
+
+// Raft's effects for the other components.
+struct RaftReports {
+  std::vector<raft::ProposalResult> results;
+  std::vector<raft::RaftEvent> events;
+  bool configuration_changed = false;
+};
+
+class RaftDriver {
+ public:
+  // Requires: `identity` outlives this. `whole` is the stored applied state as an encoded ControllerSnapshot.
+  RaftDriver(const NodeIdentity& identity, const raft::RaftSettings& settings, StoredRaftState& stored,
+             const raft::SnapshotBytes& whole, std::uint64_t seed, Instant now);
+  // The first write of a founder; none: this node does not found the cluster.
+  std::optional<raft::Persist> founding_write() const;
+
+  RaftReports step(raft::Input input, Instant now, StepEffects& effects);
+  bool is_due(Instant now) const { return deadline_ == kNever || now >= deadline_; }
+  Instant deadline() const { return deadline_; }
+
+  const raft::Status& status() const { return status_; }
+  bool is_only_member() const { return status_.configuration.members().size() == 1; }
+  // Whether this write counts before it is synced: it needs no sync, or this is the only member and the entries are
+  // transient.
+  bool skips_sync(const raft::Persist& persist) const;
+
+  // The log has grown: Raft needs a snapshot of the state after the last applied entry.
+  bool wants_snapshot() const { return wants_snapshot_; }
+
+  // The configuration in force at the last entry that the catalog has.
+  const raft::Configuration& applied_configuration() const { return applied_configuration_; }
+  void set_applied_configuration(raft::Configuration applied) { applied_configuration_ = std::move(applied); }
+
+  // ---- forced recovery ----
+
+  std::uint64_t seed() const { return seed_; }
+  // Treats the whole log as committed and emits what is not applied yet.
+  void commit_log(std::vector<CommittedItem>& committed) const;
+  // Starts another log with this node as its only member, after the entries of the present one. Returns its first
+  // write.
+  raft::Persist start_log(std::uint64_t generation, raft::SnapshotBytes whole, Instant now);
+  // Drops the log. The other nodes admit this one again, under a member id derived from `incarnation`.
+  void drop_log(std::uint64_t generation, std::uint64_t incarnation, Instant now);
+
+ private:
+  void time_commit(raft::Status& status, Instant now);
+  void restart(raft::InitialState start, std::uint64_t generation, std::uint64_t incarnation, Instant now);
+
+  const NodeIdentity& identity_;
+  raft::RaftSettings settings_;
+  std::uint64_t seed_;
+  std::optional<raft::Raft> raft_;
+  raft::Status status_;
+  raft::Index timed_entry_ = 0;  // zero: none
+  Instant timed_since_ = 0;
+  raft::Configuration applied_configuration_;
+  Instant deadline_ = kNever;
+  bool is_founder_;
+  bool wants_snapshot_ = false;
+};
+
+}  // namespace warren::cluster

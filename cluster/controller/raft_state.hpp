@@ -1,0 +1,158 @@
+// The controller's state on disk: Raft's state, unapplied log entries, and the last entry that the stored catalog
+// contains. They are records in the catalog's table, distinguished by their tags (base/record_tags).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/codec/catalog_image.hpp"
+#include "broker/catalog/definitions.hpp"
+#include "broker/client_error.hpp"
+#include "cluster/controller/log_command.hpp"
+#include "cluster/controller/node_info.hpp"
+#include "cluster/raft/limits.hpp"
+#include "cluster/raft/persistent_state.hpp"
+
+namespace warren::cluster {
+
+struct RejectedProposal {
+  ProposalSeq seq = 0;
+  std::uint16_t code = 0;
+  std::string text = {};
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.seq);
+    visit.number(2, self.code);
+    visit.text(3, self.text);
+  }
+};
+
+// The applied proposals of a node, so that a repeated one has no effect. They may be applied out of order, because a
+// lost proposal is sent again after later ones.
+struct AppliedProposals {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+  ProposalSeq applied_up_to = 0;               // all up to this number are applied or obsolete
+  std::uint64_t previous_incarnation = 0;      // incarnation of the previous process: its proposals are obsolete
+  std::vector<ProposalSeq> out_of_order = {};  // applied numbers above `ticket`, sorted
+  // Applied proposals that the catalog rejected, and whose proposer may still wait for the result.
+  std::vector<RejectedProposal> rejected = {};
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.node.value);
+    visit.number(2, self.incarnation);
+    visit.number(3, self.applied_up_to);
+    visit.number(4, self.previous_incarnation);
+    visit.numbers(5, self.out_of_order, limits::kProposalsMax);
+    visit.records(6, self.rejected, limits::kProposalsMax);
+  }
+};
+
+class ProposalDedup {
+ public:
+  // Applied proposals of one node above a missing one. Beyond this limit the missing one becomes obsolete.
+  static constexpr std::size_t kOutOfOrderMax = 4096;
+  static constexpr std::size_t kRejectedMax = 256;
+
+  // Returns whether this proposal is new, and records it.
+  bool record(const LogCommand& command);
+  bool is_applied(NodeId node, std::uint64_t incarnation, ProposalSeq seq) const;
+  // Records that the catalog rejected this proposal. Requires: take() returned true for it.
+  void record_rejection(const LogCommand& command, const broker::ClientError& error);
+  std::optional<broker::ClientError> rejection_of(NodeId node, ProposalSeq seq) const;
+  const std::vector<AppliedProposals>& all() const { return applied_; }
+  void restore(std::vector<AppliedProposals> applied) { applied_ = std::move(applied); }
+
+ private:
+  std::vector<AppliedProposals> applied_;  // one per node
+};
+
+// Nodes that were removed from the catalog, but maybe not yet from the Raft group. Their votes may be needed to
+// remove them, so every member keeps their addresses.
+class RemovedNodes {
+ public:
+  static constexpr std::size_t kMax = limits::kMembersMax * 2;
+
+  void add(const broker::NodeDefinition& node);
+  // Drops the nodes that are no longer members of the group.
+  void keep_members(const raft::Configuration& group);
+  const std::vector<NodeInfo>& all() const { return nodes_; }
+  void restore(std::vector<NodeInfo> nodes) { nodes_ = std::move(nodes); }
+
+ private:
+  std::vector<NodeInfo> nodes_;  // in order of removal
+};
+
+// Describes the stored catalog.
+struct AppliedState {
+  raft::LogId log_id;
+  raft::Configuration configuration;  // in force at `log_id`
+  std::vector<AppliedProposals> applied_proposals;
+  std::vector<NodeInfo> removed_nodes = {};
+};
+
+inline constexpr std::size_t kAncestorsMax = 64;
+
+// The generation of the Raft log. A forced recovery starts a new one; nodes with an older generation follow a node
+// that lists theirs as an ancestor.
+struct LogGeneration {
+  std::uint64_t id = 0;
+  std::vector<std::uint64_t> ancestors;  // oldest first; at most kAncestorsMax
+  std::string recovered_by = {};         // name of the node that forced the recovery
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.id);
+    visit.numbers(2, self.ancestors, kAncestorsMax);
+    visit.text(3, self.recovered_by);
+  }
+};
+
+struct StoredRaftState {
+  std::optional<LogGeneration> generation;
+  std::optional<raft::HardState> hard_state;
+  std::optional<AppliedState> applied;  // none: this node has applied nothing
+  std::vector<raft::Entry> entries;     // after `applied`, without a gap
+};
+
+// Records by key, as read by recovery.
+using RaftStateRecords = std::map<std::string, std::string, std::less<>>;
+
+// Whether a key of the catalog's table belongs to the controller's state.
+bool is_raft_state_key(std::string_view key);
+bool is_entry_key(std::string_view key);
+// Skips corrupt records and adds a warning for each.
+StoredRaftState read_raft_state(const RaftStateRecords& records, std::vector<std::string>& warnings);
+
+broker::DefinitionWrite hard_state_write(const raft::HardState& state);
+broker::DefinitionWrite entry_write(const raft::Entry& entry);
+broker::DefinitionWrite entry_erase(raft::Index index);
+broker::DefinitionWrite applied_write(const AppliedState& applied);
+broker::DefinitionWrite generation_write(const LogGeneration& generation);
+// Erases the state of a dropped log.
+std::vector<broker::DefinitionWrite> raft_state_erases(raft::Index entries_from, raft::Index entries_to);
+
+// The replicated state that members send each other as a Raft snapshot.
+struct ControllerSnapshot {
+  std::vector<AppliedProposals> applied_proposals;
+  std::string catalog;  // broker::catalog_snapshot
+  std::vector<NodeInfo> removed_nodes = {};
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.records(1, self.applied_proposals, limits::kMembersMax * 2);
+    visit.text(2, self.catalog);
+    visit.records(3, self.removed_nodes, RemovedNodes::kMax);
+  }
+};
+std::string encode(const ControllerSnapshot& snapshot);
+bool decode(std::string_view bytes, ControllerSnapshot& snapshot);
+
+}  // namespace warren::cluster

@@ -1,0 +1,17 @@
+// Sums of connections and channels per vhost and user.
+#pragma once
+
+#include <cstddef>
+
+#include "broker/session/connection_counts.hpp"
+
+namespace warren::cluster {
+
+// Vhosts and users whose clients are counted across the cluster. Further ones are counted per shard.
+inline constexpr std::size_t kClientCountsMax = 1024;
+
+// All arguments are sorted by ClientTotal::key(). Subtracting requires that `sum` contains `part`.
+void add_counts(broker::session::ClientTotals& sum, const broker::session::ClientTotals& more);
+void subtract_counts(broker::session::ClientTotals& sum, const broker::session::ClientTotals& part);
+
+}  // namespace warren::cluster

@@ -1,0 +1,59 @@
+// Events that a node observes itself. They are neither catalog commands nor committed by the controller.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "amqp/table.hpp"
+
+namespace warren::cluster {
+
+// A peer became unreachable or reachable.
+struct PeerReachability {
+  std::string node;
+  bool reachable = false;
+};
+// A partition from `node` began or ended; `partial` if other nodes still reach it.
+struct PartitionChange {
+  std::string node;
+  bool began = false;
+  bool partial = false;
+};
+// This node pauses (pause_minority, pause_if_all_down) or resumes.
+struct PauseChange {
+  bool paused = false;
+};
+// An alarm of this node was set or cleared.
+struct AlarmChange {
+  std::string type;
+  bool set = false;
+};
+// A change of definitions was rejected because of unreachable nodes.
+struct DefinitionRejected {
+  std::string reason;  // the error text for the client
+  std::string user;
+  std::uint64_t suppressed = 0;  // rejected since the last event
+};
+// Divergent messages of a queue were republished to its owner.
+struct DivergentReplayed {
+  std::string vhost;
+  std::string queue;
+  std::string owner;  // node name; empty: unknown
+  std::uint64_t messages = 0;
+  std::uint64_t lost = 0;
+};
+using NodeEvent =
+    std::variant<PeerReachability, PartitionChange, PauseChange, AlarmChange, DefinitionRejected, DivergentReplayed>;
+
+// An event without the headers that all events have.
+struct EventMessage {
+  std::string_view key;
+  amqp::Table headers;
+};
+
+// `self` is the name of the observing node.
+EventMessage describe(const NodeEvent& event, std::string_view self);
+
+}  // namespace warren::cluster

@@ -1,0 +1,51 @@
+// The status that a node sends with every heartbeat.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/features.hpp"
+#include "broker/session/connection_counts.hpp"
+#include "cluster/controller/status/client_totals.hpp"
+
+namespace warren::cluster {
+
+inline constexpr std::size_t kListenersMax = 16;
+
+// A port on which the node accepts connections.
+struct ListenerInfo {
+  std::string interface;  // "[::]"
+  std::uint16_t port = 0;
+  std::string protocol;
+  std::string purpose;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.text(1, self.interface);
+    visit.number(2, self.port);
+    visit.text(3, self.protocol);
+    visit.text(4, self.purpose);
+  }
+};
+
+struct NodeStatus {
+  std::uint8_t alarms = 0;  // a set of broker::session::Alarm
+  std::string version = {};
+  std::vector<ListenerInfo> listeners = {};
+  broker::session::ClientTotals connections = {};  // of vhosts and users with a limit
+  bool serves = false;                             // accepts clients (start_app)
+  FeatureLevel feature_level = 0;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.alarms);
+    visit.text(2, self.version);
+    visit.records(3, self.listeners, kListenersMax);
+    visit.records(4, self.connections, kClientCountsMax);
+    visit.flag(5, self.serves);
+    visit.number(6, self.feature_level);
+  }
+};
+
+}  // namespace warren::cluster

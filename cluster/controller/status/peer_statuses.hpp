@@ -1,0 +1,29 @@
+// The last status of each peer.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "base/ids.hpp"
+#include "cluster/controller/status/node_status.hpp"
+
+namespace warren::cluster {
+
+class PeerStatuses {
+ public:
+  // Stores the status and returns the alarms that changed. Texts that are too long are dropped.
+  std::uint8_t on_status(NodeId from, NodeStatus state);
+  // Null if the node has not sent a status.
+  const NodeStatus* find(NodeId node) const;
+  const std::map<NodeId, NodeStatus>& all() const { return statuses_; }
+  // Drops all nodes for which `wanted` returns false.
+  template <class Predicate>
+  void keep(const Predicate& wanted) {
+    std::erase_if(statuses_, [&](const auto& entry) { return !wanted(entry.first); });
+  }
+
+ private:
+  std::map<NodeId, NodeStatus> statuses_;
+};
+
+}  // namespace warren::cluster

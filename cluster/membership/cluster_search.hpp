@@ -1,0 +1,86 @@
+// How a new node gets into a cluster: it asks its seeds, joins the cluster of one of them, or founds one. No I/O.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/log_line.hpp"
+#include "cluster/membership/formation.hpp"
+#include "cluster/membership/membership_io.hpp"
+
+namespace warren::cluster {
+
+struct ClusterSearchSettings {
+  std::string name;
+  broker::NodeKind kind = broker::NodeKind::disc;
+  std::uint16_t cluster_port = 0;
+  std::vector<std::string> seeds = {};  // as configured; empty: nodes of this host with the same cluster name
+  std::uint64_t incarnation = 0;        // unique for every process; not zero
+  std::uint64_t started_at = 0;         // microseconds since 1970
+  std::uint64_t generation = 0;         // of the cluster that this node may found; random, not zero
+  std::string stored_vote = {};         // the last ClusterSearchEffects::vote of earlier processes
+};
+
+// Effects, in the order in which the driver carries them out.
+struct ClusterSearchEffects {
+  LogLines log;
+  std::optional<std::string>
+      vote;                    // make it durable before anything else leaves: another process may not contradict it
+  std::vector<RpcCall> calls;  // answered with on_result()
+  // The search has ended, with this identity or with an error for the operator. Do not call step() again.
+  std::optional<NodeIdentity> identity;
+  std::string error;
+};
+
+class ClusterSearch {
+ public:
+  // The driver calls step() at this interval, or less often when the search takes long.
+  static constexpr Instant kInterval_ms = 20;
+
+  ClusterSearch(const ClusterSearchSettings& settings, Instant now);
+
+  // For a node without seeds: the names of the other nodes on this host with the same cluster name.
+  void set_local_nodes(const std::vector<std::string>& names) { formation_.set_local_nodes(names); }
+  // The operator lets this node found a cluster without the missing seeds.
+  void force_bootstrap() { formation_.force_bootstrap(); }
+  void step(Instant now, ClusterSearchEffects& effects);
+  void on_result(const RpcResult& result, Instant now, ClusterSearchEffects& effects);
+  // Returns the response to another node's request. Send it after the effects are carried out.
+  std::string on_request(std::string_view request, ClusterSearchEffects& effects);
+
+  // Describes the missing nodes, as the end of a sentence ("waits for ...").
+  std::string waits_for(Instant now) const { return formation_.describe_missing(now); }
+  std::vector<std::string> missing_seeds(Instant now) const { return formation_.missing_seeds(now); }
+
+ private:
+  enum class CallKind : std::uint8_t { status, rejoin, join };
+  struct PendingCall {
+    std::string seed;
+    CallKind kind = CallKind::status;
+  };
+
+  void call(const std::string& seed, CallKind kind, std::string request, ClusterSearchEffects& effects);
+  void ask_to_join(const std::string& seed, ClusterSearchEffects& effects);
+  void on_status(const std::string& seed, const RpcResult& result, Instant now);
+  void on_rejoin_response(const std::string& seed, const std::string& text, Instant now, ClusterSearchEffects& effects);
+  void on_join_response(const std::string& seed, const std::string& text, Instant now, ClusterSearchEffects& effects);
+  void on_rejected(const std::string& seed, const std::string& why, Instant now, ClusterSearchEffects& effects);
+  void log_status(Instant now, ClusterSearchEffects& effects);
+  void store_vote(ClusterSearchEffects& effects);
+
+  const ClusterSearchSettings settings_;
+  Formation formation_;
+  std::map<std::uint64_t, PendingCall> pending_calls_;
+  std::uint64_t last_call_ = 0;
+  bool is_joining_ = false;
+  Instant rejected_since_ = kNever;  // by a cluster
+  std::string stored_vote_;
+  std::string logged_status_;
+  Instant log_at_;
+};
+
+}  // namespace warren::cluster

@@ -1,0 +1,101 @@
+// RPCs between nodes that are not yet members of the same cluster. They use the same connections as those of
+// cluster/membership/membership_rpc.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "base/record_tags.hpp"
+#include "cluster/membership/founder_vote.hpp"
+
+namespace warren::cluster {
+
+// Asks a node for its cluster. From a new node it is also a Paxos request; from a member it asks whether the other
+// node lists it as a member, too.
+struct FormationRequest {
+  static constexpr RpcTag kTag = RpcTag::formation_request;
+  std::string seeds = {};  // of a new node, joined
+  PaxosRequest paxos = {};
+  std::string name = {};         // of the sender
+  std::uint64_t generation = 0;  // of a sender that is a member
+  std::uint32_t node_id = 0;     // the sender's id in that cluster
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.text(1, self.seeds);
+    visit.record(2, self.paxos);
+    visit.text(3, self.name);
+    visit.number(4, self.generation);
+    visit.number(5, self.node_id);
+  }
+};
+
+// The state of the asking node in the cluster of the answering node.
+enum class MemberState : std::uint8_t {
+  unknown,  // not known: the answering node is new, behind, or without a majority
+  member,
+  removed,        // was a member and has been removed
+  other_cluster,  // the answering node belongs to another cluster
+  lost_data,      // a new node with the name of a member that has run before
+};
+
+struct FormationResponse {
+  static constexpr RpcTag kTag = RpcTag::formation_response;
+  std::string name = {};
+  std::uint64_t incarnation = 0;  // incarnation of the process
+  bool is_forming = false;        // not yet a member of a cluster
+  std::uint64_t started_at = 0;   // microseconds since 1970
+  std::string seeds = {};         // of a new node, as is its vote
+  AcceptorState acceptor = {};
+  MemberState membership = MemberState::unknown;
+  // If the asking node has lost its data: incarnation of the last process that had them, according to the cluster.
+  std::uint64_t lost_incarnation = 0;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.text(1, self.name);
+    visit.number(2, self.incarnation);
+    visit.flag(3, self.is_forming);
+    visit.number(4, self.started_at);
+    visit.text(5, self.seeds);
+    visit.record(6, self.acceptor);
+    visit.choice(7, self.membership, MemberState::lost_data);
+    visit.number(8, self.lost_incarnation);
+  }
+};
+
+// Sent by a member that lost its data and wants to join again under its old name. The response is a RejoinResponse.
+struct RejoinRequest {
+  static constexpr RpcTag kTag = RpcTag::rejoin_request;
+  std::string name = {};
+  std::uint64_t lost_incarnation =
+      0;  // as in the FormationResponse; a member with another last process is not replaced
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.text(1, self.name);
+    visit.number(2, self.lost_incarnation);
+  }
+};
+struct RejoinResponse {
+  static constexpr RpcTag kTag = RpcTag::rejoin_response;
+  std::string error = {};  // error text; empty: the node may join
+  std::string lost_data_warning =
+      {};  // message about data that only the lost disk had, and how to proceed; may be empty
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.text(1, self.error);
+    visit.text(2, self.lost_data_warning);
+  }
+};
+
+using FormationMessage = std::variant<FormationRequest, FormationResponse, RejoinRequest, RejoinResponse>;
+
+std::string encode(const FormationMessage& message);
+// Returns false for malformed input.
+bool decode(std::string_view bytes, FormationMessage& message);
+
+}  // namespace warren::cluster

@@ -1,0 +1,90 @@
+#include "cluster/membership/formation_service.hpp"
+
+#include <fmt/core.h>
+
+#include <utility>
+#include <variant>
+
+namespace warren::cluster {
+
+namespace {
+
+std::string describe_queues(const std::vector<QueueName>& queues) {
+  std::string text;
+  for (const QueueName& queue : queues)
+    text += fmt::format("{}'{}' in vhost '{}'", text.empty() ? "" : ", ", queue.name, queue.vhost);
+  return text;
+}
+
+}  // namespace
+
+bool FormationService::on_request(std::uint64_t rpc_id, std::string_view request, const MembershipView& view,
+                                  FormationServiceEffects& effects) {
+  FormationMessage message;
+  if (!decode(request, message)) return false;
+  if (const auto* back = std::get_if<RejoinRequest>(&message)) {
+    rejoin(rpc_id, *back, view, effects);
+  } else if (const auto* question = std::get_if<FormationRequest>(&message)) {
+    FormationResponse response;
+    response.name = self_.name;
+    response.incarnation = self_.incarnation;
+    response.membership = membership(*question, view);
+    if (response.membership == MemberState::lost_data)
+      response.lost_incarnation = view.catalog().find_node(question->name)->incarnation;
+    effects.replies.push_back({rpc_id, encode(response)});
+  } else {
+    effects.replies.push_back({rpc_id, {}});
+  }
+  return true;
+}
+
+MemberState FormationService::membership(const FormationRequest& request, const MembershipView& view) const {
+  if (request.generation == 0) {
+    const broker::NodeDefinition* known = view.catalog().find_node(request.name);
+    return known != nullptr && known->incarnation != 0 ? MemberState::lost_data : MemberState::unknown;
+  }
+  if (request.generation != self_.generation) return MemberState::other_cluster;
+  const NodeId node(request.node_id);
+  // The id of a node that joined under an abandoned generation may have been assigned again.
+  const broker::NodeDefinition* known = view.catalog().node(node);
+  if (known != nullptr && known->name == request.name) return MemberState::member;
+  // Node ids only grow: a missing id that was assigned before belongs to a removed node.
+  return view.is_up_to_date() && view.catalog().counters().node >= node ? MemberState::removed : MemberState::unknown;
+}
+
+// Replaces a member that has lost its data by a new one of the same name. Durable queues that only the old member held
+// stay defined, without an owner, until an operator deletes them: their data may still exist.
+void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request, const MembershipView& view,
+                              FormationServiceEffects& effects) {
+  const std::string& name = request.name;
+  const auto reply = [&](std::string error) {
+    effects.replies.push_back({rpc_id, encode(RejoinResponse{std::move(error)})});
+  };
+  const broker::NodeDefinition* known = view.catalog().find_node(name);
+  if (known == nullptr || known->incarnation == 0) return reply({});
+  if (known->running) return reply(fmt::format("the previous process of node {} is still marked as running", name));
+  std::string queues = describe_queues(view.durable_queues_of(known->id));
+  if (!queues.empty())
+    queues = fmt::format(
+        "Only node {} held these queues: {}. 'warrenctl delete_queue' deletes them, so that they can be declared again",
+        name, queues);
+  pending_rejoins_[rpc_id] = {name, std::move(queues)};
+  effects.proposals.push_back(
+      {rpc_id, broker::AddNode{known->name, known->kind, known->host, known->cluster_port, request.lost_incarnation}});
+}
+
+void FormationService::on_proposal_result(std::uint64_t rpc_id, std::string error, FormationServiceEffects& effects) {
+  const auto rejoin = pending_rejoins_.extract(rpc_id);
+  if (!rejoin) return;
+  const auto& [name, lost_data_warning] = rejoin.mapped();
+  RejoinResponse response{std::move(error)};
+  if (response.error.empty()) {
+    response.lost_data_warning = lost_data_warning;
+    effects.log.push_back(
+        {fmt::format("formation: node {} lost its data and joins as a new member. {}", name, lost_data_warning),
+         LogLevel::warning});
+  }
+  effects.replies.push_back({rpc_id, encode(response)});
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,115 @@
+#include "cluster/membership/membership_check.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <variant>
+
+#include "cluster/membership/formation.hpp"
+#include "cluster/membership/membership_service.hpp"
+
+namespace warren::cluster {
+namespace {
+
+constexpr unsigned kStepsPerMemberQuery = 3;
+constexpr unsigned kStepsPerSeedQuery = 25;
+constexpr int kTimeout_ms = 1000;
+
+std::string names_of(const std::vector<broker::NodeDefinition>& members, const std::string& self) {
+  std::string names = self;
+  for (const broker::NodeDefinition& member : members) names += ", " + member.name;
+  return names;
+}
+
+std::string address_of(const broker::NodeDefinition& member) {
+  return fmt::format("{}:{}", member.host, member.cluster_port);
+}
+
+}  // namespace
+
+MembershipCheck::MembershipCheck(NodeIdentity self, std::vector<std::string> seeds)
+    : self_(std::move(self)), seeds_(std::move(seeds)) {
+  std::erase_if(seeds_, [&](const std::string& seed) { return seed_name(seed) == self_.name; });
+}
+
+void MembershipCheck::step(const MembershipView& view, Instant now, MembershipCheckEffects& effects) {
+  const std::string no_majority = view.no_majority();
+  report_majority(no_majority, now, effects);
+  ++steps_;
+  if (steps_ % kStepsPerMemberQuery == 0 && (!no_majority.empty() || !view.is_app_running()))
+    for (const broker::NodeDefinition& member : view.controller().peers())
+      query({member.name, false}, address_of(member), effects);
+  if (steps_ % kStepsPerSeedQuery != kStepsPerMemberQuery) return;
+  query_seeds(view, effects);
+  send_members(view, effects);
+}
+
+void MembershipCheck::report_majority(const std::string& no_majority, Instant now, MembershipCheckEffects& effects) {
+  using Change = MajorityWatch::Change;
+  const Change change = majority_.update(no_majority.empty(), now);
+  if (change == Change::regained) effects.log.emplace_back("controller: a majority of the cluster is reachable again");
+  if (change != Change::lost) return;
+  effects.log.push_back(
+      {fmt::format("controller: no majority: {}. Definitions cannot be changed, and queues of missing nodes are "
+                   "unreachable. If these nodes are lost for good, 'warrenctl -n {} force_boot' continues without them",
+                   no_majority, self_.name),
+       LogLevel::error});
+}
+
+void MembershipCheck::query_seeds(const MembershipView& view, MembershipCheckEffects& effects) {
+  const std::vector<broker::NodeDefinition> members = view.controller().peers();
+  std::erase_if(seeds_, [&](const std::string& seed) {
+    return std::ranges::find(members, seed_name(seed), &broker::NodeDefinition::name) != members.end();
+  });
+  for (const std::string& seed : seeds_) query({seed, true}, seed, effects);
+}
+
+void MembershipCheck::query(PendingCall about, std::string to, MembershipCheckEffects& effects) {
+  pending_calls_[++last_call_] = std::move(about);
+  effects.calls.push_back({last_call_, std::move(to), encode(status_request(self_)), kTimeout_ms});
+}
+
+// A member that was away rejects connections from nodes that joined meanwhile, until it knows them. If all members that
+// it knows have left, no other message reaches it.
+void MembershipCheck::send_members(const MembershipView& view, MembershipCheckEffects& effects) {
+  const std::string list = encode(MemberList{self_.generation, node_infos(view.catalog())});
+  for (const broker::NodeDefinition& member : view.controller().peers())
+    if (view.controller().detector().is_unreachable(member.id))
+      effects.calls.push_back({++last_call_, address_of(member), list, kTimeout_ms});
+}
+
+void MembershipCheck::on_result(const RpcResult& result, const MembershipView& view, MembershipCheckEffects& effects) {
+  const auto found = pending_calls_.find(result.call);
+  if (found == pending_calls_.end()) return;
+  const PendingCall about = std::move(found->second);
+  pending_calls_.erase(found);
+  FormationMessage message;
+  const auto* response = result.ok && decode(result.text, message) ? std::get_if<FormationResponse>(&message) : nullptr;
+  if (about.is_seed && response == nullptr) return on_seed_failure(about.name, result.text, effects);
+  if (about.is_seed) return on_seed_response(about.name, *response, view, effects);
+  if (response != nullptr && response->name == about.name && response->membership == MemberState::removed)
+    effects.removed_by.push_back(about.name);
+}
+
+void MembershipCheck::on_seed_failure(const std::string& seed, const std::string& why,
+                                      MembershipCheckEffects& effects) {
+  if (std::ranges::find(logged_seeds_, seed) != logged_seeds_.end()) return;
+  logged_seeds_.push_back(seed);
+  effects.log.push_back(
+      {fmt::format("formation: seed node {} is not a member of this node's cluster and does not answer: {}", seed, why),
+       LogLevel::warning});
+}
+
+void MembershipCheck::on_seed_response(const std::string& seed, const FormationResponse& response,
+                                       const MembershipView& view, MembershipCheckEffects& effects) {
+  if (response.is_forming) return;  // it is about to join
+  std::erase(seeds_, seed);
+  if (response.membership != MemberState::other_cluster) return;
+  effects.log.push_back(
+      {fmt::format("formation: this node is not in the cluster of seed node {}, but in another one ({}). 'warrenctl -n "
+                   "{} join_cluster {}' moves it there, without its data",
+                   seed, names_of(view.controller().peers(), self_.name), self_.name, seed),
+       LogLevel::warning});
+}
+
+}  // namespace warren::cluster

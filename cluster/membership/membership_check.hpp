@@ -1,0 +1,61 @@
+// Warns the operator when the cluster has no majority, and when it is not the cluster that the configuration names.
+// Finds out when the cluster has removed this node. Sends the list of members to unreachable ones. No I/O.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/log_line.hpp"
+#include "cluster/majority_watch.hpp"
+#include "cluster/membership/formation_messages.hpp"
+#include "cluster/membership/membership_io.hpp"
+#include "cluster/membership/membership_view.hpp"
+
+namespace warren::cluster {
+
+struct MembershipCheckEffects {
+  LogLines log;
+  std::vector<RpcCall> calls;           // answered with on_result()
+  std::vector<std::string> removed_by;  // nodes that say that the cluster has removed this node
+};
+
+class MembershipCheck {
+ public:
+  // The driver calls step() at this interval.
+  static constexpr Instant kInterval_ms = 200;
+
+  // `seeds`: as in the configuration.
+  MembershipCheck(NodeIdentity self, std::vector<std::string> seeds);
+
+  void step(const MembershipView& view, Instant now, MembershipCheckEffects& effects);
+  void on_result(const RpcResult& result, const MembershipView& view, MembershipCheckEffects& effects);
+  // The majority has been unreachable for longer than a forced recovery takes.
+  bool has_lost_majority(Instant now) const { return majority_.is_lost(now); }
+
+ private:
+  struct PendingCall {
+    std::string name;
+    bool is_seed = false;
+  };
+
+  void report_majority(const std::string& no_majority, Instant now, MembershipCheckEffects& effects);
+  void query_seeds(const MembershipView& view, MembershipCheckEffects& effects);
+  void query(PendingCall about, std::string to, MembershipCheckEffects& effects);
+  void send_members(const MembershipView& view, MembershipCheckEffects& effects);
+  void on_seed_failure(const std::string& seed, const std::string& why, MembershipCheckEffects& effects);
+  void on_seed_response(const std::string& seed, const FormationResponse& response, const MembershipView& view,
+                        MembershipCheckEffects& effects);
+
+  const NodeIdentity self_;
+  std::vector<std::string> seeds_;         // nodes whose cluster is not known yet
+  std::vector<std::string> logged_seeds_;  // unreachable seeds that were logged
+  std::map<std::uint64_t, PendingCall> pending_calls_;
+  std::uint64_t last_call_ = 0;
+  unsigned steps_ = 0;
+  MajorityWatch majority_;
+};
+
+}  // namespace warren::cluster

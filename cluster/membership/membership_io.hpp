@@ -1,0 +1,39 @@
+// Inputs and effects that the state machines of this folder share: RPCs, and the identity that the data directory has.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "cluster/controller/identity.hpp"
+#include "cluster/membership/formation_messages.hpp"
+#include "cluster/membership/membership_rpc.hpp"
+
+namespace warren::cluster {
+
+// A request to a node that need not be a member. The driver answers each with one RpcResult.
+struct RpcCall {
+  std::uint64_t call = 0;
+  std::string to;  // "NAME", "NAME:PORT" or "HOST:PORT"
+  std::string request;
+  int timeout_ms = 0;
+};
+struct RpcResult {
+  std::uint64_t call = 0;
+  bool ok = false;
+  std::string text = {};  // the response, or an error
+};
+
+struct StoredIdentity {
+  NodeIdentity identity;
+  // The data belongs to a former identity and must be deleted before recovery.
+  bool erase_data = false;
+};
+
+// Asks another node whether its cluster lists this one as a member.
+FormationRequest status_request(const NodeIdentity& self);
+// Returns the identity of a node that founds a cluster. `generation`: random, not zero.
+NodeIdentity founder_identity(std::string name, std::uint64_t generation);
+// Returns the identity of a node that has joined a cluster.
+NodeIdentity member_identity(std::string name, broker::NodeKind kind, const JoinResponse& response);
+
+}  // namespace warren::cluster

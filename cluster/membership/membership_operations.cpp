@@ -1,0 +1,272 @@
+#include "cluster/membership/membership_operations.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/membership/formation_messages.hpp"
+
+namespace warren::cluster {
+
+using enum MembershipErrorKind;
+
+namespace {
+
+constexpr int kCallTimeout_ms = 10'000;
+
+std::string plain_name(const std::string& member) { return member.substr(0, member.rfind(':')); }
+
+MembershipError error_with(std::string message) { return {failed, std::move(message)}; }
+
+// An error of the RPC itself, for example a wrong secret, is part of the text.
+MembershipError unreachable_error(const std::string& member, const RpcResult& result) {
+  MembershipError error = membership_error(node_unreachable, plain_name(member));
+  if (!result.ok && !result.text.empty()) error.message += ": " + result.text;
+  return error;
+}
+
+template <class Response>
+std::optional<Response> read_response(const RpcResult& result) {
+  RpcMessage message;
+  if (!result.ok || !decode(result.text, message)) return std::nullopt;
+  auto* response = std::get_if<Response>(&message);
+  return response == nullptr ? std::nullopt : std::optional(std::move(*response));
+}
+
+// This node may have been removed without noticing, so the other one decides unless it is the one that is behind.
+bool is_member_with(const FormationResponse& other, const MembershipView& view) {
+  using enum MemberState;
+  return view.catalog().find_node(other.name) != nullptr &&
+         (other.membership == member || (other.membership == unknown && view.is_up_to_date()));
+}
+
+}  // namespace
+
+void MembershipOperations::step(const MembershipInput& input, const MembershipView& view, MembershipEffects& effects) {
+  std::visit([&](const auto& any) { on(any, view, effects); }, input);
+}
+
+void MembershipOperations::on(const OperatorRequest& input, const MembershipView& view, MembershipEffects& effects) {
+  if (change_) return effects.replies.push_back({input.request, membership_error(busy, self_.name)});
+  std::visit([&](const auto& command) { run(input.request, command, view, effects); }, input.command);
+}
+
+// ---- requests ----
+
+bool MembershipOperations::rejects_queue_loss(std::uint64_t request, bool accept_loss, const MembershipView& view,
+                                              MembershipEffects& effects) const {
+  if (accept_loss) return false;
+  std::vector<QueueName> queues = view.durable_queues_of(self_.self);
+  if (queues.empty()) return false;
+  effects.replies.push_back({request, queues_would_be_lost(self_.name, std::move(queues))});
+  return true;
+}
+
+void MembershipOperations::run(std::uint64_t request, const JoinCluster& command, const MembershipView& view,
+                               MembershipEffects& effects) {
+  const std::string name = plain_name(command.member);
+  if (name == self_.name) return effects.replies.push_back({request, membership_error(with_itself, self_.name)});
+  if (view.is_only_disc_node())
+    return effects.replies.push_back({request, membership_error(clustering_only_disc_node)});
+  change_ = {.request = request, .cluster = command.member, .kind = command.kind, .accepts_loss = command.accept_loss};
+  // The node gives up its data only for a node that answers. That one also knows whether this node is still a member.
+  call(Step::checking, command.member, encode(status_request(self_)), effects);
+}
+
+void MembershipOperations::run(std::uint64_t request, const Reset& command, const MembershipView& view,
+                               MembershipEffects& effects) {
+  if (view.controller().serves()) return effects.replies.push_back({request, membership_error(app_running)});
+  if (rejects_queue_loss(request, command.force || command.accept_loss, view, effects)) return;
+  if (!command.force && view.is_only_disc_node())
+    return effects.replies.push_back({request, membership_error(resetting_only_disc_node)});
+  change_ = {.request = request};
+  command.force ? join_or_found(effects) : leave(view, effects);
+}
+
+void MembershipOperations::run(std::uint64_t request, const ChangeNodeType& command, const MembershipView& view,
+                               MembershipEffects& effects) {
+  const auto reply = [&](MembershipReply text) { effects.replies.push_back({request, std::move(text)}); };
+  if (view.controller().serves()) return reply(membership_error(app_running));
+  if (!view.is_clustered()) return reply(membership_error(not_clustered));
+  if (command.kind == self_.kind) return reply(Done{});
+  if (view.is_only_disc_node()) return reply(membership_error(resetting_only_disc_node));
+  if (view.find_running_peer() == nullptr) return reply(membership_error(no_online_cluster_nodes));
+  if (rejects_queue_loss(request, command.accept_loss, view, effects)) return;
+  // The node joins its cluster again, as a new member.
+  change_ = {.request = request, .kind = command.kind, .is_returning = true};
+  leave(view, effects);
+}
+
+void MembershipOperations::run(std::uint64_t request, const ForgetNode& command, const MembershipView& view,
+                               MembershipEffects& effects) {
+  const auto reply = [&](MembershipReply text) { effects.replies.push_back({request, std::move(text)}); };
+  if (command.offline && view.is_app_running()) return reply(membership_error(online_node_offline_flag));
+  if (!command.offline && !view.is_app_running()) return reply(membership_error(offline_node_no_offline_flag));
+  const broker::NodeDefinition* node = view.catalog().find_node(command.member);
+  if (node == nullptr) return reply(membership_error(not_a_cluster_node));
+  const bool is_last = self_.kind == broker::NodeKind::disc && !view.controller().is_majority_reachable();
+  if (command.offline && !is_last) return reply(membership_error(removing_node_from_offline_node));
+  if (!command.offline && node->id == self_.self) return reply(membership_error(still_running, node->name));
+  std::vector<QueueName> queues = view.durable_queues_of(node->id);
+  if (!queues.empty() && !command.accept_loss) return reply(queues_would_be_lost(node->name, std::move(queues)));
+  // The removal needs a committed log entry, and this node cannot reach a majority: force a recovery first.
+  effects.force_recovery = command.offline;
+  effects.proposals.push_back({request, broker::RemoveNode{node->id, node->incarnation}});
+}
+
+void MembershipOperations::run(std::uint64_t request, const StartApp&, const MembershipView&,
+                               MembershipEffects& effects) {
+  pending_serving_.emplace_back(true, request);
+  effects.set_serving = true;
+}
+
+void MembershipOperations::run(std::uint64_t request, const StopApp&, const MembershipView&,
+                               MembershipEffects& effects) {
+  pending_serving_.emplace_back(false, request);
+  effects.set_serving = false;
+}
+
+// ---- the steps of a change ----
+
+void MembershipOperations::on(const ServingChanged& input, const MembershipView& view, MembershipEffects& effects) {
+  std::erase_if(pending_serving_, [&](const auto& pending) {
+    if (pending.first == input.on) effects.replies.push_back({pending.second, Done{}});
+    return pending.first == input.on;
+  });
+  if (change_ && change_->step == Step::stopping && !input.on) leave(view, effects);
+}
+
+void MembershipOperations::on(const RpcResult& input, const MembershipView& view, MembershipEffects& effects) {
+  if (!change_ || change_->call != input.call) return;
+  change_->call = 0;
+  switch (change_->step) {
+    case Step::checking: return on_checked(input, view, effects);
+    case Step::leaving: return on_left(input, view, effects);
+    case Step::joining: return on_joined(input, effects);
+    case Step::stopping:
+    case Step::storing: return;
+  }
+}
+
+void MembershipOperations::on_checked(const RpcResult& result, const MembershipView& view, MembershipEffects& effects) {
+  const std::string& member = change_->cluster;
+  FormationMessage message;
+  const auto* who = result.ok && decode(result.text, message) ? std::get_if<FormationResponse>(&message) : nullptr;
+  MembershipError error = unreachable_error(member, result);
+  if (who == nullptr) return fail(std::move(error), effects);
+  if (who->is_forming) {
+    error.message = fmt::format("node {} has no cluster yet", who->name);
+    return fail(std::move(error), effects);
+  }
+  if (member.find('@') != std::string::npos && who->name != plain_name(member)) {
+    error.message = fmt::format("unable to perform an operation on node '{}': its address belongs to node {}",
+                                plain_name(member), who->name);
+    return fail(std::move(error), effects);
+  }
+  if (is_member_with(*who, view)) return finish(std::string("The node is already a member of this cluster"), effects);
+  if (rejects_queue_loss(change_->request, change_->accepts_loss, view, effects)) return change_.reset();
+  if (!view.controller().serves()) return leave(view, effects);
+  // As in RabbitMQ 3.13, the broker stops to join, and starts again.
+  change_->was_serving = true;
+  change_->step = Step::stopping;
+  effects.set_serving = false;
+}
+
+// Asks a member to remove this node, a running one if possible. Members look unreachable to a removed node, but still
+// answer its RPCs.
+void MembershipOperations::leave(const MembershipView& view, MembershipEffects& effects) {
+  if (!view.is_clustered()) return join_or_found(effects);
+  std::vector<broker::NodeDefinition> members = view.controller().peers();
+  std::erase_if(members, [&](const broker::NodeDefinition& member) {
+    return std::ranges::find(change_->elsewhere, member.id) != change_->elsewhere.end();
+  });
+  if (members.empty()) return on_deserted(effects);
+  const auto is_running = [&](const broker::NodeDefinition& member) {
+    return member.running && !view.controller().detector().is_unreachable(member.id);
+  };
+  const auto running = std::ranges::find_if(members, is_running);
+  change_->is_peer_running = running != members.end();
+  change_->peer = change_->is_peer_running ? *running : members.front();
+  may_have_left_ = true;
+  call(Step::leaving, fmt::format("{}:{}", change_->peer.host, change_->peer.cluster_port),
+       encode(LeaveRequest{self_.name, self_.generation, self_.self.value}), effects);
+}
+
+// All other members are in other clusters, so none is left that could remove this node or miss it.
+void MembershipOperations::on_deserted(MembershipEffects& effects) {
+  if (change_->elsewhere.empty()) return fail(membership_error(no_running_cluster_nodes), effects);
+  if (change_->is_returning) return fail(membership_error(no_online_cluster_nodes), effects);
+  join_or_found(effects);
+}
+
+void MembershipOperations::on_left(const RpcResult& result, const MembershipView& view, MembershipEffects& effects) {
+  const auto response = read_response<LeaveResponse>(result);
+  // The cluster may have removed this node nevertheless.
+  if (!response)
+    return fail(change_->is_peer_running ? membership_error(node_unreachable, change_->peer.name)
+                                         : membership_error(no_running_cluster_nodes),
+                effects);
+  may_have_left_ = response->error.empty();
+  if (!response->error.empty()) return fail(error_with(response->error), effects);
+  if (response->is_other_cluster) {
+    change_->elsewhere.push_back(change_->peer.id);
+    return leave(view, effects);
+  }
+  if (change_->is_returning) change_->cluster = fmt::format("{}:{}", change_->peer.name, change_->peer.cluster_port);
+  join_or_found(effects);
+}
+
+void MembershipOperations::join_or_found(MembershipEffects& effects) {
+  if (change_->cluster.empty()) return store(founder_identity(self_.name, generation_), effects);
+  call(Step::joining, change_->cluster, encode(JoinRequest{self_.name, change_->kind, self_.host, self_.cluster_port}),
+       effects);
+}
+
+void MembershipOperations::on_joined(const RpcResult& result, MembershipEffects& effects) {
+  if (!result.ok) return fail(unreachable_error(change_->cluster, result), effects);
+  const auto response = read_response<JoinResponse>(result);
+  if (!response) return fail(error_with("the node sent an invalid response"), effects);
+  if (!response->error.empty()) return fail(error_with(response->error), effects);
+  store(member_identity(self_.name, change_->kind, *response), effects);
+}
+
+void MembershipOperations::store(NodeIdentity identity, MembershipEffects& effects) {
+  identity.serves = change_->was_serving;
+  identity.cluster_port = self_.cluster_port;
+  change_->step = Step::storing;
+  effects.store = {std::move(identity), true};
+}
+
+// From now on the process only restarts, so that no other change can begin.
+void MembershipOperations::on(const IdentityStored& input, const MembershipView&, MembershipEffects& effects) {
+  if (!input.error.empty()) return fail(error_with(input.error), effects);
+  effects.restart = true;
+  effects.replies.push_back({change_->request, Done{}});
+}
+
+void MembershipOperations::fail(MembershipError error, MembershipEffects& effects) {
+  if (change_->was_serving) effects.set_serving = true;
+  finish(std::move(error), effects);
+}
+
+void MembershipOperations::finish(MembershipReply reply, MembershipEffects& effects) {
+  effects.replies.push_back({change_->request, std::move(reply)});
+  change_.reset();
+}
+
+void MembershipOperations::call(Step step, std::string to, std::string request, MembershipEffects& effects) {
+  change_->step = step;
+  change_->call = ++last_call_;
+  effects.calls.push_back({last_call_, std::move(to), std::move(request), kCallTimeout_ms});
+}
+
+// ---- removal by others ----
+
+// An operator who has stopped the broker, or wants to move the node, may be about to reset it: keep running.
+void MembershipOperations::on(const RemovedFromCluster& input, const MembershipView& view, MembershipEffects& effects) {
+  if (view.is_up_to_date()) may_have_left_ = false;
+  if (!may_have_left_ && !change_ && view.controller().serves()) effects.removed_by = input.according_to;
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,80 @@
+// Answers RPCs of other nodes: join, leave, member lists.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/identity.hpp"
+#include "cluster/membership/membership_rpc.hpp"
+
+namespace warren::cluster {
+
+// `rpc_id` is the driver's number of the RPC.
+struct RpcReply {
+  std::uint64_t rpc_id = 0;
+  std::string response;
+};
+
+// Requires: the catalog outlives it.
+class MembershipService {
+ public:
+  MembershipService(const NodeIdentity& identity, const broker::Catalog& catalog)
+      : identity_(identity), catalog_(catalog) {}
+
+  // Handles a request. Joining and leaving change the catalog, so their replies come later. `serves`: this node serves
+  // clients. Returns the change to propose, if any.
+  std::optional<AdminRequest> on_request(std::uint64_t rpc_id, std::string_view request, bool serves);
+  // Handles the result of a request that this service made. Returns false for other requests.
+  bool on_admin_reply(const AdminReply& answer);
+  std::vector<RpcReply> take_replies() { return std::exchange(replies_, {}); }
+  // The members of this cluster that other nodes have sent.
+  std::vector<NodeInfo> take_members() { return std::exchange(members_, {}); }
+  // Replies to leaving nodes once the Raft group has removed them, or after a timeout.
+  void check_leaving(const raft::Configuration& group, Instant now);
+
+ private:
+  struct PendingRequest {
+    std::uint64_t rpc_id = 0;
+    std::string joining_node;  // empty: the request is to leave
+    NodeId leaving_node = {};
+  };
+  struct PendingLeave {
+    std::uint64_t rpc_id = 0;
+    NodeId node;
+    Instant deadline = kNever;  // set by the first check
+  };
+
+  std::optional<AdminRequest> on(std::uint64_t rpc_id, const JoinRequest& request, bool serves);
+  std::optional<AdminRequest> on(std::uint64_t rpc_id, const LeaveRequest& request, bool serves);
+  std::optional<AdminRequest> on(std::uint64_t rpc_id, const MemberList& list, bool serves);
+  template <class Other>
+  std::optional<AdminRequest> on(std::uint64_t rpc_id, const Other&, bool) {
+    replies_.push_back({rpc_id, {}});
+    return std::nullopt;
+  }
+  std::nullopt_t reply(std::uint64_t rpc_id, const RpcMessage& answer) {
+    replies_.push_back({rpc_id, encode(answer)});
+    return std::nullopt;
+  }
+  JoinResponse join_response(std::string_view name) const;
+  AdminRequestId next();
+
+  const NodeIdentity identity_;
+  const broker::Catalog& catalog_;
+  std::map<AdminRequestId, PendingRequest> pending_requests_;
+  std::vector<PendingLeave> pending_leaves_;
+  AdminRequestId last_request_ = 0;
+  std::vector<RpcReply> replies_;
+  std::vector<NodeInfo> members_;
+};
+
+std::vector<NodeInfo> node_infos(const broker::Catalog& catalog);
+
+}  // namespace warren::cluster

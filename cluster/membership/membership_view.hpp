@@ -1,0 +1,45 @@
+// The cluster as this node knows it. Operations on members are checked against it, and operators see it as status.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+#include "cluster/controller/controller.hpp"
+#include "cluster/membership/commands.hpp"
+
+namespace warren::cluster {
+
+// Valid during one call. Requires: the constructor's references outlive it.
+class MembershipView {
+ public:
+  MembershipView(const NodeIdentity& self, const broker::Catalog& catalog, const Controller& controller)
+      : self_(self), catalog_(catalog), controller_(controller) {}
+
+  const NodeIdentity& self() const { return self_; }
+  const broker::Catalog& catalog() const { return catalog_; }
+  const Controller& controller() const { return controller_; }
+
+  // The broker runs, and the cluster knows it.
+  bool is_app_running() const;
+  bool is_clustered() const { return !controller_.peers().empty(); }
+  bool is_only_disc_node() const;
+  // This node has the current list of members.
+  bool is_up_to_date() const;
+  // Returns a running and reachable member other than this node, or null.
+  const broker::NodeDefinition* find_running_peer() const;
+  std::vector<NodeId> unreachable_peers() const;
+  std::vector<QueueName> durable_queues_of(NodeId node) const;
+
+  // Returns the missing nodes as part of a sentence; empty: a majority of the cluster is reachable.
+  std::string no_majority() const;
+  // Returns why the broker does not run yet, as part of a sentence; empty: it runs, or an operator has stopped it.
+  std::string waits_for() const;
+
+ private:
+  const NodeIdentity& self_;
+  const broker::Catalog& catalog_;
+  const Controller& controller_;
+};
+
+}  // namespace warren::cluster

@@ -1,0 +1,56 @@
+#include "cluster/membership/restored_member.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "broker/catalog/assignment/mirror_spec.hpp"
+
+namespace warren::cluster {
+namespace {
+
+constexpr std::size_t kResignCommandsMax = 256;
+
+void resign(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId self,
+            Resignation& resignation) {
+  const auto set_in_sync = [&](NodeId node, bool in_sync) {
+    resignation.commands.push_back(
+        broker::SetInSync{queue.ref.id, queue.ref.epoch, queue.mirrors_version, node, in_sync});
+  };
+  if (queue.owner != self) return set_in_sync(self, false);
+  if (queue.in_sync.empty() && !broker::allows_unsynced_owner(catalog.policy_of(queue.ref.id).get(), false)) {
+    resignation.undecided = &queue;
+    return;
+  }
+  const std::vector<NodeId>& candidates = queue.in_sync.empty() ? queue.mirrors : queue.in_sync;
+  const auto next = std::ranges::find_if(candidates, [&](NodeId node) { return catalog.node_reachable(node); });
+  if (next == candidates.end()) return;
+  set_in_sync(*next, true);
+  resignation.commands.push_back(broker::TransferOwner{queue.ref.id, queue.ref.epoch, *next});
+}
+
+}  // namespace
+
+Resignation resign_from_queues(const broker::Catalog& catalog, NodeId self) {
+  Resignation resignation;
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
+      const bool is_trusted = queue.owner == self ? !queue.mirrors.empty() : warren::contains(queue.in_sync, self);
+      if (!is_trusted) return;
+      resignation.is_complete = false;
+      if (resignation.commands.size() < kResignCommandsMax) resign(catalog, queue, self, resignation);
+    });
+  });
+  return resignation;
+}
+
+std::string restored_member_waits_for(const broker::Catalog& catalog, const Resignation& resignation) {
+  const broker::QueueDefinition* queue = resignation.commands.empty() ? resignation.undecided : nullptr;
+  if (queue == nullptr) return "its cluster and the mirrors of its queues, because it has the data of a backup";
+  return fmt::format(
+      "a decision about queues without an in-sync mirror, such as '{}' in vhost '{}'. 'warrenctl start_app' keeps the "
+      "messages of the backup; the policy key ha-promote-on-failure: always keeps those of a mirror",
+      queue->name, catalog.vhost(queue->vhost)->name);
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,118 @@
+#include "mirror/mirror_host.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace warren::mirror {
+
+void MirrorHost::add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
+                     broker::QueueContents contents) {
+  const std::size_t levels = settings.max_priority ? std::size_t{*settings.max_priority} + 1 : 1;
+  auto added = std::make_unique<LocalMirror>(definition.ref, levels, settings.durable);
+  added->mirror.load(std::move(contents));
+  paging_.update(added->paged);
+  mirrors_.insert(definition.ref.id, std::move(added));
+}
+
+void MirrorHost::drop(QueueId id, MirrorHostEffects effects) {
+  LocalMirror* hosted = find_local(id);
+  if (hosted == nullptr) return;
+  hosted->mirror.drop(effects.wal, effects.erased_chunks);
+  erase(*hosted);
+}
+
+broker::QueueContents MirrorHost::take(QueueId id) {
+  LocalMirror& hosted = *find_local(id);
+  broker::QueueContents contents = hosted.mirror.take_contents();
+  erase(hosted);
+  return contents;
+}
+
+void MirrorHost::erase(LocalMirror& hosted) {
+  paging_.remove(hosted.paged);
+  mirrors_.erase(hosted.mirror.ref().id);
+}
+
+void MirrorHost::request_ack(LocalMirror& hosted) {
+  if (!std::exchange(hosted.ack_due, true)) ack_due_.push_back(hosted.mirror.ref().id);
+}
+
+void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, const Now& now,
+                                MirrorHostEffects effects) {
+  LocalMirror* hosted = find_local(message.queue.id);
+  if (hosted == nullptr || hosted->mirror.ref().epoch != message.queue.epoch) return;
+  std::vector<ReplicationMessage> replies;
+  MirrorEffects out{effects.wal, effects.next_write, replies, effects.erased_chunks};
+  if (const auto* start = std::get_if<StartReplication>(&message.content))
+    hosted->mirror.on(*start, out);
+  else if (const auto* batch = std::get_if<ReplicationBatch>(&message.content))
+    hosted->mirror.on(*batch, now, out);
+  on_verify_request(*hosted, message.content, effects, replies);
+  paging_.update(hosted->paged);
+  for (ReplicationMessage& reply : replies) effects.outbound_replication.push_back({from, std::move(reply)});
+  request_ack(*hosted);
+}
+
+void MirrorHost::discard_positions(QueueId id, const broker::PositionSet& positions, const Now& now,
+                                   MirrorHostEffects effects) {
+  LocalMirror* hosted = find_local(id);
+  if (hosted == nullptr) return;
+  std::vector<ReplicationMessage> replies;
+  MirrorEffects out{effects.wal, effects.next_write, replies, effects.erased_chunks};
+  hosted->mirror.discard(positions, now, out);
+  paging_.update(hosted->paged);
+}
+
+void MirrorHost::send_acks(MirrorHostEffects effects) {
+  for (const QueueId id : std::exchange(ack_due_, {})) {
+    LocalMirror* hosted = find_local(id);
+    const broker::QueueDefinition* definition = catalog_.queue(id);
+    if (hosted == nullptr || definition == nullptr) continue;
+    hosted->ack_due = false;
+    std::vector<ReplicationMessage> replies;
+    hosted->mirror.ack(effects.durable_write, replies);
+    for (ReplicationMessage& reply : replies)
+      effects.outbound_replication.push_back({definition->owner, std::move(reply)});
+    if (hosted->mirror.has_pending_acks() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
+  }
+}
+
+void MirrorHost::on_wal_durable() {
+  for (const QueueId id : std::exchange(pending_, {}))
+    if (LocalMirror* hosted = find_local(id)) {
+      hosted->is_pending = false;
+      request_ack(*hosted);
+    }
+}
+
+// ---- digests for warrenctl verify_queue ----
+
+void MirrorHost::on_verify_request(LocalMirror& hosted, const ReplicationBody& content, MirrorHostEffects effects,
+                                   std::vector<ReplicationMessage>& replies) {
+  if (const auto* positions = std::get_if<PositionsRequest>(&content))
+    return report_positions(*positions, hosted.mirror, replies);
+  const auto* digests = std::get_if<DigestRequest>(&content);
+  if (digests == nullptr) return;
+  hosted.digest_scan = start_digest(*digests, hosted.mirror);
+  continue_digest(hosted, effects, replies);
+}
+
+void MirrorHost::continue_digest(LocalMirror& hosted, MirrorHostEffects effects,
+                                 std::vector<ReplicationMessage>& replies) {
+  if (mirror::continue_digest(*hosted.digest_scan, hosted.mirror, effects.loads, replies)) hosted.digest_scan.reset();
+}
+
+void MirrorHost::on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
+                                 MirrorHostEffects effects) {
+  LocalMirror* hosted = find_local(load.queue.id);
+  const broker::QueueDefinition* definition = catalog_.queue(load.queue.id);
+  if (hosted == nullptr || definition == nullptr || !hosted->digest_scan) return;
+  if (!hosted->digest_scan->on_chunk_loaded(load, messages, hosted->mirror.chunks())) return;
+  std::vector<ReplicationMessage> replies;
+  continue_digest(*hosted, effects, replies);
+  for (ReplicationMessage& reply : replies)
+    effects.outbound_replication.push_back({definition->owner, std::move(reply)});
+  request_ack(*hosted);
+}
+
+}  // namespace warren::mirror

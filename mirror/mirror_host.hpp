@@ -1,0 +1,100 @@
+// Hosts the mirrors of other nodes' queues on one shard.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/flat_map.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/settings.hpp"
+#include "broker/queue/storage/paging_list.hpp"
+#include "mirror/digest_scan.hpp"
+#include "mirror/mirror.hpp"
+
+namespace warren::mirror {
+
+// Requires: the referenced objects outlive the call. The host only appends to them.
+struct MirrorHostEffects {
+  broker::WalRecordWriter& wal;
+  std::vector<broker::ChunkKey>& erased_chunks;
+  std::vector<OutboundReplication>& outbound_replication;
+  std::vector<broker::ChunkRequest>& loads;
+  std::uint64_t next_write = 1;     // the WAL write that will have the records
+  std::uint64_t durable_write = 0;  // WAL writes up to it are durable
+};
+
+class MirrorHost {
+ public:
+  // Requires: the arguments outlive this.
+  MirrorHost(const broker::Catalog& catalog, broker::PagingLists& paging) : catalog_(catalog), paging_(paging) {}
+
+  void add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
+           broker::QueueContents contents);
+  // Erases the mirror with its messages, if it is here.
+  void drop(QueueId id, MirrorHostEffects effects);
+  // Moves the contents out and erases the mirror. Requires: it is here.
+  broker::QueueContents take(QueueId id);
+
+  // Null: it is not here.
+  Mirror* find(QueueId id) {
+    LocalMirror* found = find_local(id);
+    return found == nullptr ? nullptr : &found->mirror;
+  }
+  const Mirror* find(QueueId id) const { return const_cast<MirrorHost*>(this)->find(id); }
+  broker::PagedMessages* find_paged(QueueId id) {
+    LocalMirror* found = find_local(id);
+    return found == nullptr ? nullptr : &found->paged;
+  }
+  template <class Visit>
+  void for_each_id(Visit&& visit) const {
+    mirrors_.for_each([&](QueueId id, const std::unique_ptr<LocalMirror>&) { visit(id); });
+  }
+
+  // A message from the queue's owner. Ignored if the mirror is not here, or in another epoch.
+  void on_replication(NodeId from, const ReplicationMessage& message, const Now& now, MirrorHostEffects effects);
+  // A chunk that a mirror requested to compute digests.
+  void on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
+                       MirrorHostEffects effects);
+  // Removes these messages from the mirror, if it is here.
+  void discard_positions(QueueId id, const broker::PositionSet& positions, const Now& now, MirrorHostEffects effects);
+
+  // Whether send_acks() has work.
+  bool has_work() const { return !ack_due_.empty(); }
+  // Sends one ack per mirror with input since the last call.
+  void send_acks(MirrorHostEffects effects);
+  // More WAL writes are durable. send_acks() must follow.
+  void on_wal_durable();
+
+ private:
+  struct LocalMirror {
+    LocalMirror(QueueRef ref, std::size_t levels, bool durable) : mirror(ref, levels, durable) {}
+
+    Mirror mirror;
+    broker::PagedMessages paged{mirror};
+    std::optional<DigestScan> digest_scan;  // requested by its owner
+    bool ack_due = false;                   // is in ack_due_
+    bool is_pending = false;                // is in pending_
+  };
+
+  LocalMirror* find_local(QueueId id) {
+    std::unique_ptr<LocalMirror>* found = mirrors_.find(id);
+    return found == nullptr ? nullptr : found->get();
+  }
+  void erase(LocalMirror& hosted);
+  void request_ack(LocalMirror& hosted);
+  void on_verify_request(LocalMirror& hosted, const ReplicationBody& content, MirrorHostEffects effects,
+                         std::vector<ReplicationMessage>& replies);
+  void continue_digest(LocalMirror& hosted, MirrorHostEffects effects, std::vector<ReplicationMessage>& replies);
+
+  const broker::Catalog& catalog_;
+  broker::PagingLists& paging_;
+  FlatMap<QueueId, std::unique_ptr<LocalMirror>> mirrors_;
+  std::vector<QueueId> ack_due_;  // in this batch
+  std::vector<QueueId> pending_;  // mirrors with acks that wait for the WAL
+};
+
+}  // namespace warren::mirror

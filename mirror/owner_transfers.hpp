@@ -1,0 +1,71 @@
+// Transfers queues of this shard to in-sync mirrors on other nodes. Commands for such a queue wait until the mirror has
+// everything and the controller has committed the transfer.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "base/flat_map.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/queue_protocol.hpp"
+#include "broker/session/session_messages.hpp"
+#include "mirror/replicator.hpp"
+
+namespace warren::mirror {
+
+// Requires: the referenced objects outlive the call.
+struct TransferEffects {
+  std::vector<broker::AddressedCommand>& queue_commands;
+  std::vector<broker::AddressedCommand>& requeued_commands;  // were held back; older than queue_commands
+  std::vector<broker::CatalogProposal>& proposals;
+};
+
+// Every transfer ends: a queue that has not moved after a while stays.
+class OwnerTransfers {
+ public:
+  // Requires: the catalog outlives this.
+  explicit OwnerTransfers(const broker::Catalog& catalog) : catalog_(catalog) {}
+
+  // Whether the node can become the queue's owner now.
+  bool is_possible(const broker::QueueDefinition& definition, NodeId to) const;
+  // `begin`: until then the queue works as usual. Requires: the queue is not being transferred.
+  void start(QueueId queue, NodeId to, Instant begin, const Now& now);
+  // Proposes the transfer as soon as the mirror has everything, and ends it if it takes too long or has become
+  // impossible. `replicator`: null if the queue has no mirrors.
+  void step(QueueRef queue, const Replicator* replicator, const Now& now, TransferEffects effects);
+  // Delivers waiting commands again, here or to the new owner, and before all newer ones.
+  void end(QueueId queue, TransferEffects effects);
+  // Keeps the commands if the queue is being transferred. Returns whether it is.
+  bool hold(QueueId queue, std::span<broker::AddressedCommand> commands);
+
+  bool empty() const { return running_.empty(); }
+  bool contains(QueueId queue) const { return running_.contains(queue); }
+  // The new owner; none: the queue is not being transferred.
+  NodeId target(QueueId queue) const {
+    const Transfer* transfer = running_.find(queue);
+    return transfer == nullptr ? NodeId() : transfer->to;
+  }
+  // When step() is due for the queue.
+  Instant deadline(QueueId queue) const {
+    const Transfer* transfer = running_.find(queue);
+    if (transfer == nullptr) return kNever;
+    return transfer->begun ? transfer->deadline_ms : transfer->begin_ms;
+  }
+
+ private:
+  struct Transfer {
+    NodeId to;
+    Instant begin_ms = 0;
+    Instant deadline_ms = kNever;
+    bool begun = false;  // commands are held
+    bool proposed = false;
+    std::vector<broker::AddressedCommand> held_commands = {};
+  };
+
+  const broker::Catalog& catalog_;
+  FlatMap<QueueId, Transfer> running_;
+};
+
+}  // namespace warren::mirror

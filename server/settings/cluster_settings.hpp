@@ -1,0 +1,47 @@
+// Settings of the node's part in a cluster.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/catalog/definitions.hpp"
+#include "cluster/controller/identity.hpp"
+#include "cluster/partition/handling.hpp"
+
+namespace warren::server {
+
+// PEM files for TLS between nodes. If none is set, the connections are not encrypted.
+struct TlsFiles {
+  std::string authorities;
+  std::string certificate;
+  std::string key;
+
+  bool is_configured() const { return !authorities.empty() || !certificate.empty() || !key.empty(); }
+  // An error message if only some of them are set; otherwise empty.
+  std::string check() const;
+};
+
+struct ClusterSettings {
+  std::uint16_t port = 0;  // 0: the AMQP port + 20000
+  bool port_given = false;
+  std::string listen_address;  // of the port
+  std::string secret_file;     // empty: .warren_secret in the home directory, or in the data directory
+  broker::NodeKind kind = broker::NodeKind::disc;
+  // Nodes that a new node joins: "name", "name:port" or "host:port".
+  std::vector<std::string> seeds;
+  std::uint32_t target_size = 1;  // nodes that a health check expects to run
+  bool name_given = false;  // cluster_name was set: new nodes on one host with the same cluster name form a cluster
+  std::int64_t heartbeat_ms = 100;
+  std::int64_t down_after_ms = 600;
+  std::int64_t publish_timeout_ms = 10'000;
+  std::int64_t ended_after_s = 60;
+  cluster::PartitionHandling partition;
+  TlsFiles tls;  // between nodes
+};
+
+// The default cluster port for an AMQP port.
+std::uint16_t default_cluster_port(std::uint16_t amqp_port);
+
+}  // namespace warren::server

@@ -1,0 +1,124 @@
+#include "server/settings/effective_settings.hpp"
+
+#include <fmt/core.h>
+
+#include <string_view>
+
+#include "server/settings/settings.hpp"
+
+namespace warren::server {
+namespace {
+
+// Collects the lines of a configuration file.
+class Lines {
+ public:
+  void add(std::string_view name, std::string_view value) { all_.emplace_back(name, value); }
+  template <class Number>
+  requires std::is_arithmetic_v<Number>
+  void add(std::string_view name, Number value) { all_.emplace_back(name, fmt::format("{}", value)); }
+  // Items of a list get numbers.
+  template <class List>
+  void add_list(std::string_view name, const List& values) {
+    int number = 0;
+    for (const std::string& value : values) add(fmt::format("{}.{}", name, ++number), value);
+  }
+
+  std::vector<std::pair<std::string, std::string>> take() { return std::move(all_); }
+
+ private:
+  std::vector<std::pair<std::string, std::string>> all_;
+};
+
+std::string address_of(const ListenerSettings& listener) {
+  const bool needs_brackets = listener.address.find(':') != std::string::npos;
+  return fmt::format("{}{}{}:{}", needs_brackets ? "[" : "", listener.address, needs_brackets ? "]" : "",
+                     listener.port);
+}
+
+void add_http_listeners(std::string_view group, const HttpListenerSettings& http, Lines& lines) {
+  for (const ListenerSettings& one : http.listeners) {
+    const std::string_view kind = one.tls ? "ssl" : "tcp";
+    lines.add(fmt::format("{}.{}.ip", group, kind), one.address);
+    lines.add(fmt::format("{}.{}.port", group, kind), one.port);
+  }
+  if (http.listeners.empty()) lines.add(fmt::format("{}.tcp.listener", group), "none");
+}
+
+void add_listeners(const Settings& settings, Lines& lines) {
+  int number = 0;
+  for (const ListenerSettings& one : settings.amqp.listeners)
+    lines.add(fmt::format("listeners.{}.{}", one.tls ? "ssl" : "tcp", ++number), address_of(one));
+  if (settings.amqp.listeners.empty())
+    lines.add("listeners.tcp.1", address_of({settings.listen_address, settings.amqp_port}));
+  add_http_listeners("management", settings.management, lines);
+  add_http_listeners("prometheus", settings.prometheus, lines);
+}
+
+void add_sessions(const broker::session::SessionSettings& session, Lines& lines) {
+  lines.add_list("auth_mechanisms", session.auth_mechanisms);
+  for (const std::string& user : session.loopback_users) lines.add("loopback_users." + user, "true");
+  if (session.loopback_users.empty()) lines.add("loopback_users", "none");
+  lines.add("frame_max", session.frame_max);
+  lines.add("channel_max", session.channel_max);
+  lines.add("heartbeat", session.heartbeat_s);
+  lines.add("handshake_timeout", session.handshake_timeout_ms);
+  lines.add("max_message_size", session.max_message_size);
+  if (session.consumer_timeout_ms == 0)
+    lines.add("consumer_timeout", "undefined");
+  else
+    lines.add("consumer_timeout", session.consumer_timeout_ms);
+  if (session.consumer_max_per_channel == 0)
+    lines.add("consumer_max_per_channel", "infinity");
+  else
+    lines.add("consumer_max_per_channel", session.consumer_max_per_channel);
+  lines.add("queue_master_locator", session.queue_master_locator);
+}
+
+void add_cluster(const Settings& settings, Lines& lines) {
+  const ClusterSettings& cluster = settings.cluster;
+  lines.add("cluster_name", settings.session.cluster_name);
+  lines.add_list("cluster_formation.classic_config.nodes", cluster.seeds);
+  lines.add("cluster_formation.node_type", cluster::node_kind_text(cluster.kind));
+  lines.add("cluster_partition_handling", partition_mode_text(cluster.partition.mode));
+  lines.add_list("cluster_partition_handling.pause_if_all_down.nodes", cluster.partition.preferred);
+  lines.add("cluster_heartbeat_interval", cluster.heartbeat_ms);
+  lines.add("cluster_down_after", cluster.down_after_ms);
+  lines.add("cluster_publish_timeout", cluster.publish_timeout_ms);
+  lines.add("net_ticktime", cluster.ended_after_s);
+  if (cluster.port != 0) lines.add("distribution.listener.port_range.min", cluster.port);
+  if (!cluster.listen_address.empty()) lines.add("distribution.listener.interface", cluster.listen_address);
+  lines.add("mirroring_sync_max_throughput", settings.catch_up_max_bytes_per_s);
+}
+
+void add_resources(const Settings& settings, Lines& lines) {
+  if (settings.memory_watermark_absolute)
+    lines.add("vm_memory_high_watermark.absolute", settings.memory_watermark_bytes);
+  else
+    lines.add("vm_memory_high_watermark.relative", settings.memory_watermark_relative);
+  if (settings.disk_free_limit_relative > 0)
+    lines.add("disk_free_limit.relative", settings.disk_free_limit_relative);
+  else
+    lines.add("disk_free_limit.absolute", settings.disk_free_limit_bytes);
+  lines.add("queue_hot_memory.absolute", settings.hot_messages_bytes);
+}
+
+void add_log(const LogSettings& log, Lines& lines) {
+  lines.add("log.console", log.console ? "true" : "false");
+  lines.add("log.file", log.file.empty() ? "false" : log.file);
+  lines.add("log.default.level", name_of(log.level));
+  for (const auto& [category, level] : log.categories) lines.add(fmt::format("log.{}.level", category), name_of(level));
+}
+
+}  // namespace
+
+std::vector<std::pair<std::string, std::string>> effective_settings(const Settings& settings) {
+  Lines lines;
+  add_listeners(settings, lines);
+  add_sessions(settings.session, lines);
+  add_cluster(settings, lines);
+  add_resources(settings, lines);
+  add_log(settings.log, lines);
+  return lines.take();
+}
+
+}  // namespace warren::server

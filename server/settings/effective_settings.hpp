@@ -1,0 +1,15 @@
+// The settings in effect, as text for operators.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace warren::server {
+
+struct Settings;
+
+// Returns names and values as in a configuration file. Leaves out secrets, TLS files and the first user.
+std::vector<std::pair<std::string, std::string>> effective_settings(const Settings& settings);
+
+}  // namespace warren::server

@@ -1,0 +1,63 @@
+// Addresses on which a node accepts connections.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "server/settings/tls_settings.hpp"
+
+namespace warren::server {
+
+struct ListenerSettings {
+  std::string address = "::";  // an IP address; "::" also accepts IPv4
+  std::uint16_t port = 0;
+  bool tls = false;
+
+  bool operator==(const ListenerSettings&) const = default;
+};
+
+// The keys listeners.tcp.*, listeners.ssl.* and proxy_protocol of rabbitmq.conf.
+struct AmqpListenerSettings {
+  std::vector<ListenerSettings> listeners;  // empty: Settings::listen_address and amqp_port
+  TlsSettings tls;
+  bool proxy_protocol = false;              // clients send a PROXY header (v1 or v2) first
+  std::vector<std::string> proxy_networks;  // from which PROXY headers are trusted: "10.0.0.0/8"; empty: all
+  // ssl_cert_login_from: the user name in a client's certificate, for the mechanism EXTERNAL
+  enum class CertificateName : std::uint8_t { distinguished_name, common_name, subject_alternative_name };
+  CertificateName user_from = CertificateName::distinguished_name;
+  // ssl_cert_login_san_type and ssl_cert_login_san_index: which of the alternative names, counted within its type
+  enum class AlternativeName : std::uint8_t { dns, ip, email, uri };
+  AlternativeName alternative_name = AlternativeName::dns;
+  std::size_t alternative_name_index = 0;
+};
+
+// The keys management.* or prometheus.* of rabbitmq.conf. Both may be enabled.
+struct HttpListenerSettings {
+  bool enabled = true;
+  std::vector<ListenerSettings> listeners;  // empty: the default port, if AMQP has its default port too
+  bool has_address = false;                 // the operator has chosen the address of a listener
+  TlsSettings tls;
+  std::string path_prefix;                   // "/rabbit": in front of all paths; empty: none
+  std::size_t body_bytes_max = 20'000'000;   // of a request
+  bool compress = true;                      // responses, for clients that accept gzip
+  int idle_timeout_ms = 60'000;              // for the next request, its body, and the client's reading of the response
+  int requests_per_connection = 100;         // then the connection closes
+  std::vector<std::string> allowed_origins;  // cors.allow_origins: "https://example.com" or "*"
+  int cors_max_age_s = 1800;
+  std::string content_security_policy =
+      "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";  // csp.policy
+  std::string transport_security;                                                         // hsts.policy; empty: none
+  std::map<std::string, std::string> headers;  // headers.*, by the name of the HTTP header
+};
+
+// Other keys of prometheus.*.
+struct MetricsSettings {
+  std::string path = "/metrics";
+  bool per_object = false;   // that path has a series for each object
+  bool needs_login = false;  // of a user with the tag `monitoring`
+};
+
+}  // namespace warren::server

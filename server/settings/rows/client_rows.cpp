@@ -1,0 +1,178 @@
+#include <algorithm>
+#include <limits>
+
+#include "base/limits.hpp"
+#include "broker/session/authentication.hpp"
+#include "broker/session/checks/placement.hpp"
+#include "server/settings/rows/rows.hpp"
+#include "server/settings/settings.hpp"
+#include "server/settings/values.hpp"
+
+namespace warren::server::rows {
+namespace {
+
+constexpr std::uint32_t kMost = std::numeric_limits<std::uint32_t>::max();
+
+// ---- authentication, and the first user ----
+
+// A value other than true and false names the user.
+bool parse_loopback_user(const SettingValue& value, Settings& settings) {
+  std::set<std::string>& users = settings.session.loopback_users;
+  if (value.first) users.clear();
+  if (value.text != "false") users.emplace(value.text == "true" ? value.item : value.text);
+  return !value.text.empty();
+}
+
+bool parse_mechanism(const SettingValue& value, Settings& settings) {
+  if (value.first) settings.session.auth_mechanisms.clear();
+  if (value.text == "ANONYMOUS") {
+    settings.notices.emplace_back("the authentication mechanism ANONYMOUS has no effect: every client needs a user");
+    return true;
+  }
+  settings.session.auth_mechanisms.emplace_back(value.text);
+  return value.text == "PLAIN" || value.text == "AMQPLAIN" || value.text == "EXTERNAL" ||
+         value.text == broker::session::kChallengeMechanism;
+}
+
+bool is_internal_backend(const SettingValue& value, Settings&) {
+  return value.text == "internal" || value.text == "rabbit_auth_backend_internal";
+}
+
+bool parse_user_tag(const SettingValue& value, Settings& settings) {
+  std::vector<std::string>& tags = settings.first_user.tags;
+  if (value.first) tags.clear();
+  if (value.text == "true") tags.emplace_back(value.item);
+  return value.text == "true" || value.text == "false";
+}
+
+constexpr std::string_view kInternal = "internal: Warren has no other database of users";
+constexpr std::string_view kNewVhosts = "Warren has no users, policies or limits for new vhosts";
+
+constexpr SettingRow kAccountRows[] = {
+    {"auth_mechanisms.N", "PLAIN, AMQPLAIN, EXTERNAL or RABBIT-CR-DEMO", "allowed SASL mechanism (PLAIN, AMQPLAIN)",
+     parse_mechanism},
+    {"auth_backends.N", kInternal, {}, is_internal_backend},
+    {"auth_backends.N.authn", kInternal, {}, is_internal_backend},
+    {"auth_backends.N.authz", kInternal, {}, is_internal_backend},
+    {"loopback_users.NAME", "true or false", "this user may connect from the node's host only (guest = true)",
+     parse_loopback_user},
+    {"loopback_users", "none", "every user may connect from any host",
+     [](V v, S s) { return s.session.loopback_users.clear(), v.text == "none"; }},
+    {"shard_poll_time", "microseconds", "for which a busy shard polls before it sleeps; 0 saves processor time (60)",
+     [](V v, S s) { return parse_number(v.text, 0, 1000, s.poll_time_us); }},
+    {"shard_affinity", "true or false", "a connection moves to the shard of the first queue that it uses (true)",
+     [](V v, S s) { return parse_flag(v.text, s.has_shard_affinity); }},
+    {"default_vhost", "string", "the vhost of a new cluster (/)",
+     [](V v, S s) { return parse_text(v.text, s.first_user.vhost); }},
+    {"default_user", "string", "the user of a new cluster (guest)",
+     [](V v, S s) { return parse_text(v.text, s.first_user.name); }},
+    {"default_pass", "string", "password of this user (guest)",
+     [](V v, S s) { return parse_text(v.text, s.first_user.password); }},
+    {"default_user_tags.TAG", "true or false", "whether this user has the tag (administrator = true)", parse_user_tag},
+    {"default_permissions.configure", "regular expression", "what this user may declare and delete (.*)",
+     [](V v, S s) { return parse_pattern(v.text, s.first_user.configure); }},
+    {"default_permissions.write", "regular expression", "where this user may publish (.*)",
+     [](V v, S s) { return parse_pattern(v.text, s.first_user.write); }},
+    {"default_permissions.read", "regular expression", "what this user may consume (.*)",
+     [](V v, S s) { return parse_pattern(v.text, s.first_user.read); }},
+    rejected("default_users.*", kNewVhosts),
+    rejected("default_policies.*", kNewVhosts),
+    rejected("default_limits.*", kNewVhosts),
+    ignored("anonymous_login_user", "every client needs a user"),
+    ignored("anonymous_login_pass", "every client needs a user"),
+    ignored("password_hashing_module", "new passwords are stored as SHA-256 hashes"),
+    ignored("credential_validator.validation_backend", "Warren accepts every new password"),
+    ignored("credential_validator.min_length", "Warren accepts every new password"),
+    ignored("credential_validator.regexp", "Warren accepts every new password"),
+    rejected("config_entry_decoder.*", "Warren cannot decrypt values"),
+};
+
+// ---- limits and timeouts ----
+
+bool parse_frame_max(const SettingValue& value, Settings& settings) {
+  std::uint64_t bytes = 0;
+  if (!parse_bytes(value.text, bytes) || bytes > kMost || (bytes != 0 && bytes < limits::kFrameBytesMin)) return false;
+  settings.session.frame_max = static_cast<std::uint32_t>(bytes);
+  return true;
+}
+
+bool parse_channel_max(const SettingValue& value, Settings& settings) {
+  return parse_number<std::uint16_t>(value.text, 0, 65535, settings.session.channel_max);
+}
+
+// A timeout in milliseconds, or `never`.
+bool parse_timeout(std::string_view text, std::string_view never, std::int64_t never_ms, std::int64_t& out) {
+  if (text == never) return out = never_ms, true;
+  return parse_number<std::int64_t>(text, 1, kForever_ms, out);
+}
+
+// Newer names of RabbitMQ stand for the strategies that balance queues.
+bool parse_locator(const SettingValue& value, Settings& settings) {
+  const bool balances = value.text == "balanced" || value.text == "least-leaders";
+  const std::string_view locator = balances ? broker::session::kMinMasters : value.text;
+  settings.session.queue_master_locator = locator;
+  return broker::session::is_locator(locator);
+}
+
+bool parse_limit(std::string_view text, std::optional<std::uint32_t>& out) {
+  if (text == "infinity") return out.reset(), true;
+  return parse_number(text, 0u, kMost, out.emplace());
+}
+
+constexpr std::string_view kUnlimited = "Warren does not limit this number";
+
+constexpr SettingRow kSessionRows[] = {
+    {"frame_max", "bytes, at least 4096", "largest frame (131072), 0 for no limit", parse_frame_max},
+    {"channel_max", "integer", "channels per connection (2047), 0 for no limit", parse_channel_max},
+    {"max_channels_per_connection", "integer", {}, parse_channel_max},
+    {"heartbeat", "seconds", "heartbeat interval offered to clients (60), 0 for none",
+     [](V v, S s) { return parse_number<std::uint16_t>(v.text, 0, 65535, s.session.heartbeat_s); }},
+    {"handshake_timeout", "milliseconds or 'infinity'", "time for a client to open its connection (10000)",
+     [](V v, S s) { return parse_timeout(v.text, "infinity", kForever_ms, s.session.handshake_timeout_ms); }},
+    {"max_message_size", "bytes, at most 536870912", "largest message body (134217728)",
+     [](V v, S s) {
+       return parse_number<std::uint64_t>(v.text, 1, limits::kBodyBytesCeiling, s.session.max_message_size);
+     }},
+    {"consumer_timeout", "milliseconds or 'undefined'", "time limit for acking a delivery (1800000)",
+     [](V v, S s) { return parse_timeout(v.text, "undefined", 0, s.session.consumer_timeout_ms); }},
+    {"consumer_max_per_channel", "integer or 'infinity'", "consumers per channel (infinity)",
+     [](V v, S s) {
+       if (v.text == "infinity") return s.session.consumer_max_per_channel = 0, true;
+       return parse_number(v.text, 1u, kMost, s.session.consumer_max_per_channel);
+     }},
+    {"queue_master_locator", "client-local, min-masters or random", "default placement of new queues (client-local)",
+     parse_locator},
+    {"queue_leader_locator", "client-local or balanced", {}, parse_locator},
+    {"default_queue_type",
+     "classic: Warren has no quorum queues and no streams",
+     {},
+     [](V v, S) { return v.text == "classic" || v.text == "rabbit_classic_queue"; }},
+    ignored("initial_frame_max", "the first frames may have 4096 bytes"),
+    ignored("channel_operation_timeout", "channels do not wait for other processes"),
+    {"connection_max", "integer or 'infinity'", "connections of clients to this node (infinity)",
+     [](V v, S s) { return parse_limit(v.text, s.session.connection_max); }},
+    {"max_connections",
+     "integer or 'infinity'",
+     {},
+     [](V v, S s) { return parse_limit(v.text, s.session.connection_max); }},
+    {"channel_max_per_node", "integer or 'infinity'", "channels of clients on this node (infinity)",
+     [](V v, S s) { return parse_limit(v.text, s.session.channel_max_per_node); }},
+    {"vhost_max", "integer or 'infinity'", "virtual hosts in the cluster (infinity)",
+     [](V v, S s) { return parse_limit(v.text, s.definition_limits.vhosts); }},
+    {"cluster_queue_limit", "integer or 'infinity'", "queues in the cluster (infinity)",
+     [](V v, S s) { return parse_limit(v.text, s.definition_limits.queues); }},
+    {"cluster_exchange_limit", "integer or 'infinity'",
+     "exchanges in the cluster, with the predeclared ones (infinity)",
+     [](V v, S s) { return parse_limit(v.text, s.definition_limits.exchanges); }},
+    ignored("ranch_connection_max", kUnlimited),
+    ignored("runtime_parameters.limits.NAME", kUnlimited),
+    ignored("session_max_per_connection", "Warren has no AMQP 1.0"),
+    ignored("link_max_per_session", "Warren has no AMQP 1.0"),
+};
+
+}  // namespace
+
+std::span<const SettingRow> accounts() { return kAccountRows; }
+std::span<const SettingRow> sessions() { return kSessionRows; }
+
+}  // namespace warren::server::rows

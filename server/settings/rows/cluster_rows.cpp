@@ -1,0 +1,98 @@
+#include "server/settings/rows/rows.hpp"
+#include "server/settings/settings.hpp"
+#include "server/settings/values.hpp"
+
+namespace warren::server::rows {
+namespace {
+
+bool parse_seed_node(const SettingValue& value, Settings& settings) {
+  settings.cluster.seeds.emplace_back(value.text);
+  return !cluster::parse_seed(value.text).host.empty();
+}
+
+bool parse_discovery(const SettingValue& value, Settings&) {
+  return value.text == "classic_config" || value.text == "classic" || value.text == "config" ||
+         value.text == "rabbit_peer_discovery_classic_config";
+}
+
+// Both ends of the range are set to the same port, or one of them.
+bool parse_cluster_port(const SettingValue& value, Settings& settings) {
+  settings.cluster.port_given = true;
+  return parse_port(value.text, settings.cluster.port);
+}
+
+constexpr std::string_view kDiscovery = "classic_config: list the nodes in cluster_formation.classic_config.nodes";
+constexpr std::string_view kNoDiscovery = "Warren finds nodes only by cluster_formation.classic_config.nodes";
+constexpr std::string_view kRetries = "a new node searches its cluster until it finds it";
+
+constexpr SettingRow kClusterRows[] = {
+    {"cluster_name", "string", "new nodes on one host with the same cluster name form a cluster (the node's name)",
+     [](V v, S s) {
+       s.cluster.name_given = !v.text.empty();
+       return parse_text(v.text, s.session.cluster_name);
+     }},
+    {"cluster_formation.classic_config.nodes.N", "node name", "seed node that a new node joins", parse_seed_node},
+    {"cluster_formation.node_type", "disc, ram or witness", "node type in a cluster (disc)",
+     [](V v, S s) { return cluster::parse_node_kind(v.text, s.cluster.kind); }},
+    {"cluster_formation.peer_discovery_backend", kDiscovery, {}, parse_discovery},
+    {"cluster_partition_handling", "auto, ignore, autoheal, pause_minority or pause_if_all_down",
+     "partition handling mode (auto)", [](V v, S s) { return parse_partition_mode(v.text, s.cluster.partition.mode); }},
+    {"cluster_partition_handling.pause_if_all_down.nodes.N", "node name", "a node that reaches none of these pauses",
+     [](V v, S s) { return s.cluster.partition.preferred.emplace_back(v.text), !v.text.empty(); }},
+    {"cluster_partition_handling.pause_if_all_down.recover", "ignore or autoheal",
+     "if both partitions kept running (ignore)",
+     [](V v, S s) {
+       s.cluster.partition.autoheals_after_pause = v.text == "autoheal";
+       return v.text == "ignore" || v.text == "autoheal";
+     }},
+    {"cluster_heartbeat_interval", "milliseconds", "between heartbeats of nodes (100)",
+     [](V v, S s) { return parse_number<std::int64_t>(v.text, 10, 60'000, s.cluster.heartbeat_ms); }},
+    {"cluster_down_after", "milliseconds", "without a heartbeat before a node is unreachable (600)",
+     [](V v, S s) { return parse_number<std::int64_t>(v.text, 50, 600'000, s.cluster.down_after_ms); }},
+    {"cluster_publish_timeout", "milliseconds",
+     "before publishes to queues of an unreachable node are rejected (10000)",
+     [](V v, S s) { return parse_number<std::int64_t>(v.text, 1000, 600'000, s.cluster.publish_timeout_ms); }},
+    {"net_ticktime", "seconds", "after which the transient and exclusive queues of a silent node are deleted (60)",
+     [](V v, S s) { return parse_number<std::int64_t>(v.text, 1, 86'400, s.cluster.ended_after_s); }},
+    {"distribution.listener.port_range.min", "port", "where other nodes connect (the AMQP port + 20000)",
+     parse_cluster_port},
+    {"distribution.listener.port_range.max", "port", {}, parse_cluster_port},
+    {"distribution.listener.interface", "address", "listen address for other nodes (that of AMQP clients)",
+     [](V v, S s) { return parse_address(v.text, s.cluster.listen_address); }},
+    {"cluster.ssl_options.cacertfile", "file", "CA certificates for connections between nodes; enables TLS",
+     [](V v, S s) { return parse_text(v.text, s.cluster.tls.authorities); }},
+    {"cluster.ssl_options.certfile", "file", "this node's certificate, with intermediate certificates",
+     [](V v, S s) { return parse_text(v.text, s.cluster.tls.certificate); }},
+    {"cluster.ssl_options.keyfile", "file", "the key of this node's certificate",
+     [](V v, S s) { return parse_text(v.text, s.cluster.tls.key); }},
+    {"mirroring_sync_max_throughput", "bytes, with a unit",
+     "bytes per second for the catch-up of a mirror; 0: unlimited (0)",
+     [](V v, S s) { return parse_bytes(v.text, s.catch_up_max_bytes_per_s); }},
+    ignored("mirroring_sync_batch_size", "Warren chooses the size of batches"),
+    ignored("cluster_keepalive_interval", "cluster_heartbeat_interval applies"),
+    ignored("cluster_tags.NAME", "Warren has no tags for clusters and nodes"),
+    ignored("node_tags.NAME", "Warren has no tags for clusters and nodes"),
+    ignored("cluster_formation.discovery_retry_limit", kRetries),
+    ignored("cluster_formation.discovery_retry_interval", kRetries),
+    ignored("cluster_formation.lock_retry_limit", kRetries),
+    ignored("cluster_formation.lock_retry_timeout", kRetries),
+    ignored("cluster_formation.internal_lock_retries", kRetries),
+    ignored("cluster_formation.randomized_startup_delay_range.min", kRetries),
+    ignored("cluster_formation.randomized_startup_delay_range.max", kRetries),
+    ignored("cluster_formation.registration.enabled", "nodes are not registered anywhere"),
+    {"cluster_formation.target_cluster_size_hint", "integer",
+     "nodes that the health check reached-target-cluster-size expects (1)",
+     [](V v, S s) { return parse_number<std::uint32_t>(v.text, 1, limits::kNodesMax, s.cluster.target_size); }},
+    ignored("cluster_formation.node_cleanup.*", "only operators remove nodes"),
+    rejected("cluster_formation.dns.*", kNoDiscovery),
+    rejected("cluster_formation.k8s.*", kNoDiscovery),
+    rejected("cluster_formation.consul.*", kNoDiscovery),
+    rejected("cluster_formation.etcd.*", kNoDiscovery),
+    rejected("cluster_formation.aws.*", kNoDiscovery),
+};
+
+}  // namespace
+
+std::span<const SettingRow> clustering() { return kClusterRows; }
+
+}  // namespace warren::server::rows

@@ -1,0 +1,218 @@
+#include <algorithm>
+#include <limits>
+
+#include "server/settings/rows/rows.hpp"
+#include "server/settings/settings.hpp"
+#include "server/settings/values.hpp"
+
+namespace warren::server::rows {
+namespace {
+
+// How an HTTP server is configured: its settings, and its default ports.
+struct ManagementHttp {
+  static constexpr std::uint16_t kPort = 15672;
+  static constexpr std::uint16_t kTlsPort = 15671;
+  static HttpListenerSettings& of(Settings& settings) { return settings.management; }
+};
+struct PrometheusHttp {
+  static constexpr std::uint16_t kPort = 15692;
+  static constexpr std::uint16_t kTlsPort = 15691;
+  static HttpListenerSettings& of(Settings& settings) { return settings.prometheus; }
+};
+
+// Returns the listener with or without TLS. Any of its settings enables it.
+template <class Http>
+ListenerSettings& http_listener(Settings& settings, bool tls) {
+  std::vector<ListenerSettings>& all = Http::of(settings).listeners;
+  const auto found =
+      std::find_if(all.begin(), all.end(), [tls](const ListenerSettings& one) { return one.tls == tls; });
+  if (found != all.end()) return *found;
+  return all.emplace_back(ListenerSettings{.port = tls ? Http::kTlsPort : Http::kPort, .tls = tls});
+}
+
+bool is_none(const SettingValue& value, Settings&) { return value.text == "none"; }
+
+constexpr std::string_view kHttpTimes = "Warren has fixed limits for HTTP connections";
+
+template <class Http, bool kTls>
+bool set_http_address(const SettingValue& value, Settings& settings) {
+  Http::of(settings).has_address = true;
+  return parse_address(value.text, http_listener<Http>(settings, kTls).address);
+}
+template <class Http>
+bool set_compress(const SettingValue& value, Settings& settings) {
+  return parse_flag(value.text, Http::of(settings).compress);
+}
+template <class Http>
+bool set_idle_timeout(const SettingValue& value, Settings& settings) {
+  constexpr int kLongest_ms = 86'400'000;
+  return parse_number(value.text, 1, kLongest_ms, Http::of(settings).idle_timeout_ms);
+}
+template <class Http>
+bool set_requests(const SettingValue& value, Settings& settings) {
+  return parse_number(value.text, 1, std::numeric_limits<int>::max(), Http::of(settings).requests_per_connection);
+}
+
+template <class Http>
+constexpr SettingRow kHttpListenerRows[] = {
+    {"tcp.port", "port", "port for HTTP",
+     [](V v, S s) { return parse_port(v.text, http_listener<Http>(s, false).port); }},
+    {"tcp.ip", "address", "listen address for HTTP (::)", set_http_address<Http, false>},
+    {"ssl.port", "port", "port for HTTPS; certificates and other settings as in ssl_options",
+     [](V v, S s) { return parse_port(v.text, http_listener<Http>(s, true).port); }},
+    {"ssl.ip", "address", "listen address for HTTPS (::)", set_http_address<Http, true>},
+    {"tcp.listener",
+     "none",
+     {},
+     [](V v, S s) {
+       Http::of(s).enabled = false;
+       return is_none(v, s);
+     }},
+    {"ssl.listener", "none", {}, is_none},
+    {"tcp.compress", "true or false", "compresses responses for clients that accept gzip (true)", set_compress<Http>},
+    {"tcp.idle_timeout", "milliseconds", "longest wait for a client that sends or reads nothing (60000)",
+     set_idle_timeout<Http>},
+    {"tcp.max_keepalive", "integer", "requests per connection (100)", set_requests<Http>},
+    {"ssl.compress", "true or false", {}, set_compress<Http>},
+    {"ssl.idle_timeout", "milliseconds", {}, set_idle_timeout<Http>},
+    {"ssl.max_keepalive", "integer", {}, set_requests<Http>},
+    ignored("tcp.backlog", kHttpTimes),
+    ignored("tcp.inactivity_timeout", kHttpTimes),
+    ignored("tcp.request_timeout", kHttpTimes),
+    ignored("tcp.shutdown_timeout", kHttpTimes),
+    ignored("tcp.max_connections", kHttpTimes),
+    ignored("ssl.backlog", kHttpTimes),
+    ignored("ssl.inactivity_timeout", kHttpTimes),
+    ignored("ssl.request_timeout", kHttpTimes),
+    ignored("ssl.shutdown_timeout", kHttpTimes),
+    ignored("ssl.max_connections", kHttpTimes),
+};
+
+constexpr std::string_view kNoPageSetting =
+    "Warren's web interface keeps a login only as long as its tab, and has no such setting";
+constexpr std::string_view kFixedSamples = "Warren samples every 5 seconds, and keeps samples for fixed times";
+constexpr std::string_view kAlwaysCounts = "Warren always counts";
+constexpr std::string_view kNoOauth = "Warren has no OAuth";
+constexpr std::string_view kFileOnly = "Warren reads definitions from files only";
+
+bool set_definitions(const SettingValue& value, Settings& settings) {
+  settings.definitions_file = value.text;
+  return !value.text.empty();
+}
+
+// More would need several times as much memory while it is read.
+constexpr std::size_t kBodyBytesCeiling = 64 << 20;
+
+bool parse_path_prefix(std::string_view text, std::string& prefix) {
+  prefix = text == "/" ? "" : text;
+  return text.starts_with('/') && (text == "/" || !text.ends_with('/'));
+}
+
+bool is_false(const SettingValue& value, Settings&) { return value.text == "false"; }
+
+bool set_rates_mode(const SettingValue& value, Settings& settings) {
+  settings.keeps_history = value.text != "none";
+  return value.text == "none" || value.text == "basic" || value.text == "detailed";
+}
+
+bool disable_history(const SettingValue& value, Settings& settings) {
+  bool disabled = false;
+  if (!parse_flag(value.text, disabled)) return false;
+  settings.keeps_history &= !disabled;
+  return true;
+}
+
+constexpr SettingRow kHttpRows[] = {
+    {"management.listener.port",
+     "port",
+     {},
+     [](V v, S s) { return parse_port(v.text, http_listener<ManagementHttp>(s, false).port); }},
+    {"management.listener.ip", "address", {}, set_http_address<ManagementHttp, false>},
+    {"management.listener.ssl",
+     "true or false",
+     {},
+     [](V v, S s) { return parse_flag(v.text, http_listener<ManagementHttp>(s, false).tls); }},
+    ignored("management.listener.ssl_opts", "management.ssl has the settings of TLS"),
+    ignored("management.listener.server.*", kHttpTimes),
+    {"load_definitions", "file or folder", "definitions that are imported at every start, as RabbitMQ exports them",
+     set_definitions},
+    {"management.load_definitions", "file or folder", {}, set_definitions},
+    {"definitions.import_backend", "local_filesystem", {}, [](V v, S) { return v.text == "local_filesystem"; }},
+    {"definitions.local.path", "file or folder", {}, set_definitions},
+    {"definitions.skip_if_unchanged",
+     "true or false",
+     {},
+     [](V v, S s) { return parse_flag(v.text, s.skips_unchanged_definitions); }},
+    ignored("definitions.hashing.algorithm", "Warren compares definitions by SHA-256"),
+    rejected("definitions.*", kFileOnly),
+    {"management.path_prefix", "path", "in front of all paths of the HTTP API: /rabbit",
+     [](V v, S s) { return parse_path_prefix(v.text, s.management.path_prefix); }},
+    {"management.http.max_body_size", "bytes", "longest request body (20000000)",
+     [](V v, S s) { return parse_number(v.text, std::size_t{1}, kBodyBytesCeiling, s.management.body_bytes_max); }},
+    ignored("management.http.hide_allow_header", kHttpTimes),
+    ignored("management.http_log_dir", "Warren does not log HTTP requests"),
+    ignored("http_dispatch.access_log_dir", "Warren does not log HTTP requests"),
+    ignored("management.login_session_timeout", kNoPageSetting),
+    {"management.cors.allow_origins", "none", {}, is_none},
+    {"management.cors.allow_origins.N", "origin", "web site whose scripts may use the HTTP API; *: all",
+     [](V v, S s) {
+       s.management.allowed_origins.emplace_back(v.text);
+       return !v.text.empty();
+     }},
+    {"management.cors.max_age", "seconds", "how long browsers remember that (1800)",
+     [](V v, S s) { return parse_number(v.text, 0, std::numeric_limits<int>::max(), s.management.cors_max_age_s); }},
+    {"management.csp.policy", "string", "header Content-Security-Policy (only this site)",
+     [](V v, S s) { return parse_text(v.text, s.management.content_security_policy); }},
+    {"management.hsts.policy", "string", "header Strict-Transport-Security",
+     [](V v, S s) { return parse_text(v.text, s.management.transport_security); }},
+    {"management.headers.content_type_options", "string", "header X-Content-Type-Options",
+     [](V v, S s) { return parse_text(v.text, s.management.headers["X-Content-Type-Options"]); }},
+    {"management.headers.xss_protection", "string", "header X-XSS-Protection",
+     [](V v, S s) { return parse_text(v.text, s.management.headers["X-XSS-Protection"]); }},
+    {"management.headers.frame_options", "string", "header X-Frame-Options",
+     [](V v, S s) { return parse_text(v.text, s.management.headers["X-Frame-Options"]); }},
+    {"management.headers.referrer_policy", "string", "header Referrer-Policy",
+     [](V v, S s) { return parse_text(v.text, s.management.headers["Referrer-Policy"]); }},
+    ignored("management.credential_encryption_secret", kNoPageSetting),
+    ignored("management.require_auth_for_api_reference", kNoPageSetting),
+    ignored("management.definitions.require_json_extension", kNoPageSetting),
+    ignored("management.disable_stats", kAlwaysCounts),
+    ignored("management.enable_queue_totals", kAlwaysCounts),
+    {"management.rates_mode", "basic or none", "message rates in the HTTP API (basic)", set_rates_mode},
+    ignored("management.sample_retention_policies.*", kFixedSamples),
+    ignored("management.db_cache_multiplier", kFixedSamples),
+    ignored("management.delegate_count", kFixedSamples),
+    {"management_agent.disable_metrics_collector", "true or false", {}, disable_history},
+    ignored("management_agent.filter_aggregated_queue_metrics_pattern", kFixedSamples),
+    ignored("collect_statistics", kAlwaysCounts),
+    ignored("collect_statistics_interval", kFixedSamples),
+    ignored("management.restrictions.*", "Warren does not restrict administrators"),
+    {"management.disable_basic_auth", "false: Warren has no other authentication for HTTP", {}, is_false},
+    {"management.oauth_enabled", "false: Warren has no OAuth", {}, is_false},
+    rejected("management.oauth_disable_basic_auth", kNoOauth),
+    rejected("management.oauth_client_id", kNoOauth),
+    rejected("management.oauth_client_secret", kNoOauth),
+    rejected("management.oauth_provider_url", kNoOauth),
+    rejected("management.oauth_scopes", kNoOauth),
+    rejected("management.oauth_metadata_url", kNoOauth),
+    rejected("management.oauth_response_type", kNoOauth),
+    rejected("management.oauth_initiated_logon_type", kNoOauth),
+    rejected("management.oauth_resource_servers.*", kNoOauth),
+    {"prometheus.path", "path", "path of the metrics for Prometheus (/metrics)",
+     [](V v, S s) { return parse_path_prefix(v.text, s.metrics.path); }},
+    {"prometheus.return_per_object_metrics", "true or false",
+     "whether that path has a series for each queue, channel and connection (false)",
+     [](V v, S s) { return parse_flag(v.text, s.metrics.per_object); }},
+    {"prometheus.authentication.enabled", "true or false",
+     "whether the metrics need the login of a user with the tag monitoring (false)",
+     [](V v, S s) { return parse_flag(v.text, s.metrics.needs_login); }},
+    ignored("prometheus.filter_aggregated_queue_metrics_pattern", "the sums include all queues"),
+};
+
+}  // namespace
+
+std::span<const SettingRow> management_listeners() { return kHttpListenerRows<ManagementHttp>; }
+std::span<const SettingRow> prometheus_listeners() { return kHttpListenerRows<PrometheusHttp>; }
+std::span<const SettingRow> http_common() { return kHttpRows; }
+
+}  // namespace warren::server::rows

@@ -1,0 +1,89 @@
+#include <algorithm>
+
+#include "server/settings/rows/rows.hpp"
+#include "server/settings/settings.hpp"
+#include "server/settings/values.hpp"
+
+namespace warren::server::rows {
+namespace {
+
+bool parse_format(std::string_view text, LogFormat& out) {
+  out = text == "json" ? LogFormat::json : LogFormat::text;
+  return text == "json" || text == "plaintext";
+}
+
+// The level of an output also applies to messages whose category has no level.
+bool parse_output_level(std::string_view text, LogSettings& log, LogLevel& out) {
+  if (!parse_log_level(text, out)) return false;
+  log.level = std::min(log.level, out);
+  return true;
+}
+
+// Without another output, the log is written to a file, as in RabbitMQ.
+bool parse_console(const SettingValue& value, Settings& settings) {
+  if (!parse_flag(value.text, settings.log.console)) return false;
+  if (!settings.log.console && settings.log.file.empty()) settings.log.file = "./";
+  return true;
+}
+
+// Until the file is named, LogSettings::file is the folder with a slash.
+bool parse_folder(const SettingValue& value, Settings& settings) {
+  settings.log.file = std::string(value.text) + "/";
+  return !value.text.empty();
+}
+
+bool parse_file(const SettingValue& value, Settings& settings) {
+  std::string& file = settings.log.file;
+  if (value.text == "false" || value.text.starts_with('/'))
+    file = value.text == "false" ? "" : value.text;
+  else
+    file += value.text;
+  return !value.text.empty();
+}
+
+constexpr std::string_view kLevels = "debug, info, notice, warning, error, critical or none";
+constexpr std::string_view kFormat = "Warren has one format for text and one for JSON";
+constexpr std::string_view kOutputs = "Warren writes its log to the console and to a file only";
+constexpr std::string_view kRotation = "files are rotated by log.file.rotation.size only";
+
+constexpr SettingRow kLogRows[] = {
+    {"console", "true or false", "writes the log to standard error (true)", parse_console},
+    {"console.level", kLevels, "least severe messages on the console (info)",
+     [](V v, S s) { return parse_output_level(v.text, s.log, s.log.console_level); }},
+    {"console.formatter", "plaintext or json", "format on the console (plaintext)",
+     [](V v, S s) { return parse_format(v.text, s.log.console_format); }},
+    {"dir", "folder", "folder of the log file (the data directory)", parse_folder},
+    {"file", "file or false", "writes the log to this file (false)", parse_file},
+    {"file.level", kLevels, "least severe messages in the file (info)",
+     [](V v, S s) { return parse_output_level(v.text, s.log, s.log.file_level); }},
+    {"file.formatter", "plaintext or json", "format of the file (plaintext)",
+     [](V v, S s) { return parse_format(v.text, s.log.file_format); }},
+    {"file.rotation.size", "bytes", "size at which a new file is begun (0: never)",
+     [](V v, S s) { return parse_bytes(v.text, s.log.rotate_bytes); }},
+    {"file.rotation.count", "integer", "older files that are kept (0)",
+     [](V v, S s) { return parse_number<std::uint32_t>(v.text, 0, 1'000'000, s.log.rotated_files); }},
+    ignored("console.stdio", "the console is standard error"),
+    ignored("console.use_colors", kFormat),
+    ignored("console.color_esc_seqs.*", kFormat),
+    ignored("console.formatter.*", kFormat),
+    ignored("file.formatter.*", kFormat),
+    ignored("file.rotation.date", kRotation),
+    ignored("file.rotation.compress", "older files are not compressed"),
+    ignored("exchange", kOutputs),
+    ignored("exchange.*", kOutputs),
+    ignored("syslog", kOutputs),
+    ignored("syslog.*", kOutputs),
+    ignored("journald", kOutputs),
+    ignored("journald.*", kOutputs),
+    // After the outputs, because they have the same form.
+    {"CATEGORY.level", kLevels, "for one category: connection, channel, queue, ..., or default (info)",
+     [](V v, S s) { return parse_log_level(v.text, s.log.categories[std::string(v.item)]); }},
+    ignored("CATEGORY.file", "all categories are written to one file"),
+    ignored("CATEGORY.rotation.*", "all categories are written to one file"),
+};
+
+}  // namespace
+
+std::span<const SettingRow> logs() { return kLogRows; }
+
+}  // namespace warren::server::rows

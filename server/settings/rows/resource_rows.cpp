@@ -1,0 +1,82 @@
+#include "server/settings/rows/rows.hpp"
+#include "server/settings/settings.hpp"
+#include "server/settings/values.hpp"
+
+namespace warren::server::rows {
+namespace {
+
+constexpr SettingRow kResourceRows[] = {
+    {"vm_memory_high_watermark.relative", "part of memory, 0 to 1", "publishers are blocked above it (0.6)",
+     [](V v, S s) {
+       s.memory_watermark_absolute = false;
+       return parse_number(v.text, 0.0, 1.0, s.memory_watermark_relative);
+     }},
+    {"vm_memory_high_watermark.absolute", "bytes, with a unit", "the same as an amount",
+     [](V v, S s) {
+       s.memory_watermark_absolute = true;
+       return parse_bytes(v.text, s.memory_watermark_bytes);
+     }},
+    {"total_memory_available_override_value", "bytes, with a unit", "the host's memory, if Warren should use less",
+     [](V v, S s) { return parse_bytes(v.text, s.memory_total_bytes); }},
+    {"disk_free_limit.absolute", "bytes, with a unit",
+     "publishers are blocked when the data folder's disk has less (50MB)",
+     [](V v, S s) { return s.disk_free_limit_relative = 0, parse_bytes(v.text, s.disk_free_limit_bytes); }},
+    {"disk_free_limit.relative", "number", "the same as a multiple of the host's memory",
+     [](V v, S s) { return parse_number(v.text, 0.0, 1000.0, s.disk_free_limit_relative); }},
+    {"queue_hot_memory.absolute", "bytes, with a unit", "ready messages kept in memory before paging out (32MiB)",
+     [](V v, S s) { return parse_bytes(v.text, s.hot_messages_bytes); }},
+    ignored("vm_memory_high_watermark_paging_ratio", "queue_hot_memory.absolute applies"),
+    ignored("vm_memory_calculation_strategy", "Warren counts the memory that it uses"),
+    ignored("memory_monitor_interval", "memory is checked every second"),
+};
+
+constexpr std::string_view kErlang = "Warren does not run on Erlang";
+constexpr std::string_view kStorage = "Warren's storage has no such setting";
+constexpr std::string_view kQuorum = "Warren has no quorum queues";
+
+constexpr SettingRow kUnusedRows[] = {
+    ignored("hipe_compile", kErlang),
+    ignored("background_gc_enabled", kErlang),
+    ignored("background_gc_target_interval", kErlang),
+    ignored("delegate_count", kErlang),
+    ignored("default_worker_pool_size", kErlang),
+    ignored("erlang.K", kErlang),
+    ignored("sysmon_handler.*", kErlang),
+    ignored("mnesia_table_loading_retry_timeout", kErlang),
+    ignored("mnesia_table_loading_retry_limit", kErlang),
+    ignored("message_store_shutdown_timeout", kStorage),
+    ignored("queue_index_embed_msgs_below", kStorage),
+    ignored("classic_queue.default_version", kStorage),
+    ignored("raft.*", kStorage),
+    ignored("metadata_store.khepri.*", kStorage),
+    ignored("quorum_queue.*", kQuorum),
+    ignored("queue_types.NAME.enabled", "Warren has classic queues only"),
+    ignored("vhost_restart_strategy", "vhosts cannot fail separately"),
+    ignored("prevent_startup_if_node_was_reset", "the identity in the data directory is checked always"),
+    ignored("deprecated_features.permit.NAME", "Warren has the features of RabbitMQ 3.13"),
+    ignored("product.name", "the product is Warren"),
+    ignored("product.version", "the product is Warren"),
+    ignored("motd_file", "Warren prints no banner"),
+    ignored("channel_interceptor.priorities.NAME", "Warren has no interceptors"),
+    ignored("shovel.*", "Warren has no shovels"),
+    ignored("amqp_client.*", "Warren connects to no other broker"),
+    rejected("message_interceptors.*", "Warren has no interceptors"),
+    rejected("stream.*", "Warren has no streams"),
+    rejected("mqtt.*", "Warren has no MQTT"),
+    rejected("web_mqtt.*", "Warren has no MQTT"),
+    rejected("stomp.*", "Warren has no STOMP"),
+    rejected("web_stomp.*", "Warren has no STOMP"),
+    rejected("amqp1_0.*", "Warren has no AMQP 1.0"),
+    rejected("auth_ldap.*", "Warren has no LDAP"),
+    rejected("auth_http.*", "Warren has no authentication over HTTP"),
+    rejected("auth_cache.*", "Warren has no other authentication that it could cache"),
+    rejected("auth_oauth2.*", "Warren has no OAuth"),
+    rejected("trust_store.*", "Warren reads trusted certificates from ssl_options.cacertfile"),
+};
+
+}  // namespace
+
+std::span<const SettingRow> resources() { return kResourceRows; }
+std::span<const SettingRow> unused() { return kUnusedRows; }
+
+}  // namespace warren::server::rows

@@ -1,0 +1,22 @@
+#include "server/settings/rows/rows.hpp"
+
+namespace warren::server {
+
+std::vector<SettingGroup> setting_groups() {
+  return {{"", rows::listeners()},
+          {"ssl_options.", rows::amqp_tls()},
+          {"", rows::accounts()},
+          {"", rows::sessions()},
+          {"", rows::clustering()},
+          {"", rows::resources()},
+          {"management.", rows::management_listeners()},
+          {"management.ssl.", rows::management_tls(), false},
+          {"management.listener.ssl_opts.", rows::management_tls(), false},
+          {"prometheus.", rows::prometheus_listeners()},
+          {"prometheus.ssl.", rows::prometheus_tls(), false},
+          {"", rows::http_common()},
+          {"log.", rows::logs()},
+          {"", rows::unused()}};
+}
+
+}  // namespace warren::server

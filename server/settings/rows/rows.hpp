@@ -1,0 +1,41 @@
+// The rows of all settings, by subject.
+#pragma once
+
+#include <span>
+
+#include "server/settings/setting_row.hpp"
+
+namespace warren::server::rows {
+
+// Short names for the functions in the rows.
+using V = const SettingValue&;
+using S = Settings&;
+
+// A setting that has a meaning in RabbitMQ only.
+constexpr SettingRow ignored(std::string_view name, std::string_view reason) {
+  return {name, {}, reason, nullptr, SettingRow::Use::ignored};
+}
+// A setting of a feature that Warren does not have.
+constexpr SettingRow rejected(std::string_view name, std::string_view reason) {
+  return {name, {}, reason, nullptr, SettingRow::Use::rejected};
+}
+
+std::span<const SettingRow> listeners();    // AMQP
+std::span<const SettingRow> sessions();     // limits and timeouts of clients
+std::span<const SettingRow> accounts();     // authentication, and the first user
+std::span<const SettingRow> resources();    // memory, disk
+std::span<const SettingRow> clustering();   // forming a cluster, partitions, mirrors
+std::span<const SettingRow> logs();         // log.*
+std::span<const SettingRow> http_common();  // management.* and prometheus.* apart from the listeners
+std::span<const SettingRow> unused();       // harmless or missing features
+
+// One listener for HTTP, and one for HTTPS.
+std::span<const SettingRow> management_listeners();
+std::span<const SettingRow> prometheus_listeners();
+
+// The keys below ssl_options, for each kind of listener.
+std::span<const SettingRow> amqp_tls();
+std::span<const SettingRow> management_tls();
+std::span<const SettingRow> prometheus_tls();
+
+}  // namespace warren::server::rows

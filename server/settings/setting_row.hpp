@@ -1,0 +1,53 @@
+// The table of all settings that a configuration file may contain.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace warren::server {
+
+struct Settings;
+
+struct SettingValue {
+  std::string_view text;
+  std::string_view item;  // what the name has in place of the row's placeholder: "bob" in "loopback_users.bob"
+  bool first = true;      // no item before it in the same list: the item replaces the default list
+};
+
+struct SettingRow {
+  enum class Use : std::uint8_t { applied, ignored, rejected };
+
+  // The name in rabbitmq.conf. A part in capitals is a placeholder for any text, "*" for any number of parts.
+  std::string_view name;
+  std::string_view kind;  // of the value: "integer", "bytes", ...: for the help text and errors
+  // For the help text; empty: an old name of another setting. If the setting is not applied: the reason.
+  std::string_view description;
+  // Sets members of Settings. Returns false for an invalid value. Null if the setting is not applied.
+  bool (*parse)(const SettingValue& value, Settings& settings);
+  Use use = Use::applied;
+};
+
+// Rows whose names begin with the same prefix.
+struct SettingGroup {
+  std::string_view prefix;
+  std::span<const SettingRow> rows;
+  bool documented = true;  // false: the rows are those of another group
+};
+
+// All settings, in the order of the documentation.
+std::vector<SettingGroup> setting_groups();
+
+struct FoundSetting {
+  const SettingRow* row;
+  std::string_view item;  // see SettingValue
+};
+std::optional<FoundSetting> find_setting(std::string_view name);
+
+// The most similar name of a setting that Warren has; empty if none is similar.
+std::string similar_setting(std::string_view name);
+
+}  // namespace warren::server

@@ -1,0 +1,78 @@
+// Settings of a node. The command line overrides the environment, which overrides the configuration files.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+#include "broker/catalog/definitions.hpp"
+#include "broker/session/context.hpp"
+#include "cluster/controller/proposals/definition_limits.hpp"
+#include "server/settings/cluster_settings.hpp"
+#include "server/settings/config_file.hpp"
+#include "server/settings/listener_settings.hpp"
+#include "server/settings/log_settings.hpp"
+
+namespace warren::server {
+
+struct Settings {
+  std::string name = "warren@localhost";
+  bool name_given = false;  // otherwise the node keeps the name stored with its data
+  std::string data_dir = "./var";
+  std::string listen_address = "::";
+  std::uint16_t amqp_port = 5672;
+  std::uint16_t shards = 0;        // 0: one per two CPU cores
+  int poll_time_us = 60;           // for which a shard waits for the next event without sleeping
+  bool has_shard_affinity = true;  // sessions move to the shards of their queues
+  bool port_auto = false;          // if a port is taken, use a free one
+  std::string config_file;
+  bool checks_config = false;    // only checks the configuration
+  std::string definitions_file;  // load_definitions: a file or a folder
+  bool skips_unchanged_definitions = false;
+  std::uint64_t memory_total_bytes = 0;  // zero: that of the host
+  double memory_watermark_relative = 0.6;
+  std::uint64_t memory_watermark_bytes = 0;
+  bool memory_watermark_absolute = false;  // use the bytes, not the relative value
+  std::uint64_t disk_free_limit_bytes = 50'000'000;
+  double disk_free_limit_relative = 0;          // relative to the host's memory; zero: use the bytes
+  std::uint64_t hot_messages_bytes = 32 << 20;  // ready messages kept in memory
+  std::uint64_t catch_up_max_bytes_per_s = 0;   // catch-up of mirrors; zero: unlimited
+  bool compact = false;                         // shrink the store at start
+  AmqpListenerSettings amqp;
+  HttpListenerSettings management;
+  HttpListenerSettings prometheus;
+  MetricsSettings metrics;
+  bool keeps_history = true;  // of counters, for rates in the HTTP API
+  LogSettings log;
+  ClusterSettings cluster;
+  cluster::DefinitionLimits definition_limits;
+  broker::session::SessionSettings session;
+  broker::FirstUser first_user;
+  std::vector<std::string> notices;  // for the operator: settings without effect
+};
+
+// Renames the node, and the cluster if it has the default name.
+void set_node_name(Settings& settings, const std::string& name);
+
+// Where settings are read from.
+struct SettingsSource {
+  // Returns nothing if the file cannot be read.
+  std::optional<std::string> (*read_file)(const std::string& path);
+  // Returns the paths of the files in a folder; none if there is no such folder.
+  std::vector<std::string> (*list_folder)(const std::string& path);
+  // As std::getenv.
+  const char* (*environment)(const char* name);
+};
+
+// Reads the command line (without the program's name), the environment and the configuration files. `default_name` is
+// the node's name if none is given. The error may have several lines.
+Result<Settings, std::string> read_settings(const std::vector<std::string>& arguments, const SettingsSource& source,
+                                            const std::string& default_name = "warren@localhost");
+
+// The text for --help.
+std::string usage();
+
+}  // namespace warren::server

@@ -1,0 +1,28 @@
+// Settings of a TLS server, one per kind of listener.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/secret.hpp"
+
+namespace warren::server {
+
+// The keys ssl_options.*, management.ssl.* and prometheus.ssl.* of rabbitmq.conf.
+struct TlsSettings {
+  std::string certificate_file;            // certfile: PEM, the certificate first, then its chain
+  std::string key_file;                    // keyfile: PEM
+  Secret key_password;                     // password of key_file
+  std::string ca_file;                     // cacertfile: PEM, issuers of client certificates
+  bool verify_peer = false;                // verify: ask clients for a certificate, and reject an invalid one
+  bool requires_peer_certificate = false;  // fail_if_no_peer_cert
+  int depth = 1;                           // issuers between a client's certificate and a trusted one
+  std::vector<std::string> versions = {"tlsv1.3", "tlsv1.2"};
+  std::vector<std::string> ciphers;  // OpenSSL names; empty: OpenSSL's default
+  bool honor_cipher_order = true;
+  std::string dh_file;
+
+  bool operator==(const TlsSettings&) const = default;
+};
+
+}  // namespace warren::server

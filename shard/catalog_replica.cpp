@@ -1,0 +1,312 @@
+#include "shard/catalog_replica.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.hpp"
+#include "base/mutants.hpp"
+#include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "broker/catalog/codec/command_codec.hpp"
+#include "shard/sessions/close_reasons.hpp"
+
+namespace warren::shard {
+
+bool CatalogReplica::is_registered() const {
+  const broker::NodeDefinition* self = catalog_.node(self_);
+  return self != nullptr && self->running && self->incarnation == incarnation_;
+}
+
+bool CatalogReplica::has_ended(NodeId id) const {
+  const broker::NodeDefinition* node = catalog_.node(id);
+  return node == nullptr || (!node->running && !node->may_return);
+}
+
+CatalogActions CatalogReplica::refuse_clients(bool on) {
+  if (std::exchange(refuses_clients_, on) == on || !on) return {};
+  return {TransferQueues{}, CloseSessions{kShutdownReason}};
+}
+
+void CatalogReplica::restore(const ShardSettings& settings, ControllerHost* controller, LogLines& log) {
+  const auto apply = [&](const broker::Command& command) {
+    const broker::CatalogChanges applied = apply_valid(command);
+    if (controller != nullptr) controller->write_changes(applied);
+  };
+  const cluster::NodeIdentity& identity = settings.identity;
+  if (settings.catalog_image != nullptr && !settings.catalog_image->empty()) {
+    const broker::RestoreReport restored = settings.catalog_image->restore(catalog_);
+    if (controller != nullptr) {
+      for (const std::string& warning : restored.warnings) log.push_back({warning, LogLevel::warning});
+      controller->write(restored.writes);
+    }
+  } else if (identity.bootstraps) {
+    for (const broker::Command& command : settings.initial_commands) apply(command);
+  }
+  if (identity.bootstraps && catalog_.node_count() == 0)
+    apply(broker::AddNode{identity.name, identity.kind, identity.host, identity.cluster_port});
+  if (controller == nullptr) return;
+  controller->keep_former_definitions();
+  controller->replies().start(catalog_.revision());
+}
+
+// Applies a command that every shard gets.
+broker::CatalogChanges CatalogReplica::apply_valid(const broker::Command& command) {
+  Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
+  WARREN_CHECK(applied.ok(), "what the controller shard has applied is valid on every shard");
+  return *std::move(applied);
+}
+
+// ---- the changes of a command ----
+
+CatalogActions CatalogReplica::apply(const broker::Command& command) {
+  CatalogActions actions;
+  react(apply_valid(command), actions);
+  return actions;
+}
+
+void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions& actions) {
+  const auto reconcile = [&](QueueId queue) {
+    if (queues_run_) actions.push_back(ReconcileQueue{queue});
+  };
+  bool policies_changed = false;
+  ChangeOwners moves;
+  for (const broker::Change& change : applied.changes) {
+    if (const auto* created = std::get_if<broker::QueueCreated>(&change)) {
+      reconcile(created->queue);
+    } else if (const auto* deleted = std::get_if<broker::QueueDeleted>(&change)) {
+      actions.push_back(DropQueue{deleted->queue.ref.id});
+    } else if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) {
+      reconcile(moved->queue);
+      moves.changes.push_back(*moved);
+    } else if (const auto* mirrors = std::get_if<broker::MirrorsChanged>(&change)) {
+      reconcile(mirrors->queue);
+    } else if (const auto* vhost = std::get_if<broker::VhostDeleted>(&change)) {
+      actions.push_back(CloseSessions{vhost_deleted_reason(vhost->vhost.name), vhost->vhost.id});
+    } else if (const auto* user = std::get_if<broker::UserDeleted>(&change)) {
+      actions.push_back(CloseSessions{user_deleted_reason(user->name), {}, user->name});
+    } else if (std::holds_alternative<broker::PolicySet>(change) ||
+               std::holds_alternative<broker::PolicyCleared>(change)) {
+      policies_changed = true;
+    } else {
+      react_to_node(change, actions);
+    }
+  }
+  if (!moves.changes.empty()) actions.push_back(std::move(moves));
+  if (policies_changed) actions.push_back(ApplyPolicies{});
+}
+
+void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions& actions) {
+  if (const auto* up = std::get_if<broker::NodeWentUp>(&change)) {
+    if (up->node != self_) {
+      // A restart does not drop the peer's state here: this entry may be applied late, when batches from the new
+      // process have arrived. PeerReset comes at the right time.
+      if (up->restarted) actions.push_back(RestartPeer{up->node});
+      actions.push_back(ResolvePeer{{up->node, up->restarted}});
+      if (mutant("drop_batches_of_restarted_node") && up->restarted) actions.push_back(DropPeer{{up->node}});
+      return;
+    }
+    // If a former process of this node went up, this is an old entry, and the catalog does not have all queues yet.
+    if (queues_run_)
+      resync_after_isolation(actions);
+    else if (is_registered() || mutant("start_queues_early"))
+      queues_run_ = true, actions.push_back(StartQueues{});
+    actions.push_back(CheckDiscardedGeneration{});
+  } else if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) {
+    if (down->node != self_) actions.push_back(DropPeer{{down->node, has_ended(down->node)}, true});
+  } else if (const auto* ended = std::get_if<broker::NodeEnded>(&change)) {
+    if (ended->node != self_) actions.push_back(ResolvePeer{{ended->node, true}});
+  } else if (const auto* removed = std::get_if<broker::NodeRemoved>(&change)) {
+    if (removed->node.id != self_) return actions.push_back(DropPeer{{removed->node.id}});
+    actions.push_back(CloseSessions{kNodeRemovedReason});
+  } else if (const auto* draining = std::get_if<broker::NodeDraining>(&change)) {
+    if (draining->node != self_ || is_serving()) return;
+    actions.push_back(CloseSessions{kMaintenanceReason});
+    actions.push_back(TransferQueues{});
+  }
+}
+
+// The other nodes had marked this one as down, and have dropped its messages and those on their way to it. Queues that
+// were kept meanwhile become owners or mirrors again, or are dropped.
+void CatalogReplica::resync_after_isolation(CatalogActions& actions) const {
+  catalog_.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.id != self_) actions.push_back(DropPeer{{node.id, false}, true});
+  });
+  actions.push_back(ReconcileQueues{true});
+}
+
+CatalogActions CatalogReplica::set_unreachable(const std::vector<NodeId>& nodes) {
+  CatalogActions actions;
+  const std::vector<NodeId> before = catalog_.unreachable();
+  if (nodes == before) return actions;
+  catalog_.set_unreachable(nodes);
+  for (const NodeId node : nodes)
+    if (!std::ranges::binary_search(before, node)) actions.push_back(DropPeer{{node, false}, true});
+  for (const NodeId node : before)
+    if (!std::ranges::binary_search(nodes, node)) actions.push_back(ResolvePeer{{node, has_ended(node)}});
+  return actions;
+}
+
+// ---- snapshots ----
+
+bool CatalogReplica::start_before(const broker::CatalogImage& next) {
+  if (queues_run_) return false;
+  broker::Catalog next_catalog;
+  (void)next.restore(next_catalog);
+  queues_run_ = next_catalog.counters().generations.ids != catalog_.counters().generations.ids;
+  return queues_run_;
+}
+
+CatalogReplica::Former CatalogReplica::describe() const {
+  Former former{ownership_of(catalog_), {}, {}};
+  catalog_.for_each_node([&](const broker::NodeDefinition& node) { former.nodes.push_back(node); });
+  catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) { former.vhosts.push_back(vhost); });
+  std::ranges::sort(former.vhosts, {}, &broker::VhostDefinition::id);
+  return former;
+}
+
+CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
+  CatalogActions actions;
+  const Former former = describe();
+  CompareGenerations replaced{catalog_.counters(), catalog_.last_epoch()};
+  catalog_.reset();
+  for (std::string& warning : image.restore(catalog_).warnings)
+    actions.push_back(WriteLog{{std::move(warning), LogLevel::warning}});
+  actions.push_back(std::move(replaced));
+  for (const QueueOwnership& queue : former.queues)
+    if (same_queue(queue, catalog_) == nullptr) actions.push_back(ReviewMissingQueue{queue});
+  for (const broker::VhostDefinition& vhost : former.vhosts)
+    if (catalog_.vhost(vhost.id) == nullptr)
+      actions.push_back(CloseSessions{vhost_deleted_reason(vhost.name), vhost.id});
+  // A process that has not been up yet has nothing to lose, and messages that arrive now are meant for it.
+  if (queues_run_) compare_nodes(former, actions);
+  if (std::vector<broker::OwnerChanged> moves = owner_changes(former.queues, catalog_); !moves.empty())
+    actions.push_back(ChangeOwners{std::move(moves), true});
+  if (queues_run_) {
+    actions.push_back(ReconcileQueues{});
+    actions.push_back(ApplyPolicies{});
+    if (was_marked_down(former)) resync_after_isolation(actions);
+  } else if (is_registered()) {
+    queues_run_ = true;
+    actions.push_back(StartQueues{});
+  }
+  return actions;
+}
+
+// Nodes ended while the catalog was behind: does the same as the commands that this shard has not seen. If a process
+// still runs and is back, its connection reports that.
+void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions) const {
+  for (const broker::NodeDefinition& was : former.nodes) {
+    if (was.id == self_) continue;
+    const broker::NodeDefinition* now = catalog_.node(was.id);
+    const bool ended = has_ended(was.id) || now->incarnation != was.incarnation;
+    if (was.running && (now == nullptr || !now->running))
+      actions.push_back(DropPeer{{was.id, ended}, true});
+    else if (now != nullptr && was.incarnation != 0 && was.incarnation != now->incarnation)
+      actions.push_back(RestartPeer{was.id});
+    actions.push_back(ResolvePeer{{was.id, ended}});
+  }
+}
+
+// Whether the other nodes had marked this process as down, and know by now that it is not.
+bool CatalogReplica::was_marked_down(const Former& former) const {
+  const auto self = std::ranges::find(former.nodes, self_, &broker::NodeDefinition::id);
+  if (self == former.nodes.end() || self->incarnation != incarnation_ || !is_registered()) return false;
+  return !self->running || self->down_count != catalog_.node(self_)->down_count;
+}
+
+std::shared_ptr<const broker::CatalogImage> CatalogReplica::image() const {
+  auto image = std::make_shared<broker::CatalogImage>();
+  WARREN_CHECK(image->read_snapshot(broker::catalog_snapshot(catalog_)), "a catalog can read its own snapshot");
+  return image;
+}
+
+// ---- proposals and committed entries ----
+
+CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, ControllerHost& host, Instant now,
+                                       std::vector<broker::SessionMessage>& replies) {
+  CatalogActions actions;
+  cluster::Controller& controller = host.controller();
+  if (!is_serving() || !controller.may_skip_log(proposal.command))
+    return controller.propose(std::move(proposal), now), actions;
+  Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(proposal.command);
+  const bool changed = applied && !applied->changes.empty();
+  host.replies().on_applied(kControllerShard, catalog_.revision());
+  // The controller reports errors, and continues long removals.
+  if (!applied || catalog_.is_unfinished(proposal.command))
+    controller.propose(proposal, now);
+  else if (proposal.from.id)
+    host.replies().hold(catalog_.revision(), {proposal.from, broker::ProposalReply{proposal.channel, {}, changed}});
+  host.replies().release(replies);
+  if (!changed) return actions;
+  host.write_unlogged_changes(*applied);
+  actions.reserve(applied->changes.size() + 1);
+  react(*applied, actions);
+  actions.push_back(PublishChanges{*std::move(applied), std::move(proposal.command), std::move(proposal.user)});
+  return actions;
+}
+
+CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, ControllerHost& host, Instant now) {
+  CatalogActions actions;
+  cluster::Controller& controller = host.controller();
+  host.advance_applied(item.log_id);
+  if (!controller.begin_apply(item, now)) return actions;
+  cluster::LogCommand& logged = item.command;
+  broker::Command command;
+  if (!broker::decode(logged.command, command)) {
+    controller.on_applied(
+        item, false,
+        broker::ClientError{amqp::ReplyCode::not_implemented, "the command needs a newer version on every node"}, now);
+    return {WriteLog{{"controller: skipped a log entry written by a newer version", LogLevel::warning}}};
+  }
+  if (mutant("ignore_node_down") && std::holds_alternative<broker::NodeDown>(command) && self_ == NodeId(2))
+    return actions;
+  Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
+  host.replies().on_applied(kControllerShard, catalog_.revision());
+  if (!applied) {
+    controller.on_applied(item, false, std::move(applied.error()), now);
+    return actions;
+  }
+  const bool changed = !applied->changes.empty();
+  if (changed) {
+    on_committed(*applied, host, now, actions);
+    const bool own = logged.proposer == self_;
+    actions.push_back(PublishChanges{*std::move(applied), std::move(command),
+                                     own ? std::optional(std::move(logged.user)) : std::nullopt});
+  }
+  controller.on_applied(item, changed, std::nullopt, now);
+  return actions;
+}
+
+CatalogActions CatalogReplica::start_generation(std::uint64_t id, ControllerHost& host, Instant now) {
+  CatalogActions actions;
+  const cluster::Controller& controller = host.controller();
+  broker::CatalogChanges applied =
+      catalog_.start_generation({self_, id, controller.unreported_epochs(), controller.excluded_nodes()});
+  host.replies().on_applied(kControllerShard, catalog_.revision());
+  host.write_counters();
+  on_committed(applied, host, now, actions);
+  actions.push_back(PublishChanges{std::move(applied), std::nullopt, ""});
+  return actions;
+}
+
+// Stores the changes, and reports nodes to the controller.
+void CatalogReplica::on_committed(const broker::CatalogChanges& applied, ControllerHost& host, Instant now,
+                                  CatalogActions& actions) {
+  cluster::Controller& controller = host.controller();
+  host.write_changes(applied);
+  for (const broker::Change& change : applied.changes) {
+    const auto* up = std::get_if<broker::NodeWentUp>(&change);
+    const auto* down = std::get_if<broker::NodeWentDown>(&change);
+    const auto* removed = std::get_if<broker::NodeRemoved>(&change);
+    if (up != nullptr || down != nullptr || removed != nullptr || std::holds_alternative<broker::NodeAdded>(change) ||
+        std::holds_alternative<broker::NodeDraining>(change))
+      host.on_nodes_changed();
+    if (up != nullptr && up->node != self_) controller.on_node_up(up->node, now);
+    if (removed != nullptr) controller.on_node_removed(removed->node);
+    if (down != nullptr && down->node == self_ && controller.serves())
+      actions.push_back(WriteLog{
+          {"controller: this node was marked down while running; resynchronising its queues", LogLevel::warning}});
+  }
+  react(applied, actions);
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,168 @@
+// A shard's copy of the catalog. Applies commands and snapshots to it, and says what the shard has to do because of
+// them.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/log_line.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/codec/catalog_image.hpp"
+#include "broker/session/session_messages.hpp"
+#include "shard/controller_host.hpp"
+#include "shard/queues/ownership.hpp"
+
+namespace warren::shard {
+
+// ---- actions for the queues ----
+
+// The catalog is up to date for the first time.
+struct StartQueues {};
+// The queue is new, or has another owner or other mirrors.
+struct ReconcileQueue {
+  QueueId queue;
+};
+// Any queue may have another owner or other mirrors: those of the catalog, or those that this shard hosts.
+struct ReconcileQueues {
+  bool hosted = false;
+};
+// The queue was deleted.
+struct DropQueue {
+  QueueId queue;
+};
+struct ApplyPolicies {};
+// Other nodes take over the queues of this one.
+struct TransferQueues {};
+// A snapshot has replaced the catalog, which was like this before.
+struct CompareGenerations {
+  broker::CatalogCounters former;
+  Epoch last_epoch;
+};
+// The queue is not in the snapshot. A later entry may still declare it.
+struct ReviewMissingQueue {
+  QueueOwnership queue;
+};
+// The catalog knows that this node is up, and may have caught up with the generation that was discarded.
+struct CheckDiscardedGeneration {};
+
+// ---- actions for what other nodes have here ----
+
+// Everything on its way to or from the node is lost.
+struct DropPeer {
+  broker::NodeLoss lost;
+  bool reset_stream = false;  // the driver must reset the batch stream with the node
+};
+// A lost node is back, or its process has ended.
+struct ResolvePeer {
+  broker::NodeLoss found;
+};
+struct RestartPeer {
+  NodeId node;
+};
+struct ChangeOwners {
+  std::vector<broker::OwnerChanged> changes;
+  bool missed = false;  // this shard has not seen the commands
+};
+
+// ---- other actions ----
+
+// Closes the connections to the vhost or of the user. If neither is set, closes all.
+struct CloseSessions {
+  std::string reason;
+  VhostId vhost = {};
+  std::string user = {};
+};
+struct WriteLog {
+  LogLine line;
+};
+// On the controller shard: the changes go to the histories of exchanges, to the log, and to other shards.
+struct PublishChanges {
+  broker::CatalogChanges changes;
+  std::optional<broker::Command> command;  // the other shards must apply it, too; none: they will get a snapshot
+  std::optional<std::string> user;  // requested them through this node, which publishes the events; none: another node
+};
+
+using CatalogAction =
+    std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, ApplyPolicies, TransferQueues,
+                 CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, DropPeer, ResolvePeer, RestartPeer,
+                 ChangeOwners, CloseSessions, WriteLog, PublishChanges>;
+// In the order in which the shard must take them, before it applies anything else.
+using CatalogActions = std::vector<CatalogAction>;
+
+// Knows whether the queues of this shard run, which is from when the catalog says that this process is up, because only
+// then is it up to date.
+class CatalogReplica {
+ public:
+  explicit CatalogReplica(const cluster::NodeIdentity& identity)
+      : self_(identity.self), incarnation_(identity.incarnation) {}
+
+  const broker::Catalog& catalog() const { return catalog_; }
+  bool queues_run() const { return queues_run_; }
+  // Whether this node is up according to the catalog, and neither draining nor stopped by an operator.
+  bool is_serving() const { return is_registered() && !refuses_clients_ && !catalog_.node(self_)->draining; }
+  bool refuses_clients() const { return refuses_clients_; }
+  CatalogActions refuse_clients(bool on);
+
+  // ---- start ----
+
+  // Fills the catalog with the stored definitions, or with those of a new cluster. `controller`: null on other shards.
+  void restore(const ShardSettings& settings, ControllerHost* controller, LogLines& log);
+
+  // ---- on every shard ----
+
+  // Applies a command that the controller shard has applied.
+  CatalogActions apply(const broker::Command& command);
+  // Whether the queues must start with the present catalog, because `next` belongs to another generation. A node that
+  // forced a recovery may restart before it follows another generation. Its queues then start as its own log left them,
+  // so that it finds the divergent messages.
+  bool start_before(const broker::CatalogImage& next);
+  CatalogActions replace(const broker::CatalogImage& image);
+  // The nodes that have been unreachable for long, even if no majority can mark them as down. No actions: no change.
+  CatalogActions set_unreachable(const std::vector<NodeId>& nodes);
+
+  // ---- on the controller shard ----
+
+  // Takes the proposal. A node that is alone applies a transient one at once and appends to `replies` (decision 46).
+  CatalogActions propose(broker::CatalogProposal& proposal, ControllerHost& controller, Instant now,
+                         std::vector<broker::SessionMessage>& replies);
+  CatalogActions apply(cluster::CommittedCommand& item, ControllerHost& controller, Instant now);
+  // From here on this node's log has entries that no other log has.
+  CatalogActions start_generation(std::uint64_t id, ControllerHost& controller, Instant now);
+  std::shared_ptr<const broker::CatalogImage> image() const;
+
+ private:
+  // The objects of the replaced catalog.
+  struct Former {
+    std::vector<QueueOwnership> queues;
+    std::vector<broker::NodeDefinition> nodes;
+    std::vector<broker::VhostDefinition> vhosts;  // by id
+  };
+
+  // Whether the catalog says that this process is up.
+  bool is_registered() const;
+  // Whether a node's process is known to have ended, so that it cannot return.
+  bool has_ended(NodeId node) const;
+  broker::CatalogChanges apply_valid(const broker::Command& command);
+  void react(const broker::CatalogChanges& applied, CatalogActions& actions);
+  void react_to_node(const broker::Change& change, CatalogActions& actions);
+  void on_committed(const broker::CatalogChanges& applied, ControllerHost& controller, Instant now,
+                    CatalogActions& actions);
+  Former describe() const;
+  void compare_nodes(const Former& former, CatalogActions& actions) const;
+  bool was_marked_down(const Former& former) const;
+  void resync_after_isolation(CatalogActions& actions) const;
+
+  NodeId self_;
+  std::uint64_t incarnation_;
+  broker::Catalog catalog_;
+  bool queues_run_ = false;
+  bool refuses_clients_ = false;
+};
+
+}  // namespace warren::shard

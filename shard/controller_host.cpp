@@ -1,0 +1,208 @@
+#include "shard/controller_host.hpp"
+
+#include <algorithm>
+#include <memory>
+
+#include "base/mutants.hpp"
+#include "broker/catalog/codec/catalog_snapshot.hpp"
+
+namespace warren::shard {
+
+void ControllerHost::start(const cluster::RaftStateRecords& records, std::uint64_t seed, Instant now, LogLines& log) {
+  std::vector<std::string> warnings;
+  cluster::StoredRaftState stored = cluster::read_raft_state(records, warnings);
+  for (std::string& warning : warnings) log.push_back({std::move(warning), LogLevel::warning});
+  const bool is_new = !stored.applied && !stored.generation && settings_.identity.bootstraps;
+  if (stored.applied) applied_ = stored.applied->log_id;
+  last_stored_index_ = applied_.index + stored.entries.size();
+  cluster::ControllerSnapshot snapshot{{}, broker::catalog_snapshot(catalog_)};
+  if (stored.applied) {
+    snapshot.applied_proposals = stored.applied->applied_proposals;
+    snapshot.removed_nodes = stored.applied->removed_nodes;
+  }
+  raft::SnapshotBytes bytes =
+      is_new || stored.applied ? std::make_shared<const std::string>(encode(snapshot)) : nullptr;
+  controller_.emplace(settings_.identity, settings_.controller, catalog_, std::move(stored), std::move(bytes), seed,
+                      now);
+  controller_->report_epochs(wal_tracker_.highest_epoch());
+  membership_service_.emplace(settings_.identity, catalog_);
+  peers_changed_ = true;
+}
+
+void ControllerHost::on(const RpcReceived& request, Instant now) {
+  std::optional<cluster::AdminRequest> change =
+      membership_service_->on_request(request.rpc_id, request.request, controller_->serves());
+  if (change) controller_->on_admin_request(change->id, std::move(change->user), std::move(change->command), now);
+  if (std::vector<cluster::NodeInfo> members = membership_service_->take_members(); !members.empty())
+    controller_->on_members(std::move(members), now);
+}
+
+cluster::ControllerEffects ControllerHost::take_effects(Instant now) {
+  cluster::ControllerEffects effects = controller_->take_effects();
+  if (effects.new_generation) erase_raft_state(*effects.new_generation);
+  for (const raft::Persist& one : effects.raft_writes) persist(one, now);
+  for (auto& message : effects.control_messages) control_messages_.push_back(std::move(message));
+  for (cluster::AdminReply& reply : effects.admin_replies) admin_replies_.push_back(std::move(reply));
+  peers_changed_ |= effects.peers_changed;
+  return effects;
+}
+
+// ---- the Raft log ----
+
+// The controller starts another log: erases the former one from the disk and drops its pending writes.
+void ControllerHost::erase_raft_state(const cluster::LogGeneration& generation) {
+  pending_persists_.clear();
+  if (settings_.storage.enabled) {
+    for (const broker::DefinitionWrite& write : cluster::raft_state_erases(applied_.index, last_stored_index_))
+      wal_tracker_.write_definition(write);
+    wal_tracker_.write_definition(generation_write(generation));
+  }
+  applied_ = {};
+  unlogged_after_ = 0;
+  last_stored_index_ = 0;
+}
+
+void ControllerHost::persist(const raft::Persist& persist, Instant now) {
+  if (settings_.storage.enabled) {
+    wal_tracker_.write_definition(cluster::hard_state_write(persist.state));
+    if (persist.snapshot && persist.sequence != 0) persist_snapshot(*persist.snapshot);
+    if (persist.replace_from)
+      for (raft::Index index = std::max(*persist.replace_from, applied_.index + 1); index <= last_stored_index_;
+           ++index)
+        wal_tracker_.write_definition(cluster::entry_erase(index));
+    for (const raft::Entry& entry : persist.entries) wal_tracker_.write_definition(cluster::entry_write(entry));
+    if (!persist.entries.empty()) last_stored_index_ = persist.entries.back().id.index;
+  }
+  if (persist.sequence == 0) {  // the beginning of a log
+    applied_ = persist.snapshot->last;
+    persist_applied(applied_);
+  }
+  const bool at_once = !settings_.storage.enabled || controller_->skips_sync(persist);
+  if (at_once && persist.sync && settings_.storage.enabled) unsynced_write_ = wal_tracker_.next_write();
+  if (at_once && pending_persists_.empty())
+    controller_->on_persisted(persist.sequence, now);
+  else
+    pending_persists_.push_back({persist.sequence, at_once ? wal_tracker_.durable_write() : wal_tracker_.next_write()});
+}
+
+void ControllerHost::on_wal_durable(Instant now) {
+  while (!pending_persists_.empty() && pending_persists_.front().write <= wal_tracker_.durable_write())
+    controller_->on_persisted(pending_persists_.pop_front().sequence, now);
+}
+
+// The disk already has the contents of this node's own snapshots. A received one replaces them.
+void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
+  if (snapshot.last.index <= applied_.index) return;
+  cluster::ControllerSnapshot content;
+  broker::CatalogImage image;
+  if (snapshot.bytes && (!decode(*snapshot.bytes, content) || !image.read_snapshot(content.catalog))) return;
+  if (snapshot.bytes) write_all_definitions(image, snapshot.last.index);
+  wal_tracker_.write_definition(cluster::applied_write(
+      {snapshot.last, snapshot.configuration, content.applied_proposals, content.removed_nodes}));
+}
+
+// Stores which log entry the catalog on disk corresponds to. Entries up to it are not needed any more.
+void ControllerHost::persist_applied(raft::LogId id) {
+  if (!settings_.storage.enabled || !keeps_definitions()) return;
+  if (mutant("advance_applied_index")) ++id.index;
+  wal_tracker_.write_definition(cluster::applied_write(
+      {id, controller_->applied_configuration(), controller_->applied_proposals(), controller_->removed_nodes()}));
+}
+
+// ---- committed items ----
+
+void ControllerHost::advance_applied(raft::LogId id) {
+  applied_ = id;
+  if (settings_.storage.enabled && keeps_definitions()) wal_tracker_.write_definition(cluster::entry_erase(id.index));
+}
+
+void ControllerHost::on_batch_applied(Instant now) {
+  persist_applied(applied_);
+  controller_->on_batch_applied(applied_.index, now);
+}
+
+void ControllerHost::on_snapshot_committed(const raft::Snapshot& snapshot, const broker::CatalogImage& image) {
+  if (!keeps_definitions() && stores_definitions() && !mutant("omit_snapshot_of_ram_node"))
+    write_all_definitions(image, snapshot.last.index);
+  applied_ = snapshot.last;
+}
+
+void ControllerHost::on_snapshot_applied() {
+  if (applied_.index >= pending_snapshot_index_) pending_snapshot_.reset();
+}
+
+raft::SnapshotBytes ControllerHost::snapshot() const {
+  const auto proposals = mutant("omit_proposals_from_snapshot") ? std::vector<cluster::AppliedProposals>{}
+                                                                : controller_->applied_proposals();
+  return std::make_shared<const std::string>(
+      encode(cluster::ControllerSnapshot{proposals, broker::catalog_snapshot(catalog_), controller_->removed_nodes()}));
+}
+
+// A new member has an empty log, so it starts with the latest snapshot. The entry that adds its node comes before.
+void ControllerHost::take_due_snapshot(Instant now) {
+  const bool covers_unlogged = unlogged_after_ != 0 && applied_.index > unlogged_after_;
+  const bool is_needed = covers_unlogged && !controller_->is_alone() && !mutant("omit_unlogged_changes");
+  if (!is_needed && !controller_->wants_snapshot()) return;
+  if (covers_unlogged) unlogged_after_ = 0;
+  controller_->on_snapshot_taken(applied_.index, snapshot(), now);
+}
+
+// ---- definitions ----
+
+void ControllerHost::write_unlogged_changes(const broker::CatalogChanges& applied) {
+  unlogged_after_ = applied_.index;
+  if (!stores_definitions()) return;
+  std::vector<broker::DefinitionWrite> writes;
+  broker::definition_writes(catalog_, applied, writes);
+  for (broker::DefinitionWrite& write : writes) wal_tracker_.write_transient_definition(std::move(write));
+}
+
+void ControllerHost::write_changes(const broker::CatalogChanges& applied) {
+  if (!stores_definitions()) return;
+  std::vector<broker::DefinitionWrite> writes;
+  broker::definition_writes(catalog_, applied, writes);
+  write(writes);
+}
+
+void ControllerHost::on_catalog_ready() {
+  catalog_ready_ = true;
+  if (settings_.storage.enabled && !keeps_definitions() && !mutant("omit_snapshot_of_ram_node"))
+    write_all_definitions(std::exchange(former_definitions_, {}), catalog_);
+}
+
+// If a second snapshot comes before the first one is applied, the disk has the definitions of the first.
+void ControllerHost::write_all_definitions(const broker::CatalogImage& image, raft::Index index) {
+  broker::Catalog next_catalog;
+  (void)image.restore(next_catalog);
+  write_all_definitions(pending_snapshot_ ? std::move(*pending_snapshot_) : broker::all_definition_writes(catalog_),
+                        next_catalog);
+  pending_snapshot_ = broker::all_definition_writes(next_catalog);
+  pending_snapshot_index_ = index;
+}
+
+// Replaces the stored definitions.
+void ControllerHost::write_all_definitions(std::vector<broker::DefinitionWrite> stored,
+                                           const broker::Catalog& next_catalog) {
+  for (broker::DefinitionWrite& write : stored) {
+    write.value.clear();
+    write.erased = true;
+    wal_tracker_.write_definition(write);
+  }
+  write(broker::all_definition_writes(next_catalog));
+}
+
+// ---- the end of a step ----
+
+void ControllerHost::collect_effects(Instant now, ShardEffects& effects) {
+  // A single-member controller acknowledges some writes before they are synced. They are synced before the first
+  // message to a peer, which may rely on them.
+  if (controller_->is_only_member() || wal_tracker_.durable_write() >= unsynced_write_)
+    for (auto& message : std::exchange(control_messages_, {})) effects.control_messages.push_back(std::move(message));
+  for (cluster::AdminReply& reply : std::exchange(admin_replies_, {}))
+    if (!membership_service_->on_admin_reply(reply)) effects.admin_replies.push_back(std::move(reply));
+  membership_service_->check_leaving(controller_->status().configuration, now);
+  for (cluster::RpcReply& reply : membership_service_->take_replies()) effects.rpc_replies.push_back(std::move(reply));
+  if (std::exchange(peers_changed_, false)) effects.peers = controller_->peers();
+}
+
+}  // namespace warren::shard

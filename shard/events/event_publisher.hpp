@@ -1,0 +1,33 @@
+// Publishes changes of definitions and node events to the event exchange (amqp.md 4.12).
+#pragma once
+
+#include <string_view>
+
+#include "base/time.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "cluster/controller/status/node_event.hpp"
+#include "shard/events/internal_publisher.hpp"
+
+namespace warren::shard {
+
+// Without a binding of the event exchange an event costs one look-up. Requires: catalog and publisher outlive it.
+class EventPublisher {
+ public:
+  EventPublisher(const broker::Catalog& catalog, InternalPublisher& publisher)
+      : catalog_(catalog), publisher_(publisher) {}
+
+  // Publishes the events of each change in order. `user` requested the command; empty: the broker itself. Requires:
+  // called right after the command was applied, because it looks up names in the catalog.
+  void emit(const broker::CatalogChanges& applied, std::string_view user, const Now& now);
+  // `self` is the name of the node that noticed the event.
+  void emit(const cluster::NodeEvent& node_event, std::string_view self, const Now& now);
+
+ private:
+  const broker::Exchange* subscribed_exchange() const;
+  void publish(const broker::Exchange& exchange, cluster::EventMessage event, std::string_view user, const Now& now);
+
+  const broker::Catalog& catalog_;
+  InternalPublisher& publisher_;
+};
+
+}  // namespace warren::shard

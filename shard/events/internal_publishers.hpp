@@ -1,0 +1,53 @@
+// Publishes the messages of the broker itself: events, and the history of exchanges.
+#pragma once
+
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "shard/events/event_publisher.hpp"
+#include "shard/events/exchange_history.hpp"
+#include "shard/events/internal_publisher.hpp"
+#include "shard/pending_messages.hpp"
+
+namespace warren::shard {
+
+// The controller shard publishes catalog changes and stores history; every shard publishes the events that it detects.
+// Requires: the constructor's arguments outlive this.
+class InternalPublishers {
+ public:
+  InternalPublishers(const broker::Catalog& catalog, broker::Router& router, Rng& rng, PendingMessages& pending)
+      : publisher_(router, rng, pending.outgoing_commands, pending.history),
+        history_(catalog, publisher_, pending.outgoing_commands),
+        events_(catalog, publisher_) {}
+
+  ExchangeHistory& history() { return history_; }
+  EventPublisher& events() { return events_; }
+
+  // Node events wait until the queues of this node run. The log has those that are left out.
+  void add(cluster::NodeEvent event) {
+    if (node_events_.size() < kNodeEventsMax) node_events_.push_back(std::move(event));
+  }
+  // Publishes the node events. The node that detects an event publishes it, so that no majority is needed. `busy`:
+  // clients' publishes go first. Then rejected definitions are left out, which may be frequent while a queue is
+  // unreachable. Returns whether there were any.
+  bool publish_node_events(std::string_view self, const Now& now, bool busy) {
+    if (node_events_.empty()) return false;
+    for (const cluster::NodeEvent& event : std::exchange(node_events_, {}))
+      if (!busy || !std::holds_alternative<cluster::DefinitionRejected>(event)) events_.emit(event, self, now);
+    return true;
+  }
+
+ private:
+  // Enough for one event of every kind about every other node.
+  static constexpr std::size_t kNodeEventsMax = 512;
+  static_assert(kNodeEventsMax > 6 * limits::kNodesMax);
+
+  InternalPublisher publisher_;
+  ExchangeHistory history_;
+  EventPublisher events_;
+  std::vector<cluster::NodeEvent> node_events_;
+};
+
+}  // namespace warren::shard

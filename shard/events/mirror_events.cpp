@@ -1,0 +1,84 @@
+#include "shard/events/mirror_events.hpp"
+
+#include <fmt/core.h>
+
+#include <string>
+#include <variant>
+
+namespace warren::shard {
+namespace {
+
+using Nodes = std::vector<NodeId>;
+
+// The failure of one node may affect every queue.
+constexpr std::size_t kLinesMax = 50;
+
+// Sets `queue` to the affected queue, or to null if the change causes no event.
+std::vector<MirrorEvent> events_of(const broker::Change& change, const broker::QueueDefinition*& queue,
+                                   const broker::Catalog& catalog) {
+  if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) {
+    queue = catalog.queue(moved->queue);
+    return queue == nullptr ? std::vector<MirrorEvent>{} : mirror_events(*moved);
+  }
+  const auto* mirrors = std::get_if<broker::MirrorsChanged>(&change);
+  queue = mirrors == nullptr ? nullptr : catalog.queue(mirrors->queue);
+  return queue == nullptr ? std::vector<MirrorEvent>{} : mirror_events(*mirrors, *queue);
+}
+
+std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinition& queue,
+                            const broker::Catalog& catalog) {
+  const broker::NodeDefinition* node = catalog.node(event.node);
+  const broker::VhostDefinition* vhost = catalog.vhost(queue.vhost);
+  std::string meaning(event.log_text);
+  if (const std::size_t placeholder = meaning.find("{}"); placeholder != meaning.npos)
+    meaning.replace(placeholder, 2, node == nullptr ? "(unknown)" : node->name);
+  return fmt::format("Mirrored queue '{}' in vhost '{}': {}", queue.name, vhost == nullptr ? "" : vhost->name, meaning);
+}
+
+}  // namespace
+
+std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change) {
+  if (change.from == change.to) return {{"queue.owner.restarted", change.to, "node {} restarted and stays the owner"}};
+  return {{"queue.owner.changed", change.to, "node {} is the new owner"}};
+}
+
+std::vector<MirrorEvent> mirror_events(const broker::MirrorsChanged& change, const broker::QueueDefinition& queue) {
+  std::vector<MirrorEvent> events;
+  for (const NodeId node : change.mirrors)
+    if (!contains(queue.mirrors, node) && node != queue.owner)
+      events.push_back({"queue.mirror.removed", node, "mirror on node {} removed"});
+  for (const NodeId node : queue.mirrors)
+    if (!contains(change.mirrors, node)) events.push_back({"queue.mirror.added", node, "mirror on node {} added"});
+  for (const NodeId node : change.in_sync)
+    if (!contains(queue.in_sync, node) && contains(queue.mirrors, node))
+      events.push_back({"queue.mirror.unsynchronised", node, "mirror on node {} left the in-sync set"});
+  for (const NodeId node : queue.in_sync)
+    if (!contains(change.in_sync, node))
+      events.push_back({"queue.mirror.synchronised", node, "mirror on node {} joined the in-sync set"});
+  if (change.syncing == queue.syncing) return events;
+  if (queue.syncing)
+    events.push_back({"queue.sync.started", {}, "synchronisation started by an operator"});
+  else if (queue.in_sync.size() < queue.mirrors.size())
+    events.push_back({"queue.sync.cancelled", {}, "synchronisation cancelled"});
+  else
+    events.push_back({"queue.sync.finished", {}, "synchronisation finished: all mirrors are in sync"});
+  return events;
+}
+
+std::vector<std::string> mirror_log_lines(const broker::Catalog& catalog, const broker::CatalogChanges& applied) {
+  std::vector<std::string> lines;
+  std::size_t more = 0;
+  for (const broker::Change& change : applied.changes) {
+    const broker::QueueDefinition* queue = nullptr;
+    for (const MirrorEvent& event : events_of(change, queue, catalog)) {
+      if (lines.size() < kLinesMax)
+        lines.push_back(mirror_log_line(event, *queue, catalog));
+      else
+        ++more;
+    }
+  }
+  if (more != 0) lines.push_back(fmt::format("Mirrored queues: {} more changes by the same command", more));
+  return lines;
+}
+
+}  // namespace warren::shard

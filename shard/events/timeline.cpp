@@ -1,0 +1,75 @@
+#include "shard/events/timeline.hpp"
+
+#include <fmt/format.h>
+
+#include "manage/listings/columns.hpp"
+
+namespace warren::shard {
+namespace {
+
+std::string timeline_text(const cluster::PeerReachability& event) {
+  return fmt::format("Heartbeats of node {} {}", event.node, event.reachable ? "arrive" : "are missing");
+}
+std::string timeline_text(const cluster::PartitionChange& event) {
+  return fmt::format("A {}partition from node {} {}", event.partial ? "partial " : "", event.node,
+                     event.began ? "began" : "ended");
+}
+std::string timeline_text(const cluster::PauseChange& event) {
+  return event.paused ? "This node paused" : "This node resumed";
+}
+std::string timeline_text(const cluster::DivergentReplayed& event) {
+  return fmt::format("{} divergent messages were published again, {} were lost", event.messages, event.lost);
+}
+std::string timeline_text(const cluster::AlarmChange&) { return {}; }
+std::string timeline_text(const cluster::DefinitionRejected&) { return {}; }
+
+}  // namespace
+
+void Timeline::add(const broker::Catalog& catalog, const broker::CatalogChanges& applied, const Now& now) {
+  const auto add_node = [&](std::string_view name, std::string_view event) {
+    add({now.wall_ms(), fmt::format("Node {} {}", name, event)});
+  };
+  const auto name = [&](NodeId id) { return manage::node_name(catalog, id); };
+  for (const broker::Change& change : applied.changes) {
+    if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) add(catalog, *moved, now.wall_ms());
+    if (const auto* up = std::get_if<broker::NodeWentUp>(&change))
+      add_node(name(up->node), up->restarted ? "restarted" : "is up");
+    if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) add_node(name(down->node), "is down");
+    if (const auto* added = std::get_if<broker::NodeAdded>(&change)) add_node(name(added->node), "joined");
+    if (const auto* removed = std::get_if<broker::NodeRemoved>(&change)) add_node(removed->node.name, "was removed");
+  }
+}
+
+void Timeline::add(const cluster::NodeEvent& event, const Now& now) {
+  std::string text = std::visit([](const auto& any) { return timeline_text(any); }, event);
+  if (!text.empty()) add({now.wall_ms(), std::move(text)});
+}
+
+void Timeline::add(const broker::Catalog& catalog, const broker::OwnerChanged& change, WallMs time) {
+  if (change.from == change.to) return;
+  for (std::size_t i = entries_.size(); i-- > 0 && time - entries_[i].time < 1000;)
+    if (entries_[i].from == change.from && entries_[i].to == change.to) return (void)++entries_[i].more_queues;
+  add({time,
+       fmt::format("{} from {} to {}", catalog.node_running(change.from) ? "moved" : "failed over",
+                   manage::node_name(catalog, change.from), manage::node_name(catalog, change.to)),
+       change.from, change.to});
+}
+
+void Timeline::add(Entry entry) {
+  if (entries_.size() == kEntriesMax) entries_.pop_front();
+  entries_.push_back(std::move(entry));
+}
+
+manage::Rows Timeline::rows() const {
+  manage::Rows rows;
+  for (std::size_t i = entries_.size(); i-- > 0;) {
+    const Entry& entry = entries_[i];
+    const std::string queues = !entry.to                ? ""
+                               : entry.more_queues == 0 ? "1 queue "
+                                                        : fmt::format("{} queues ", entry.more_queues + 1);
+    rows.push_back({fmt::format("{:03}", rows.size()), {{"time", entry.time}, {"text", queues + entry.text}}});
+  }
+  return rows;
+}
+
+}  // namespace warren::shard

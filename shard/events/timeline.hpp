@@ -1,0 +1,41 @@
+// The recent failures and failovers of the cluster, as this process has seen them.
+#pragma once
+
+#include <string>
+
+#include "base/ring.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "cluster/controller/status/node_event.hpp"
+#include "manage/service/shard_query.hpp"
+
+namespace warren::shard {
+
+class Timeline {
+ public:
+  static constexpr std::size_t kEntriesMax = 200;
+
+  // Requires: the catalog has these changes.
+  void add(const broker::Catalog& catalog, const broker::CatalogChanges& applied, const Now& now);
+  void add(const cluster::NodeEvent& event, const Now& now);
+
+  // "time" in milliseconds since 1970, and "text". The sort keys put the newest first.
+  manage::Rows rows() const;
+
+ private:
+  // Queues that move between the same nodes within a second share an entry.
+  struct Entry {
+    WallMs time = 0;
+    std::string text;
+    NodeId from = {};
+    NodeId to = {};
+    std::uint64_t more_queues = 0;
+  };
+
+  void add(Entry entry);
+  void add(const broker::Catalog& catalog, const broker::OwnerChanged& change, WallMs time);
+
+  Ring<Entry> entries_;
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,96 @@
+// Counts the bytes of publishes that other shards and nodes have not processed yet, and finds nodes that process
+// nothing.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/limits.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/definitions.hpp"
+
+namespace warren::shard {
+
+// A shard of any node.
+struct ShardAddress {
+  NodeId node;
+  ShardIndex shard = 0;
+  friend constexpr auto operator<=>(const ShardAddress&, const ShardAddress&) = default;
+};
+
+// Far more than a full lane has: the destination cannot keep up, and its publishers cannot be held back.
+inline constexpr std::int64_t kStalledLaneBytes = 128 << 20;
+static_assert(kStalledLaneBytes > 4 * limits::kPublishWindowBytes);
+
+// There is one lane per shard of this node, and one per other node. A lane is full above limits::kPublishWindowBytes;
+// its publishers wait until it has room. Another node is *stalled* when it has been unreachable, or has processed
+// nothing of what it was sent, for `stalled_after_ms`, or when it has far too much unprocessed. It is stalled until it
+// processes messages again. Publishers do not wait for a stalled node.
+class Lanes {
+ public:
+  Lanes(NodeId self, ShardIndex shards, Instant stalled_after_ms)
+      : self_(self), stalled_after_ms_(stalled_after_ms), local_(shards) {}
+
+  // The destination was sent this many bytes.
+  void charge(ShardAddress to, std::int64_t bytes);
+  // The destination has processed this many bytes.
+  void on_processed(ShardAddress from, std::int64_t bytes);
+  // Everything on its way to that node is lost.
+  void reset(NodeId node);
+  bool full(ShardAddress to) const;
+  bool any_full() const { return full_count_ > 0; }
+  // Whether a lane that was full has got room since the last call.
+  bool take_freed();
+
+  // The nodes that the failure detector reports as unreachable.
+  void set_unreachable(const std::vector<NodeId>& nodes);
+  struct Changes {
+    std::vector<NodeId> stalled;
+    std::vector<NodeId> recovered;
+  };
+  // Must be called in every step, before anything is sent.
+  Changes update(Instant now_ms);
+  // When watch() may find a node stalled.
+  Instant deadline(Instant now_ms) const;
+  bool stalled(NodeId node) const;
+  // The stalled node for which a publish to the queue would wait. None: it can be sent, and so can a message without
+  // confirm to a queue of this node, which only its mirrors will lack.
+  NodeId stalled_for(const broker::QueueDefinition& queue, bool confirmed) const;
+  // Counts publishes that were rejected because this node is stalled.
+  void count_rejected(NodeId node) { ++remote_[node].rejected; }
+  std::uint64_t take_rejected(NodeId node) { return std::exchange(remote_[node].rejected, 0); }
+  const std::vector<NodeId>& stalled() const { return stalled_; }
+
+ private:
+  struct Lane {
+    std::int64_t bytes = 0;
+    bool unreachable = false;
+    bool stalled = false;
+    bool progressed = true;  // since the last watch() something was processed, or the first bytes were sent
+    Instant since_ms = 0;
+    std::uint64_t rejected = 0;  // publishes, while it was stalled
+
+    bool is_busy() const { return bytes > 0 || unreachable; }
+    bool full() const { return bytes > limits::kPublishWindowBytes && !stalled; }
+  };
+
+  const Lane* find(ShardAddress to) const;
+  Lane& lane(ShardAddress to) { return to.node == self_ ? local_[to.shard] : remote_[to.node]; }
+  template <class Change>
+  void change(Lane& lane, const Change& change);
+
+  NodeId self_;
+  Instant stalled_after_ms_;
+  std::vector<Lane> local_;
+  std::map<NodeId, Lane> remote_;
+  std::vector<NodeId> stalled_;
+  int full_count_ = 0;
+  bool freed_ = false;
+};
+
+}  // namespace warren::shard

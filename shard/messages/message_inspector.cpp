@@ -1,0 +1,179 @@
+#include "shard/messages/message_inspector.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "manage/listings/columns.hpp"
+#include "manage/listings/message_rows.hpp"
+
+namespace warren::shard {
+namespace {
+
+constexpr std::int64_t kInspectionUnits = 30'000;
+constexpr std::uint64_t kBrowsedMessageUnits = 300;
+// Even with six bytes for each one in JSON, a result fits into an RPC.
+constexpr std::size_t kBrowsedBytesMax = 1 << 20;
+constexpr std::size_t kJobsPerUserMax = 8;
+constexpr std::size_t kEndedJobsMax = 100;
+
+manage::JsonMap query_error(std::string_view text) { return {{manage::kQueryError, text}}; }
+
+const broker::Queue* queue_in_epoch(const QueueHost& queues, QueueRef ref) {
+  return queues.has(ref.id) && queues.queue(ref.id).messages().ref() == ref ? &queues.queue(ref.id) : nullptr;
+}
+
+auto is_job_of(QueueId queue) {
+  return [queue](const MessageJob& job) { return job.queue().id == queue; };
+}
+
+// Calls has_ended(entry, work) for one entry after the other until the budget is spent; the next call continues there.
+template <class Entry, class HasEnded>
+void take_turns(std::list<Entry>& entries, std::list<Entry>& ended, const HasEnded& has_ended) {
+  WorkBudget work;
+  work.refill(kInspectionUnits);
+  for (std::size_t left = entries.size(); left > 0 && !work.spent(); --left) {
+    std::list<Entry>& to = has_ended(entries.front(), work) ? ended : entries;
+    to.splice(to.end(), entries, entries.begin());
+  }
+}
+
+}  // namespace
+
+// Begins with the time, so that a confirm for a job of a former process finds no job.
+std::uint64_t MessageInspector::next_id(const Now& now) {
+  return last_id_ = std::max(last_id_ + 1, static_cast<std::uint64_t>(now.wall_ms()));
+}
+
+void MessageInspector::start(const RunQuery& input, const broker::Catalog& catalog, const QueueHost& queues,
+                             const Now& now) {
+  using manage::QueryKind;
+  const manage::ShardQuery& query = input.query;
+  if (query.kind == QueryKind::jobs) return results_.push_back({input.query_id, job_rows(query, catalog)});
+  const broker::QueueDefinition* definition = catalog.queue(query.queue);
+  if (definition == nullptr || !queues.has(query.queue)) return results_.push_back({input.query_id, {}});
+  const broker::Queue& queue = queues.queue(query.queue);
+  if (query.kind == QueryKind::browsing) return start_browsing(input, queue, now);
+  manage::JsonMap cells = query.kind == QueryKind::job_start ? start_job(query, definition->name, queue, now)
+                                                             : cancel_job(query.queue, definition->name);
+  results_.push_back({input.query_id, {{{}, std::move(cells)}}});
+}
+
+void MessageInspector::step(const JobContext& context) {
+  std::list<Browsing> answered;
+  take_turns(browsings_, answered, [&](Browsing& browsing, WorkBudget& work) {
+    std::optional<manage::JsonMap> result = step(browsing, context, work);
+    if (result) results_.push_back({browsing.query_id, {{{}, *std::move(result)}}});
+    return result.has_value();
+  });
+  take_turns(running_, ended_, [&](MessageJob& job, WorkBudget& work) {
+    job.step(context, work);
+    return !job.is_running();
+  });
+  while (ended_.size() > kEndedJobsMax) ended_.pop_front();
+}
+
+void MessageInspector::on_chunk_loaded(const ChunkReply& read, const QueueHost& queues) {
+  const broker::Queue* queue = queue_in_epoch(queues, read.load.queue);
+  for (Browsing& browsing : browsings_) {
+    if (browsing.scan_id != read.load.for_scan) continue;
+    if (queue == nullptr)
+      browsing.deadline_ms = 0;
+    else
+      browsing.scan.on_chunk_loaded(*queue, read.load, read.messages);
+  }
+  for (MessageJob& job : running_)
+    if (job.id() == read.load.for_scan && queue != nullptr)
+      job.scan().on_chunk_loaded(*queue, read.load, read.messages);
+}
+
+void MessageInspector::on_reply(const broker::QueueEvent& event) {
+  for (MessageJob& job : running_) job.on_reply(event);
+}
+
+Instant MessageInspector::deadline() const {
+  Instant next = kNever;
+  for (const Browsing& browsing : browsings_)
+    next = std::min(next, browsing.scan.is_waiting() ? browsing.deadline_ms : 0);
+  for (const MessageJob& job : running_) next = std::min(next, job.deadline());
+  return next;
+}
+
+void MessageInspector::take_results(std::vector<QueryResult>& results) {
+  std::ranges::move(results_, std::back_inserter(results));
+  results_.clear();
+}
+
+// ---- browsing ----
+
+void MessageInspector::start_browsing(const RunQuery& input, const broker::Queue& queue, const Now& now) {
+  const manage::MessageQuery& query = input.query.messages;
+  const broker::ScanCursor after =
+      query.after_position == 0 ? broker::ScanCursor() : broker::ScanCursor{query.after_level, query.after_position};
+  const std::uint64_t id = next_id(now);
+  browsings_.push_back({input.query_id,
+                        id,
+                        queue.messages().ref(),
+                        query,
+                        now.instant_ms + input.query.timeout_ms,
+                        {id, queue, query.filter, after}});
+}
+
+std::optional<manage::JsonMap> MessageInspector::step(Browsing& browsing, const JobContext& context, WorkBudget& work) {
+  const broker::Queue* queue = queue_in_epoch(context.queues, browsing.queue);
+  if (queue == nullptr) return query_error("the queue was deleted or has a new owner; try again");
+  broker::MessageScan& scan = browsing.scan;
+  if (context.now.instant_ms >= browsing.deadline_ms)
+    return query_error(fmt::format("the search timed out after {} messages", scan.scanned()));
+  const auto result = [&](const manage::JsonValue& next) {
+    return manage::JsonMap{{"messages", std::move(browsing.messages)}, {"scanned", scan.scanned()}, {"next", next}};
+  };
+  for (std::optional<broker::FoundMessage> found; !work.spent() && (found = scan.take());) {
+    const broker::Message& message = *found->message;
+    const manage::JsonValue cursor(fmt::format("{}.{}", found->place.level, found->place.position));
+    manage::JsonMap cells = manage::message_cells(message, found->redelivered, browsing.query.payload_bytes);
+    cells["cursor"] = cursor;
+    browsing.messages.emplace_back(std::move(cells));
+    browsing.bytes += message.properties().size() + std::min(message.body_bytes(), browsing.query.payload_bytes);
+    work.spend(kBrowsedMessageUnits);
+    if (browsing.messages.size() >= browsing.query.count || browsing.bytes >= kBrowsedBytesMax)
+      return result(scan.is_finished() ? nullptr : cursor);
+  }
+  scan.step(*queue, work, context.effects.loads);
+  return scan.is_finished() ? std::optional(result(nullptr)) : std::nullopt;
+}
+
+// ---- jobs ----
+
+manage::JsonMap MessageInspector::start_job(const manage::ShardQuery& query, std::string_view name,
+                                            const broker::Queue& queue, const Now& now) {
+  const auto is_same_queue = is_job_of(queue.messages().ref().id);
+  if (std::ranges::any_of(running_, is_same_queue))
+    return query_error("the queue has a running job; cancel_message_job stops it");
+  if (std::cmp_greater_equal(std::ranges::count(running_, query.user, &MessageJob::user), kJobsPerUserMax))
+    return query_error(fmt::format("this user has {} running jobs; try again later", kJobsPerUserMax));
+  ended_.remove_if(is_same_queue);
+  return running_.emplace_back(next_id(now), queue, query.messages, query.user, now.instant_ms).cells(name);
+}
+
+manage::JsonMap MessageInspector::cancel_job(QueueId queue, std::string_view name) {
+  const auto job = std::ranges::find_if(running_, is_job_of(queue));
+  if (job == running_.end()) return query_error("the queue has no running job");
+  job->cancel();
+  return job->cells(name);
+}
+
+manage::Rows MessageInspector::job_rows(const manage::ShardQuery& query, const broker::Catalog& catalog) const {
+  manage::Rows rows;
+  for (const std::list<MessageJob>* jobs : {&running_, &ended_})
+    for (const MessageJob& job : *jobs) {
+      const broker::QueueDefinition* queue = catalog.queue(job.queue().id);
+      if (queue == nullptr || manage::vhost_name(catalog, queue->vhost) != query.vhost) continue;
+      if (query.name.empty() || query.name == queue->name)
+        rows.push_back({fmt::format("{} {}", queue->name, job.id()), job.cells(queue->name)});
+    }
+  return rows;
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,57 @@
+// Runs the queries that browse the queues of a shard, and the jobs that move and purge their messages.
+#pragma once
+
+#include <list>
+#include <vector>
+
+#include "shard/messages/message_job.hpp"
+#include "shard/shard_io.hpp"
+
+namespace warren::shard {
+
+class MessageInspector {
+ public:
+  // The session under which jobs publish.
+  static constexpr SessionId kPublisher{~std::uint64_t{3}};
+
+  // Takes a query of the kinds `browsing` to `jobs`. Queues of other shards give no row.
+  void start(const RunQuery& input, const broker::Catalog& catalog, const QueueHost& queues, const Now& now);
+  // Continues for about 0.3 ms each with browsing and with jobs. end_batch of the queues must follow.
+  void step(const JobContext& context);
+  // Takes a chunk that a scan has requested. A corrupt one has no messages.
+  void on_chunk_loaded(const ChunkReply& read, const QueueHost& queues);
+  void on_reply(const broker::QueueEvent& event);
+  // The time when step() is due, which may have passed; or kNever.
+  Instant deadline() const;
+  // Appends the results of the queries that have ended.
+  void take_results(std::vector<QueryResult>& results);
+
+ private:
+  struct Browsing {
+    std::uint64_t query_id;
+    std::uint64_t scan_id;
+    QueueRef queue;
+    manage::MessageQuery query;
+    Instant deadline_ms;
+    broker::MessageScan scan;
+    manage::JsonList messages = {};
+    std::size_t bytes = 0;  // of `messages`
+  };
+
+  std::uint64_t next_id(const Now& now);
+  void start_browsing(const RunQuery& input, const broker::Queue& queue, const Now& now);
+  // Returns the result when there is one.
+  static std::optional<manage::JsonMap> step(Browsing& browsing, const JobContext& context, WorkBudget& work);
+  manage::JsonMap start_job(const manage::ShardQuery& query, std::string_view name, const broker::Queue& queue,
+                            const Now& now);
+  manage::JsonMap cancel_job(QueueId queue, std::string_view name);
+  manage::Rows job_rows(const manage::ShardQuery& query, const broker::Catalog& catalog) const;
+
+  std::list<Browsing> browsings_;
+  std::list<MessageJob> running_;
+  std::list<MessageJob> ended_;  // the newest last; a queue has one job in both lists
+  std::vector<QueryResult> results_;
+  std::uint64_t last_id_ = 0;
+};
+
+}  // namespace warren::shard

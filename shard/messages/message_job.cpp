@@ -1,0 +1,187 @@
+#include "shard/messages/message_job.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/queue/dead_letter.hpp"
+#include "manage/protocol/url_encoding.hpp"
+
+namespace warren::shard {
+namespace {
+
+using manage::JobAction;
+
+constexpr std::uint64_t kJobBatchMax = 256;
+constexpr std::size_t kJobBatchBytesMax = 1 << 20;
+constexpr std::uint32_t kBatchesPerSecond = 20;  // with a rate
+constexpr std::uint64_t kSelectedUnits = 100;
+// A destination that changes its owner may never respond.
+constexpr Instant kJobConfirmTimeout_ms = 30'000;
+constexpr Instant kCongestedDelay_ms = 10;
+// A waiting job looks this often for deleted queues and unreachable nodes.
+constexpr Instant kJobCheck_ms = 200;
+
+}  // namespace
+
+MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, std::string user,
+                       Instant now)
+    : id_(id),
+      queue_(queue.messages().ref()),
+      query_(std::move(query)),
+      user_(std::move(user)),
+      scan_(std::in_place, id, queue, query_.filter),
+      next_batch_us_(now * 1000),
+      total_(queue.depth().ready) {
+  if (query_.is_dry_run) query_.rate = 0;
+}
+
+Instant MessageJob::deadline() const {
+  if (!is_running()) return kNever;
+  if (unconfirmed_ != 0) return stepped_ms_ + kJobCheck_ms;
+  if (!batch_.empty() || is_cancelled_ || !error_.empty() || is_complete()) return 0;
+  return scan_->is_waiting() ? stepped_ms_ + kJobCheck_ms : next_batch_us_ / 1000;
+}
+
+void MessageJob::step(const JobContext& context, WorkBudget& work) {
+  const Instant now = context.now.instant_ms;
+  if (!context.queues.has(queue_.id) || context.queues.queue(queue_.id).messages().ref() != queue_) {
+    error_ = "the queue has a new owner";
+    return scan_.reset();
+  }
+  if (now < deadline()) return;
+  stepped_ms_ = now;
+  if (awaits_confirms(context)) return;
+  finish_batch(context);
+  scanned_ = scan_->scanned();
+  if (!is_permitted(context.catalog)) error_ = fmt::format("user '{}' has lost the permission", user_);
+  if (is_cancelled_ || !error_.empty() || is_complete()) return scan_.reset();
+  batch_began_ms_ = now;
+  if (context.is_congested && query_.action != JobAction::purge)
+    next_batch_us_ = std::max(next_batch_us_, (now + kCongestedDelay_ms) * 1000);
+  if (now >= next_batch_us_ / 1000) begin_batch(context, work);
+}
+
+bool MessageJob::is_permitted(const broker::Catalog& catalog) {
+  using broker::session::Permission;
+  const broker::QueueDefinition* queue = catalog.queue(queue_.id);
+  const auto allows = [&](Permission right, std::string_view name) {
+    return permissions_.is_allowed(catalog, queue->vhost, user_, right, name);
+  };
+  return queue == nullptr ||
+         (allows(Permission::read, queue->name) &&
+          (query_.action == JobAction::purge || allows(Permission::write, manage::kDefaultExchangeName)));
+}
+
+bool MessageJob::awaits_confirms(const JobContext& context) const {
+  const auto may_come = [&](const Selected& one) {
+    return !one.is_confirmed.has_value() && context.catalog.node_reachable(one.owner);
+  };
+  return context.now.instant_ms < batch_began_ms_ + kJobConfirmTimeout_ms && std::ranges::any_of(batch_, may_come);
+}
+
+void MessageJob::begin_batch(const JobContext& context, WorkBudget& work) {
+  const broker::Queue& queue = context.queues.queue(queue_.id);
+  std::uint64_t most =
+      query_.rate == 0 ? kJobBatchMax : std::clamp<std::uint64_t>(query_.rate / kBatchesPerSecond, 1, kJobBatchMax);
+  if (query_.count != 0) most = std::min(most, query_.count - done_);
+  scan_->step(queue, work, context.effects.loads);
+  for (std::size_t bytes = 0; most > 0 && bytes < kJobBatchBytesMax && error_.empty(); --most) {
+    std::optional<broker::FoundMessage> found = scan_->take();
+    if (!found) break;
+    bytes += found->message->footprint_bytes();
+    work.spend(kSelectedUnits);
+    // With a low rate, the scan has found the message long ago.
+    if (is_ready_at(queue, found->place)) select(*std::move(found), context);
+  }
+  if (query_.rate == 0) return;
+  next_batch_us_ = std::max(next_batch_us_, context.now.instant_ms * 1000) +
+                   static_cast<std::int64_t>(batch_.size()) * 1'000'000 / query_.rate;
+}
+
+void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
+  const broker::Catalog& catalog = context.catalog;
+  const broker::Removal removal{found.place.position, found.message->body_bytes()};
+  const broker::QueueDefinition* destination = query_.destination ? catalog.queue(query_.destination) : nullptr;
+  // In the destination, its time to live would begin again.
+  if (query_.action != JobAction::purge && found.has_expired(context.now)) return (void)++skipped_;
+  if (query_.action == JobAction::redrive) {
+    std::optional<broker::RedrivenMessage> redriven = broker::make_redriven(*found.message);
+    const broker::QueueDefinition* source = catalog.queue(queue_.id);
+    if (redriven && source != nullptr) destination = catalog.find_queue(source->vhost, redriven->queue);
+    if (destination == nullptr) return (void)++skipped_;
+    found.message = std::move(redriven->message);
+  }
+  if (query_.is_dry_run) {
+    ++done_;
+  } else if (query_.action == JobAction::purge) {
+    batch_.push_back({found.place.level, removal, {}, true});
+  } else if (destination == nullptr) {
+    error_ = "the destination was deleted";
+  } else {
+    context.effects.queue_commands.push_back(
+        {destination->ref, broker::Enqueue{std::move(found.message), context.publisher, channel(),
+                                           first_sequence_ + batch_.size(), found.redelivered}});
+    batch_.push_back({found.place.level, removal, destination->ref.id, {}, destination->owner});
+    ++unconfirmed_;
+  }
+}
+
+void MessageJob::on_reply(const broker::QueueEvent& event) {
+  const auto record = [this](const auto* reply, bool is_confirmed) {
+    if (reply == nullptr || reply->channel != channel()) return;
+    const std::uint64_t end = std::min(reply->last + 1, first_sequence_ + batch_.size());
+    for (std::uint64_t sequence = std::max(reply->first, first_sequence_); sequence < end; ++sequence)
+      if (!std::exchange(batch_[sequence - first_sequence_].is_confirmed, is_confirmed).has_value()) --unconfirmed_;
+  };
+  record(std::get_if<broker::PublishConfirmed>(&event), true);
+  record(std::get_if<broker::PublishRejected>(&event), false);
+}
+
+void MessageJob::finish_batch(const JobContext& context) {
+  std::map<broker::Level, std::vector<broker::Removal>> removals;
+  for (const Selected& one : batch_) {
+    const broker::QueueDefinition* destination = one.destination ? context.catalog.queue(one.destination) : nullptr;
+    // A deleted queue confirms what it drops.
+    if (one.destination && destination == nullptr)
+      error_ = "the destination was deleted";
+    else if (one.is_confirmed == true)
+      removals[one.level].push_back(one.removal);
+    else
+      error_ = fmt::format("queue '{}' did not accept a message; it may be full, or its node may be down",
+                           destination->name);
+  }
+  for (const auto& [level, of_level] : removals) {
+    const std::size_t removed = context.queues.remove_ready(queue_.id, level, of_level, context.now, context.effects);
+    const bool were_copied = query_.action != JobAction::purge;
+    done_ += were_copied ? of_level.size() : removed;
+    repeated_ += were_copied ? of_level.size() - removed : 0;
+  }
+  first_sequence_ += batch_.size();
+  batch_.clear();
+  unconfirmed_ = 0;
+}
+
+std::string_view MessageJob::state() const {
+  if (is_running()) return "running";
+  if (!error_.empty()) return "failed";
+  return is_cancelled_ ? "cancelled" : "finished";
+}
+
+manage::JsonMap MessageJob::cells(std::string_view queue_name) const {
+  constexpr std::pair<const char*, const char*> kWords[] = {
+      {"move", "moved"}, {"redrive", "redriven"}, {"purge", "purged"}};
+  const auto [action, result] = kWords[static_cast<std::size_t>(query_.action)];
+  std::string text = fmt::format("{}: {} messages {}{}; {} of {} examined", state(), done_,
+                                 query_.is_dry_run ? "would be " : "", result, scanned_, total_);
+  if (skipped_ != 0)
+    text +=
+        fmt::format("; {} skipped, because they have expired or are no dead letters of an existing queue", skipped_);
+  if (repeated_ != 0) text += fmt::format("; {} were also consumed or dropped here meanwhile", repeated_);
+  if (!error_.empty()) text += fmt::format("; {}; the other messages stay in their queue", error_);
+  return {{"queue", queue_name}, {"id", id_},       {"action", action},    {"dry_run", query_.is_dry_run},
+          {"state", state()},    {"total", total_}, {"scanned", scanned_}, {"done", done_},
+          {"skipped", skipped_}, {"message", text}, {"user", user_}};
+}
+
+}  // namespace warren::shard

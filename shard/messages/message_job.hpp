@@ -1,0 +1,90 @@
+// Moves or purges the messages of one queue that match a filter, on the queue's owner (decision 48).
+//
+// A message leaves its queue only after the destination has confirmed the copy. So a crash loses none, and repeats at
+// most the last batches.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "broker/queue/browse/message_scan.hpp"
+#include "broker/session/checks/permissions.hpp"
+#include "manage/service/shard_query.hpp"
+#include "shard/queues/queue_host.hpp"
+
+namespace warren::shard {
+
+// The shard during one step.
+struct JobContext {
+  const broker::Catalog& catalog;
+  QueueHost& queues;
+  SessionRef publisher;  // gets the confirms
+  const Now& now;
+  bool is_congested;  // publishers must wait
+  HostEffects effects;
+};
+
+class MessageJob {
+ public:
+  // `id` is that of its scan. Its lower half names the job's channel. The job ends when `user` loses a permission that
+  // it needs; empty: an operator on a node's host.
+  MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, std::string user, Instant now);
+
+  // Removes the confirmed messages and begins the next batch. Requires: is_running().
+  void step(const JobContext& context, WorkBudget& work);
+  // Takes a confirm or a rejection. Ignores events for other jobs.
+  void on_reply(const broker::QueueEvent& event);
+  // The job ends after its current batch.
+  void cancel() { is_cancelled_ = true; }
+  // The time when step() is due, or kNever.
+  Instant deadline() const;
+
+  std::uint64_t id() const { return id_; }
+  QueueRef queue() const { return queue_; }
+  const std::string& user() const { return user_; }
+  bool is_running() const { return scan_.has_value(); }
+  // Requires: is_running().
+  broker::MessageScan& scan() { return *scan_; }
+  // The row of list_message_jobs.
+  manage::JsonMap cells(std::string_view queue_name) const;
+
+ private:
+  struct Selected {
+    broker::Level level = 0;
+    broker::Removal removal;
+    QueueId destination;  // none: purged
+    std::optional<bool> is_confirmed = {};
+    NodeId owner = {};  // of the destination, when the copy was sent
+  };
+
+  broker::ChannelRef channel() const { return {static_cast<std::uint32_t>(id_), 1}; }
+  bool is_complete() const { return scan_->is_finished() || (query_.count != 0 && done_ >= query_.count); }
+  bool is_permitted(const broker::Catalog& catalog);
+  bool awaits_confirms(const JobContext& context) const;
+  void begin_batch(const JobContext& context, WorkBudget& work);
+  void select(broker::FoundMessage found, const JobContext& context);
+  void finish_batch(const JobContext& context);
+  std::string_view state() const;
+
+  std::uint64_t id_;
+  QueueRef queue_;
+  manage::MessageQuery query_;
+  std::string user_;
+  broker::session::UserPermissions permissions_;
+  std::optional<broker::MessageScan> scan_;  // none: the job has ended
+  std::vector<Selected> batch_;
+  std::uint64_t first_sequence_ = 1;  // of the batch
+  std::size_t unconfirmed_ = 0;
+  Instant batch_began_ms_ = 0;
+  Instant stepped_ms_ = 0;
+  std::int64_t next_batch_us_;  // by the rate
+  std::uint64_t total_;         // ready messages at the start
+  std::uint64_t scanned_ = 0;
+  std::uint64_t done_ = 0;
+  std::uint64_t skipped_ = 0;   // expired messages, and dead letters without an origin
+  std::uint64_t repeated_ = 0;  // left the queue in another way while their copy was unconfirmed
+  std::string error_;
+  bool is_cancelled_ = false;
+};
+
+}  // namespace warren::shard

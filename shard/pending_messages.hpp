@@ -1,0 +1,139 @@
+// The messages that the components of a shard have sent in this step and that are not delivered yet.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <map>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/log_line.hpp"
+#include "base/ring.hpp"
+#include "base/work_budget.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/effects.hpp"
+#include "broker/session/session_messages.hpp"
+#include "mirror/messages.hpp"
+#include "shard/lanes.hpp"
+#include "shard/sessions/turns.hpp"
+#include "shard/shard_batch.hpp"
+
+namespace warren::shard {
+
+// Batches from other shards that this one cannot process yet, by sender.
+class HeldBatches {
+ public:
+  // Calls accept(from, batch), now or in a later release().
+  template <class Accept>
+  void receive(ShardAddress from, ShardBatch& batch, const broker::Catalog& catalog, const Accept& accept) {
+    Ring<ShardBatch>& held = batches_[from];
+    if (must_wait(from, batch, catalog) || !held.empty())
+      held.push_back(std::move(batch));
+    else
+      accept(from, batch);
+  }
+  // Must be called when the catalog has changed.
+  template <class Accept>
+  void release(const broker::Catalog& catalog, const Accept& accept) {
+    for (auto& [from, held] : batches_)
+      while (!held.empty() && !must_wait(from, held.front(), catalog)) {
+        ShardBatch batch = held.pop_front();
+        accept(from, batch);
+      }
+  }
+  // Everything from that node is lost.
+  void drop(NodeId node) {
+    std::erase_if(batches_, [node](const auto& held) { return held.first.node == node; });
+  }
+
+ private:
+  // A batch may refer to a newer catalog. Replies to an unreachable node are dropped, so its requests wait until it is
+  // reachable.
+  static bool must_wait(ShardAddress from, const ShardBatch& batch, const broker::Catalog& catalog) {
+    return batch.catalog_revision > catalog.revision() || std::ranges::binary_search(catalog.unreachable(), from.node);
+  }
+
+  std::map<ShardAddress, Ring<ShardBatch>> batches_;
+};
+
+// Each list is in the order in which its messages were sent. Commands for queues are delivered list by list.
+struct PendingMessages {
+  std::vector<broker::AddressedCommand> requeued_commands;  // held back during a transfer; older than the next two
+  std::vector<broker::AddressedCommand> queue_commands;     // from other shards and nodes
+  std::vector<broker::AddressedCommand> outgoing_commands;  // from sessions and internal publishers of this shard
+  std::vector<broker::AddressedEvent> session_events;
+  std::vector<broker::HistoryMessage> history;
+  std::vector<broker::SessionMessage> session_messages;
+  std::vector<broker::CatalogProposal> proposals;
+  std::vector<std::pair<NodeId, mirror::ReplicationMessage>> inbound_replication;  // with their senders
+  std::vector<mirror::OutboundReplication> outbound_replication;
+  LogLines log;
+  std::vector<broker::AddressedEvent> current_events;  // being delivered; a member, so that its memory is reused
+  HeldBatches held_batches;
+
+  // Appends the messages of a batch. Those that this step produced earlier go first.
+  void add(NodeId from, ShardBatch& batch) {
+    for (auto& message : batch.replication) inbound_replication.emplace_back(from, std::move(message));
+    const auto append = [](auto& list, auto& more) {
+      if (list.empty() && !more.empty()) return list.swap(more);
+      list.insert(list.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
+    };
+    append(queue_commands, batch.queue_commands);
+    append(session_events, batch.session_events);
+    append(history, batch.history);
+    append(session_messages, batch.session_messages);
+    append(proposals, batch.proposals);
+  }
+
+  void warn(std::string text) { log.push_back({std::move(text), LogLevel::warning}); }
+  void add_log(LogLines lines) {
+    for (LogLine& line : lines) log.push_back(std::move(line));
+  }
+  void add_log(std::vector<std::string> texts, LogLevel level, LogCategory category) {
+    for (std::string& text : texts) log.push_back({std::move(text), level, category});
+  }
+
+  bool has_commands() const {
+    return !requeued_commands.empty() || !queue_commands.empty() || !outgoing_commands.empty();
+  }
+};
+
+// Delivers queue commands within the work budget of a step.
+class CommandDelivery {
+ public:
+  void begin_step(std::int64_t units) { budget_.refill(units), interrupted_ = false; }
+  // Commands are left for the next step.
+  bool interrupted() const { return interrupted_; }
+  // Gives the next list as much work as the last one.
+  void refill(std::int64_t units) { budget_.refill(units); }
+
+  // Calls deliver(commands) for each run of commands for the same queue, in order, until the budget is spent. The rest
+  // stays in the list, before all commands that are added meanwhile.
+  template <class Deliver>
+  void run(std::vector<broker::AddressedCommand>& commands, const Deliver& deliver) {
+    current_.swap(commands);
+    auto next = current_.begin();
+    while (next != current_.end() && !budget_.spent()) {
+      const auto first = next;
+      do budget_.spend(cost_of(next->command));
+      while (++next != current_.end() && next->to == first->to && !budget_.spent());
+      deliver(std::span(first, next));
+    }
+    if (next != current_.end()) [[unlikely]] {
+      interrupted_ = true;
+      commands.insert(commands.begin(), std::make_move_iterator(next), std::make_move_iterator(current_.end()));
+    }
+    current_.clear();
+  }
+
+ private:
+  WorkBudget budget_;
+  bool interrupted_ = false;
+  std::vector<broker::AddressedCommand> current_;  // a member, so that its memory is reused
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,124 @@
+// Publishes the dead letters of one shard's queues.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/rng.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/exchange/router.hpp"
+#include "broker/message.hpp"
+#include "broker/queue/effects.hpp"
+#include "broker/queue/queue_protocol.hpp"
+#include "broker/queue/settings.hpp"
+#include "broker/session/session_messages.hpp"
+
+namespace warren::shard {
+
+// Output of the publisher: dead letters, acks and exchange history.
+struct DeadLetterEffects {
+  std::vector<broker::AddressedCommand>& queue_commands;
+  std::vector<broker::HistoryMessage>& history;
+};
+
+// The session of kDeadLetterSession. A dead letter whose source queue keeps the message is published until every
+// durable target queue has confirmed it; then the message is acked. A target queue that rejects dead letters, or whose
+// owner is down, gets them later. If a confirm may be lost, the dead letter is published again and marked as
+// redelivered.
+class DeadLetterPublisher {
+ public:
+  // Requires: both outlive this.
+  DeadLetterPublisher(const broker::Catalog& catalog, broker::Router& router) : catalog_(catalog), router_(router) {}
+
+  // Target queues confirm to `self`. Sequence numbers start after `last_sequence`, because those of a former process
+  // must not be used again.
+  void start(SessionRef self, std::uint64_t last_sequence) {
+    self_ = self;
+    last_sequence_ = last_sequence;
+  }
+
+  // Publishes a dead letter once, without a confirm.
+  void publish_at_most_once(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now,
+                            Rng& rng, DeadLetterEffects effects);
+  // Publishes the dead letter of a message that stays in its queue until this acks it. Null: the queue has no
+  // dead-letter exchange any more.
+  void publish_at_least_once(const broker::Delivery& dead, const broker::DeadLetterTarget* target, const Now& now,
+                             Rng& rng, DeadLetterEffects effects);
+
+  // A target queue has confirmed or rejected dead letters.
+  void on_reply(const broker::QueueEvent& event, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
+  // Confirms from that node may be lost.
+  void on_peer_reset(NodeId node, Instant now);
+  // The node has restarted. Dead letters that former owners of its queues forwarded to its last process may be lost.
+  void on_node_restart(NodeId node, Instant now);
+  // Queues have new owners, or the same owner in a new epoch. Source queues send again what is not confirmed. `missed`:
+  // it is unknown what happened to the former owners since.
+  void on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now);
+
+  // Publishes waiting dead letters. Must be called at the deadline.
+  void publish_due(Instant now, std::vector<broker::AddressedCommand>& queue_commands);
+  Instant deadline() const { return next_due_; }
+  // Whether queues must not send more, because too much is unconfirmed.
+  bool full() const { return bytes_ >= kBytesMax; }
+  std::size_t unconfirmed() const { return letters_.size(); }
+
+ private:
+  using LetterId = std::uint64_t;  // in the order of dead-lettering
+  static constexpr std::size_t kBytesMax = 64 << 20;
+
+  struct Letter {
+    QueueRef source;
+    Position position = 0;
+    broker::ChannelRef channel;
+    broker::MessageRef message = {};
+    std::uint32_t unconfirmed = 0;  // target queues
+    bool source_moved = false;      // the source queue sends it again itself
+    bool incomplete = false;        // some target queue did not get it, because it was abandoned
+  };
+  struct SentLetter {
+    LetterId letter = 0;
+    QueueId target;
+    NodeId owner;
+    NodeId former_owner = {};  // either may confirm
+    bool repeated = false;
+  };
+  // Dead letters for a target queue that has rejected some, or from which a confirm may be lost. Lasts until a confirm
+  // comes and nothing waits.
+  struct Backlog {
+    std::map<LetterId, bool> deferred = {};  // whether it may have been published before
+    Instant due = kNever;                    // the next one is sent then; not kNever while something waits
+    Instant delay = 0;
+  };
+
+  template <class Visit>
+  void route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
+             DeadLetterEffects effects, Visit&& visit);
+  void send(LetterId id, const broker::QueueDefinition& target, bool repeated,
+            std::vector<broker::AddressedCommand>& queue_commands);
+  void defer(QueueId target, LetterId id, bool repeated, Instant now);
+  template <class Lost>
+  void defer_unconfirmed(Instant now, Lost&& lost);
+  void send_deferred(QueueId target, std::size_t count, std::vector<broker::AddressedCommand>& queue_commands);
+  bool may_have_stored(const SentLetter& rejected) const;
+  void on_confirmed(const SentLetter& sent, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
+  void finish(LetterId id, bool complete, std::vector<broker::AddressedCommand>& queue_commands);
+  static void ack(const Letter& letter, std::vector<broker::AddressedCommand>& queue_commands);
+
+  const broker::Catalog& catalog_;
+  broker::Router& router_;
+  SessionRef self_;
+  std::uint64_t last_sequence_ = 0;
+  LetterId last_letter_ = 0;
+  std::map<LetterId, Letter> letters_;
+  std::map<std::uint64_t, SentLetter> sent_;  // by sequence number
+  std::map<QueueId, Backlog> backlogs_;
+  std::size_t bytes_ = 0;  // footprints of letters_
+  Instant next_due_ = kNever;
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,222 @@
+#include "shard/queues/queue_host.hpp"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "broker/queue/arguments.hpp"
+#include "broker/queue/queue_types.hpp"
+
+namespace warren::shard {
+
+QueueHost::LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
+                                  const Now& now)
+    : ref(definition.ref),
+      queue(broker::queue_type_of(definition.arguments).make(definition.ref, settings, now)),
+      paged(queue->messages()) {
+  set_dead_letter_target(settings.dead_letter);
+}
+
+void QueueHost::LocalQueue::set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target) {
+  dead_letter_target = target ? std::make_unique<broker::DeadLetterTarget>(*target) : nullptr;
+}
+
+broker::QueueSettings QueueHost::settings_of(const broker::QueueDefinition& definition,
+                                             const broker::PolicyList::EffectivePolicyPtr& policy) const {
+  broker::QueueSettings settings = broker::settings_of(definition, policy == nullptr ? nullptr : &policy->settings);
+  settings.durable &= storage_.enabled;
+  return settings;
+}
+
+void QueueHost::create(const broker::QueueDefinition& definition, const Now& now) { create(definition, {}, now); }
+
+void QueueHost::create(const broker::QueueDefinition& definition, std::optional<broker::QueueContents> contents,
+                       const Now& now) {
+  broker::PolicyList::EffectivePolicyPtr policy = catalog_.policy_of(definition.ref.id);
+  auto hosted = std::make_unique<LocalQueue>(definition, settings_of(definition, policy), now);
+  hosted->policy = std::move(policy);
+  if (contents) hosted->queue->messages().load(*std::move(contents));
+  paging_.lists().update(hosted->paged);
+  statistics_.begin_call(nullptr);
+  statistics_.end_call(hosted->traffic, *hosted->queue);
+  schedule(*hosted);
+  queues_.insert(definition.ref.id, std::move(hosted));
+}
+
+void QueueHost::apply_policies(const Now& now, HostEffects effects) {
+  queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
+    broker::PolicyList::EffectivePolicyPtr policy = catalog_.policy_of(id);
+    if (policy == hosted->policy) return;
+    const broker::QueueDefinition* definition = catalog_.queue(id);
+    if (definition == nullptr) return;
+    const broker::QueueSettings settings = settings_of(*definition, policy);
+    hosted->policy = std::move(policy);
+    // Messages that leave now already go to the new dead-letter exchange.
+    hosted->set_dead_letter_target(settings.dead_letter);
+    broker::QueueEffects out = queue_effects(*hosted, effects);
+    hosted->queue->apply_settings(settings, now, out);
+    if (hosted->replicator != nullptr) update_replicator(*hosted, *definition);
+    check_preferred_owner(*hosted, now);
+    mark_dirty(*hosted);
+  });
+}
+
+void QueueHost::on_deleted(QueueId id, HostEffects effects) {
+  mirrors_.drop(id, effects.of_mirrors());
+  LocalQueue* hosted = find(id);
+  if (hosted == nullptr) return;
+  ++statistics_.host_counts().deleted;
+  transfers_.end(id, effects.of_transfers());
+  broker::QueueEffects out = queue_effects(*hosted, effects);
+  hosted->queue->on_deleted(out);
+  if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
+  erase(*hosted);
+}
+
+void QueueHost::erase(LocalQueue& hosted) {
+  paging_.lists().remove(hosted.paged);
+  statistics_.remove(hosted.traffic.get());
+  last_found_ = nullptr;
+  queues_.erase(hosted.ref.id);
+}
+
+QueueHost::LocalQueue* QueueHost::find(QueueId id) {
+  if (last_found_ != nullptr && last_found_->ref.id == id) return last_found_;
+  std::unique_ptr<LocalQueue>* found = queues_.find(id);
+  if (found != nullptr) last_found_ = found->get();
+  return found == nullptr ? nullptr : last_found_;
+}
+
+broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects effects) {
+  mirror::Replicator* replicator = hosted.replicator.get();
+  return {replicator == nullptr ? effects.session_events : replicator->events(),
+          at_most_once_dead_letters_,
+          unused_queues_,
+          effects.wal,
+          replicator == nullptr ? effects.events_when_durable : replicator->confirms(),
+          effects.erased_chunks,
+          replicator == nullptr ? nullptr : &replicator->records(),
+          dead_letter_publisher_.full(),
+          false,
+          &dropped_,
+          &statistics_.begin_call(hosted.traffic.get()),
+          &statistics_.host_counts(),
+          &window_reserve_};
+}
+
+bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {
+  const QueueRef to = commands.front().to;
+  LocalQueue* hosted = find(to.id);
+  if (hosted == nullptr) return false;
+  if (to.epoch < hosted->ref.epoch) [[unlikely]] {
+    const auto invalid = [](const broker::AddressedCommand& one) { return !valid_across_epochs(one.command); };
+    commands = {commands.begin(), std::remove_if(commands.begin(), commands.end(), invalid)};
+    if (commands.empty()) return true;
+  }
+  if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
+  broker::QueueEffects out = queue_effects(*hosted, effects);
+  hosted->queue->step(commands, now, out);
+  if (hosted->traffic == nullptr) statistics_.end_call(hosted->traffic, *hosted->queue);
+  mark_dirty(*hosted);
+  return true;
+}
+
+std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
+                                    const Now& now, HostEffects effects) {
+  LocalQueue& hosted = *find(id);
+  broker::QueueEffects out = queue_effects(hosted, effects);
+  mark_dirty(hosted);
+  return hosted.queue->remove_ready(level, removals, now, out);
+}
+
+void QueueHost::mark_dirty(LocalQueue& hosted) {
+  if (!std::exchange(hosted.dirty, true)) dirty_.push_back(hosted.ref.id);
+}
+
+void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
+  if (!blocked_dead_letters_.empty() && !dead_letter_publisher_.full()) resume_dead_letters();
+  for (const QueueId id : dirty_) {
+    LocalQueue* hosted = find(id);
+    if (hosted == nullptr) continue;
+    hosted->dirty = false;
+    broker::QueueEffects out = queue_effects(*hosted, effects);
+    hosted->queue->end_batch(now, out);
+    statistics_.end_call(hosted->traffic, *hosted->queue);
+    if (out.has_blocked_dead_letters) blocked_dead_letters_.push_back(id);
+    finish_replication(*hosted, now, effects);
+    if (!transfers_.empty()) transfers_.step(hosted->ref, hosted->replicator.get(), now, effects.of_transfers());
+    schedule(*hosted);
+    paging_.lists().update(hosted->paged);
+    const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
+    if (chunks != nullptr && !chunks->empty()) may_need_chunks_.push_back(id);
+  }
+  dirty_.clear();
+  mirrors_.send_acks(effects.of_mirrors());
+  for (const broker::DeadLetter& letter : std::exchange(at_most_once_dead_letters_, {}))
+    if (const LocalQueue* hosted = find(letter.queue); hosted != nullptr && hosted->dead_letter_target)
+      dead_letter_publisher_.publish_at_most_once(letter, *hosted->dead_letter_target, now, rng,
+                                                  {effects.queue_commands, effects.history});
+  propose_deletions(effects);
+}
+
+void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
+  LocalQueue* hosted = find(id);
+  if (hosted == nullptr) return;
+  hosted->scheduled_ms = kNever;
+  broker::QueueEffects out = queue_effects(*hosted, effects);
+  if (hosted->queue->next_deadline() <= now.instant_ms) hosted->queue->tick(now, out);
+  if (hosted->transfer_retry_ms <= now.instant_ms) check_preferred_owner(*hosted, now);
+  mark_dirty(*hosted);
+}
+
+void QueueHost::on_node_ended(NodeId node, HostEffects effects) {
+  queues_.for_each([&](QueueId, const std::unique_ptr<LocalQueue>& hosted) {
+    broker::QueueEffects out = queue_effects(*hosted, effects);
+    if (hosted->queue->on_node_ended(node, out)) mark_dirty(*hosted);
+  });
+}
+
+void QueueHost::on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended) {
+  queues_.for_each([&](QueueId, const std::unique_ptr<LocalQueue>& hosted) {
+    broker::QueueEffects out = queue_effects(*hosted, effects);
+    bool touched = hosted->queue->on_node_down(node, now, out, ended);
+    if (hosted->replicator != nullptr) {
+      hosted->replicator->drop_events_to(node);
+      touched |= hosted->replicator->on_peer_reset(node);
+    }
+    if (touched) mark_dirty(*hosted);
+  });
+}
+
+void QueueHost::schedule(LocalQueue& hosted) {
+  Instant deadline = hosted.queue->next_deadline();
+  if (hosted.replicator != nullptr) deadline = std::min(deadline, hosted.replicator->deadline());
+  if (!transfers_.empty()) deadline = std::min(deadline, transfers_.deadline(hosted.ref.id));
+  deadline = std::min(deadline, hosted.transfer_retry_ms);
+  if (hosted.verification != nullptr) deadline = std::min(deadline, hosted.verification->deadline());
+  if (deadline >= hosted.scheduled_ms) return;
+  hosted.scheduled_ms = deadline;
+  timers_.schedule(deadline, Timers::Kind::queue, hosted.ref.id.value);
+}
+
+void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects) {
+  const LocalQueue* hosted = find(dead.queue.id);
+  // A queue that has a new owner or a new epoch sends it again.
+  if (hosted == nullptr || hosted->ref != dead.queue) return;
+  dead_letter_publisher_.publish_at_least_once(dead, hosted->dead_letter_target.get(), now, rng,
+                                               {effects.queue_commands, effects.history});
+}
+
+void QueueHost::resume_dead_letters() {
+  for (const QueueId id : std::exchange(blocked_dead_letters_, {}))
+    if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
+}
+
+void QueueHost::propose_deletions(HostEffects effects) {
+  for (const broker::QueueUnused& unused : unused_queues_)
+    effects.proposals.push_back({{}, {}, broker::DeleteQueue{unused.queue.id}});
+  unused_queues_.clear();
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,235 @@
+// Hosts the queues and mirrors of one shard, and carries out their effects.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/flat_map.hpp"
+#include "base/rng.hpp"
+#include "base/work_budget.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/exchange/router.hpp"
+#include "broker/queue/dropped_messages.hpp"
+#include "broker/queue/queue.hpp"
+#include "broker/queue/settings.hpp"
+#include "broker/queue/state/window_reserve.hpp"
+#include "mirror/mirror_host.hpp"
+#include "mirror/owner_transfers.hpp"
+#include "mirror/replicator.hpp"
+#include "mirror/verification.hpp"
+#include "shard/queues/dead_letter_publisher.hpp"
+#include "shard/queues/host_effects.hpp"
+#include "shard/queues/queue_paging.hpp"
+#include "shard/queues/queue_statistics.hpp"
+#include "shard/queues/timers.hpp"
+#include "shard/storage/store_jobs.hpp"
+
+namespace warren::shard {
+
+// Requires: all references outlive this.
+class QueueHost {
+ public:
+  QueueHost(const broker::Catalog& catalog, broker::Router& router, Timers& timers, const StorageSettings& storage,
+            ShardIndex shard = 0, NodeId self = {})
+      : catalog_(catalog),
+        timers_(timers),
+        storage_(storage),
+        paging_(storage, shard),
+        mirrors_(catalog, paging_.lists()),
+        transfers_(catalog),
+        window_reserve_(self),
+        dead_letter_publisher_(catalog, router),
+        statistics_(catalog) {}
+
+  // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
+  void begin_step(broker::StatsInterval interval) { statistics_.begin_step(interval, queues_.size()); }
+
+  void create(const broker::QueueDefinition& definition, const Now& now);
+  // Must be called before any queue is restored.
+  void restore(const RecoveredBodies& bodies) { paging_.bodies().restore(bodies); }
+  // Loads recovered contents into a queue or mirror that was just created. Requires: it is here.
+  void restore(broker::RecoveredQueue recovered, const Now& now);
+  // Erases recovered contents of a queue that this node neither owns nor mirrors any more.
+  void drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects);
+  // Policies were set or cleared: applies the new settings of the queues concerned. end_batch must follow.
+  void apply_policies(const Now& now, HostEffects effects);
+  // The queue was deleted: cancels its consumers and drops its contents.
+  void on_deleted(QueueId id, HostEffects effects);
+
+  // Gives commands to their queue, or drops those whose epoch is over. False: the queue is not here. Requires: all are
+  // for the same queue.
+  bool step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects);
+  // See Queue::remove_ready(). end_batch must follow. Requires: the queue is here.
+  std::size_t remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals, const Now& now,
+                           HostEffects effects);
+  // Ends the batch for every queue with input since the last call, and routes dead letters.
+  void end_batch(const Now& now, Rng& rng, HostEffects effects);
+  void tick(QueueId id, const Now& now, HostEffects effects);
+  // Publishes the dead letter of a message that a queue here keeps until it is confirmed.
+  void publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects);
+  DeadLetterPublisher& dead_letter_publisher() { return dead_letter_publisher_; }
+  const DeadLetterPublisher& dead_letter_publisher() const { return dead_letter_publisher_; }
+  // Requeues what sessions of that node had of the queues here. end_batch must follow.
+  void on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended = true);
+  // The process of a node that was lost has ended.
+  void on_node_ended(NodeId node, HostEffects effects);
+
+  // ---- mirrors (queue_host_replication.cpp) ----
+
+  // Makes this shard host the queue, a mirror of it or neither, as the definition says. end_batch must follow. While
+  // this node is marked as down nothing is dropped, because it may be needed when the node is back. Then this must be
+  // called again.
+  void reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects);
+  // Transfers every queue to an in-sync mirror, if one can take it over. Returns whether a transfer is in progress.
+  bool transfer_all(const Now& now, HostEffects effects);
+  // Transfers one queue to that mirror. A queue that has just come from another node stays for two seconds first: what
+  // is still sent to its former owner could otherwise arrive out of order. False: the queue is not here, or that node
+  // cannot take it over now.
+  bool transfer(QueueId id, NodeId to, const Now& now);
+  const mirror::OwnerTransfers& transfers() const { return transfers_; }
+  // Removes these messages from the mirror here, if there is one.
+  void discard_positions(QueueId id, const broker::PositionSet& positions, const Now& now, HostEffects effects) {
+    mirrors_.discard_positions(id, positions, now, effects.of_mirrors());
+  }
+  // Interrupts replication to the mirrors on that node. end_batch must follow: it starts replication again, unless the
+  // node is stalled.
+  void restart_replication(NodeId node);
+  // Handles a message between an owner and a mirror.
+  void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);
+  // More WAL writes are durable.
+  void on_wal_durable(HostEffects effects);
+  const mirror::MirrorHost& mirrors() const { return mirrors_; }
+  // Null: the queue is not here, or has no mirrors.
+  const mirror::Replicator* replicator(QueueId id) const;
+
+  // Whether end_batch has work.
+  bool has_work() const { return !dirty_.empty() || mirrors_.has_work(); }
+
+  // Whether messages of purged or deleted queues still have to be freed.
+  bool has_dropped() const { return !dropped_.empty(); }
+  void free_dropped(std::int64_t work_units) {
+    WorkBudget work;
+    work.refill(work_units);
+    if (has_dropped()) dropped_.free_some(work);
+  }
+
+  // ---- comparing a queue with its mirrors ----
+
+  // Starts a comparison, unless one is running. It ends at `until` at the latest. end_batch must follow. False: the
+  // queue is not here.
+  bool verify(QueueId id, Instant until);
+  // The running or finished comparison. Null: none was started, or the queue is not here any more.
+  const mirror::Verification* verification(QueueId id) const;
+  void drop_verification(QueueId id);
+
+  // ---- storage (queue_host_storage.cpp) ----
+
+  QueuePaging& paging() { return paging_; }
+  const QueuePaging& paging() const { return paging_; }
+  bool is_overfull() const { return paging_.is_overfull(); }
+  // Adds to the job what the store lacks of a queue's records in a segment, with about `bytes_max` of messages. False:
+  // there are more messages.
+  bool flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now, StoreJob& job);
+  // The store has committed the job.
+  void on_job_committed(const StoreJob& job);
+  // Requests the chunks that queues with input since the last call will need soon. While paging is behind, chunks are
+  // not read only to dead-letter their messages, which would fill the memory of other queues.
+  void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
+  // A requested chunk, possibly corrupt. Returns the number of lost messages.
+  std::uint32_t on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects);
+
+  bool has(QueueId id) const { return queues_.contains(id); }
+  bool has_any(QueueId id) const { return has(id) || mirrors_.find(id) != nullptr; }
+  // Null: the queue is not here, or has had no messages.
+  const broker::QueueTraffic* traffic(QueueId id) const {
+    const LocalQueue* hosted = find(id);
+    return hosted == nullptr ? nullptr : hosted->traffic.get();
+  }
+  const QueueStatistics& statistics() const { return statistics_; }
+  // Requires: it is here.
+  const broker::Queue& queue(QueueId id) const { return *(*queues_.find(id))->queue; }
+  // Calls visit(QueueId) for queues and mirrors, in no certain order.
+  template <class Visit>
+  void for_each(Visit&& visit) const {
+    queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>&) { visit(id); });
+    mirrors_.for_each_id(visit);
+  }
+  std::size_t size() const { return queues_.size(); }
+
+ private:
+  struct LocalQueue {
+    LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
+    void set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target);
+
+    QueueRef ref;
+    std::unique_ptr<broker::Queue> queue;
+    broker::PagedMessages paged;
+    broker::PolicyList::EffectivePolicyPtr policy;                 // null: none
+    std::unique_ptr<broker::DeadLetterTarget> dead_letter_target;  // null: dead messages are dropped
+    std::unique_ptr<mirror::Replicator> replicator;                // null: it has no mirrors
+    std::unique_ptr<mirror::Verification> verification;            // null: none
+    std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
+    Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
+    Instant scheduled_ms = kNever;
+    std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
+    bool dirty = false;              // has had input in this batch
+    bool is_pending = false;         // is in pending_
+  };
+
+  LocalQueue* find(QueueId id);
+  const LocalQueue* find(QueueId id) const {
+    const std::unique_ptr<LocalQueue>* found = queues_.find(id);
+    return found == nullptr ? nullptr : found->get();
+  }
+  broker::QueueSettings settings_of(const broker::QueueDefinition& definition,
+                                    const broker::PolicyList::EffectivePolicyPtr& policy) const;
+  broker::QueueEffects queue_effects(LocalQueue& hosted, HostEffects effects);
+  void mark_dirty(LocalQueue& hosted);
+  void schedule(LocalQueue& hosted);
+  void erase(LocalQueue& hosted);
+  void resume_dead_letters();
+  void propose_deletions(HostEffects effects);
+
+  void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition);
+  void finish_replication(LocalQueue& hosted, const Now& now, HostEffects effects);
+  void check_preferred_owner(LocalQueue& hosted, const Now& now);
+  bool on_verify_reply(LocalQueue& hosted, NodeId from, mirror::ReplicationBody& content);
+  // `contents`: those that this node already has.
+  void create(const broker::QueueDefinition& definition, std::optional<broker::QueueContents> contents, const Now& now);
+  // The messages of the queue or mirror here; null: neither is.
+  broker::PagedMessages* find_paged(QueueId id);
+  // Moves the contents out and erases the queue. Commands that wait for it then wait for the epoch of the definition.
+  broker::QueueContents take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
+                                      HostEffects effects);
+  bool is_marked_down(NodeId self) const;
+  mirror::ReplicatorEffects replicator_effects(HostEffects effects) {
+    return {effects.outbound_replication, effects.proposals, effects.session_events, effects.loads, effects.stalled};
+  }
+
+  const broker::Catalog& catalog_;
+  Timers& timers_;
+  const StorageSettings& storage_;
+  QueuePaging paging_;
+  mirror::MirrorHost mirrors_;
+  mirror::OwnerTransfers transfers_;
+  broker::WindowReserve window_reserve_;  // outlives the queues
+  FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;
+  LocalQueue* last_found_ = nullptr;  // by find()
+  mirror::ReplicationId last_replication_id_ = 0;
+  mirror::VerificationId last_verification_id_ = 0;
+  std::vector<QueueId> pending_;  // queues with events that wait for mirrors or the WAL
+  std::vector<QueueId> dirty_;
+  std::vector<QueueId> may_need_chunks_;  // had input since the last request_chunks()
+  std::vector<QueueId> recheck_chunks_;   // to check again when the store has written something
+  DeadLetterPublisher dead_letter_publisher_;
+  std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
+  std::vector<QueueId> blocked_dead_letters_;  // queues that could not send because dead_letter_publisher_ was full
+  std::vector<broker::QueueUnused> unused_queues_;
+  broker::DroppedMessages dropped_;
+  QueueStatistics statistics_;
+};
+
+}  // namespace warren::shard

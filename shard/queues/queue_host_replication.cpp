@@ -1,0 +1,211 @@
+// Makes this shard the owner of a queue or hosts a mirror of it, and replicates the queues here.
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <variant>
+
+#include "base/mutants.hpp"
+#include "shard/queues/queue_host.hpp"
+
+namespace warren::shard {
+namespace {
+
+// A queue that could not move to the owner that its policy wants tries again after this time.
+constexpr Instant kTransferRetry_ms = 15'000;
+// Commands that were sent to the former owner have arrived by then (order_barriers.cpp).
+constexpr Instant kTransferPause_s = 3;
+
+// Whether mirrors catch up without a command (clustering.md 4.1).
+bool syncs_automatically(const broker::PolicyList::EffectivePolicyPtr& policy) {
+  const amqp::Value* mode = policy == nullptr ? nullptr : policy->settings.find("ha-sync-mode");
+  const auto* text = mode == nullptr ? nullptr : mode->get<amqp::LongStr>();
+  return text != nullptr && *text == "automatic";
+}
+
+}  // namespace
+
+// Whether this node is marked as down. Its contents are then no valid mirrors, but spare most of a catch-up later.
+bool QueueHost::is_marked_down(NodeId self) const {
+  return catalog_.node(self) != nullptr && !catalog_.node_running(self);
+}
+
+void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects) {
+  const QueueId id = definition.ref.id;
+  const bool is_mirror = contains(definition.mirrors, self);
+  LocalQueue* hosted = find(id);
+  mirror::Mirror* mirror = mirrors_.find(id);
+  if (definition.owner != self) {
+    if (hosted != nullptr || (mirror == nullptr && is_mirror)) {
+      broker::QueueContents contents =
+          hosted == nullptr ? broker::QueueContents() : take_contents(*hosted, definition, effects);
+      mirrors_.add(definition, settings_of(definition, catalog_.policy_of(id)), std::move(contents));
+    } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
+      mirror->set_epoch(definition.ref);
+    }
+    if (!is_mirror && !is_marked_down(self)) mirrors_.drop(id, effects.of_mirrors());
+    return;
+  }
+  const bool has_moved = mirror != nullptr;
+  if (has_moved)
+    create(definition, mirrors_.take(id), now);
+  else if (hosted == nullptr)
+    create(definition, now);
+  else if (hosted->ref.epoch != definition.ref.epoch)  // Consumers subscribe again; unacked messages are requeued.
+    create(definition, take_contents(*hosted, definition, effects), now);
+  hosted = find(id);
+  if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
+  update_replicator(*hosted, definition);
+  check_preferred_owner(*hosted, now);
+  mark_dirty(*hosted);
+}
+
+broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
+                                               HostEffects effects) {
+  transfers_.end(hosted.ref.id, effects.of_transfers());
+  if (hosted.replicator != nullptr && mutant("confirm_on_takeover"))
+    hosted.replicator->release_all(effects.session_events);
+  if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
+  std::vector<broker::Enqueue> waiting;
+  broker::QueueContents contents = hosted.queue->take_contents(waiting);
+  std::vector<broker::AddressedCommand> requeued;
+  for (broker::Enqueue& enqueue : waiting) requeued.push_back({definition.ref, std::move(enqueue)});
+  effects.requeued_commands.insert(effects.requeued_commands.begin(), std::make_move_iterator(requeued.begin()),
+                                   std::make_move_iterator(requeued.end()));
+  erase(hosted);
+  return contents;
+}
+
+// ---- the owner's side of replication ----
+
+const mirror::Replicator* QueueHost::replicator(QueueId id) const {
+  const LocalQueue* hosted = find(id);
+  return hosted == nullptr ? nullptr : hosted->replicator.get();
+}
+
+void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition) {
+  std::unique_ptr<mirror::Replicator>& replicator = hosted.replicator;
+  if (definition.mirrors.empty() && (replicator == nullptr || !replicator->has_pending())) {
+    hosted.queue->set_mirrored(false);
+    return replicator.reset();
+  }
+  if (replicator == nullptr)
+    replicator =
+        std::make_unique<mirror::Replicator>(definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s);
+  replicator->set_mirrors(definition, syncs_automatically(hosted.policy));
+  hosted.queue->set_mirrored(true);
+}
+
+// Sends the changes of this batch to the mirrors, and then continues the comparison with them.
+void QueueHost::finish_replication(LocalQueue& hosted, const Now& now, HostEffects effects) {
+  const broker::QueueMessages& messages = hosted.paged.messages;
+  if (hosted.replicator != nullptr) {
+    const std::uint64_t write = effects.wal.empty() ? 0 : effects.next_write;
+    hosted.replicator->end_batch(messages, write, effects.durable_write, now, replicator_effects(effects));
+    if (hosted.replicator->has_pending() && !std::exchange(hosted.is_pending, true)) pending_.push_back(hosted.ref.id);
+  }
+  if (hosted.verification != nullptr)
+    hosted.verification->run(messages, hosted.replicator.get(), now.instant_ms, effects.outbound_replication,
+                             effects.loads);
+}
+
+void QueueHost::restart_replication(NodeId node) {
+  queues_.for_each([&](QueueId, const std::unique_ptr<LocalQueue>& hosted) {
+    if (hosted->replicator != nullptr && hosted->replicator->on_peer_reset(node)) mark_dirty(*hosted);
+  });
+}
+
+void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
+  LocalQueue* hosted = find(message.queue.id);
+  if (hosted == nullptr) return mirrors_.on_replication(from, message, now, effects.of_mirrors());
+  // Drops messages of an epoch that is over or has not started here.
+  if (hosted->replicator == nullptr || hosted->ref.epoch != message.queue.epoch) return;
+  mirror::Replicator& replicator = *hosted->replicator;
+  bool more = false;
+  if (auto* positions = std::get_if<mirror::MirrorPositions>(&message.content))
+    more = replicator.on(from, *positions, hosted->paged.messages);
+  else if (const auto* ack = std::get_if<mirror::ReplicationAck>(&message.content))
+    more = replicator.on(from, *ack);
+  else if (const auto* gap = std::get_if<mirror::ReplicationGap>(&message.content))
+    more = replicator.on(from, *gap);
+  else
+    more = on_verify_reply(*hosted, from, message.content);
+  if (more) mark_dirty(*hosted);
+}
+
+void QueueHost::on_wal_durable(HostEffects effects) {
+  mirrors_.on_wal_durable();
+  for (const QueueId id : std::exchange(pending_, {})) {
+    LocalQueue* hosted = find(id);
+    if (hosted == nullptr) continue;
+    hosted->is_pending = false;
+    if (hosted->replicator == nullptr) continue;
+    hosted->replicator->on_wal_durable(effects.durable_write, replicator_effects(effects));
+    if (transfers_.contains(id)) mark_dirty(*hosted);
+    if (hosted->replicator->has_pending() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
+  }
+}
+
+// ---- transfers ----
+
+// Starts a transfer if a policy wants another owner.
+void QueueHost::check_preferred_owner(LocalQueue& hosted, const Now& now) {
+  hosted.transfer_retry_ms = kNever;
+  const NodeId next = catalog_.preferred_owner(hosted.ref.id);
+  if (!next) return;
+  hosted.transfer_retry_ms = now.instant_ms + kTransferRetry_ms;
+  (void)transfer(hosted.ref.id, next, now);
+}
+
+bool QueueHost::transfer_all(const Now& now, HostEffects) {
+  queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
+    const broker::QueueDefinition* definition = catalog_.queue(id);
+    if (definition == nullptr || transfers_.contains(id)) return;
+    const auto at = std::ranges::find_if(definition->mirrors,
+                                         [&](NodeId node) { return transfers_.is_possible(*definition, node); });
+    if (at == definition->mirrors.end()) return;
+    transfers_.start(id, *at, now.instant_ms, now);
+    mark_dirty(*hosted);
+  });
+  return !transfers_.empty();
+}
+
+bool QueueHost::transfer(QueueId id, NodeId to, const Now& now) {
+  LocalQueue* hosted = find(id);
+  const broker::QueueDefinition* definition = catalog_.queue(id);
+  if (hosted == nullptr || definition == nullptr || !transfers_.is_possible(*definition, to)) return false;
+  if (transfers_.contains(id)) return transfers_.target(id) == to;
+  transfers_.start(id, to, Instant{hosted->movable_at_s} * 1000, now);
+  mark_dirty(*hosted);
+  return true;
+}
+
+// ---- comparing a queue with its mirrors ----
+
+bool QueueHost::verify(QueueId id, Instant until) {
+  LocalQueue* hosted = find(id);
+  if (hosted == nullptr) return false;
+  if (hosted->verification == nullptr)
+    hosted->verification = std::make_unique<mirror::Verification>(hosted->ref, ++last_verification_id_, until);
+  mark_dirty(*hosted);
+  return true;
+}
+
+const mirror::Verification* QueueHost::verification(QueueId id) const {
+  const LocalQueue* hosted = find(id);
+  return hosted == nullptr ? nullptr : hosted->verification.get();
+}
+
+void QueueHost::drop_verification(QueueId id) {
+  if (LocalQueue* hosted = find(id)) hosted->verification.reset();
+}
+
+bool QueueHost::on_verify_reply(LocalQueue& hosted, NodeId from, mirror::ReplicationBody& content) {
+  if (hosted.verification == nullptr) return false;
+  if (const auto* positions = std::get_if<mirror::PositionsResponse>(&content))
+    hosted.verification->on(from, *positions);
+  else if (auto* digests = std::get_if<mirror::DigestResponse>(&content))
+    hosted.verification->on(from, *digests);
+  return true;
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,92 @@
+// Recovers queues and mirrors, and exchanges chunks between them and the store.
+#include <algorithm>
+#include <utility>
+
+#include "shard/queues/queue_host.hpp"
+
+namespace warren::shard {
+
+void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
+  const QueueId id = recovered.meta.queue;
+  for (const broker::ChunkMeta& meta : recovered.chunks) paging_.bodies().restore(meta);
+  broker::PagedMessages& paged = *find_paged(id);
+  paged.messages.load(broker::load_contents(std::move(recovered), paged.messages.levels(), now));
+  paging_.lists().update(paged);
+  if (LocalQueue* hosted = find(id)) {
+    schedule(*hosted);
+    mark_dirty(*hosted);
+  }
+}
+
+void QueueHost::drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects) {
+  // A new mirror may be created here before the chunks are erased.
+  if (recovered.meta.next_position > 1) effects.wal.removed(recovered.meta.queue, 1, recovered.meta.next_position - 1);
+  for (const broker::ChunkMeta& meta : recovered.chunks) {
+    paging_.bodies().restore(meta);
+    effects.erased_chunks.push_back(meta.key);
+  }
+}
+
+broker::PagedMessages* QueueHost::find_paged(QueueId id) {
+  LocalQueue* hosted = find(id);
+  return hosted == nullptr ? mirrors_.find_paged(id) : &hosted->paged;
+}
+
+bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now,
+                            StoreJob& job) {
+  if (broker::PagedMessages* paged = find_paged(id))
+    return paging_.flush_range(paged->messages, span, bytes_max, now, job);
+  job.erased_queues.push_back(id);
+  return true;
+}
+
+void QueueHost::on_job_committed(const StoreJob& job) {
+  paging_.bodies().evict();
+  may_need_chunks_.insert(may_need_chunks_.end(), recheck_chunks_.begin(), recheck_chunks_.end());
+  recheck_chunks_.clear();
+  for (const broker::ChunkWrite& write : job.writes) {
+    const QueueId id = write.key.queue;
+    broker::PagedMessages* paged = find_paged(id);
+    if (paged == nullptr) continue;
+    paged->messages.on_chunk_written(write.key.level, write.key.first);
+    paging_.lists().update(*paged);
+    if (LocalQueue* hosted = find(id); hosted != nullptr && hosted->queue->stats().consumers != 0)
+      may_need_chunks_.push_back(id);
+  }
+}
+
+void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind) {
+  const std::size_t ahead = paging_.ready_bytes() > storage_.ready_bytes
+                                ? std::min(storage_.chunk_bytes, storage_.read_ahead_bytes)
+                                : storage_.read_ahead_bytes;
+  for (const QueueId id : may_need_chunks_)
+    if (LocalQueue* hosted = find(id);
+        hosted != nullptr && hosted->queue->take_chunk_requests(ahead, loads, !paging_is_behind))
+      recheck_chunks_.push_back(id);
+  may_need_chunks_.clear();
+}
+
+std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {
+  LocalQueue* hosted = find(read.load.queue.id);
+  if (hosted == nullptr) {
+    if (read.load.for_digest) mirrors_.on_chunk_loaded(read.load, read.messages, effects.of_mirrors());
+    return 0;
+  }
+  std::uint32_t lost = 0;
+  if (read.load.for_digest) {
+    if (hosted->verification == nullptr) return 0;
+    hosted->verification->on_chunk_loaded(read.load, read.messages, hosted->paged.messages);
+  } else if (read.load.for_mirror) {
+    if (hosted->replicator == nullptr ||
+        !hosted->replicator->on_chunk_loaded(read.load, read.messages, hosted->paged.messages))
+      return 0;
+  } else {
+    broker::QueueEffects out = queue_effects(*hosted, effects);
+    lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);
+    statistics_.end_call(hosted->traffic, *hosted->queue);
+  }
+  mark_dirty(*hosted);
+  return lost;
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,52 @@
+#include "shard/queues/queue_paging.hpp"
+
+namespace warren::shard {
+namespace {
+
+// A queue with less in memory is not worth a chunk.
+constexpr std::size_t kPagingBytesMin = 4 << 10;
+
+}  // namespace
+
+void QueuePaging::page_out_largest(broker::PagingList& list, PageOut page_out, std::size_t bytes, const Now& now,
+                                   StoreJob& job) {
+  const std::size_t worth = std::min(kPagingBytesMin, settings_.chunk_bytes / 2);
+  for (std::size_t taken = 0; taken < bytes;) {
+    broker::PagingList::Entry* entry = list.largest();
+    if (entry == nullptr || entry->bytes <= worth) return;
+    broker::QueueMessages& messages = entry->owner->messages;
+    const std::size_t first_write = job.writes.size();
+    const std::size_t first_meta = job.chunk_metas.size();
+    const std::size_t more = (messages.*page_out)(bytes - taken, settings_.chunk_bytes, now, job.writes);
+    // Recovery leaves chunks without live messages in the index. New chunks may overlap them, so the same job erases
+    // them.
+    if (const broker::ChunkIndex* chunks = messages.chunks(); chunks != nullptr && chunks->has_erased())
+      messages.take_changed_chunks(job.chunk_metas, job.erased_chunks);
+    add_chunk_metas(messages, first_write, first_meta, job);
+    lists_.update(*entry->owner);
+    if (more == 0) list.skip(*entry);
+    taken += more;
+  }
+}
+
+void QueuePaging::add_chunk_metas(const broker::QueueMessages& messages, std::size_t first_write,
+                                  std::size_t first_meta, StoreJob& job) {
+  bodies_.assign_bodies(job, first_write, settings_.shared_body_bytes);
+  for (std::size_t i = first_write; i < job.writes.size(); ++i)
+    job.chunk_metas.push_back(messages.chunks()->meta(job.writes[i].key));
+  for (std::size_t i = first_meta; i < job.chunk_metas.size(); ++i) bodies_.set_bodies(job.chunk_metas[i]);
+}
+
+bool QueuePaging::flush_range(broker::QueueMessages& messages, const SegmentRange& span, std::size_t bytes_max,
+                              const Now& now, StoreJob& job) {
+  const std::size_t first_write = job.writes.size();
+  const std::size_t first_meta = job.chunk_metas.size();
+  const bool all = span.first == 0 ||
+                   messages.flush_to_chunks(span.first, span.last, bytes_max, settings_.chunk_bytes, now, job.writes);
+  messages.take_changed_chunks(job.chunk_metas, job.erased_chunks);
+  add_chunk_metas(messages, first_write, first_meta, job);
+  job.queue_metas.push_back(messages.meta());
+  return all;
+}
+
+}  // namespace warren::shard

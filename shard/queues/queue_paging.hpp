@@ -1,0 +1,67 @@
+// Moves messages of the queues and mirrors of one shard from memory to the store.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/queue/storage/paging_list.hpp"
+#include "broker/queue/storage/queue_messages.hpp"
+#include "shard/storage/shared_bodies.hpp"
+#include "shard/storage/storage_settings.hpp"
+#include "shard/storage/store_jobs.hpp"
+#include "shard/storage/wal_tracker.hpp"
+
+namespace warren::shard {
+
+class QueuePaging {
+ public:
+  // Requires: the settings outlive this.
+  QueuePaging(const StorageSettings& settings, ShardIndex shard) : settings_(settings), bodies_(shard) {}
+
+  // Queues and mirrors keep their entries up to date.
+  broker::PagingLists& lists() { return lists_; }
+  std::size_t ready_bytes() const { return lists_.ready.total_bytes(); }
+  // Footprints of all messages in memory.
+  std::size_t memory_bytes() const { return ready_bytes() + lists_.unacked.total_bytes(); }
+  // By how much unacked messages exceed their memory limit.
+  std::size_t unacked_excess_bytes() const {
+    return lists_.unacked.total_bytes() - std::min(lists_.unacked.total_bytes(), settings_.unacked_bytes);
+  }
+  // Whether messages arrive faster than paging moves them out of memory.
+  bool is_overfull() const {
+    return ready_bytes() > 2 * settings_.ready_bytes || unacked_excess_bytes() > settings_.unacked_bytes;
+  }
+
+  // Pages out the last ready messages of the largest queues, about this many bytes.
+  void page_out(std::size_t bytes, const Now& now, StoreJob& job) {
+    page_out_largest(lists_.ready, &broker::QueueMessages::page_out, bytes, now, job);
+  }
+  // Does the same with unacked messages. Those that the store has already leave memory at once.
+  void page_out_unacked(std::size_t bytes, const Now& now, StoreJob& job) {
+    page_out_largest(lists_.unacked, &broker::QueueMessages::page_out_unacked, bytes, now, job);
+  }
+  // Adds to the job what the store lacks of the records in a segment, with about `bytes_max` of messages. False: there
+  // are more messages.
+  bool flush_range(broker::QueueMessages& messages, const SegmentRange& span, std::size_t bytes_max, const Now& now,
+                   StoreJob& job);
+  // The bodies that several queues share in the store.
+  SharedBodies& bodies() { return bodies_; }
+
+ private:
+  using PageOut = decltype(&broker::QueueMessages::page_out);
+
+  // Calls page_out for the largest entries of a list until they have freed about this many bytes.
+  void page_out_largest(broker::PagingList& list, PageOut page_out, std::size_t bytes, const Now& now, StoreJob& job);
+  // Completes the job for the chunks from `first_write` on and the metadata from `first_meta` on.
+  void add_chunk_metas(const broker::QueueMessages& messages, std::size_t first_write, std::size_t first_meta,
+                       StoreJob& job);
+
+  const StorageSettings& settings_;
+  SharedBodies bodies_;
+  broker::PagingLists lists_;
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,70 @@
+// Counts the messages of the queues of one shard: per queue, per vhost and in total.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+
+#include "base/flat_map.hpp"
+#include "base/ids.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/counts/queue_traffic.hpp"
+#include "broker/queue/queue.hpp"
+
+namespace warren::shard {
+
+// Only queues with messages have counters. Requires: the catalog outlives this.
+class QueueStatistics {
+ public:
+  explicit QueueStatistics(const broker::Catalog& catalog) : catalog_(catalog) {}
+
+  // `interval`: 0 if no history is kept.
+  void begin_step(broker::StatsInterval interval, std::size_t queues) {
+    if (interval == interval_) return;
+    interval_ = interval;
+    retention_ = broker::object_retention(queues);
+  }
+
+  // Returns the counters that a queue changes in its next call. `traffic`: null if it has none yet.
+  broker::MessageCounts& begin_call(broker::QueueTraffic* traffic) {
+    if (traffic == nullptr) return first_counts_ = {};
+    traffic->counts.enter(interval_, retention_);
+    return traffic->counts.now;
+  }
+  // The number of messages may have changed. Creates the counters with the first message.
+  void end_call(std::unique_ptr<broker::QueueTraffic>& traffic, const broker::Queue& queue) {
+    const broker::QueueDepth depth = queue.depth();
+    if (traffic == nullptr) {
+      if (first_counts_ == broker::MessageCounts() && depth == broker::QueueDepth()) return;
+      start(traffic, queue);
+    }
+    if (depth != traffic->depth.now) set_depth(*traffic, depth);
+  }
+  // The queue is deleted or leaves this shard. Null: it has no counters.
+  void remove(broker::QueueTraffic* traffic);
+
+  broker::QueueHostCounts& host_counts() {
+    host_counts_.enter(interval_, {});
+    return host_counts_.now;
+  }
+
+  // ---- for listings ----
+
+  const broker::Tracked<broker::QueueHostCounts>& counts() const { return host_counts_; }
+  const broker::Tracked<broker::QueueDepth>& depth() const { return depth_; }
+  // Null: no queue of the vhost has had messages here.
+  const broker::Tracked<broker::QueueDepth>* depth(VhostId vhost) const;
+
+ private:
+  void start(std::unique_ptr<broker::QueueTraffic>& traffic, const broker::Queue& queue);
+  void set_depth(broker::QueueTraffic& traffic, const broker::QueueDepth& depth);
+
+  const broker::Catalog& catalog_;
+  broker::StatsInterval interval_ = 0;
+  broker::Retention retention_;
+  broker::MessageCounts first_counts_;  // of a queue without counters, during a call
+  broker::Tracked<broker::QueueHostCounts> host_counts_;
+  broker::Tracked<broker::QueueDepth> depth_;
+  FlatMap<VhostId, std::shared_ptr<broker::Tracked<broker::QueueDepth>>> vhosts_;
+};
+
+}  // namespace warren::shard

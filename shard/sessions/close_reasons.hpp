@@ -1,0 +1,15 @@
+// The texts of connection.close when a node closes its clients (amqp.md 1.11).
+#pragma once
+
+#include <string>
+
+namespace warren::shard {
+
+inline constexpr const char* kShutdownReason = "broker forced connection closure with reason 'shutdown'";
+inline constexpr const char* kMaintenanceReason = "Node was put into maintenance mode";
+inline constexpr const char* kNodeRemovedReason = "this node was removed from its cluster";
+
+inline std::string vhost_deleted_reason(const std::string& vhost) { return "vhost '" + vhost + "' is deleted"; }
+inline std::string user_deleted_reason(const std::string& user) { return "user '" + user + "' is deleted"; }
+
+}  // namespace warren::shard

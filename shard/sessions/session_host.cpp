@@ -1,0 +1,288 @@
+#include "shard/sessions/session_host.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "shard/sessions/close_reasons.hpp"
+#include "shard/sessions/session_moves.hpp"
+
+namespace warren::shard {
+
+using broker::session::SessionState;
+
+namespace {
+
+// Output buffers kept for new sessions, and their largest capacity.
+constexpr std::size_t kSpareOutputsMax = 64;
+constexpr std::size_t kSpareOutputBytesMax = 512 << 10;
+
+}  // namespace
+
+SessionHost::SessionHost(const ShardSettings& settings, const broker::Catalog& catalog, broker::Router& router,
+                         Rng& rng, const Now& now, Timers& timers, PendingMessages& pending)
+    : settings_(settings),
+      now_(now),
+      timers_(timers),
+      commands_(pending.outgoing_commands),
+      context_{settings.session,
+               catalog,
+               router,
+               rng,
+               now,
+               broker::session::kNoAlarm,
+               false,
+               commands_,
+               pending.proposals,
+               pending.session_messages,
+               pending.history,
+               pending.log} {
+  context_.shards = settings.has_shard_affinity ? settings.shards : 1;
+  context_.connections = &connections_;
+  context_.logins = &logins_;
+}
+
+SessionHost::SessionEntry* SessionHost::find(SessionId id) {
+  if (id == cached_id_ && cached_id_) return cached_;
+  std::unique_ptr<SessionEntry>* found = sessions_.find(id);
+  if (found == nullptr) return nullptr;
+  cached_id_ = id;
+  cached_ = found->get();
+  return cached_;
+}
+
+SessionHost::Session& SessionHost::add(Session&& session) {
+  const SessionId id = session.session_state().self.id;
+  SessionEntry& entry = **sessions_.insert(id, std::make_unique<SessionEntry>(std::move(session))).first;
+  touch(id, entry);
+  return entry.session;
+}
+
+std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
+  cached_id_ = {};
+  std::unique_ptr<SessionEntry> entry = sessions_.take(id);
+  const SessionState& state = entry->session.session_state();
+  if (state.counted_channels != 0) connections_.change_channels(state.user, state.counted_channels, 0);
+  if (state.vhost) connections_.remove(state.vhost, state.user);
+  return entry;
+}
+
+void SessionHost::touch(SessionId id, SessionEntry& entry) {
+  set_sender(id);
+  entry.dirty = any_dirty_ = true;
+  if (entry.busy) return;
+  entry.busy = true;
+  busy_.push_back(id);
+  if (entry.session.output().bytes().capacity() != 0 || spare_outputs_.empty()) return;
+  entry.session.output() = std::move(spare_outputs_.back());
+  spare_outputs_.pop_back();
+}
+
+// ---- clients ----
+
+void SessionHost::on(ClientConnected& input) {
+  const SessionRef ref{input.session, settings_.identity.self, settings_.shard};
+  Session& session = add(Session(ref, std::move(input.peer), settings_.session, now_));
+  if (!session.session_state().client.internal) ++context_.counts.churn().connection_created;
+  if (refuses_clients_) session.force_close("", context_);
+}
+
+void SessionHost::on(SessionMoved& input) {
+  if (!accepts_session(input, context_.catalog, size())) {
+    const SessionRef former = input.session->session_state().self;
+    input.is_returned = true;
+    return moves_.push_back({former.id, former.shard, std::move(input)});
+  }
+  Session& session = add(std::move(*input.session));
+  session.on_moved(settings_.shard, context_);
+  const SessionState& state = session.session_state();
+  connections_.add(state.vhost, state.user);
+  if (const auto reason = refuses_clients_ ? kShutdownReason : missed_close(state, context_.catalog))
+    session.force_close(*reason, context_);
+}
+
+void SessionHost::move_away(SessionId id, ShardIndex to) {
+  auto session = std::make_unique<Session>(std::move(take(id)->session));
+  moves_.push_back({id, to, {std::move(session), context_.catalog.revision(), size()}});
+}
+
+void SessionHost::on(const ClientBytes& input) {
+  SessionEntry* at = find(input.session);
+  if (at == nullptr) return;
+  touch(input.session, *at);
+  const SessionState& state = at->session.session_state();
+  const bool was_open = static_cast<bool>(state.vhost);
+  at->session.receive(input.bytes, context_);
+  if (!was_open && state.vhost) connections_.add(state.vhost, state.user);
+}
+
+void SessionHost::on(ClientBytesSent& input) {
+  recycle_output(std::move(input.emptied));
+  SessionEntry* at = find(input.session);
+  if (at == nullptr) return;
+  touch(input.session, *at);
+  at->session.on_sent(input.bytes, context_);
+}
+
+void SessionHost::on(const PartlySent& input) {
+  if (SessionEntry* at = find(input.session)) at->session.on_partial_send(context_);
+}
+
+void SessionHost::on(const ClientDisconnected& input) {
+  const SessionId id = input.session;
+  SessionEntry* at = find(id);
+  if (at == nullptr) return;
+  set_sender(id);
+  at->session.on_disconnect(context_);
+  set_sender({});
+  if (!take(id)->session.session_state().client.internal) ++context_.counts.churn().connection_closed;
+}
+
+void SessionHost::tick(SessionId id) {
+  SessionEntry* at = find(id);
+  if (at == nullptr) return;
+  at->scheduled_ms = kNever;
+  touch(id, *at);
+  if (at->session.next_deadline() <= now_.instant_ms) at->session.tick(context_);
+}
+
+void SessionHost::close(std::string_view reason, const std::function<bool(const SessionState&)>& matches) {
+  sessions_.for_each([&](SessionId id, std::unique_ptr<SessionEntry>& entry) {
+    if (!matches(entry->session.session_state())) return;
+    touch(id, *entry);
+    entry->session.force_close(reason, context_);
+  });
+}
+
+void SessionHost::close_all(std::string_view reason) {
+  close(reason, [](const SessionState&) { return true; });
+}
+
+// ---- long work ----
+
+void SessionHost::set_sender(SessionId id) {
+  // A session with more commands than one step can process has spent the budget.
+  const bool may_be_surplus = (context_.work.spent() || !turns_.idle()) && commands_.size() != sender_commands_from_;
+  if (may_be_surplus && sender_ && turns_.take_surplus(sender_, commands_, sender_commands_from_))
+    if (SessionEntry* at = find(sender_)) at->session.yield();
+  sender_ = id;
+  sender_commands_from_ = commands_.size();
+}
+
+void SessionHost::on_commands_taken() {
+  sender_ = {};
+  sender_commands_from_ = commands_.size();
+}
+
+void SessionHost::run_turns() {
+  if (idle()) return;
+  context_.work.refill(settings_.step_units);  // whatever else the step had to do
+  for (std::size_t left = turns_.size(); left > 0 && !context_.work.spent(); --left) {
+    const SessionId id = turns_.next();
+    SessionEntry* at = find(id);
+    set_sender({});
+    if (turns_.release(id, commands_)) {
+      context_.work.spend(static_cast<std::uint64_t>(settings_.step_units));
+      sender_commands_from_ = commands_.size();
+    }
+    turns_.end_turn();
+    if (at == nullptr) continue;
+    touch(id, *at);
+    if (!context_.work.spent()) at->session.take_turn(context_);
+  }
+  continue_commits();
+}
+
+void SessionHost::continue_commits() {
+  Ring<broker::session::UnfinishedCommit>& commits = context_.unfinished_commits;
+  while (!commits.empty() && !context_.work.spent()) {
+    // Earlier publishes of this session that wait for their turn go first.
+    set_sender(commits.front().publisher.id);
+    continue_commit(commits.front(), context_);
+    if (commits.front().publishes.empty()) commits.pop_front();
+  }
+  set_sender({});
+}
+
+bool SessionHost::end_steps() {
+  if (!std::exchange(any_dirty_, false)) return false;
+  for (std::size_t i = 0; i < busy_.size(); ++i)  // a session may make others busy
+    if (SessionEntry* at = find(busy_[i]); at != nullptr && std::exchange(at->dirty, false)) {
+      set_sender(busy_[i]);
+      at->session.end_step(context_);
+    }
+  return true;
+}
+
+// ---- flow control ----
+
+void SessionHost::pause_publisher(SessionRef publisher, ShardAddress lane) {
+  if (publisher.node != settings_.identity.self || publisher.shard != settings_.shard) return;
+  SessionEntry* at = find(publisher.id);
+  if (at == nullptr || std::ranges::count(at->full_lanes, lane) != 0) return;
+  at->full_lanes.push_back(lane);
+  touch(publisher.id, *at);
+  at->session.pause_input(true);
+}
+
+void SessionHost::resume_publishers(const Lanes& lanes) {
+  for (const SessionId id : paused_)
+    if (SessionEntry* at = find(id)) {
+      std::erase_if(at->full_lanes, [&](ShardAddress lane) { return !lanes.full(lane); });
+      touch(id, *at);
+      at->session.pause_input(!at->full_lanes.empty());
+      at->session.update_reading(context_);
+    }
+}
+
+// ---- the end of a step ----
+
+void SessionHost::collect_effects(ShardEffects& effects) {
+  std::erase_if(paused_, [this](SessionId id) {
+    const SessionEntry* at = find(id);
+    return at == nullptr || at->session.wants_reading();
+  });
+  for (const SessionId id : busy_)
+    if (SessionEntry* at = find(id)) collect_effects(id, *at, effects);
+  busy_.clear();
+  for (MoveSession& move : moves_) effects.moves.push_back(std::move(move));
+  moves_.clear();
+}
+
+void SessionHost::collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects) {
+  entry.busy = false;
+  Session& session = entry.session;
+  if (const auto to = session.session_state().wanted_shard; to && session.running()) return move_away(id, *to);
+  if (session.output().empty()) {
+    recycle_output(std::move(session.output()));
+  } else if (session.session_state().unsent_bytes == 0) {
+    session.on_output_taken(session.output().size(), context_);
+    effects.writes.push_back({id, std::move(session.output())});
+  }
+  if (entry.reading != session.wants_reading()) {
+    entry.reading = session.wants_reading();
+    effects.readings.push_back({id, entry.reading});
+    if (!entry.reading) paused_.push_back(id);
+  }
+  if ((session.wants_close() && !entry.closing) || (session.wants_abort() && !entry.aborting)) {
+    entry.closing = true;
+    entry.aborting = session.wants_abort();
+    effects.closes.push_back({id, entry.aborting});
+  }
+  if (session.wants_turn()) turns_.request(id);
+  const Instant deadline = session.next_deadline();
+  if (deadline >= entry.scheduled_ms) return;
+  entry.scheduled_ms = deadline;
+  timers_.schedule(deadline, Timers::Kind::session, id.value);
+}
+
+void SessionHost::recycle_output(broker::session::Output output) {
+  const std::size_t capacity = output.bytes().capacity();
+  if (capacity == 0 || capacity > kSpareOutputBytesMax || spare_outputs_.size() >= kSpareOutputsMax) {
+    output.release();
+    return;
+  }
+  output.clear();
+  spare_outputs_.push_back(std::move(output));
+}
+
+}  // namespace warren::shard

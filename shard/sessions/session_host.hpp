@@ -1,0 +1,182 @@
+// Hosts the sessions of one shard: gives them input, takes their effects, and lets sessions with long work take turns.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/flat_map.hpp"
+#include "base/ids.hpp"
+#include "base/rng.hpp"
+#include "base/time.hpp"
+#include "broker/session/context.hpp"
+#include "broker/session/session.hpp"
+#include "shard/lanes.hpp"
+#include "shard/pending_messages.hpp"
+#include "shard/queues/timers.hpp"
+#include "shard/sessions/connection_totals.hpp"
+#include "shard/sessions/turns.hpp"
+#include "shard/shard_io.hpp"
+#include "shard/shard_settings.hpp"
+
+namespace warren::shard {
+
+// Sessions append what they send to the pending messages. Requires: all references outlive this.
+class SessionHost {
+ public:
+  using Session = broker::session::Session;
+  using SessionContext = broker::session::SessionContext;
+
+  SessionHost(const ShardSettings& settings, const broker::Catalog& catalog, broker::Router& router, Rng& rng,
+              const Now& now, Timers& timers, PendingMessages& pending);
+
+  // Must be called at the start of a step of the shard. `refuses_clients`: new ones are closed at once. Returns the
+  // interval in which the step counts.
+  broker::StatsInterval begin_step(bool refuses_clients) {
+    refuses_clients_ = refuses_clients;
+    context_.work.refill(settings_.step_units);
+    context_.counts.begin_step(settings_.keeps_history ? broker::interval_at(now_.wall_s) : 0, sessions_.size());
+    return context_.counts.interval();
+  }
+
+  // ---- clients ----
+
+  void on(ClientConnected& input);
+  void on(SessionMoved& input);
+  void on(const ClientBytes& input);
+  void on(ClientBytesSent& input);
+  void on(const PartlySent& input);
+  void on(const ClientDisconnected& input);
+  // The timer of a session has expired.
+  void tick(SessionId id);
+
+  // ---- messages ----
+
+  // Gives an event or a message to its session. False: the session is not here.
+  template <class Message>
+  bool deliver(SessionId id, Message& message) {
+    SessionEntry* at = find(id);
+    if (at == nullptr) return false;
+    touch(id, *at);
+    at->session.deliver(message, context_);
+    return true;
+  }
+  // Calls visit(session, context) for every session.
+  template <class Visit>
+  void for_each(const Visit& visit) {
+    sessions_.for_each([&](SessionId id, std::unique_ptr<SessionEntry>& entry) {
+      touch(id, *entry);
+      visit(entry->session, context_);
+    });
+  }
+  void notify(const broker::PeerChange& change) {
+    for_each([&](Session& session, SessionContext& context) { session.on_peer_change(change, context); });
+  }
+  // Calls visit(session) for every session, without giving it anything to do.
+  template <class Visit>
+  void inspect(const Visit& visit) const {
+    sessions_.for_each([&](SessionId, const std::unique_ptr<SessionEntry>& entry) { visit(entry->session); });
+  }
+  // Null: the session is not here.
+  const Session* session(SessionId id) const {
+    const std::unique_ptr<SessionEntry>* entry = sessions_.find(id);
+    return entry == nullptr ? nullptr : &(*entry)->session;
+  }
+  // Closes the connections for which matches(state) is true.
+  void close(std::string_view reason, const std::function<bool(const broker::session::SessionState&)>& matches);
+  void close_all(std::string_view reason);
+
+  // ---- long work ----
+
+  // Whether no session has work left from earlier steps.
+  bool idle() const { return turns_.idle() && context_.unfinished_commits.empty(); }
+  void run_turns();
+  // Ends the step of every session with input since the last call. False: there was none.
+  bool end_steps();
+  // The next outgoing commands do not come from a session, until one is given input again. If the former sender has
+  // sent more than one step can process, the surplus waits for its turns.
+  void end_sender() { set_sender({}); }
+  // The outgoing commands were delivered, except for those that are still there.
+  void on_commands_taken();
+  // `count` outgoing commands that do not come from a session were inserted at the front.
+  void on_commands_inserted(std::size_t count) { sender_commands_from_ += count; }
+
+  // ---- flow control ----
+
+  // The alarms that block publishers, a set of Alarm. Returns whether they have changed.
+  bool set_alarms(std::uint8_t alarms) { return std::exchange(context_.alarms, alarms) != alarms; }
+  // Every connection is read only up to its next publish, or again without that limit.
+  void pause_publishers(bool on) { context_.publishers_paused = on; }
+  bool publishers_paused() const { return context_.publishers_paused; }
+  // Stops reading the publisher until the lane has room. Sessions of other shards are ignored.
+  void pause_publisher(SessionRef publisher, ShardAddress lane);
+  // Publishers that were paused may continue if their lanes have room.
+  void resume_publishers(const Lanes& lanes);
+
+  std::size_t size() const { return sessions_.size(); }
+  broker::session::ConnectionCounts& connections() { return connections_; }
+  const broker::session::ConnectionCounts& connections() const { return connections_; }
+  ConnectionTotals& totals() { return totals_; }
+  const broker::ClientCounts& counts() const { return context_.counts; }
+  const std::string& node_name() const { return settings_.identity.name; }
+  bool has_alarm() const { return (context_.alarms & broker::session::kBlockingAlarms) != 0; }
+  Instant consumer_timeout_ms() const { return settings_.session.consumer_timeout_ms; }
+
+  // Appends the writes, closes, moves and changes of reading of all sessions with input in this step.
+  void collect_effects(ShardEffects& effects);
+
+ private:
+  // A session, and what the driver knows of it.
+  struct SessionEntry {
+    explicit SessionEntry(Session&& hosted) : session(std::move(hosted)) {}
+
+    Session session;
+    Instant scheduled_ms = kNever;
+    bool busy = false;                     // is in busy_
+    bool reading = true;                   // as last reported to the driver
+    bool dirty = false;                    // has had input since its last end_step()
+    bool closing = false;                  // CloseSocket was emitted
+    bool aborting = false;                 // with at_once
+    std::vector<ShardAddress> full_lanes;  // to which it has published; it is not read until they have room
+  };
+
+  SessionEntry* find(SessionId id);
+  Session& add(Session&& session);
+  // Removes the session, and stops counting its connection.
+  std::unique_ptr<SessionEntry> take(SessionId id);
+  void move_away(SessionId id, ShardIndex to);
+  void touch(SessionId id, SessionEntry& entry);
+  // The following queue commands come from this session (none: not from a session).
+  void set_sender(SessionId id);
+  void continue_commits();
+  void collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects);
+  void recycle_output(broker::session::Output output);
+
+  const ShardSettings& settings_;
+  const Now& now_;
+  Timers& timers_;
+  std::vector<broker::AddressedCommand>& commands_;  // outgoing ones
+  SessionContext context_;
+  broker::session::ConnectionCounts connections_;
+  ConnectionTotals totals_{settings_.shard, settings_.shards,
+                           settings_.session.connection_max || settings_.session.channel_max_per_node};
+  broker::session::LoginThrottle logins_;
+  FlatMap<SessionId, std::unique_ptr<SessionEntry>> sessions_;
+  SessionId cached_id_;  // the session that find() returned last
+  SessionEntry* cached_ = nullptr;
+  std::vector<SessionId> busy_;    // with work left before the step ends
+  std::vector<SessionId> paused_;  // that are not read
+  std::vector<broker::session::Output> spare_outputs_;
+  std::vector<MoveSession> moves_;  // of this step
+  Turns turns_{settings_.step_units};
+  SessionId sender_;  // that sent commands_ from sender_commands_from_ on
+  std::size_t sender_commands_from_ = 0;
+  bool any_dirty_ = false;
+  bool refuses_clients_ = false;
+};
+
+}  // namespace warren::shard

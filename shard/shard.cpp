@@ -1,0 +1,200 @@
+#include "shard/shard.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "shard/sessions/close_reasons.hpp"
+
+namespace warren::shard {
+namespace {
+
+// After a pause of this length the other nodes may have marked this one as down and elected new queue owners.
+constexpr Instant kStalledAfter_ms = 600;
+// Messages of a discarded generation that could not be sent are retried after this time.
+constexpr Instant kReplayRetry_ms = 20;
+
+}  // namespace
+
+Shard::Shard(ShardSettings settings)
+    : settings_(std::move(settings)),
+      replica_(settings_.identity),
+      router_(catalog(), settings_.identity.self),
+      rng_(settings_.seed),
+      shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.stalled_after_ms),
+      wal_tracker_(settings_.storage),
+      queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self),
+      reconciler_(settings_, catalog(), queues_, wal_tracker_),
+      store_scheduler_(wal_tracker_, queues_, settings_.shard),
+      sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),
+      publishers_(catalog(), router_, rng_, pending_) {
+  if (settings_.shard == kControllerShard) controller_.emplace(settings_, catalog(), wal_tracker_);
+  // Random, because numbers of a former process must not be used again. Half of the range is left.
+  queues_.dead_letter_publisher().start({broker::kDeadLetterSession, settings_.identity.self, settings_.shard},
+                                        rng_.next() >> 1);
+  // Must come before the catalog: new writes follow what the WAL holds.
+  wal_tracker_.restore(std::exchange(settings_.wal, {}));
+  wal_tracker_.ensure_buffer();
+  replica_.restore(settings_, controller_ ? &*controller_ : nullptr, pending_.log);
+  settings_.catalog_image.reset();
+  settings_.initial_commands.clear();
+}
+
+void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
+  // With other members the controller's timers run far more often than this, so the process was paused.
+  if (controller_ && replica_.queues_run() && now.instant_ms - now_.instant_ms > kStalledAfter_ms)
+    controller_->controller().on_stall(now.instant_ms);
+  now_ = now;
+  queues_.begin_step(sessions_.begin_step(state_.stopping || replica_.refuses_clients()));
+  delivery_.begin_step(settings_.step_units);
+  wal_tracker_.ensure_buffer();
+  if (controller_ && !controller_->is_started())
+    controller_->start(std::exchange(settings_.raft_state, {}), rng_.next(), now_.instant_ms, pending_.log);
+  std::visit([this](auto& any) { on(any); }, input);
+  if (controller_) execute(replica_.refuse_clients(controller_->controller().refuses_clients()));
+  update_stalled_nodes();
+  // A session that ends its step may send messages, and these may give other sessions more to do.
+  do {
+    while ((replica_.queues_run() &&
+            publishers_.publish_node_events(settings_.identity.name, now_, shard_sender_.full())) ||
+           route_all() || apply_controller_effects()) {}
+  } while (sessions_.end_steps());
+  collect_effects(effects);
+}
+
+// ---- inputs ----
+
+void Shard::on(ControlReceived& input) {
+  if (controller_) controller_->on(input, now_.instant_ms);
+  apply_peer_status();
+}
+
+void Shard::on(Tick&) {
+  if (controller_) controller_->controller().tick(now_.instant_ms);
+  apply_peer_status();
+  if (now_.instant_ms >= reconciler_.discarded().deadline()) reconciler_.end_discarded_generation(host_effects());
+  if (!order_barriers_.idle()) order_barriers_.expire(now_.instant_ms), release_barriers();
+  for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) execute(RestartPeer{owner});
+  store_scheduler_.retry_requests();
+  queues_.dead_letter_publisher().publish_due(now_.instant_ms, pending_.queue_commands);
+  while (timers_.next_ms() <= now_.instant_ms) {
+    const Timers::TimerEntry timer = timers_.take();
+    if (timer.kind == Timers::Kind::queue)
+      queues_.tick(QueueId(timer.number), now_, host_effects());
+    else
+      sessions_.tick(SessionId(timer.number));
+  }
+  sessions_.run_turns();
+  const SessionRef inspector{MessageInspector::kPublisher, settings_.identity.self, settings_.shard};
+  queries_.messages().step({catalog(), queues_, inspector, now_, is_congested(), host_effects()});
+  queues_.free_dropped(settings_.step_units / 4);  // the rest of the step is for clients
+}
+
+void Shard::on(ResourceUsage& input) {
+  if (input.limits)
+    settings_.change_limits(input.limits->memory_high_watermark_bytes, input.limits->disk_free_limit_bytes);
+  alarms_.check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
+  if (controller_) controller_->controller().set_client_count(input.connections);
+  queries_.record_usage(input, sessions_.counts().interval());
+  update_alarms();
+}
+
+void Shard::on(Shutdown&) {
+  state_.stopping = true;
+  queues_.transfer_all(now_, host_effects());
+  if (controller_) controller_->controller().shut_down(now_.instant_ms);
+  sessions_.close_all(kShutdownReason);
+}
+
+void Shard::on(WalDurable& input) {
+  for (ByteBuffer& buffer : input.buffers) wal_tracker_.return_buffer(std::move(buffer));
+  wal_tracker_.on_durable(input.write, pending_.session_events);
+  queues_.on_wal_durable(host_effects());
+  if (controller_) controller_->on_wal_durable(now_.instant_ms);
+  check_paused_publishers();
+}
+
+void Shard::on(WalHealth& input) {
+  alarms_.causes.wal = !input.writable;
+  if (controller_) pending_.warn(input.writable ? "wal: writes succeed again" : input.error);
+  update_alarms();
+}
+
+void Shard::on(StoreJobDone& input) {
+  if (input.error && !store_scheduler_.is_failing()) pending_.warn(input.error->message);
+  wal_tracker_.release_before(store_scheduler_.on_job_done(std::move(input), now_));
+  update_alarms();
+  check_paused_publishers();
+}
+
+void Shard::on(ChunkReply& input) {
+  const bool damaged = input.error && input.error->kind == persist::IoErrorKind::corrupt;
+  if (input.error && !damaged) return store_scheduler_.on_read_failed(input.load);
+  if (input.load.for_scan != 0) return queries_.messages().on_chunk_loaded(input, queues_);
+  if (input.load.for_replay)
+    return reconciler_.discarded().replay().on_chunk_loaded(input.load, input.messages, now_.instant_ms);
+  const std::uint32_t lost = queues_.on_chunk_loaded(input, now_, host_effects());
+  if (!damaged || lost == 0) return;
+  const broker::QueueDefinition* queue = catalog().queue(input.load.queue.id);
+  pending_.warn(fmt::format("store: {} messages of queue '{}' lost: {}", lost, queue == nullptr ? "" : queue->name,
+                            input.error->message));
+}
+
+// ---- the end of a step ----
+
+void Shard::collect_effects(ShardEffects& effects) {
+  sessions_.collect_effects(effects);
+  if (auto changed = sessions_.totals().count(catalog(), sessions_.connections()))
+    controller_ ? share_connections() : shard_sender_.send_connections(kControllerShard, *std::move(changed));
+  collect_storage_effects(effects);
+  shard_sender_.flush(catalog().revision(), effects);
+  queries_.collect_results(catalog(), queues_, sessions_, effects.query_results);
+  if (controller_) collect_controller_effects(effects);
+  for (LogLine& line : std::exchange(pending_.log, {})) effects.log.push_back(std::move(line));
+  effects.wake_at_ms = deadline();
+}
+
+void Shard::collect_storage_effects(ShardEffects& effects) {
+  if (!settings_.storage.enabled) return;
+  effects.wal_needs_sync = wal_tracker_.needs_sync();
+  if (std::optional<ByteBuffer> write = wal_tracker_.take_write()) effects.wal_writes.push_back(*std::move(write));
+  std::vector<broker::ChunkRequest>& requests = store_scheduler_.chunk_requests();
+  queues_.request_chunks(requests, store_scheduler_.is_paging() && queues_.is_overfull());
+  effects.loads.insert(effects.loads.end(), requests.begin(), requests.end());
+  requests.clear();
+  reconciler_.discarded().replay().keep_unread(store_scheduler_.erased_chunks());
+  // Until the queues run, it is unknown which WAL segments they need.
+  if (std::optional<StoreJob> job = replica_.queues_run() ? store_scheduler_.next(now_) : std::nullopt)
+    effects.jobs.push_back(*std::move(job));
+  effects.free_before_segment = wal_tracker_.take_released();
+}
+
+void Shard::collect_controller_effects(ShardEffects& effects) {
+  controller_->collect_effects(now_.instant_ms, effects);
+  const bool refuses = replica_.refuses_clients();
+  if (std::exchange(state_.announced_refusal, refuses) != refuses) effects.refuse_clients = refuses;
+  // Clients are accepted when every shard has the current catalog and the other nodes know that this one is up.
+  const bool serving = replica_.is_serving();
+  const bool known = controller_->replies().applied_everywhere() == catalog().revision() &&
+                     (!serving || controller_->controller().is_announced());
+  if (state_.announced_serving == serving || !known) return;
+  state_.announced_serving = serving;
+  effects.serving = serving;
+}
+
+Instant Shard::deadline() const {
+  const Instant now = now_.instant_ms;
+  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped()) return now;
+  const DiscardedGeneration& discarded = reconciler_.discarded();
+  Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), discarded.deadline(),
+                           order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
+                           shard_sender_.lanes().deadline(now), queries_.deadline(now)});
+  if (controller_) next = std::min(next, controller_->controller().deadline());
+  if (!discarded.replay().idle() && !discarded.is_pending())
+    next = std::min(next, std::max(discarded.replay().deadline(), now + kReplayRetry_ms));
+  return next;
+}
+
+}  // namespace warren::shard

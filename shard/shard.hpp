@@ -1,0 +1,195 @@
+// One shard as one state machine: sessions, queues, a copy of the catalog, and on shard 0 the controller.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/rng.hpp"
+#include "broker/exchange/router.hpp"
+#include "shard/catalog_replica.hpp"
+#include "shard/controller_host.hpp"
+#include "shard/events/internal_publishers.hpp"
+#include "shard/pending_messages.hpp"
+#include "shard/queues/discarded_generation.hpp"
+#include "shard/queues/order_barriers.hpp"
+#include "shard/queues/queue_host.hpp"
+#include "shard/queues/queue_reconciler.hpp"
+#include "shard/queues/timers.hpp"
+#include "shard/sessions/session_host.hpp"
+#include "shard/shard_io.hpp"
+#include "shard/shard_sender.hpp"
+#include "shard/shard_settings.hpp"
+#include "shard/status/alarms.hpp"
+#include "shard/status/shard_queries.hpp"
+#include "shard/storage/store_scheduler.hpp"
+#include "shard/storage/wal_tracker.hpp"
+
+namespace warren::shard {
+
+// The event loop of its components. A step gives one input to them, and delivers what they send to each other until
+// nothing is left. The driver carries out the effects.
+class Shard {
+ public:
+  explicit Shard(ShardSettings settings);
+
+  // Appends to `effects` and sets its wake_at_ms.
+  void step(ShardInput input, const Now& now, ShardEffects& effects);
+
+  // After Shutdown: whether the other nodes know of it or need not, and no client's work is left.
+  bool can_stop(Instant now) const {
+    return sessions_.idle() && !delivery_.interrupted() && (!controller_ || controller_->controller().has_left(now));
+  }
+
+  // For the driver and the tests.
+  std::size_t queue_count() const { return queues_.size(); }
+  const broker::Catalog& catalog() const { return replica_.catalog(); }
+  const QueueHost& queues() const { return queues_; }
+  const SessionHost& sessions() const { return sessions_; }
+  // Null except on the controller shard, after its first step.
+  const cluster::Controller* controller() const {
+    return controller_ && controller_->is_started() ? &controller_->controller() : nullptr;
+  }
+  bool serving() const { return state_.announced_serving.value_or(false); }
+  // Whether messages of a discarded generation still have to be sent to their queues' owners.
+  bool is_replaying() const { return reconciler_.discarded().is_pending() || !reconciler_.discarded().replay().idle(); }
+  // The alarms of this node (a set of broker::session::Alarm), as far as this shard knows.
+  std::uint8_t own_alarms() const { return alarms_.own(); }
+
+ private:
+  struct State {
+    bool stopping = false;
+    std::optional<bool> announced_serving;
+    bool announced_refusal = false;
+  };
+
+  // ---- inputs (shard.cpp) ----
+
+  void on(BatchReceived& input);
+  void on(PeerBatchReceived& input) { on_batch({input.from, input.batch.from}, input.batch); }
+  void on(PeerReset& input) { execute(DropPeer{{input.node, input.ended}}); }
+  void on(Tick& input);
+  void on(ResourceUsage& input);
+  void on(Shutdown& input);
+  void on(WalDurable& input);
+  void on(WalSegmentStarted& input) { wal_tracker_.on_segment_started(input.segment, input.position); }
+  void on(WalHealth& input);
+  void on(StoreJobDone& input);
+  void on(ChunkReply& input);
+  void on(RefuseClients& input) { execute(replica_.refuse_clients(input.on)); }
+  void on(RunQuery& input) { queries_.start(input, catalog(), queues_, sessions_, now_); }
+  void on(ControlReceived& input);
+  // Input from clients is for the sessions, and all other input for the controller.
+  template <class Input>
+  void on(Input& input) {
+    if constexpr (requires { sessions_.on(input); })
+      sessions_.on(input);
+    else if (controller_)
+      controller_->on(input, now_.instant_ms);
+  }
+
+  // ---- the event loop (shard.cpp, shard_routing.cpp) ----
+
+  bool route_all();
+  void on_batch(ShardAddress from, ShardBatch& batch);
+  auto accept_batches() {
+    return [this](ShardAddress from, ShardBatch& batch) {
+      pending_.add(from.node, batch);
+      if (batch.publish_bytes != 0) shard_sender_.add_owed_credit(from, batch.publish_bytes);
+    };
+  }
+  void deliver_queue_commands();
+  // Requires: all commands are for the same queue.
+  void deliver_or_forward(std::span<broker::AddressedCommand> commands);
+  void forward(broker::AddressedCommand& addressed);
+  void send_replication();
+  void deliver_session_events();
+  bool deliver_internally(SessionId to, const broker::QueueEvent& event);
+  void store_history();
+  void deliver_session_messages();
+  void forward_proposals();
+  void replay_divergent();
+  void release_barriers();
+  void collect_effects(ShardEffects& effects);
+  void collect_storage_effects(ShardEffects& effects);
+  void collect_controller_effects(ShardEffects& effects);
+  Instant deadline() const;
+
+  // ---- the catalog (shard_catalog.cpp) ----
+
+  bool apply_controller_effects();
+  void apply(const cluster::CommittedNoop& item) { controller_->on_noop(item); }
+  void apply(cluster::CommittedCommand& item) { execute(replica_.apply(item, *controller_, now_.instant_ms)); }
+  void apply(const cluster::CommittedSnapshot& item);
+  void replace_catalog(const broker::CatalogImage& image);
+  // Applies what other nodes have reported to the controller: alarms, connections, reachability.
+  void apply_peer_status();
+  void set_unavailable_nodes(const std::vector<NodeId>& nodes);
+
+  void execute(const CatalogActions& actions);
+  void execute(const StartQueues& action);
+  void execute(const DropPeer& action);
+  void execute(const ResolvePeer& action);
+  void execute(const RestartPeer& action);
+  void execute(const ChangeOwners& action);
+  void execute(const CloseSessions& action);
+  void execute(const WriteLog& action) { pending_.log.push_back(action.line); }
+  void execute(const PublishChanges& action);
+  // All other actions are for the queues.
+  template <class QueueAction>
+  void execute(const QueueAction& action) {
+    reconciler_.execute(action, now_, host_effects());
+  }
+
+  // ---- flow control (shard_flow.cpp) ----
+
+  void update_stalled_nodes();
+  bool reject_if_stalled(broker::AddressedCommand& addressed);
+  void pause_for_mirrors(const broker::AddressedCommand& addressed);
+  void check_paused_publishers();
+  // Whether publishers must wait for the disk or for order barriers.
+  bool is_congested() const;
+  void update_alarms();
+  void share_connections();
+
+  HostEffects host_effects() {
+    return {pending_.queue_commands,
+            pending_.requeued_commands,
+            pending_.session_events,
+            pending_.proposals,
+            pending_.history,
+            wal_tracker_.records(),
+            wal_tracker_.events_when_durable(),
+            store_scheduler_.erased_chunks(),
+            pending_.outbound_replication,
+            store_scheduler_.chunk_requests(),
+            wal_tracker_.next_write(),
+            wal_tracker_.durable_write(),
+            shard_sender_.lanes().stalled()};
+  }
+
+  ShardSettings settings_;
+  CatalogReplica replica_;
+  broker::Router router_;
+  Rng rng_;
+  Now now_;
+  State state_;
+  PendingMessages pending_;
+  CommandDelivery delivery_;
+  ShardSender shard_sender_;
+  Timers timers_;
+  WalTracker wal_tracker_;
+  QueueHost queues_;
+  QueueReconciler reconciler_;
+  StoreScheduler store_scheduler_;
+  SessionHost sessions_;
+  std::optional<ControllerHost> controller_;  // only on the controller shard
+  InternalPublishers publishers_;
+  OrderBarriers order_barriers_;
+  ShardQueries queries_;
+  Alarms alarms_;
+};
+
+}  // namespace warren::shard

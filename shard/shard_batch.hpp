@@ -1,0 +1,53 @@
+// Everything that one step of a shard sends to one other shard, of this node or another.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/catalog/codec/catalog_image.hpp"
+#include "broker/catalog/commands.hpp"
+#include "broker/queue/effects.hpp"
+#include "broker/session/connection_counts.hpp"
+#include "broker/session/session_messages.hpp"
+#include "mirror/messages.hpp"
+
+namespace warren::shard {
+
+// Items of one kind keep their order. Catalog commands are applied first, because the rest may refer to what they
+// create.
+struct ShardBatch {
+  ShardIndex from = 0;
+  Revision catalog_revision;  // of the sender; a receiver with an older catalog keeps the batch until it has caught up
+  // Replaces the catalog before the commands are applied. Both are sent only within a node.
+  std::shared_ptr<const broker::CatalogImage> catalog_image;
+  std::vector<broker::Command> catalog_commands;
+  std::vector<mirror::ReplicationMessage> replication;  // only between nodes
+  std::vector<broker::AddressedCommand> queue_commands;
+  std::vector<broker::AddressedEvent> session_events;
+  std::vector<broker::HistoryMessage> history;
+  std::vector<broker::SessionMessage> session_messages;
+  std::vector<broker::CatalogProposal> proposals;
+  std::int64_t publish_bytes = 0;  // of publishes, history and replication; returned as credit once processed
+  std::int64_t credit_bytes = 0;   // credit for publishes that the receiver of this batch has sent
+  bool catalog_applied = false;    // the sender has applied catalog commands, up to `catalog_revision`
+  // The alarms of the other nodes (a set of broker::session::Alarm), if they have changed. Only within a node.
+  std::optional<std::uint8_t> peer_alarms = {};
+  // The running nodes without heartbeats, if they have changed. Only within a node.
+  std::optional<std::vector<NodeId>> unreachable = {};
+  // The nodes that have been unreachable for too long to wait for them, if they have changed. Only within a node.
+  std::optional<std::vector<NodeId>> unavailable = {};
+  // Connections to vhosts with a limit: the sender's or, if the controller shard sends them, all but the receiver's.
+  // Only within a node.
+  std::optional<broker::session::ClientTotals> connections = {};
+
+  bool empty() const {
+    return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
+           session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
+           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !unavailable && !connections;
+  }
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,168 @@
+// Applies what the controller has committed to the catalog, and gives the resulting actions to the components.
+#include <utility>
+#include <variant>
+
+#include "base/mutants.hpp"
+#include "shard/events/change_log.hpp"
+#include "shard/shard.hpp"
+
+namespace warren::shard {
+namespace {
+
+std::vector<NodeId> running_but_unreachable(const broker::Catalog& catalog, const cluster::FailureDetector& detector) {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.running && detector.is_unreachable(node.id)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+}  // namespace
+
+// ---- effects of the controller ----
+
+bool Shard::apply_controller_effects() {
+  if (!controller_ || !controller_->controller().has_effects()) return false;
+  cluster::Controller& controller = controller_->controller();
+  cluster::ControllerEffects effects = controller_->take_effects(now_.instant_ms);
+  for (cluster::CommittedItem& item : effects.committed) std::visit([this](auto& any) { apply(any); }, item);
+  if (!effects.committed.empty()) {
+    controller_->on_batch_applied(now_.instant_ms);
+    if (!mutant("strand_early_batches")) pending_.held_batches.release(catalog(), accept_batches());
+  }
+  for (broker::SessionMessage& reply : effects.session_messages)
+    controller_->replies().hold(catalog().revision(), std::move(reply));
+  for (const QueueId id : effects.rejected_deletions)
+    if (const broker::QueueDefinition* queue = catalog().queue(id))
+      pending_.queue_commands.push_back({queue->ref, broker::AbortDelete{}});
+  for (LogLine& line : effects.log_lines) pending_.log.push_back(std::move(line));
+  for (const cluster::NodeEvent& event : effects.node_events) queries_.timeline().add(event, now_);
+  for (cluster::NodeEvent& event : effects.node_events) publishers_.add(std::move(event));
+  if (controller_->take_nodes_changed()) {
+    controller.on_nodes_changed(now_.instant_ms);
+    apply_peer_status();
+  }
+  // A snapshot must contain every committed entry, so it is taken when the controller has no more effects.
+  if (controller.has_effects()) return true;
+  controller_->take_due_snapshot(now_.instant_ms);
+  if (controller.wants_forced_recovery()) {
+    const std::uint64_t generation = Rng(rng_.next() ^ settings_.identity.incarnation).next();
+    execute(replica_.start_generation(generation, *controller_, now_.instant_ms));
+    if (settings_.shards > 1) shard_sender_.broadcast(replica_.image());
+    controller.start_generation(controller_->snapshot(), now_.instant_ms);
+  }
+  controller_->replies().release(pending_.session_messages);
+  return true;
+}
+
+void Shard::apply(const cluster::CommittedSnapshot& item) {
+  cluster::ControllerSnapshot content;
+  auto image = std::make_shared<broker::CatalogImage>();
+  if (!item.snapshot.bytes || !decode(*item.snapshot.bytes, content) || !image->read_snapshot(content.catalog)) {
+    controller_->skip_snapshot(item.snapshot);
+    return pending_.warn("controller: cannot decode the leader's snapshot; keeping the current catalog");
+  }
+  controller_->on_snapshot_committed(item.snapshot, *image);
+  replace_catalog(*image);
+  controller_->on_snapshot_applied();
+  shard_sender_.broadcast(std::shared_ptr<const broker::CatalogImage>(std::move(image)));
+  controller_->replies().on_applied(settings_.shard, catalog().revision());
+  controller_->controller().on_snapshot_installed(item.snapshot, std::move(content), now_.instant_ms);
+}
+
+void Shard::replace_catalog(const broker::CatalogImage& image) {
+  if (!settings_.queues.empty() && replica_.start_before(image)) execute(StartQueues{});
+  const CatalogActions actions = replica_.replace(image);
+  if (controller_) controller_->replies().limit(catalog().revision());
+  execute(actions);
+}
+
+// ---- other nodes ----
+
+void Shard::apply_peer_status() {
+  if (!controller_) return;
+  const cluster::Controller& controller = controller_->controller();
+  shard_sender_.announce_unreachable(running_but_unreachable(catalog(), controller.detector()));
+  if (sessions_.totals().set_peers(controller.peer_connections())) share_connections();
+  set_unavailable_nodes(controller.unavailable_nodes(now_.instant_ms));
+  const std::uint8_t alarms = controller.peer_alarms();
+  if (!alarms_.set_peers(alarms)) return;
+  shard_sender_.announce_alarms(alarms);
+  update_alarms();
+}
+
+void Shard::set_unavailable_nodes(const std::vector<NodeId>& nodes) {
+  const CatalogActions actions = replica_.set_unreachable(nodes);
+  if (actions.empty()) return;
+  execute(actions);
+  pending_.held_batches.release(catalog(), accept_batches());
+  if (controller_) shard_sender_.announce_unavailable(nodes);
+}
+
+// ---- actions ----
+
+void Shard::execute(const CatalogActions& actions) {
+  for (const CatalogAction& action : actions) std::visit([this](const auto& any) { execute(any); }, action);
+}
+
+void Shard::execute(const StartQueues&) {
+  if (controller_) controller_->on_catalog_ready();
+  reconciler_.start(std::exchange(settings_.bodies, {}), std::exchange(settings_.queues, {}), now_, host_effects());
+}
+
+void Shard::execute(const DropPeer& action) {
+  const NodeId node = action.lost.node;
+  if (controller_ && action.reset_stream) shard_sender_.reset_stream(node);
+  shard_sender_.reset(node);
+  pending_.held_batches.drop(node);
+  order_barriers_.on_peer_reset(node);
+  release_barriers();
+  if (!mutant("keep_unacked_of_down_node")) queues_.on_peer_reset(node, now_, host_effects(), action.lost.ended);
+  queues_.dead_letter_publisher().on_peer_reset(node, now_.instant_ms);
+  sessions_.notify(action.lost);
+  // Publishers that waited for that node may continue.
+  check_paused_publishers();
+}
+
+void Shard::execute(const ResolvePeer& action) {
+  if (action.found.ended) queues_.on_node_ended(action.found.node, host_effects());
+  sessions_.notify(broker::NodeResolved{action.found});
+}
+
+void Shard::execute(const RestartPeer& action) {
+  sessions_.notify(broker::NodeRestarted{action.node});
+  queues_.dead_letter_publisher().on_node_restart(action.node, now_.instant_ms);
+}
+
+// From now on sessions use the new owners of their queues.
+void Shard::execute(const ChangeOwners& action) {
+  const std::vector<broker::OwnerChanged>& moves = action.changes;
+  DeadLetterPublisher& dead_letters = queues_.dead_letter_publisher();
+  if (action.missed) {
+    sessions_.notify(broker::MovesMissed{moves});
+    dead_letters.on_owner_changes(moves, true, now_.instant_ms);
+  }
+  const SessionRef self{OrderBarriers::kRequester, settings_.identity.self, settings_.shard};
+  for (const broker::OwnerChanged& move : moves)
+    if (const auto route = order_barriers_.start(move, catalog(), shard_sender_, now_.instant_ms))
+      shard_sender_.send(*route,
+                         broker::AddressedCommand{catalog().queue(move.queue)->ref, broker::Inspect{self, {}, false}});
+  dead_letters.on_owner_changes(moves, false, now_.instant_ms);
+  sessions_.notify(broker::OwnersMoved{moves});
+}
+
+void Shard::execute(const CloseSessions& action) {
+  sessions_.close(action.reason, [&](const broker::session::SessionState& state) {
+    return (!action.vhost || state.vhost == action.vhost) && (action.user.empty() || state.user == action.user);
+  });
+}
+
+void Shard::execute(const PublishChanges& action) {
+  if (action.command) shard_sender_.broadcast(*action.command);
+  publishers_.history().apply_changes(action.changes);
+  pending_.add_log(change_log_lines(catalog(), action.changes, settings_.identity.self));
+  if (serving()) queries_.timeline().add(catalog(), action.changes, now_);
+  if (action.user) publishers_.events().emit(action.changes, *action.user, now_);
+}
+
+}  // namespace warren::shard

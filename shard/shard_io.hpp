@@ -1,0 +1,280 @@
+// Inputs and effects of a shard: the interface between the state machine and its driver.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/log_line.hpp"
+#include "base/time.hpp"
+#include "broker/session/output.hpp"
+#include "broker/session/session.hpp"
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/membership/membership_service.hpp"
+#include "manage/service/shard_query.hpp"
+#include "shard/shard_batch.hpp"
+#include "shard/storage/store_jobs.hpp"
+#include "shard/storage/wal_tracker.hpp"
+
+namespace warren::shard {
+
+// ---- inputs ----
+
+// A client connected. The driver assigns the id; its upper bits hold the shard, so it is unique within the node.
+struct ClientConnected {
+  SessionId session;
+  broker::session::ClientAddress peer;
+};
+
+// Bytes from a client, valid for this step only.
+struct ClientBytes {
+  SessionId session;
+  std::string_view bytes;
+};
+
+// The socket accepted all bytes of a WriteSocket. `emptied` is its output, for reuse.
+struct ClientBytesSent {
+  SessionId session;
+  std::size_t bytes = 0;
+  broker::session::Output emptied;
+};
+
+// The socket was full, and has now accepted some more bytes of a WriteSocket.
+struct PartlySent {
+  SessionId session;
+};
+
+// The socket is closed, by either side.
+struct ClientDisconnected {
+  SessionId session;
+};
+
+// A session of another shard continues here, or is sent back. The driver has moved its socket, which is read.
+struct SessionMoved {
+  std::unique_ptr<broker::session::Session> session;
+  Revision revision;                      // of the catalog of its former shard
+  std::size_t former_shard_sessions = 0;  // without this one
+  bool is_returned = false;               // the shard that it wanted has sent it back
+};
+
+// A batch from another shard of this node.
+struct BatchReceived {
+  ShardBatch batch;
+};
+
+// The time of ShardEffects::wake_at_ms has come.
+struct Tick {};
+
+struct ResourceLimits {
+  std::uint64_t memory_high_watermark_bytes = 0;
+  std::uint64_t disk_free_limit_bytes = 0;
+};
+struct ResourceUsage {
+  std::uint64_t memory_used_bytes = 0;
+  std::uint64_t disk_free_bytes = 0;
+  std::optional<ResourceLimits> limits = {};  // if set, these replace the current limits
+  std::uint64_t connections = 0;              // clients connected to this node
+  bool descriptors_short = false;             // no file descriptors are left, so new clients are refused
+  std::uint64_t memory_resident_bytes = 0;    // of the process
+};
+
+// The node shuts down: the shard closes its clients and refuses new ones.
+struct Shutdown {};
+
+// WAL writes up to `write` are durable. `buffers` are empty ones for reuse.
+struct WalDurable {
+  WriteNumber write = 0;
+  std::vector<ByteBuffer> buffers = {};
+};
+
+// The last write that the driver took started this WAL segment.
+struct WalSegmentStarted {
+  std::uint64_t segment = 0;
+  std::uint64_t position = 0;  // LSN of the segment's start
+};
+
+// The WAL cannot be written, or can be written again.
+struct WalHealth {
+  bool writable = true;
+  std::string error = {};
+};
+
+// ---- from other nodes ----
+
+// A message from another node's controller. For the controller shard.
+struct ControlReceived {
+  NodeId from;
+  std::string bytes;
+};
+
+// A batch from a shard of another node.
+struct PeerBatchReceived {
+  NodeId from;
+  ShardBatch batch;
+};
+
+// The batch stream with that node was reset: batches in flight are lost in both directions. For every shard.
+struct PeerReset {
+  NodeId node;
+  bool ended = true;  // the node's process has ended; false: it runs and still has its queues
+};
+
+// This process of another node has ended: its port refuses connections. For the controller shard.
+struct PeerEnded {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+};
+
+// This process of another node has connected. For the controller shard.
+struct PeerConnected {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+};
+
+// An RPC from another node, which may not be a member of the cluster. The shard responds with an RpcReply. For the
+// controller shard.
+struct RpcReceived {
+  std::uint64_t rpc_id = 0;
+  std::string request;
+};
+
+// ---- from operators; for the controller shard unless stated otherwise ----
+
+// Changes the catalog. The shard responds with an AdminReply.
+struct AdminProposal {
+  cluster::AdminRequestId request = 0;
+  std::string user;
+  broker::Command command;
+};
+
+// Starts or stops serving clients. ShardEffects::serving follows once every shard and node knows.
+struct SetServing {
+  bool on = true;
+};
+
+// Closes all clients and refuses new ones, or accepts them again. Sent to all other shards when the controller shard
+// sets ShardEffects::refuse_clients.
+struct RefuseClients {
+  bool on = true;
+};
+
+// Restarts the controller with this node as its only member, because the other members will not return with their
+// state.
+struct ForceRecovery {};
+
+// A query about this shard's queues or sessions. The shard responds with a QueryResult. For every shard.
+struct RunQuery {
+  std::uint64_t query_id = 0;
+  manage::ShardQuery query;
+};
+
+// StoreJobDone and ChunkReply respond to effects of this step or an earlier one (storage/store_jobs.hpp).
+using ShardInput =
+    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, SessionMoved,
+                 BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth, StoreJobDone,
+                 ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected, RpcReceived,
+                 AdminProposal, SetServing, RefuseClients, ForceRecovery, RunQuery>;
+
+// ---- effects ----
+
+// Write these bytes, then report ClientBytesSent. A session has at most one write in progress.
+struct WriteSocket {
+  SessionId session;
+  broker::session::Output output;
+};
+
+// Read from this socket, or stop reading. A new socket is read.
+struct SetReading {
+  SessionId session;
+  bool on = true;
+};
+
+// Close the socket when its writes are sent, or at once. Then report ClientDisconnected.
+struct CloseSocket {
+  SessionId session;
+  bool at_once = false;
+};
+
+// Give the socket and `input` to another shard. No write is in progress. If the socket is closed already, report
+// ClientDisconnected there after `input`.
+struct MoveSession {
+  SessionId session;
+  ShardIndex to = 0;
+  SessionMoved input;
+};
+
+struct SendToShard {
+  ShardIndex to = 0;
+  ShardBatch batch;
+};
+
+struct QueryResult {
+  std::uint64_t query_id = 0;
+  manage::Rows rows;
+};
+
+// A batch for a shard of another node. The receiver takes `to` modulo the number of its shards.
+struct SendToPeer {
+  NodeId node;
+  ShardIndex to = 0;
+  ShardBatch batch;
+};
+
+// Effects on one socket keep their order within their kind, and writes come before a close. The driver appends to the
+// WAL before it carries out anything else: what a client is sent must be in the WAL, though it may not be durable yet.
+struct ShardEffects {
+  // At most one write, to append to the WAL. Its first persist::kBatchHeaderBytes are reserved for the batch header.
+  // Writes are numbered from 1; the driver reports WalDurable.
+  std::vector<ByteBuffer> wal_writes;
+  bool wal_needs_sync = true;               // false: nothing waits for that write, so its sync may be late
+  std::vector<StoreJob> jobs;               // at most one; the driver responds with StoreJobDone
+  std::vector<broker::ChunkRequest> loads;  // the driver responds to each with ChunkReply
+  std::uint64_t free_before_segment = 0;    // older WAL segments may be recycled; 0: no change
+  std::vector<WriteSocket> writes;
+  std::vector<SetReading> readings;
+  std::vector<CloseSocket> closes;
+  std::vector<MoveSession> moves;
+  std::vector<SendToShard> shard_batches;
+  std::vector<SendToPeer> peer_batches;
+  std::vector<std::pair<NodeId, std::string>> control_messages;  // for the controllers of these nodes
+  std::optional<std::vector<broker::NodeDefinition>> peers;      // all other nodes, if the list has changed
+  std::vector<NodeId> peer_resets;                               // nodes whose batch streams must be reset
+  std::vector<cluster::AdminReply> admin_replies;
+  std::vector<cluster::RpcReply> rpc_replies;
+  std::vector<QueryResult> query_results;
+  std::optional<bool> serving;         // accept clients or not; from the controller shard
+  std::optional<bool> refuse_clients;  // send RefuseClients to all other shards; from the controller shard
+  LogLines log;
+  Instant wake_at_ms = kNever;
+
+  void clear() {
+    peer_batches.clear();
+    control_messages.clear();
+    peers.reset();
+    peer_resets.clear();
+    admin_replies.clear();
+    rpc_replies.clear();
+    query_results.clear();
+    serving.reset();
+    refuse_clients.reset();
+    wal_writes.clear();
+    jobs.clear();
+    loads.clear();
+    free_before_segment = 0;
+    writes.clear();
+    readings.clear();
+    closes.clear();
+    moves.clear();
+    shard_batches.clear();
+    log.clear();
+    wake_at_ms = kNever;
+  }
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,217 @@
+// Routes messages: batches from other shards and nodes, and everything that this shard sends.
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "broker/session/undeliverable.hpp"
+#include "shard/shard.hpp"
+
+namespace warren::shard {
+
+// ---- received batches ----
+
+void Shard::on(BatchReceived& input) {
+  ShardBatch& batch = input.batch;
+  const bool catalog_changed = batch.catalog_image != nullptr || !batch.catalog_commands.empty();
+  if (batch.catalog_image != nullptr) replace_catalog(*batch.catalog_image);
+  for (const broker::Command& command : batch.catalog_commands) execute(replica_.apply(command));
+  if (catalog_changed) shard_sender_.report_catalog_applied(kControllerShard);
+  if (controller_) {
+    controller_->replies().on_report(batch.from, batch.catalog_revision);
+    controller_->replies().release(pending_.session_messages);
+  }
+  if (batch.peer_alarms && alarms_.set_peers(*batch.peer_alarms)) update_alarms();
+  if (batch.unreachable) shard_sender_.lanes().set_unreachable(*batch.unreachable);
+  if (batch.unavailable) set_unavailable_nodes(*batch.unavailable);
+  if (batch.connections && controller_) {
+    sessions_.totals().set_shard(batch.from, std::move(*batch.connections));
+    share_connections();
+  } else if (batch.connections) {
+    sessions_.connections().set_remote(*batch.connections);
+  }
+  on_batch({settings_.identity.self, batch.from}, batch);
+}
+
+void Shard::on_batch(ShardAddress from, ShardBatch& batch) {
+  shard_sender_.on_credit(from, batch.credit_bytes);
+  pending_.held_batches.receive(from, batch, catalog(), accept_batches());
+  pending_.held_batches.release(catalog(), accept_batches());
+  check_paused_publishers();
+}
+
+// ---- routing ----
+
+bool Shard::route_all() {
+  // The queues process nothing while this node may not be their owner any more.
+  const bool sure = replica_.queues_run() && !(controller_ && controller_->controller().is_unsure(now_.instant_ms));
+  if (sure) shard_sender_.return_credit();
+  if (sure)
+    for (auto& [from, message] : std::exchange(pending_.inbound_replication, {}))
+      queues_.on_replication(from, message, now_, host_effects());
+  if (sure && reconciler_.discarded().is_replay_due(now_.instant_ms) && !is_congested() && !shard_sender_.full())
+    replay_divergent();
+  sessions_.end_sender();
+  const bool for_queues = sure && !delivery_.interrupted() && (pending_.has_commands() || queues_.has_work());
+  if (!for_queues && pending_.session_events.empty() && pending_.session_messages.empty() &&
+      pending_.proposals.empty() && pending_.history.empty())
+    return false;
+  if (for_queues) deliver_queue_commands();
+  // Must come before proposals: a binding made after a publish gets the published message from the history.
+  if (!pending_.history.empty()) store_history();
+  deliver_session_events();
+  deliver_session_messages();
+  forward_proposals();
+  return true;
+}
+
+void Shard::deliver_queue_commands() {
+  const auto deliver = [this](std::span<broker::AddressedCommand> commands) { deliver_or_forward(commands); };
+  delivery_.run(pending_.requeued_commands, deliver);
+  if (!delivery_.interrupted()) {  // a publisher's newer messages must not overtake its returned ones
+    delivery_.run(pending_.queue_commands, deliver);
+    if (delivery_.interrupted()) delivery_.refill(settings_.step_units);  // neither list delays the other
+    delivery_.run(pending_.outgoing_commands, [this](std::span<broker::AddressedCommand> commands) {
+      if (order_barriers_.idle()) return deliver_or_forward(commands);
+      for (broker::AddressedCommand& command : commands)
+        if (!order_barriers_.hold(command)) deliver_or_forward({&command, 1});
+    });
+  }
+  sessions_.on_commands_taken();
+  queues_.end_batch(now_, rng_, host_effects());
+  send_replication();
+  sessions_.pause_publishers(is_congested());
+}
+
+void Shard::deliver_or_forward(std::span<broker::AddressedCommand> commands) {
+  if (!shard_sender_.lanes().stalled().empty()) [[unlikely]] {
+    if (commands.size() > 1) {
+      for (broker::AddressedCommand& command : commands) deliver_or_forward({&command, 1});
+      return;
+    }
+    if (reject_if_stalled(commands.front())) return;
+  }
+  const bool is_here = queues_.step(commands, now_, host_effects());
+  if (is_here && !shard_sender_.full()) [[likely]]
+    return;
+  for (broker::AddressedCommand& command : commands) is_here ? pause_for_mirrors(command) : forward(command);
+}
+
+// Sends a command for a queue of another shard to its owner.
+void Shard::forward(broker::AddressedCommand& addressed) {
+  const broker::QueueDefinition* queue = catalog().queue(addressed.to.id);
+  if (queue == nullptr)
+    return broker::session::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
+  if (queue->owner != settings_.identity.self && !catalog().node_reachable(queue->owner))
+    return broker::session::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
+  const ShardAddress owner = shard_sender_.address_of(*queue);
+  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
+  const SessionRef publisher = enqueue == nullptr ? SessionRef{} : enqueue->publisher;
+  shard_sender_.send(owner, std::move(addressed));
+  if (shard_sender_.full() && shard_sender_.lanes().full(owner)) sessions_.pause_publisher(publisher, owner);
+}
+
+// Skips nodes that are down: the owner starts a new replication when they are back.
+void Shard::send_replication() {
+  for (mirror::OutboundReplication& outbound : std::exchange(pending_.outbound_replication, {})) {
+    const broker::QueueDefinition* queue = catalog().queue(outbound.message.queue.id);
+    if (queue == nullptr || !catalog().node_running(outbound.to)) continue;
+    shard_sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message));
+  }
+}
+
+void Shard::deliver_session_events() {
+  pending_.current_events.swap(pending_.session_events);
+  for (broker::AddressedEvent& addressed : pending_.current_events) {
+    const ShardAddress to{addressed.to.node, addressed.to.shard};
+    if (to.node != settings_.identity.self && !catalog().node_reachable(to.node)) {
+      const auto* dead = std::get_if<broker::Delivery>(&addressed.event);
+      if (addressed.to.id == broker::kDeadLetterSession && dead != nullptr)
+        queues_.publish_dead_letter(*dead, now_, rng_, host_effects());
+      else
+        broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands,
+                                             pending_.proposals);
+    } else if (!shard_sender_.is_local(to)) {
+      shard_sender_.send(to, std::move(addressed));
+    } else if (!deliver_internally(addressed.to.id, addressed.event) &&
+               !sessions_.deliver(addressed.to.id, addressed.event)) {
+      broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands, pending_.proposals);
+    }
+  }
+  pending_.current_events.clear();
+}
+
+// Gives an event to the internal publisher with this id. False: there is none.
+bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
+  if (to == DivergentReplay::kPublisher) {
+    reconciler_.discarded().replay().on_reply(event, now_.instant_ms);
+  } else if (to == OrderBarriers::kRequester) {
+    order_barriers_.on_reply(event);
+    release_barriers();
+  } else if (to == MessageInspector::kPublisher) {
+    queries_.messages().on_reply(event);
+  } else if (to == broker::kDeadLetterSession) {
+    queues_.dead_letter_publisher().on_reply(event, now_.instant_ms, pending_.queue_commands);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void Shard::store_history() {
+  for (broker::HistoryMessage& message : std::exchange(pending_.history, {})) {
+    if (controller_) {
+      publishers_.history().add(std::move(message));
+      continue;
+    }
+    const ShardAddress controller{settings_.identity.self, kControllerShard};
+    const SessionRef publisher = message.publisher;
+    shard_sender_.send(kControllerShard, std::move(message));
+    if (shard_sender_.lanes().full(controller)) sessions_.pause_publisher(publisher, controller);
+  }
+  sessions_.pause_publishers(is_congested());
+}
+
+void Shard::deliver_session_messages() {
+  for (broker::SessionMessage& message : std::exchange(pending_.session_messages, {})) {
+    const ShardAddress to{message.to.node, message.to.shard};
+    const bool local = to.node == settings_.identity.self;
+    if (local && to.shard >= settings_.shards) continue;  // an address that a client made up
+    if (local ? to.shard != settings_.shard : catalog().node_reachable(to.node)) {
+      shard_sender_.send(to, std::move(message));
+      continue;
+    }
+    if (local && sessions_.deliver(message.to.id, message)) continue;
+    if (const auto* check = std::get_if<broker::ReplyConsumerCheck>(&message.content))
+      pending_.session_messages.push_back(
+          {check->requester, broker::ReplyConsumerStatus{check->requesting_channel, false}});
+  }
+}
+
+void Shard::forward_proposals() {
+  for (broker::CatalogProposal& proposal : std::exchange(pending_.proposals, {}))
+    if (controller_)
+      execute(replica_.propose(proposal, *controller_, now_.instant_ms, pending_.session_messages));
+    else
+      shard_sender_.send(kControllerShard, std::move(proposal));
+}
+
+void Shard::replay_divergent() {
+  const SessionRef self{DivergentReplay::kPublisher, settings_.identity.self, settings_.shard};
+  DivergentReplay& replay = reconciler_.discarded().replay();
+  replay.publish(catalog(), self, now_.instant_ms, pending_.outgoing_commands, store_scheduler_.chunk_requests());
+  pending_.add_log(replay.take_log(), LogLevel::warning, LogCategory::queue);
+  for (cluster::DivergentReplayed& ended : replay.take_finished())
+    publishers_.events().emit(std::move(ended), settings_.identity.name, now_);
+}
+
+void Shard::release_barriers() {
+  std::vector<broker::AddressedCommand> released = order_barriers_.take_released();
+  sessions_.on_commands_inserted(released.size());
+  pending_.outgoing_commands.insert(pending_.outgoing_commands.begin(), std::make_move_iterator(released.begin()),
+                                    std::make_move_iterator(released.end()));
+  if (!released.empty()) check_paused_publishers();
+}
+
+}  // namespace warren::shard

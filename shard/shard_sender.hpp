@@ -1,0 +1,96 @@
+// Collects what one step sends to other shards: one batch for each shard of this node and of other nodes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "shard/lanes.hpp"
+#include "shard/shard_batch.hpp"
+#include "shard/shard_io.hpp"
+
+namespace warren::shard {
+
+// Also counts the bytes of publishes in their lanes.
+class ShardSender {
+ public:
+  // `stalled_after_ms`: see Lanes.
+  ShardSender(NodeId node, ShardIndex self, ShardIndex shards, Instant stalled_after_ms = 10'000)
+      : node_(node), self_(self), batches_(shards), lanes_(node, shards, stalled_after_ms) {}
+
+  // The shard that has the queue within its node. All shards compute the same. For a queue of another node, the
+  // receiver takes `declared_on` modulo the number of its shards.
+  ShardIndex shard_of(const broker::QueueDefinition& queue) const {
+    return static_cast<ShardIndex>(queue.declared_on % batches_.size());
+  }
+  ShardAddress address_of(const broker::QueueDefinition& queue) const { return address_of(queue, queue.owner); }
+  ShardAddress address_of(const broker::QueueDefinition& queue, NodeId node) const {
+    return {node, node == node_ ? shard_of(queue) : queue.declared_on};
+  }
+  bool is_local(ShardAddress address) const { return address == ShardAddress{node_, self_}; }
+
+  // Requires: the address is another shard's.
+  void send(ShardAddress to, broker::AddressedCommand&& addressed);
+  void send(ShardAddress to, mirror::ReplicationMessage message);
+  void send(ShardAddress to, broker::AddressedEvent&& addressed);
+  void send(ShardAddress to, broker::SessionMessage message) {
+    batch(to).session_messages.push_back(std::move(message));
+  }
+  // To another shard of this node.
+  void send(ShardIndex to, broker::HistoryMessage history);
+  void send(ShardIndex to, broker::CatalogProposal proposal) { batches_[to].proposals.push_back(std::move(proposal)); }
+  // To all other shards of this node.
+  void broadcast(const broker::Command& command);
+  void broadcast(const std::shared_ptr<const broker::CatalogImage>& image);
+  void announce_alarms(std::uint8_t elsewhere);
+  // Does nothing if the nodes are the same as in the last call.
+  void announce_unreachable(const std::vector<NodeId>& nodes);
+  void announce_unavailable(const std::vector<NodeId>& nodes);
+  void send_connections(ShardIndex to, broker::session::ClientTotals counts) {
+    batches_[to].connections = std::move(counts);
+  }
+
+  // Reports the revision of this shard's catalog to the controller shard.
+  void report_catalog_applied(ShardIndex controller) { batches_[controller].catalog_applied = true; }
+
+  // A batch with this many bytes of publishes was accepted. Its sender gets them back as credit once it is processed.
+  void add_owed_credit(ShardAddress to, std::int64_t bytes) { owed_credit_.emplace_back(to, bytes); }
+  // All accepted batches are processed: returns their credit.
+  void return_credit() {
+    for (const auto& [to, bytes] : owed_credit_) batch(to).credit_bytes += bytes;
+    owed_credit_.clear();
+  }
+  // The destination has processed this many bytes.
+  void on_credit(ShardAddress from, std::int64_t bytes) { lanes_.on_processed(from, bytes); }
+  // Whether any lane is full.
+  bool full() const { return lanes_.any_full(); }
+  Lanes& lanes() { return lanes_; }
+  const Lanes& lanes() const { return lanes_; }
+  // Everything on its way to that node is lost.
+  void reset(NodeId node);
+  // Asks the driver to reset the batch stream with that node.
+  void reset_stream(NodeId node) { stream_resets_.push_back(node); }
+
+  // Moves the batches to the effects. `revision`: of this shard's catalog.
+  void flush(Revision revision, ShardEffects& effects);
+
+ private:
+  ShardBatch& batch(ShardAddress to) { return to.node == node_ ? batches_[to.shard] : remote_batches_[to]; }
+  // Charges bytes of publishes to the lane. Their publisher may have to wait for the destination.
+  void use_credit(ShardAddress to, std::int64_t bytes);
+
+  NodeId node_;
+  ShardIndex self_;
+  std::vector<ShardBatch> batches_;
+  std::map<ShardAddress, ShardBatch> remote_batches_;
+  std::vector<std::pair<ShardAddress, std::int64_t>> owed_credit_;
+  Lanes lanes_;
+  std::vector<NodeId> announced_unreachable_;
+  std::vector<NodeId> stream_resets_;
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,34 @@
+#include "shard/status/alarms.hpp"
+
+#include "broker/session/context.hpp"
+#include "cluster/controller/status/alarm_text.hpp"
+#include "shard/shard_io.hpp"
+
+namespace warren::shard {
+
+using namespace broker::session;
+
+void Alarms::check(const ResourceUsage& usage, std::uint64_t memory_high_watermark_bytes,
+                   std::uint64_t disk_free_limit_bytes) {
+  causes.memory = usage.memory_used_bytes > memory_high_watermark_bytes || memory_high_watermark_bytes == 0;
+  causes.disk_space = usage.disk_free_bytes < disk_free_limit_bytes;
+  causes.descriptors = usage.descriptors_short;
+}
+
+Alarms::Change Alarms::update(std::string_view node) {
+  const bool disk = causes.disk_space || causes.wal || causes.store;
+  const auto own =
+      static_cast<std::uint8_t>((causes.memory ? kMemoryAlarm : kNoAlarm) | (disk ? kDiskAlarm : kNoAlarm) |
+                                (causes.descriptors ? kDescriptorAlarm : kNoAlarm));
+  const auto blocking = static_cast<std::uint8_t>((own | peers_) & kBlockingAlarms);
+  const std::uint8_t changed = std::exchange(own_, own) ^ own;
+  Change change{changed != 0, {}, cluster::alarm_log_lines(node, changed, own)};
+  for (const bool set : {true, false})
+    for (std::string& type : cluster::alarm_names(changed & (set ? own : ~own)))
+      change.events.emplace_back(cluster::AlarmChange{std::move(type), set});
+  for (std::string& line : cluster::alarm_cleared_lines(std::exchange(blocking_, blocking), blocking))
+    change.log.push_back(std::move(line));
+  return change;
+}
+
+}  // namespace warren::shard

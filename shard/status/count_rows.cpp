@@ -1,0 +1,99 @@
+#include "shard/status/count_rows.hpp"
+
+#include <utility>
+#include <vector>
+
+#include "manage/listings/count_cells.hpp"
+
+namespace warren::shard {
+namespace {
+
+using manage::counter_cell;
+
+void add_bytes(manage::JsonMap& cells, const std::vector<broker::SocketCounts>& values) {
+  cells["recv_oct"] = counter_cell(values, [](const broker::SocketCounts& counts) { return counts.recv_oct; });
+  cells["send_oct"] = counter_cell(values, [](const broker::SocketCounts& counts) { return counts.send_oct; });
+}
+
+void add_objects(manage::JsonMap& cells, const QueueHost& queues, const SessionHost& sessions) {
+  std::uint64_t consumers = 0;
+  queues.for_each([&](QueueId id) {
+    if (queues.has(id)) consumers += queues.queue(id).stats().consumers;
+  });
+  std::size_t connections = 0;
+  std::size_t channels = 0;
+  sessions.inspect([&](const broker::session::Session& session) {
+    if (session.session_state().client.internal) return;
+    ++connections;
+    channels += session.channels();
+  });
+  cells["consumers"] = consumers;
+  cells["connections"] = connections;
+  cells["channels"] = channels;
+}
+
+}  // namespace
+
+manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& queues, const SessionHost& sessions) {
+  const broker::ClientCounts& clients = sessions.counts();
+  const broker::ChurnCounts& churn = clients.all_churn().now;
+  const broker::SocketCounts& sockets = clients.all_sockets().now;
+  const std::vector<broker::QueueHostCounts> of_queues = values_at(&queues.statistics().counts(), samples.msg_rates);
+  manage::JsonMap cells{
+      {"node", sessions.node_name()},
+      {"rates_mode", clients.interval() == 0 ? "none" : "basic"},
+      {"message_stats", manage::shard_counts(clients.messages(samples.msg_rates), of_queues)},
+      {"churn_rates", manage::churn_counts(values_at(&clients.all_churn(), samples.msg_rates), of_queues)},
+      {"dead_letters", manage::dead_letter_counts(of_queues.front())},
+      {"auth_attempts_succeeded", churn.logins_accepted},
+      {"auth_attempts_failed", churn.logins_refused},
+      {"message_sizes", manage::size_counts(clients.sizes)},
+      {"recv_cnt", sockets.recv_cnt},
+      {"send_cnt", sockets.send_cnt}};
+  add_bytes(cells, values_at(&clients.all_sockets(), samples.data_rates));
+  manage::add_depth(cells, values_at(&queues.statistics().depth(), samples.lengths));
+  add_objects(cells, queues, sessions);
+  return {{}, std::move(cells)};
+}
+
+manage::JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage) {
+  const std::vector<NodeUsage> values = values_at(&usage, samples.node_stats);
+  return {{"mem_used", counter_cell(values, [](const NodeUsage& one) { return one.memory_bytes; })},
+          {"disk_free", counter_cell(values, [](const NodeUsage& one) { return one.disk_free_bytes; })},
+          {"sockets_used", counter_cell(values, [](const NodeUsage& one) { return one.connections; })}};
+}
+
+manage::Rows vhost_count_rows(const manage::SampleRanges& samples, const broker::Catalog& catalog,
+                              const QueueHost& queues, const SessionHost& sessions) {
+  manage::Rows rows;
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    const broker::VhostTraffic* traffic = sessions.counts().find(vhost.id);
+    const broker::Tracked<broker::MessageCounts>* messages = traffic == nullptr ? nullptr : &traffic->messages;
+    const broker::Tracked<broker::SocketCounts>* sockets = traffic == nullptr ? nullptr : &traffic->sockets;
+    manage::JsonMap cells{{"name", vhost.name},
+                          {"message_stats", manage::client_counts(values_at(messages, samples.msg_rates))}};
+    add_bytes(cells, values_at(sockets, samples.data_rates));
+    manage::add_depth(cells, values_at(queues.statistics().depth(vhost.id), samples.lengths));
+    rows.push_back({vhost.name, std::move(cells)});
+  });
+  return rows;
+}
+
+manage::Rows exchange_count_rows(const manage::SampleRanges& samples, const broker::Catalog& catalog,
+                                 const SessionHost& sessions) {
+  const auto counts_of = [&samples](const broker::Tracked<broker::MessageCounts>* counts) {
+    return manage::exchange_counts(values_at(counts, samples.msg_rates));
+  };
+  manage::Rows rows{{{}, {{"message_stats", counts_of(nullptr)}}}};
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_exchange(vhost.id, [&](const broker::Exchange& exchange) {
+      const auto* counts = sessions.counts().find(exchange.definition.id);
+      if (counts == nullptr) return;
+      rows.push_back(
+          {{}, {{"vhost", vhost.name}, {"name", exchange.definition.name}, {"message_stats", counts_of(counts)}}});
+    });
+  });
+  return rows;
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,32 @@
+// Rows with the counters of one shard.
+#pragma once
+
+#include <cstdint>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/counts/history.hpp"
+#include "manage/service/shard_query.hpp"
+#include "shard/queues/queue_host.hpp"
+#include "shard/sessions/session_host.hpp"
+
+namespace warren::shard {
+
+// Resources of the node's process, the same on every shard.
+struct NodeUsage {
+  std::uint64_t memory_bytes = 0;
+  std::uint64_t disk_free_bytes = 0;
+  std::uint64_t connections = 0;
+};
+
+// The numbers of objects, and the counters of all clients and queues.
+manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& queues, const SessionHost& sessions);
+// "mem_used", "disk_free" and "sockets_used".
+manage::JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage);
+// A row for each vhost.
+manage::Rows vhost_count_rows(const manage::SampleRanges& samples, const broker::Catalog& catalog,
+                              const QueueHost& queues, const SessionHost& sessions);
+// A row for each exchange with messages, and one without a name, whose counters are 0.
+manage::Rows exchange_count_rows(const manage::SampleRanges& samples, const broker::Catalog& catalog,
+                                 const SessionHost& sessions);
+
+}  // namespace warren::shard

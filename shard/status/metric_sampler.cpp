@@ -1,0 +1,122 @@
+#include "shard/status/metric_sampler.hpp"
+
+#include <utility>
+
+#include "cluster/controller/status/alarm_text.hpp"
+
+namespace warren::shard {
+namespace {
+
+// Costs of one object, in units of WorkBudget.
+constexpr std::uint64_t kObjectUnits = 30;
+
+void sample_queue(const Shard& shard, QueueId id, manage::MetricSamples& samples) {
+  const broker::QueueDefinition* definition = shard.catalog().queue(id);
+  if (definition == nullptr || !shard.queues().has(id)) return;
+  const broker::QueueStats stats = shard.queues().queue(id).stats();
+  manage::QueueListing queue{shard.catalog(), *definition, &stats};
+  queue.traffic = shard.queues().traffic(id);
+  samples.add(queue);
+}
+
+void sample_session(const Shard& shard, SessionId id, manage::MetricSamples& samples, WorkBudget& work) {
+  const broker::session::Session* session = shard.sessions().session(id);
+  if (session == nullptr) return;
+  samples.add(manage::SessionListing{shard.catalog(), *session});
+  if (!samples.wants<manage::ChannelListing>()) return;
+  work.spend(kObjectUnits * session->channels());
+  session->for_each_channel([&](const broker::session::Channel& channel) {
+    samples.add(manage::ChannelListing{shard.catalog(), *session, channel});
+  });
+}
+
+void sample_exchange(const Shard& shard, ExchangeId id, manage::MetricSamples& samples) {
+  const broker::Exchange* exchange = shard.catalog().exchange(id);
+  if (exchange != nullptr) samples.add(manage::ExchangeFacts{shard.catalog(), *exchange});
+}
+
+template <class Id, class Sample>
+void sample_each(std::vector<Id>& ids, WorkBudget& work, const Sample& sample) {
+  for (; !ids.empty() && !work.spent(); ids.pop_back()) {
+    work.spend(kObjectUnits);
+    sample(ids.back());
+  }
+}
+
+// A cluster has an id only if its definitions come from RabbitMQ.
+std::string cluster_id(const broker::Catalog& catalog, const std::string& cluster_name) {
+  const broker::ParameterDefinition* id =
+      broker::find_parameter(catalog.parameters(VhostId()), {}, "internal_cluster_id");
+  if (id == nullptr) return cluster_name;
+  std::string text = id->value;
+  std::erase(text, '"');
+  return text;
+}
+
+manage::TrafficFacts traffic_of(const Shard& shard) {
+  const broker::ClientCounts& clients = shard.sessions().counts();
+  return {clients.messages().front(), clients.all_sockets().now, clients.all_churn().now, clients.sizes,
+          shard.queues().statistics().counts().now};
+}
+
+}  // namespace
+
+bool MetricSampler::sample_some(const Shard& shard, manage::MetricSamples& samples) {
+  if (!std::exchange(is_started_, true)) {
+    samples.add_traffic(traffic_of(shard));
+    find_objects(shard, samples);
+    if (shard.controller() != nullptr) {
+      shard.catalog().for_each_vhost([&](const broker::VhostDefinition& vhost) {
+        if (samples.request().wants_vhost(vhost.name)) samples.add(manage::VhostFacts{vhost});
+      });
+      find_exchanges(shard.catalog(), samples);
+    }
+  }
+  WorkBudget work;
+  work.refill(kStepUnits);
+  sample_each(queues_, work, [&](QueueId id) { sample_queue(shard, id, samples); });
+  sample_each(sessions_, work, [&](SessionId id) { sample_session(shard, id, samples, work); });
+  sample_each(exchanges_, work, [&](ExchangeId id) { sample_exchange(shard, id, samples); });
+  return !queues_.empty() || !sessions_.empty() || !exchanges_.empty();
+}
+
+void MetricSampler::find_objects(const Shard& shard, const manage::MetricSamples& samples) {
+  const broker::Catalog& catalog = shard.catalog();
+  const bool all_vhosts = samples.request().vhosts.empty();
+  const auto is_wanted = [&](QueueId id) {
+    const broker::QueueDefinition* queue = catalog.queue(id);
+    return queue != nullptr && samples.request().wants_vhost(manage::vhost_name(catalog, queue->vhost));
+  };
+  if (samples.wants<manage::QueueListing>())
+    shard.queues().for_each([&](QueueId id) {
+      if (shard.queues().has(id) && (all_vhosts || is_wanted(id))) queues_.push_back(id);
+    });
+  if (samples.wants<manage::SessionListing>() || samples.wants<manage::ChannelListing>())
+    shard.sessions().inspect([&](const broker::session::Session& session) {
+      const broker::session::SessionState& state = session.session_state();
+      if (!state.client.internal) sessions_.push_back(state.self.id);
+    });
+}
+
+void MetricSampler::find_exchanges(const broker::Catalog& catalog, const manage::MetricSamples& samples) {
+  if (!samples.wants<manage::ExchangeFacts>()) return;
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    if (samples.request().wants_vhost(vhost.name))
+      catalog.for_each_exchange(
+          vhost.id, [&](const broker::Exchange& exchange) { exchanges_.push_back(exchange.definition.id); });
+  });
+}
+
+manage::NodeFacts node_facts(const Shard& shard, manage::ProcessStatus process, std::string cluster_name) {
+  manage::NodeFacts facts;
+  facts.process = std::move(process);
+  facts.process.alarms = cluster::alarm_names(shard.own_alarms());
+  facts.cluster_name = shard.catalog().cluster_name();
+  if (facts.cluster_name.empty()) facts.cluster_name = std::move(cluster_name);
+  facts.cluster_id = cluster_id(shard.catalog(), facts.cluster_name);
+  facts.unreachable_peers = shard.catalog().unreachable().size();
+  if (const cluster::Controller* controller = shard.controller()) facts.controller = controller->status();
+  return facts;
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,143 @@
+#include "shard/status/shard_queries.hpp"
+
+#include <optional>
+#include <utility>
+
+#include "base/work_budget.hpp"
+#include "manage/doctor/rules.hpp"
+#include "manage/listings/queue_rows.hpp"
+#include "manage/listings/session_rows.hpp"
+
+namespace warren::shard {
+namespace {
+
+// Work on listings in one step, and for each row and cell, in units of WorkBudget.
+constexpr std::int64_t kListingUnits = 30'000;
+constexpr std::uint64_t kRowUnits = 50;
+constexpr std::uint64_t kCellUnits = 10;
+
+void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catalog, QueueId id, const QueueHost& queues,
+                   manage::Rows& rows) {
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  if (queue == nullptr || !queues.has(id)) return;
+  const broker::QueueStats stats = queues.queue(id).stats();
+  const mirror::Replicator* replicator = queues.replicator(id);
+  const std::optional<std::uint64_t> synced = replicator == nullptr ? std::nullopt : replicator->catch_up_progress();
+  manage::QueueListing listing{catalog,       *queue,           &stats, synced, false, queues.traffic(id),
+                               query.samples, &queues.queue(id)};
+  if (manage::needs_breakdown(query.columns)) listing.breakdown = queues.queue(id).breakdown();
+  if (manage::matches_query(query, listing)) rows.push_back(manage::queue_row(query, listing));
+}
+
+void examine_queue(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, broker::StatsInterval now,
+                   manage::ProblemList& problems) {
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  if (queue != nullptr && queues.has(id))
+    manage::find_queue_problems({catalog, *queue, queues.queue(id), queues.traffic(id), now}, problems);
+}
+
+void close_sessions(const manage::ShardQuery& query, SessionHost& sessions, manage::Rows& rows) {
+  sessions.close(query.reason, [&](const broker::session::SessionState& session) {
+    const bool matches = manage::matches_query(query, session);
+    if (matches) rows.push_back({session.client.name, {{"name", session.client.name}}});
+    return matches;
+  });
+}
+
+}  // namespace
+
+void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, QueueHost& queues,
+                         SessionHost& sessions, const Now& now) {
+  manage::ShardQuery query = input.query;
+  for (broker::SampleTimes* times :
+       {&query.samples.lengths, &query.samples.msg_rates, &query.samples.data_rates, &query.samples.node_stats})
+    times->history_start = history_start_;
+  if (query.kind == manage::QueryKind::transfers)
+    return transfer_requests_.start(input.query_id, query.transfers, queues, now);
+  if (query.kind == manage::QueryKind::verification) return verify_requests_.start(input.query_id, query, queues, now);
+  if (query.kind >= manage::QueryKind::browsing && query.kind <= manage::QueryKind::jobs)
+    return messages_.start(input, catalog, queues, now);
+  if (query.kind <= manage::QueryKind::consumers || query.kind == manage::QueryKind::problems)
+    return start_listing(input.query_id, std::move(query), queues, sessions);
+  results_.push_back({input.query_id, rows_of(query, catalog, queues, sessions, now)});
+}
+
+// ---- listings ----
+
+void ShardQueries::start_listing(std::uint64_t query_id, manage::ShardQuery query, const QueueHost& queues,
+                                 const SessionHost& sessions) {
+  Listing& listing = listings_.emplace_back(Listing{query_id, std::move(query), {}, {}, {}});
+  if (listing.query.kind != manage::QueryKind::queues && listing.query.kind != manage::QueryKind::problems) {
+    sessions.inspect([&](const broker::session::Session& session) {
+      const broker::session::SessionState& state = session.session_state();
+      if (manage::matches_query(listing.query, state)) listing.sessions.push_back(state.self.id);
+    });
+  } else if (listing.query.only.empty()) {
+    queues.for_each([&](QueueId id) { listing.queues.push_back(id); });
+  } else {
+    listing.queues = listing.query.only;
+  }
+}
+
+void ShardQueries::continue_listings(const broker::Catalog& catalog, const QueueHost& queues,
+                                     const SessionHost& sessions) {
+  WorkBudget work;
+  work.refill(kListingUnits);
+  while (!listings_.empty() && !work.spent()) {
+    Listing& listing = listings_.front();
+    const std::size_t before = listing.rows.size();
+    if (!listing.queues.empty()) {
+      if (listing.query.kind == manage::QueryKind::problems)
+        examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.problems);
+      else
+        add_queue_row(listing.query, catalog, listing.queues.back(), queues, listing.rows);
+      listing.queues.pop_back();
+    } else if (!listing.sessions.empty()) {
+      if (const broker::session::Session* session = sessions.session(listing.sessions.back()))
+        manage::add_session_rows(
+            listing.query, {catalog, *session, {}, sessions.consumer_timeout_ms(), sessions.has_alarm()}, listing.rows);
+      listing.sessions.pop_back();
+    } else {
+      listing.problems.append_rows(listing.rows);
+      results_.push_back({listing.query_id, std::move(listing.rows)});
+      listings_.pop_front();
+      continue;
+    }
+    work.spend(kRowUnits + (listing.rows.size() - before) * kCellUnits * listing.query.columns.size());
+  }
+}
+
+// ---- other queries ----
+
+manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const broker::Catalog& catalog,
+                                   const QueueHost& queues, SessionHost& sessions, const Now& now) {
+  using manage::QueryKind;
+  manage::Rows rows;
+  switch (query.kind) {
+    case QueryKind::closing: close_sessions(query, sessions, rows); return rows;
+    case QueryKind::totals:
+      rows.push_back(totals_row(query.samples, queues, sessions));
+      rows.back().cells["usage"] = usage_cells(query.samples, usage_);
+      return rows;
+    case QueryKind::vhost_counts: return vhost_count_rows(query.samples, catalog, queues, sessions);
+    case QueryKind::exchange_counts: return exchange_count_rows(query.samples, catalog, sessions);
+    case QueryKind::history_reset:
+      if (query.name.empty() || query.name == sessions.node_name()) history_start_ = broker::interval_at(now.wall_s);
+      return rows;
+    case QueryKind::timeline: return timeline_.rows();
+    default: return rows;
+  }
+}
+
+void ShardQueries::collect_results(const broker::Catalog& catalog, QueueHost& queues, const SessionHost& sessions,
+                                   std::vector<QueryResult>& results) {
+  continue_listings(catalog, queues, sessions);
+  messages_.take_results(results);
+  for (QueryResult& result : std::exchange(results_, {})) results.push_back(std::move(result));
+  for (TransferRequests::Finished& ended : transfer_requests_.take_finished(queues, catalog))
+    results.push_back({ended.query_id, std::move(ended.rows)});
+  for (VerifyRequests::Finished& ended : verify_requests_.take_finished(queues))
+    results.push_back({ended.query_id, std::move(ended.rows)});
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,68 @@
+// Answers queries about the queues and sessions of a shard.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+#include "manage/doctor/problem.hpp"
+#include "manage/listings/node_cells.hpp"
+#include "shard/events/timeline.hpp"
+#include "shard/messages/message_inspector.hpp"
+#include "shard/queues/queue_host.hpp"
+#include "shard/queues/transfer_requests.hpp"
+#include "shard/queues/verify_requests.hpp"
+#include "shard/sessions/session_host.hpp"
+#include "shard/shard_io.hpp"
+#include "shard/status/count_rows.hpp"
+
+namespace warren::shard {
+
+class ShardQueries {
+ public:
+  void record_usage(const ResourceUsage& usage, broker::StatsInterval interval) {
+    usage_.enter(interval, {});
+    usage_.now = {usage.memory_resident_bytes, usage.disk_free_bytes, usage.connections + manage::kListeningSockets};
+  }
+  // Long listings, transfers and comparisons take several steps. end_batch of the queues must follow.
+  void start(const RunQuery& query, const broker::Catalog& catalog, QueueHost& queues, SessionHost& sessions,
+             const Now& now);
+  // Continues a listing for about 0.3 ms, and returns the results of queries that have ended.
+  void collect_results(const broker::Catalog& catalog, QueueHost& queues, const SessionHost& sessions,
+                       std::vector<QueryResult>& results);
+  // The time when collect_results() or a step of messages() is due.
+  Instant deadline(Instant now) const { return listings_.empty() ? std::max(now, messages_.deadline()) : now; }
+
+  MessageInspector& messages() { return messages_; }
+  Timeline& timeline() { return timeline_; }
+
+ private:
+  // The queues or sessions that a listing has not visited yet, and the rows of visited ones. Objects that are created
+  // meanwhile are left out.
+  struct Listing {
+    std::uint64_t query_id;
+    manage::ShardQuery query;
+    std::vector<QueueId> queues;
+    std::vector<SessionId> sessions;
+    manage::Rows rows;
+    manage::ProblemList problems = {};
+  };
+
+  void start_listing(std::uint64_t query_id, manage::ShardQuery query, const QueueHost& queues,
+                     const SessionHost& sessions);
+  void continue_listings(const broker::Catalog& catalog, const QueueHost& queues, const SessionHost& sessions);
+  manage::Rows rows_of(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
+                       SessionHost& sessions, const Now& now);
+
+  std::deque<Listing> listings_;
+  std::vector<QueryResult> results_;
+  broker::Tracked<NodeUsage> usage_;
+  broker::StatsInterval history_start_ = 0;  // earlier values of counters are not shown
+  TransferRequests transfer_requests_;
+  VerifyRequests verify_requests_;
+  MessageInspector messages_;
+  Timeline timeline_;
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,161 @@
+#include "shard/storage/recovered_queues.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace warren::shard {
+
+using broker::ChunkMeta;
+using broker::StoredMessage;
+
+namespace {
+
+bool test_bit(const std::vector<std::uint64_t>& bits, Position offset) {
+  return offset / 64 < bits.size() && (bits[offset / 64] >> (offset % 64) & 1) != 0;
+}
+
+bool is_removed(const ChunkMeta& chunk, Position position) {
+  return test_bit(chunk.removed, position - chunk.key.first);
+}
+
+bool all_removed(const ChunkMeta& chunk) {
+  for (Position position = chunk.key.first; position <= chunk.last; ++position)
+    if (!is_removed(chunk, position)) return false;
+  return true;
+}
+
+// Calls visit(chunk) for chunks of every level that overlap first..last.
+template <class Visit>
+void for_each_overlapping(std::vector<ChunkMeta>& chunks, Position first, Position last, Visit&& visit) {
+  for (auto level = chunks.begin(); level != chunks.end();) {
+    const auto end =
+        std::upper_bound(level, chunks.end(), level->key.level,
+                         [](broker::Level wanted, const ChunkMeta& one) { return wanted < one.key.level; });
+    auto at = std::lower_bound(level, end, first, [](const ChunkMeta& one, Position from) { return one.last < from; });
+    for (; at != end && at->key.first <= last; ++at) visit(*at);
+    level = end;
+  }
+}
+
+}  // namespace
+
+RecoveredQueues::Queue& RecoveredQueues::queue(QueueId id) {
+  if (cached_queue_ != nullptr && cached_id_ == id) return *cached_queue_;
+  cached_queue_ = &queues_[id];
+  cached_id_ = id;
+  return *cached_queue_;
+}
+
+void RecoveredQueues::add(ChunkMeta meta) {
+  Queue& queue = this->queue(meta.key.queue);
+  queue.meta.next_position = std::max(queue.meta.next_position, meta.last + 1);
+  queue.chunks.push_back(std::move(meta));
+}
+
+void RecoveredQueues::add(broker::QueueMeta meta) {
+  Queue& queue = this->queue(meta.queue);
+  meta.next_position = std::max(meta.next_position, queue.meta.next_position);
+  queue.meta = std::move(meta);
+}
+
+void RecoveredQueues::sort_chunks() {
+  for (auto& [id, queue] : queues_)
+    if (!std::ranges::is_sorted(queue.chunks, {}, &ChunkMeta::key))
+      std::ranges::sort(queue.chunks, {}, &ChunkMeta::key);
+}
+
+bool RecoveredQueues::apply(const broker::WalRecord& record) {
+  Queue& queue = this->queue(record.queue);
+  bool valid = true;
+  switch (record.tag) {
+    case broker::RecordTag::enqueue:
+    case broker::RecordTag::enqueue_same: enqueue(queue, record, valid); break;
+    case broker::RecordTag::removed: remove_range(queue, record.first, record.last); break;
+    case broker::RecordTag::delivered: {
+      std::vector<Position>& marks = queue.meta.delivered;
+      if (marks.size() <= record.level) marks.resize(std::size_t{record.level} + 1);
+      marks[record.level] = std::max(marks[record.level], record.last);
+      break;
+    }
+    case broker::RecordTag::chunk_dropped: drop_chunk(queue, record); break;
+    case broker::RecordTag::queue:
+    case broker::RecordTag::definition: break;
+  }
+  return valid;
+}
+
+// A chunk that was written at the same position since has another end, or only messages that the WAL repeats from here
+// on.
+void RecoveredQueues::drop_chunk(Queue& queue, const broker::WalRecord& record) {
+  for_each_overlapping(queue.chunks, record.first, record.last, [&](ChunkMeta& chunk) {
+    if (chunk.key.level != record.level || chunk.key.first != record.first || chunk.last != record.last) return;
+    chunk.gone = true;
+    chunk.removed.assign((chunk.last - chunk.key.first) / 64 + 1, ~std::uint64_t{0});
+  });
+}
+
+// Whether the chunk has an enqueued message. A mirror may get a message again after it was removed, or after the mirror
+// was dropped. Then either the chunk was dropped before, or it was written since and has the message.
+bool RecoveredQueues::chunk_has(ChunkMeta& chunk, Position position) {
+  if (!is_removed(chunk, position)) return true;
+  const Position offset = position - chunk.key.first;
+  if (!chunk.changed) return false;
+  chunk.gone = all_removed(chunk);
+  if (chunk.gone || test_bit(chunk.removed_in_store, offset)) return false;
+  chunk.removed[offset / 64] &= ~(std::uint64_t{1} << (offset % 64));
+  return true;
+}
+
+void RecoveredQueues::enqueue(Queue& queue, const broker::WalRecord& record, bool& valid) {
+  if (record.tag == broker::RecordTag::enqueue) last_message_ = {};
+  const Position position = record.first;
+  queue.meta.next_position = std::max(queue.meta.next_position, position + 1);
+  bool cold = false;
+  for_each_overlapping(queue.chunks, position, position,
+                       [&](ChunkMeta& chunk) { cold |= !chunk.gone && chunk_has(chunk, position); });
+  if (cold) return;
+  StoredMessage one{message_of(record), position, record.deadline, false};
+  valid = static_cast<bool>(one.message);
+  if (!valid) return;
+  queue.ascending &= queue.messages.empty() || queue.messages.back().position < position;
+  queue.messages.push_back(std::move(one));
+}
+
+// A message that went to several queues is decoded once and shared.
+broker::MessageRef RecoveredQueues::message_of(const broker::WalRecord& record) {
+  if (last_message_ && last_bytes_.data() == record.message.data()) return last_message_;
+  broker::VarintReader reader(record.message);
+  last_message_ = broker::read_message(reader);
+  last_bytes_ = record.message;
+  return last_message_;
+}
+
+void RecoveredQueues::remove_range(Queue& queue, Position first, Position last) {
+  const auto drop = [](StoredMessage& one) { one.message = {}; };
+  if (queue.ascending) {
+    auto at = std::ranges::lower_bound(queue.messages, first, {}, &StoredMessage::position);
+    for (; at != queue.messages.end() && at->position <= last; ++at) drop(*at);
+  } else {
+    for (StoredMessage& one : queue.messages)
+      if (one.position >= first && one.position <= last) drop(one);
+  }
+  for_each_overlapping(queue.chunks, first, last, [&](ChunkMeta& chunk) {
+    if (!std::exchange(chunk.changed, true)) chunk.removed_in_store = chunk.removed;
+    chunk.removed.resize((chunk.last - chunk.key.first) / 64 + 1);
+    for (Position at = std::max(first, chunk.key.first); at <= std::min(last, chunk.last); ++at)
+      chunk.removed[(at - chunk.key.first) / 64] |= std::uint64_t{1} << ((at - chunk.key.first) % 64);
+  });
+}
+
+broker::RecoveredQueue RecoveredQueues::finish(QueueId id, Queue& queue) {
+  std::erase_if(queue.messages, [](const StoredMessage& one) { return !one.message; });
+  if (!queue.ascending) {
+    std::ranges::stable_sort(queue.messages, {}, &StoredMessage::position);
+    const auto [first, last] = std::ranges::unique(queue.messages, {}, &StoredMessage::position);
+    queue.messages.erase(first, last);
+  }
+  queue.meta.queue = id;
+  return {std::move(queue.meta), std::move(queue.chunks), std::move(queue.messages)};
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,59 @@
+// Rebuilds the contents of queues from the store and the WALs.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/queue/storage/types.hpp"
+#include "broker/queue/storage/wal_records.hpp"
+
+namespace warren::shard {
+
+// Requires: chunks and queues from the store are added first, then the records of each WAL in order.
+class RecoveredQueues {
+ public:
+  void add(broker::ChunkMeta meta);
+  void add(broker::QueueMeta meta);
+  // Must be called after the last chunk is added.
+  void sort_chunks();
+  // Applies a record of a queue. Returns false for an undecodable message, which is skipped.
+  bool apply(const broker::WalRecord& record);
+
+  template <class Visit>
+  void for_each_id(Visit&& visit) const {
+    for (const auto& [id, queue] : queues_) visit(id);
+  }
+  // Visits every queue in order of its id, and moves its contents out.
+  template <class Visit>
+  void take(Visit&& visit) {
+    for (auto& [id, queue] : queues_) visit(finish(id, queue));
+    queues_.clear();
+  }
+
+ private:
+  struct Queue {
+    broker::QueueMeta meta;
+    std::vector<broker::ChunkMeta> chunks;        // by level and first position
+    std::vector<broker::StoredMessage> messages;  // without a message: removed
+    bool ascending = true;
+  };
+
+  Queue& queue(QueueId id);
+  static bool chunk_has(broker::ChunkMeta& chunk, Position position);
+  void enqueue(Queue& queue, const broker::WalRecord& record, bool& valid);
+  broker::MessageRef message_of(const broker::WalRecord& record);
+  static void remove_range(Queue& queue, Position first, Position last);
+  static void drop_chunk(Queue& queue, const broker::WalRecord& record);
+  static broker::RecoveredQueue finish(QueueId id, Queue& queue);
+
+  std::map<QueueId, Queue> queues_;
+  Queue* cached_queue_ = nullptr;
+  QueueId cached_id_;
+  broker::MessageRef last_message_;  // of the last `enqueue`, for `enqueue_same`
+  std::string_view last_bytes_;      // its record, which is recognised by its address
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,374 @@
+#include "shard/storage/recovery.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/arguments.hpp"
+#include "broker/queue/queue_types.hpp"
+#include "broker/queue/storage/contents.hpp"
+#include "persist/wal/reader.hpp"
+#include "shard/shard_settings.hpp"
+#include "shard/storage/log_entries.hpp"
+#include "shard/storage/recovered_queues.hpp"
+#include "shard/storage/run_store_job.hpp"
+#include "shard/storage/store_codec.hpp"
+
+namespace warren::shard {
+namespace {
+
+using persist::IoError;
+using persist::StoreTable;
+
+// Marks a body that queues of several shards refer to.
+constexpr std::uint32_t kSharedByShards = ~std::uint32_t{0};
+
+// One pass over the disk.
+class Recovery {
+ public:
+  Recovery(persist::Folder& folder, persist::Store& store, ShardIndex shards, const StorageSettings& settings,
+           const Now& now)
+      : folder_(folder), store_(store), shards_(shards), settings_(settings), now_(now) {}
+
+  persist::IoResult read();
+  // Moves the result out. Nothing: the contents of the WALs must be moved to the store first.
+  std::optional<RecoveredNode> result();
+  // Moves the contents of the WALs to the store.
+  persist::IoResult move_wals_to_store();
+  std::vector<std::string> take_log() { return std::move(log_); }
+
+ private:
+  persist::IoResult read_store();
+  persist::IoResult read_shard_wal(std::uint32_t shard);
+  void read_wal_batch(std::uint32_t shard, std::string_view payload, bool& valid);
+  void read_definitions(std::vector<broker::DefinitionWrite> writes);
+  void assign_to_shard(broker::RecoveredQueue queue);
+  void keep_undeclared(broker::RecoveredQueue queue);
+  const broker::QueueDefinition* definition_of(QueueId queue);
+  using ReadRecord = std::function<bool(std::string_view key, std::string_view value)>;  // false: cannot be decoded
+  persist::IoResult scan(StoreTable table, const ReadRecord& read, std::string_view what);
+  void add_body_references(const std::vector<BodyId>& bodies, ShardIndex shard);
+  persist::IoResult find_unused_bodies();
+  void move_to_store(StoreJob& job, SharedBodies& bodies, broker::RecoveredQueue recovered);
+  void erase_garbage();
+
+  persist::Folder& folder_;
+  persist::Store& store_;
+  ShardIndex shards_;
+  const StorageSettings& settings_;
+  Now now_;
+
+  std::map<std::uint32_t, Checkpoint> checkpoints_;
+  std::map<std::uint32_t, persist::WalTail> tails_;
+  std::shared_ptr<broker::CatalogImage> catalog_image_ = std::make_shared<broker::CatalogImage>();
+  cluster::RaftStateRecords raft_state_;
+  std::map<std::string, broker::DefinitionWrite> definitions_;  // that are in a WAL, and not in the store
+  std::uint64_t stored_definitions_seq_ = 0;
+  std::uint64_t last_definitions_seq_ = 0;
+  Epoch highest_epoch_;
+  broker::Catalog catalog_;
+  std::unique_ptr<broker::Catalog> next_catalog_;  // after the last log entry; null: not needed so far
+  RecoveredQueues contents_;
+  std::map<QueueId, std::uint32_t> wal_of_queue_;  // the WAL that has records of a queue
+  bool misplaced_ = false;                         // a WAL has records of a queue that is on another shard now
+  std::vector<RecoveredShard> recovered_shards_;
+  FlatMap<BodyId, std::uint32_t> bodies_;  // to which queues refer, and the shard of these queues
+  StoreJob garbage_;
+  bool undamaged_ = true;  // nothing is damaged, so data without references is garbage
+  std::vector<std::string> log_;
+};
+
+persist::IoResult Recovery::scan(StoreTable table, const ReadRecord& read, std::string_view what) {
+  const auto lost = store_.scan(table, {}, [&](std::string_view key, std::string_view value) {
+    if (read(key, value)) return true;
+    undamaged_ = false;
+    log_.push_back(fmt::format("recovery: skipped an undecodable {} record", what));
+    return true;
+  });
+  if (!lost) return lost.error();
+  undamaged_ &= *lost == 0;
+  if (*lost != 0) log_.push_back(fmt::format("recovery: {} records are corrupt in {} places", what, *lost));
+  return Done{};
+}
+
+persist::IoResult Recovery::read_store() {
+  persist::IoResult outcome = scan(
+      StoreTable::meta,
+      [this](std::string_view key, std::string_view value) {
+        if (!key.starts_with(kCheckpointPrefix)) return true;
+        const std::optional<Checkpoint> checkpoint = decode_checkpoint(key, value);
+        if (checkpoint) checkpoints_[checkpoint->shard] = *checkpoint;
+        return checkpoint.has_value();
+      },
+      "node");
+  const auto read_definition = [this](std::string_view key, std::string_view value) {
+    if (key == definitions_seq_key())
+      stored_definitions_seq_ = last_definitions_seq_ = decode_definitions_seq(value).value_or(0);
+    else if (cluster::is_raft_state_key(key))
+      raft_state_[std::string(key)] = value;
+    else
+      catalog_image_->set(key, value);
+    return true;
+  };
+  if (outcome) outcome = scan(StoreTable::catalog, read_definition, "definition");
+  const auto read_into_queues = [this](auto meta) {
+    if (meta) contents_.add(*std::move(meta));
+    return meta.has_value();
+  };
+  if (outcome)
+    outcome = scan(
+        StoreTable::chunks, [&](auto key, auto value) { return read_into_queues(decode_chunk_meta(key, value)); },
+        "chunk");
+  if (outcome)
+    outcome = scan(
+        StoreTable::queues, [&](auto key, auto value) { return read_into_queues(decode_queue_meta(key, value)); },
+        "queue");
+  contents_.sort_chunks();
+  return outcome;
+}
+
+persist::IoResult Recovery::read_shard_wal(std::uint32_t shard) {
+  const auto found = checkpoints_.find(shard);
+  const persist::WalStart start = found == checkpoints_.end()
+                                      ? persist::WalStart(1, 0)
+                                      : persist::WalStart(found->second.segment, found->second.position);
+  bool valid = true;
+  Result<persist::WalReport, IoError> report = persist::read_wal(
+      folder_, shard, start,
+      [&](persist::BatchLocation, std::string_view payload) { read_wal_batch(shard, payload, valid); });
+  if (!report) return std::move(report.error());
+  if (!valid) log_.push_back(fmt::format("recovery: shard {}: skipped undecodable WAL records", shard));
+  for (const persist::WalCorruption& damage : report->damage) log_.push_back(damage.text);
+  undamaged_ &= valid && report->damage.empty();
+  tails_[shard] = std::move(report->tail);
+  return Done{};
+}
+
+void Recovery::read_wal_batch(std::uint32_t shard, std::string_view payload, bool& valid) {
+  broker::WalRecordReader reader(payload);
+  std::vector<broker::DefinitionWrite> definitions;
+  while (const broker::WalRecord* record = reader.next()) {
+    if (record->tag == broker::RecordTag::definition) {
+      definitions.push_back({std::string(record->key), std::string(record->value), record->erased});
+      continue;
+    }
+    valid &= contents_.apply(*record);
+    const auto [seen, first] = wal_of_queue_.emplace(record->queue, shard);
+    misplaced_ |= !first && seen->second != shard;
+  }
+  valid &= reader.ok();
+  read_definitions(std::move(definitions));
+}
+
+// Applies the definitions of one write, unless the store has them or newer ones: the end of a WAL may be lost after its
+// contents went to the store.
+void Recovery::read_definitions(std::vector<broker::DefinitionWrite> writes) {
+  if (writes.empty()) return;
+  if (writes.back().key == definitions_seq_key()) {
+    const std::optional<std::uint64_t> stamp = decode_definitions_seq(writes.back().value);
+    if (stamp && *stamp <= stored_definitions_seq_) return;
+    last_definitions_seq_ = std::max(last_definitions_seq_, stamp.value_or(0));
+    definitions_[writes.back().key] = writes.back();
+    writes.pop_back();
+  }
+  for (broker::DefinitionWrite& write : writes) {
+    if (!cluster::is_raft_state_key(write.key))
+      catalog_image_->apply(write);
+    else if (write.erased)
+      raft_state_.erase(write.key);
+    else
+      raft_state_[write.key] = write.value;
+    definitions_[write.key] = std::move(write);
+  }
+}
+
+persist::IoResult Recovery::read() {
+  if (persist::IoResult outcome = read_store(); !outcome) return outcome;
+  Result<std::vector<std::uint32_t>, IoError> wals = persist::wal_shards(folder_);
+  if (!wals) return std::move(wals.error());
+  for (const std::uint32_t shard : *wals)
+    if (persist::IoResult outcome = read_shard_wal(shard); !outcome) return outcome;
+  // Comes before anything is restored, so that the ids of queues with leftovers are not given again. With a Raft log
+  // the log decides the ids, because all nodes must give the same ones.
+  if (raft_state_.empty()) contents_.for_each_id([this](QueueId queue) { catalog_image_->reserve(queue); });
+  catalog_image_->restore(catalog_);
+  recovered_shards_.resize(shards_);
+  for (auto& [shard, tail] : tails_) {
+    if (shard < shards_) {
+      recovered_shards_[shard].wal.has_segments = !tail.live.empty();
+      recovered_shards_[shard].wal.segments = tail.live.size();
+      recovered_shards_[shard].tail = tail;
+    }
+    // The WAL of a shard that does not exist any more.
+    misplaced_ |= shard >= shards_ && !tail.live.empty();
+  }
+  contents_.take([this](broker::RecoveredQueue queue) { assign_to_shard(std::move(queue)); });
+  if (persist::IoResult outcome = find_unused_bodies(); !outcome) return outcome;
+  erase_garbage();
+  return Done{};
+}
+
+void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
+  const QueueId id = queue.meta.queue;
+  highest_epoch_ = std::max(highest_epoch_, broker::epoch_of(std::max<Position>(queue.meta.next_position, 1) - 1));
+  const broker::QueueDefinition* definition = definition_of(id);
+  if (definition == nullptr && id > catalog_.counters().queue && has_other_members(raft_state_))
+    return keep_undeclared(std::move(queue));
+  if (definition == nullptr || !definition->survives_restart()) {
+    // The queue was deleted, or does not survive a restart.
+    for (const broker::ChunkMeta& meta : queue.chunks) garbage_.erased_chunks.push_back(meta.key);
+    garbage_.erased_queues.push_back(id);
+    return;
+  }
+  const ShardIndex shard = static_cast<ShardIndex>(definition->declared_on % shards_);
+  const auto seen = wal_of_queue_.find(id);
+  misplaced_ |= seen != wal_of_queue_.end() && seen->second != shard;
+  RecoveredShard& part = recovered_shards_[shard];
+  if (!queue.messages.empty())
+    part.wal.ranges[id] = {queue.messages.front().position, queue.messages.back().position};
+  else if (seen != wal_of_queue_.end())
+    part.wal.ranges[id] = {};
+  for (const broker::ChunkMeta& meta : queue.chunks) add_body_references(meta.bodies, shard);
+  part.queues.push_back(std::move(queue));
+}
+
+// Also finds a queue whose declaration is in the log, but was not applied before the node ended.
+const broker::QueueDefinition* Recovery::definition_of(QueueId queue) {
+  if (const broker::QueueDefinition* definition = catalog_.queue(queue)) return definition;
+  if (queue <= catalog_.counters().queue) return nullptr;
+  if (next_catalog_ == nullptr) {
+    next_catalog_ = std::make_unique<broker::Catalog>();
+    catalog_image_->restore(*next_catalog_);
+    apply_log_entries(raft_state_, *next_catalog_);
+  }
+  return next_catalog_->queue(queue);
+}
+
+// The other members send the queue's declaration again. Until then its shard is unknown, so its messages go to the
+// store, from which every shard can read them.
+void Recovery::keep_undeclared(broker::RecoveredQueue queue) {
+  if (wal_of_queue_.contains(queue.meta.queue)) {
+    misplaced_ = true;
+    return recovered_shards_[kControllerShard].queues.push_back(std::move(queue));
+  }
+  for (ShardIndex shard = 0; shard < shards_; ++shard) {
+    for (const broker::ChunkMeta& meta : queue.chunks) add_body_references(meta.bodies, shard);
+    recovered_shards_[shard].queues.push_back(queue);
+  }
+}
+
+// Queues that were on one shard may be on several now. Each shard counts its own references only, so the bodies that
+// they share stay until a later start finds no reference.
+void Recovery::add_body_references(const std::vector<BodyId>& bodies, ShardIndex shard) {
+  for (const BodyId body : bodies) {
+    std::uint32_t& by = *bodies_.insert(body, shard).first;
+    if (by == shard) continue;
+    if (by != kSharedByShards) recovered_shards_[by].bodies.pinned.push_back(body);
+    recovered_shards_[shard].bodies.pinned.push_back(body);
+    by = kSharedByShards;
+  }
+}
+
+// Finds bodies to erase, because no queue refers to them, and the highest id that each shard has given.
+persist::IoResult Recovery::find_unused_bodies() {
+  const auto given = [this](BodyId body) {
+    if (shard_of(body) >= shards_) return;
+    std::uint64_t& last = recovered_shards_[shard_of(body)].bodies.last_id;
+    last = std::max(last, body.value);
+  };
+  bodies_.for_each([&](BodyId body, std::uint32_t) { given(body); });
+  return store_.scan_keys(StoreTable::bodies, kBodyPrefix, [&](std::string_view key) {
+    const std::optional<BodyId> body = decode_body_key(key);
+    if (!body) return true;
+    given(*body);
+    if (!bodies_.contains(*body)) garbage_.erased_bodies.push_back(*body);
+    return true;
+  });
+}
+
+// Erases data without references, unless a damaged record may have referred to it. If that fails, the next start tries
+// again.
+void Recovery::erase_garbage() {
+  if (garbage_.empty() || !undamaged_) return;
+  if (persist::IoResult outcome = run_store_job(garbage_, store_); !outcome) log_.push_back(outcome.error().message);
+}
+
+std::optional<RecoveredNode> Recovery::result() {
+  if (misplaced_) return std::nullopt;
+  for (auto& [key, write] : definitions_)
+    recovered_shards_[kControllerShard].wal.definitions.push_back(std::move(write));
+  recovered_shards_[kControllerShard].wal.definitions_seq = last_definitions_seq_;
+  recovered_shards_[kControllerShard].wal.highest_epoch = highest_epoch_;
+  return RecoveredNode{catalog_image_, std::move(raft_state_), std::move(recovered_shards_), {}};
+}
+
+persist::IoResult Recovery::move_wals_to_store() {
+  StoreJob job;
+  for (std::size_t shard = 0; shard < recovered_shards_.size(); ++shard) {
+    SharedBodies bodies(static_cast<ShardIndex>(shard));
+    bodies.restore(recovered_shards_[shard].bodies);
+    for (broker::RecoveredQueue& recovered : recovered_shards_[shard].queues)
+      move_to_store(job, bodies, std::move(recovered));
+  }
+  for (auto& [key, write] : definitions_) job.definitions.push_back(std::move(write));
+  for (const auto& [shard, tail] : tails_) job.checkpoints.push_back({shard, tail.next_segment, tail.next_lsn});
+  return run_store_job(job, store_);
+}
+
+void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::RecoveredQueue recovered) {
+  const broker::QueueDefinition* definition = definition_of(recovered.meta.queue);
+  broker::QueueSettings settings;
+  settings.durable = true;
+  if (definition != nullptr) settings = broker::settings_of(*definition, nullptr);
+  const broker::QueueTypeInfo& type =
+      broker::queue_type_of(definition == nullptr ? amqp::Table() : definition->arguments);
+  const std::unique_ptr<broker::Queue> queue =
+      type.make(definition != nullptr ? definition->ref : QueueRef{recovered.meta.queue, {}}, settings, now_);
+  broker::QueueMessages& messages = queue->messages();
+  std::vector<broker::ChunkMeta> chunks = recovered.chunks;
+  messages.load(broker::load_contents(std::move(recovered), messages.levels(), now_));
+  const std::size_t first = job.writes.size();
+  while (!messages.flush_to_chunks(1, ~Position{0}, ~std::size_t{0}, settings_.chunk_bytes, now_, job.writes)) {}
+  // New chunks may overlap old ones without live messages, so the same job erases those.
+  std::vector<broker::ChunkMeta> changed;
+  std::vector<broker::ChunkKey> erased;
+  messages.take_changed_chunks(changed, erased);
+  std::ranges::sort(erased);
+  for (broker::ChunkMeta& meta : chunks) {
+    if (meta.gone || std::ranges::binary_search(erased, meta.key))
+      job.erased_chunks.push_back(meta.key);
+    else
+      job.chunk_metas.push_back(std::move(meta));
+  }
+  bodies.assign_bodies(job, first, settings_.shared_body_bytes);
+  for (std::size_t i = first; i < job.writes.size(); ++i) {
+    job.chunk_metas.push_back(messages.chunks()->meta(job.writes[i].key));
+    bodies.set_bodies(job.chunk_metas.back());
+  }
+  job.queue_metas.push_back(messages.meta());
+}
+
+}  // namespace
+
+Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
+                                       const StorageSettings& settings, const Now& now) {
+  std::vector<std::string> log;
+  for (int attempt = 0;; ++attempt) {
+    Recovery recovery(folder, store, shards, settings, now);
+    if (persist::IoResult outcome = recovery.read(); !outcome) return std::move(outcome.error());
+    std::optional<RecoveredNode> recovered = recovery.result();
+    std::ranges::move(recovery.take_log(), std::back_inserter(log));
+    if (recovered) {
+      recovered->log = std::move(log);
+      return *std::move(recovered);
+    }
+    if (attempt != 0) return IoError{persist::IoErrorKind::failed, "cannot move the contents of the WALs to the store"};
+    if (persist::IoResult outcome = recovery.move_wals_to_store(); !outcome) return std::move(outcome.error());
+  }
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,45 @@
+// Recovers a node's state from its disk when the node starts.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/catalog/codec/catalog_image.hpp"
+#include "broker/queue/storage/types.hpp"
+#include "cluster/controller/raft_state.hpp"
+#include "persist/file.hpp"
+#include "persist/store.hpp"
+#include "persist/wal/wal.hpp"
+#include "shard/storage/shared_bodies.hpp"
+#include "shard/storage/store_jobs.hpp"
+#include "shard/storage/wal_tracker.hpp"
+
+namespace warren::shard {
+
+// The state of one shard.
+struct RecoveredShard {
+  std::vector<broker::RecoveredQueue> queues;
+  RecoveredWal wal;
+  RecoveredBodies bodies;
+  persist::WalTail tail;  // for the WAL writer
+};
+
+struct RecoveredNode {
+  std::shared_ptr<const broker::CatalogImage> catalog_image;
+  cluster::RaftStateRecords raft_state;
+  std::vector<RecoveredShard> shards;
+  std::vector<std::string> log;  // for the operator, above all about damage
+};
+
+// Reads the store and the WALs. Can be interrupted at any point and repeated. If the number of shards has changed, or a
+// WAL of a former shard is left, the contents of all WALs are moved to the store first, and the WALs are dropped.
+// Requires: no shard runs.
+// Errors: the disk cannot be read, or was written by a newer version. Damage is not an error.
+Result<RecoveredNode, persist::IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
+                                                const StorageSettings& settings, const Now& now);
+
+}  // namespace warren::shard

@@ -1,0 +1,22 @@
+// Settings for how a shard uses its disk.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace warren::shard {
+
+struct StorageSettings {
+  bool enabled = false;                        // false: nothing is stored or paged out
+  std::size_t ready_bytes = 32 << 20;          // ready messages in memory; beyond it the last ones are paged out
+  std::size_t unacked_bytes = 128 << 20;       // unacked messages in memory; see Shard::on(ResourceUsage)
+  std::size_t chunk_bytes = 64 << 10;          // of a chunk, about
+  std::size_t job_bytes = 4 << 20;             // of messages written by one job, about
+  std::size_t shared_body_bytes = 4 << 10;     // bodies of at least this size are stored once for all queues
+  std::size_t read_ahead_bytes = 1 << 20;      // of a queue whose next messages are paged out
+  std::size_t unsynced_bytes_max = 64 << 20;   // of the WAL; beyond it publishers are not read
+  std::uint64_t catch_up_max_bytes_per_s = 0;  // per mirror; 0: see mirror::Replicator
+  std::uint32_t segments_kept = 2;             // full WAL segments before the oldest is flushed to the store
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,220 @@
+#include "shard/storage/store_codec.hpp"
+
+#include <utility>
+
+#include "base/record_tags.hpp"
+#include "broker/queue/browse/message_filter.hpp"
+#include "broker/queue/storage/message_codec.hpp"
+#include "broker/queue/storage/varint.hpp"
+
+namespace warren::shard {
+namespace {
+
+using broker::append_varint;
+using broker::VarintReader;
+
+// A chunk with a larger range of positions is corrupt.
+constexpr Position kChunkPositionsMax = 1 << 20;
+constexpr std::size_t kLevelsMax = 256;
+
+template <class Number>
+void append_big(std::string& to, Number number) {
+  char bytes[sizeof number];
+  store_big(bytes, number);
+  to.append(bytes, sizeof bytes);
+}
+
+constexpr std::size_t kQueueKeyBytes = 8;
+constexpr std::size_t kChunkKeyBytes = 17;
+constexpr std::size_t kBodyKeyBytes = 9;
+
+// Ids are ascending and unique.
+bool read_bodies(VarintReader& reader, broker::ChunkMeta& meta) {
+  const std::uint64_t bodies = reader.varint();
+  if (!reader.ok() || bodies > meta.messages) return false;
+  std::uint64_t before = 0;
+  for (std::uint64_t i = 0; i < bodies; ++i) {
+    const std::uint64_t body = before + reader.varint();
+    if (!reader.ok() || body <= before) return false;
+    meta.bodies.push_back(BodyId(body));
+    before = body;
+  }
+  return reader.at_end();
+}
+
+}  // namespace
+
+std::string checkpoint_key(std::uint32_t shard) {
+  std::string key(kCheckpointPrefix);
+  append_big(key, shard);
+  return key;
+}
+
+std::string queue_meta_key(QueueId queue) {
+  std::string key;
+  append_big(key, queue.value);
+  return key;
+}
+
+std::string chunk_key(const broker::ChunkKey& key) {
+  std::string bytes = queue_meta_key(key.queue);
+  bytes.push_back(static_cast<char>(key.level));
+  append_big(bytes, key.first);
+  return bytes;
+}
+
+std::string body_key(BodyId body) {
+  std::string key(kBodyPrefix);
+  append_big(key, body.value);
+  return key;
+}
+
+std::string definitions_seq_key() { return std::string(1, static_cast<char>(RaftStateTag::definitions_seq)); }
+
+std::string encode_definitions_seq(std::uint64_t definitions_seq) {
+  std::string value(sizeof definitions_seq, 0);
+  store_big(value.data(), definitions_seq);
+  return value;
+}
+
+std::optional<std::uint64_t> decode_definitions_seq(std::string_view value) {
+  if (value.size() != sizeof(std::uint64_t)) return std::nullopt;
+  return load_big<std::uint64_t>(value.data());
+}
+
+ByteBuffer encode(const Checkpoint& checkpoint) {
+  ByteBuffer value;
+  append_varint(value, checkpoint.segment);
+  append_varint(value, checkpoint.position);
+  return value;
+}
+
+ByteBuffer encode(const broker::QueueMeta& meta) {
+  ByteBuffer value;
+  append_varint(value, meta.next_position);
+  append_varint(value, meta.delivered.size());
+  for (const Position position : meta.delivered) append_varint(value, position);
+  return value;
+}
+
+ByteBuffer encode(const broker::ChunkMeta& meta) {
+  ByteBuffer value;
+  append_varint(value, meta.last - meta.key.first);
+  append_varint(value, meta.messages);
+  append_varint(value, meta.body_bytes);
+  append_varint(value, meta.has_deadlines ? 1 : 0);
+  append_varint(value, meta.removed.size());
+  for (const std::uint64_t word : meta.removed) store_big(value.extend(sizeof word), word);
+  if (meta.bodies.empty()) return value;
+  append_varint(value, meta.bodies.size());
+  std::uint64_t before = 0;
+  for (const BodyId body : meta.bodies) append_varint(value, body.value - std::exchange(before, body.value));
+  return value;
+}
+
+ByteBuffer encode(const std::vector<broker::StoredMessage>& messages) {
+  ByteBuffer value;
+  Position before = 0;
+  for (const broker::StoredMessage& one : messages) {
+    append_varint(value, one.position - before);
+    before = one.position;
+    append_varint(value, broker::encode_deadline(one.deadline));
+    append_varint(value, one.redelivered ? 1 : 0);
+    broker::append_message(value, *one.message, one.shared_body);
+  }
+  return value;
+}
+
+std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_view value) {
+  if (key.size() != kCheckpointPrefix.size() + 4 || !key.starts_with(kCheckpointPrefix)) return std::nullopt;
+  VarintReader reader(value);
+  Checkpoint checkpoint;
+  checkpoint.shard = load_big<std::uint32_t>(key.data() + kCheckpointPrefix.size());
+  checkpoint.segment = reader.varint();
+  checkpoint.position = reader.varint();
+  if (!reader.ok() || !reader.at_end()) return std::nullopt;
+  return checkpoint;
+}
+
+std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::string_view value) {
+  if (key.size() != kQueueKeyBytes) return std::nullopt;
+  VarintReader reader(value);
+  broker::QueueMeta meta;
+  meta.queue = QueueId(load_big<std::uint64_t>(key.data()));
+  meta.next_position = reader.varint();
+  const std::uint64_t levels = reader.varint();
+  if (!reader.ok() || levels > kLevelsMax) return std::nullopt;
+  for (std::uint64_t i = 0; i < levels; ++i) meta.delivered.push_back(reader.varint());
+  if (!reader.ok() || !reader.at_end()) return std::nullopt;
+  return meta;
+}
+
+std::optional<broker::ChunkKey> decode_chunk_key(std::string_view key) {
+  if (key.size() != kChunkKeyBytes) return std::nullopt;
+  return broker::ChunkKey{QueueId(load_big<std::uint64_t>(key.data())), static_cast<broker::Level>(key[kQueueKeyBytes]),
+                          load_big<std::uint64_t>(key.data() + kQueueKeyBytes + 1)};
+}
+
+std::optional<BodyId> decode_body_key(std::string_view key) {
+  if (key.size() != kBodyKeyBytes || !key.starts_with(kBodyPrefix)) return std::nullopt;
+  return BodyId(load_big<std::uint64_t>(key.data() + kBodyPrefix.size()));
+}
+
+std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::string_view value) {
+  const std::optional<broker::ChunkKey> chunk = decode_chunk_key(key);
+  if (!chunk) return std::nullopt;
+  VarintReader reader(value);
+  broker::ChunkMeta meta;
+  meta.key = *chunk;
+  const std::uint64_t span = reader.varint();
+  const std::uint64_t messages = reader.varint();
+  meta.body_bytes = reader.varint();
+  meta.has_deadlines = reader.varint() != 0;
+  const std::uint64_t words = reader.varint();
+  if (!reader.ok() || span > kChunkPositionsMax || messages == 0 || messages > span + 1 || words > span / 64 + 1)
+    return std::nullopt;
+  if (meta.key.first == 0 || meta.key.first + span < meta.key.first) return std::nullopt;
+  meta.last = meta.key.first + span;
+  meta.messages = static_cast<std::uint32_t>(messages);
+  for (std::uint64_t i = 0; i < words; ++i) {
+    const std::string_view word = reader.bytes(sizeof(std::uint64_t));
+    if (!reader.ok()) return std::nullopt;
+    meta.removed.push_back(load_big<std::uint64_t>(word.data()));
+  }
+  if (!reader.at_end() && !read_bodies(reader, meta)) return std::nullopt;
+  return meta;
+}
+
+bool read_chunked_message(VarintReader& reader, Position& position, ChunkedMessage& one) {
+  one.position = position += reader.varint();
+  one.deadline = broker::decode_deadline(reader.varint());
+  one.redelivered = reader.varint() != 0;
+  return broker::read_message_parts(reader, one.message);
+}
+
+bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages, const BodyFetch& fetch,
+                     const broker::MessageFilter* filter) {
+  VarintReader reader(value);
+  Position position = 0;
+  bool complete = true;
+  ByteBuffer shared_body;
+  while (!reader.at_end()) {
+    ChunkedMessage one;
+    if (!read_chunked_message(reader, position, one)) return false;
+    broker::MessageParts& parts = one.message;
+    if (parts.shared_body) {
+      shared_body.clear();
+      const bool fetched = fetch(parts.shared_body, shared_body) && shared_body.size() == parts.body_bytes;
+      complete &= fetched;
+      if (!fetched) continue;
+      parts.body = shared_body.view();
+    }
+    if (filter != nullptr && !filter->matches(parts.routing_key, parts.properties, parts.body)) continue;
+    messages.push_back(
+        {broker::make_message(parts.exchange, parts.routing_key, parts.properties, parts.body, parts.traits),
+         one.position, one.deadline, one.redelivered, false, parts.shared_body});
+  }
+  return complete;
+}
+
+}  // namespace warren::shard

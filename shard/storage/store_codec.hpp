@@ -1,0 +1,79 @@
+// Encodes keys and values of the store (persist/store.hpp).
+//
+// Numbers in keys are big-endian, so that keys are in numeric order; numbers in values are varints.
+//
+//   meta    "checkpoint" shard (4)                    segment, LSN
+//   catalog see broker/catalog/codec and cluster/controller/raft_state; also definitions_seq: 8 bytes, big-endian
+//   queues  queue (8)                                 next position, levels, per level: last delivered position
+//   chunks  queue (8), level (1), first position (8)  last - first, messages, body bytes, deadlines (0 or 1), removed
+//                                                     positions as count and words of bits (8 bytes, big-endian);
+//                                                     if it has shared bodies: count, each id less the one before
+//   bodies  the same key                              per message: position less the one before, deadline plus one or
+//                                                     zero, redelivered (0 or 1), message_codec.hpp
+//           255, body id (8)                          a shared body
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "broker/queue/storage/message_codec.hpp"
+#include "broker/queue/storage/types.hpp"
+#include "shard/storage/store_jobs.hpp"
+
+namespace warren::shard {
+
+inline constexpr std::string_view kCheckpointPrefix = "checkpoint";
+
+std::string checkpoint_key(std::uint32_t shard);
+std::string queue_meta_key(QueueId queue);
+std::string chunk_key(const broker::ChunkKey& key);
+// Body keys are greater than all chunk keys.
+std::string body_key(BodyId body);
+inline constexpr std::string_view kBodyPrefix = "\xff";
+
+// The last record of a WAL write with definitions: the number of the write. The store has that of the last write that
+// it contains. The store may be ahead of a WAL that has lost its end. Then some or all definitions in the WAL are
+// older.
+std::string definitions_seq_key();
+std::string encode_definitions_seq(std::uint64_t definitions_seq);
+std::optional<std::uint64_t> decode_definitions_seq(std::string_view value);
+
+ByteBuffer encode(const Checkpoint& checkpoint);
+ByteBuffer encode(const broker::QueueMeta& meta);
+ByteBuffer encode(const broker::ChunkMeta& meta);
+ByteBuffer encode(const std::vector<broker::StoredMessage>& messages);
+
+// Return nothing for bytes that encode() does not make.
+std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_view value);
+std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::string_view value);
+std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::string_view value);
+std::optional<broker::ChunkKey> decode_chunk_key(std::string_view key);
+std::optional<BodyId> decode_body_key(std::string_view key);
+
+// A message in a chunk. The views are into the chunk.
+struct ChunkedMessage {
+  Position position = 0;
+  WallMs deadline = kNever;
+  bool redelivered = false;
+  broker::MessageParts message;
+};
+// Reads the next message. `position` is that of the previous one, at first 0. False: the bytes are invalid.
+bool read_chunked_message(broker::VarintReader& reader, Position& position, ChunkedMessage& one);
+
+// Fetches a shared body. False: it cannot be read.
+using BodyFetch = std::function<bool(BodyId body, ByteBuffer& bytes)>;
+// False: the bytes are invalid, or bodies cannot be read. `messages` then has those that could be read. With a filter,
+// only the messages that match are built.
+bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages, const BodyFetch& fetch,
+                     const broker::MessageFilter* filter = nullptr);
+// For chunks without shared bodies.
+inline bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages) {
+  return decode_messages(value, messages, [](BodyId, ByteBuffer&) { return false; });
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,123 @@
+#include "shard/storage/store_scheduler.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutants.hpp"
+#include "broker/queue/storage/erases.hpp"
+
+namespace warren::shard {
+namespace {
+
+// This many erased chunks are worth a job of their own; fewer wait for other work.
+constexpr std::size_t kErasesPerJobMin = 128;
+constexpr std::size_t kErasesPerJobMax = 1024;
+constexpr Instant kErasesWait_ms = 500;
+// Between two jobs with definitions. Until such a job, new definitions are only in the WAL, where one corrupt record
+// can lose them.
+constexpr Instant kDefinitionsWait_ms = 50;
+constexpr Instant kRetry_ms = 250;
+constexpr Instant kReadRetry_ms = 100;
+
+}  // namespace
+
+std::optional<StoreJob> StoreScheduler::next(const Now& now) {
+  if (job_running_ || !wal_tracker_.settings().enabled) return std::nullopt;
+  if (failed_job_) {
+    if (now.instant_ms < retry_ms_) return std::nullopt;
+    job_running_ = true;
+    return std::exchange(failed_job_, std::nullopt);
+  }
+  StoreJob job;
+  if (flushing_segment_ || wal_tracker_.should_flush_segment()) flush_oldest_segment(now, job);
+  page_out(now, job);
+  if (!erased_chunks_.empty()) flush_ms_ = std::min(flush_ms_, now.instant_ms + kErasesWait_ms);
+  if (wal_tracker_.has_definitions()) flush_ms_ = std::min(flush_ms_, std::max(now.instant_ms, definitions_ms_));
+  if (job.empty() && erased_chunks_.size() < kErasesPerJobMin && flush_ms_ > now.instant_ms) return std::nullopt;
+  broker::take_overlapping(erased_chunks_, job.writes, job.erased_chunks);
+  // The store must have every removal in a segment before the segment is released, so all erases go into this job.
+  const std::size_t erases =
+      !job.checkpoints.empty() ? erased_chunks_.size() : std::min(erased_chunks_.size(), kErasesPerJobMax);
+  job.erased_chunks.insert(job.erased_chunks.end(), erased_chunks_.begin(),
+                           erased_chunks_.begin() + static_cast<std::ptrdiff_t>(erases));
+  erased_chunks_.erase(erased_chunks_.begin(), erased_chunks_.begin() + static_cast<std::ptrdiff_t>(erases));
+  if (erased_chunks_.capacity() > kErasesPerJobMax && erased_chunks_.empty())
+    erased_chunks_ = std::vector<broker::ChunkKey>();
+  flush_ms_ = kNever;
+  host_.paging().bodies().release(job);
+  job.definitions = wal_tracker_.take_definitions();
+  if (!job.definitions.empty()) definitions_ms_ = now.instant_ms + kDefinitionsWait_ms;
+  paging_ = !job.writes.empty();
+  if (mutant("free_before_stored")) host_.on_job_committed(job);
+  if (job.empty()) return std::nullopt;
+  job_running_ = true;
+  return job;
+}
+
+// Messages that the store has already leave memory without a job. A step handles a bounded part of them.
+void StoreScheduler::page_out(const Now& now, StoreJob& job) {
+  const StorageSettings& settings = wal_tracker_.settings();
+  QueuePaging& paging = host_.paging();
+  const auto ready_excess = [&] { return paging.ready_bytes() - std::min(paging.ready_bytes(), settings.ready_bytes); };
+  const std::size_t before = paging.memory_bytes();
+  if (const std::size_t excess = ready_excess(); excess != 0)
+    paging.page_out(std::min(settings.job_bytes, excess + settings.chunk_bytes), now, job);
+  if (const std::size_t excess = paging.unacked_excess_bytes(); excess != 0)
+    paging.page_out_unacked(std::min(settings.job_bytes, excess + settings.chunk_bytes), now, job);
+  const bool is_left = ready_excess() != 0 || paging.unacked_excess_bytes() != 0;
+  page_out_ms_ = is_left && job.writes.empty() && paging.memory_bytes() < before ? now.instant_ms : kNever;
+}
+
+void StoreScheduler::flush_oldest_segment(const Now& now, StoreJob& job) {
+  if (!std::exchange(flushing_segment_, true)) {
+    wal_tracker_.oldest_ranges().for_each(
+        [this](QueueId id, const SegmentRange& span) { unflushed_ranges_.emplace_back(id, span); });
+    std::ranges::sort(unflushed_ranges_, std::greater<>(), [](const auto& one) { return one.first; });
+    wal_tracker_.oldest_ranges().clear();
+  }
+  if (mutant("recycle_needed_segment") && unflushed_ranges_.size() > 1)
+    unflushed_ranges_.erase(unflushed_ranges_.begin());
+  const std::size_t bytes_max = wal_tracker_.settings().job_bytes;
+  std::size_t bytes = 0;
+  while (!unflushed_ranges_.empty() && bytes < bytes_max) {
+    const std::size_t first = job.writes.size();
+    const bool all =
+        host_.flush_range(unflushed_ranges_.back().first, unflushed_ranges_.back().second, bytes_max - bytes, now, job);
+    for (std::size_t i = first; i < job.writes.size(); ++i)
+      for (const broker::StoredMessage& one : job.writes[i].messages) bytes += one.message->footprint_bytes();
+    if (!all) return;
+    unflushed_ranges_.pop_back();
+  }
+  if (unflushed_ranges_.empty()) job.checkpoints.push_back(wal_tracker_.checkpoint_after_oldest(shard_));
+}
+
+std::uint64_t StoreScheduler::on_job_done(StoreJobDone done, const Now& now) {
+  job_running_ = false;
+  failing_ = done.error.has_value();
+  if (failing_) {
+    failed_job_ = std::move(done.job);
+    retry_ms_ = now.instant_ms + kRetry_ms;
+    return 0;
+  }
+  paging_ = false;
+  host_.on_job_committed(done.job);
+  const std::uint64_t confirmed = std::exchange(free_before_, 0);
+  if (!done.job.checkpoints.empty()) {
+    wal_tracker_.on_segment_flushed();
+    flushing_segment_ = false;
+    free_before_ = done.job.checkpoints.front().segment;
+  }
+  return confirmed;
+}
+
+void StoreScheduler::retry_requests() {
+  for (const broker::ChunkRequest& request : std::exchange(failed_requests_, {})) chunk_requests_.push_back(request);
+}
+
+Instant StoreScheduler::deadline(Instant now) const {
+  const Instant read = failed_requests_.empty() ? kNever : now + kReadRetry_ms;
+  if (job_running_) return read;
+  return std::min(read, failed_job_ ? retry_ms_ : std::min(flush_ms_, page_out_ms_));
+}
+
+}  // namespace warren::shard

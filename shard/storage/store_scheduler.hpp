@@ -1,0 +1,67 @@
+// Decides which job the store gets next, and collects the chunks that must be read.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "shard/queues/queue_host.hpp"
+#include "shard/storage/store_jobs.hpp"
+#include "shard/storage/wal_tracker.hpp"
+
+namespace warren::shard {
+
+// Requires: the arguments outlive this.
+class StoreScheduler {
+ public:
+  StoreScheduler(WalTracker& wal_tracker, QueueHost& host, ShardIndex shard)
+      : wal_tracker_(wal_tracker), host_(host), shard_(shard) {}
+
+  // Chunks that are not needed any more.
+  std::vector<broker::ChunkKey>& erased_chunks() { return erased_chunks_; }
+
+  // Returns the next job, if there is work and no other job is running.
+  std::optional<StoreJob> next(const Now& now);
+  // Returns the first WAL segment that recovery still needs, or 0 if unchanged. Segments are released one commit late:
+  // if the store's last commit is corrupt, the previous one and the WAL still hold everything. A failed job is kept,
+  // and returned again by next() after a delay.
+  std::uint64_t on_job_done(StoreJobDone done, const Now& now);
+  // The chunks to read from the store, for the end of this step.
+  std::vector<broker::ChunkRequest>& chunk_requests() { return chunk_requests_; }
+  // Reading a chunk failed: the request waits for retry_requests(), which must be called with every Tick.
+  void on_read_failed(const broker::ChunkRequest& request) { failed_requests_.push_back(request); }
+  void retry_requests();
+  // When next() or retry_requests() should be called again without other input, or kNever.
+  Instant deadline(Instant now) const;
+  // Whether messages are being moved from memory to the store.
+  bool is_paging() const { return paging_; }
+  // Whether the last job failed.
+  bool is_failing() const { return failing_; }
+
+ private:
+  void flush_oldest_segment(const Now& now, StoreJob& job);
+  void page_out(const Now& now, StoreJob& job);
+
+  WalTracker& wal_tracker_;
+  QueueHost& host_;
+  ShardIndex shard_;
+  bool job_running_ = false;
+  bool failing_ = false;
+  bool paging_ = false;
+  std::uint64_t free_before_ = 0;  // released after the next commit
+  std::optional<StoreJob> failed_job_;
+  Instant retry_ms_ = kNever;
+  bool flushing_segment_ = false;  // the oldest segment is being flushed; unflushed_ranges_ has what is left
+  std::vector<std::pair<QueueId, SegmentRange>> unflushed_ranges_;
+  std::vector<broker::ChunkKey> erased_chunks_;
+  std::vector<broker::ChunkRequest> chunk_requests_;
+  std::vector<broker::ChunkRequest> failed_requests_;
+  Instant page_out_ms_ = kNever;  // when more messages that the store has already can leave memory
+  Instant flush_ms_ = kNever;     // when a few erased chunks or new definitions are worth a job
+  Instant definitions_ms_ = 0;    // when the next job with definitions may start
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,103 @@
+#include "shard/storage/wal_tracker.hpp"
+
+#include <algorithm>
+
+#include "base/check.hpp"
+#include "persist/wal/format.hpp"
+#include "shard/storage/store_codec.hpp"
+
+namespace warren::shard {
+namespace {
+
+constexpr std::size_t kBuffersKept = 8;
+
+void widen(SegmentRange& span, Position first, Position last) {
+  if (first == 0) return;
+  span.first = span.first == 0 ? first : std::min(span.first, first);
+  span.last = std::max(span.last, last);
+}
+
+}  // namespace
+
+void WalTracker::restore(RecoveredWal recovered) {
+  definitions_seq_ = recovered.definitions_seq;
+  highest_epoch_ = recovered.highest_epoch;
+  if (!recovered.has_segments) return;
+  current_ranges_ = std::move(recovered.ranges);
+  current_files_ = std::max<std::size_t>(recovered.segments, 1);
+  for (broker::DefinitionWrite& write : recovered.definitions) definitions_[write.key] = std::move(write);
+  has_segment_ = true;
+}
+
+void WalTracker::ensure_buffer() {
+  if (records_.begun() || !settings_.enabled) return;
+  ByteBuffer buffer;
+  if (!buffers_.empty()) {
+    buffer = std::move(buffers_.back());
+    buffers_.pop_back();
+  }
+  buffer.clear();
+  buffer.extend(persist::kBatchHeaderBytes);
+  records_.begin(std::move(buffer));
+}
+
+std::optional<ByteBuffer> WalTracker::take_write() {
+  if (!records_.begun() || records_.empty()) {
+    WARREN_CHECK(confirms_.empty(), "confirms that wait for the WAL have a write to wait for");
+    return std::nullopt;
+  }
+  if (!has_definitions_seq_)
+    write_definition({definitions_seq_key(), encode_definitions_seq(++definitions_seq_), false});
+  has_definitions_seq_ = true;
+  has_durable_definitions_ = false;
+  ++last_write_;
+  for (const broker::WalRecordWriter::TouchedQueue& touched : records_.touched())
+    widen(current_ranges_[touched.queue], touched.first, touched.last);
+  pending_writes_.push_back({last_write_, records_.bytes()});
+  unsynced_bytes_ += records_.bytes();
+  pending_confirms_.add(confirms_, last_write_);
+  return records_.take();
+}
+
+void WalTracker::on_durable(WriteNumber write, std::vector<broker::AddressedEvent>& events) {
+  pending_confirms_.on_wal_durable(write);
+  while (!pending_writes_.empty() && pending_writes_.front().write <= durable_write())
+    unsynced_bytes_ -= pending_writes_.pop_front().bytes;
+  pending_confirms_.release(0, events);
+  if (buffers_.size() > kBuffersKept) buffers_.resize(kBuffersKept);
+}
+
+// Everything recorded so far counts to the segment that ends. The last write is in the new one, and is flushed a little
+// earlier than necessary.
+void WalTracker::on_segment_started(std::uint64_t segment, std::uint64_t position) {
+  if (!std::exchange(has_segment_, true)) return;
+  segments_.push_back({segment, position, std::exchange(current_ranges_, {}), current_files_});
+  full_files_ += std::exchange(current_files_, 1);
+}
+
+Checkpoint WalTracker::checkpoint_after_oldest(ShardIndex shard) const {
+  return {shard, segments_.front().next_segment, segments_.front().next_position};
+}
+
+void WalTracker::write_definition(const broker::DefinitionWrite& write) {
+  write_transient_definition(write);
+  has_durable_definitions_ = true;
+}
+
+void WalTracker::write_transient_definition(broker::DefinitionWrite write) {
+  ensure_buffer();
+  records_.definition(write.key, write.value, write.erased);
+  broker::DefinitionWrite& kept = definitions_[write.key];
+  kept = std::move(write);
+  has_definitions_seq_ = false;
+}
+
+std::vector<broker::DefinitionWrite> WalTracker::take_definitions() {
+  std::vector<broker::DefinitionWrite> writes;
+  writes.reserve(definitions_.size());
+  for (auto& [key, write] : definitions_) writes.push_back(std::move(write));
+  definitions_.clear();
+  return writes;
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,138 @@
+// Tracks what a shard has written to its WAL: which events wait until it is durable, and what the store still lacks of
+// a segment before the segment can be recycled.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/flat_map.hpp"
+#include "base/ids.hpp"
+#include "base/ring.hpp"
+#include "broker/queue/confirms.hpp"
+#include "broker/queue/effects.hpp"
+#include "shard/storage/storage_settings.hpp"
+#include "shard/storage/store_jobs.hpp"
+
+namespace warren::shard {
+
+// Writes are numbered from 1, in the order in which the driver gets them.
+using WriteNumber = std::uint64_t;
+
+// The positions of one queue in a segment. The segment has records of every queue with an entry.
+struct SegmentRange {
+  Position first = 0;  // 0: no enqueue
+  Position last = 0;
+};
+using SegmentRanges = FlatMap<QueueId, SegmentRange>;
+
+// The WAL as recovery found it. Its segments count as one, and are flushed to the store together.
+struct RecoveredWal {
+  bool has_segments = false;
+  std::size_t segments = 0;
+  SegmentRanges ranges;  // of messages that are in the WAL and in no chunk
+  std::vector<broker::DefinitionWrite> definitions;
+  std::uint64_t definitions_seq = 0;  // of the last write with definitions
+  Epoch highest_epoch = {};           // the highest epoch of a message on this disk; for the controller
+};
+
+class WalTracker {
+ public:
+  explicit WalTracker(const StorageSettings& settings) : settings_(settings) {}
+
+  const StorageSettings& settings() const { return settings_; }
+  void restore(RecoveredWal recovered);
+  // See RecoveredWal.
+  Epoch highest_epoch() const { return highest_epoch_; }
+
+  // ---- writing ----
+
+  broker::WalRecordWriter& records() { return records_; }
+  // The write that will have what is being recorded now.
+  WriteNumber next_write() const { return last_write_ + 1; }
+  // Whether more than transient definitions has been recorded.
+  bool needs_sync() const { return has_durable_definitions_ || !records_.touched().empty() || !confirms_.empty(); }
+  // Returns what has been recorded, if there is anything. The confirms for it wait until it is durable.
+  std::optional<ByteBuffer> take_write();
+  void return_buffer(ByteBuffer buffer) { buffers_.push_back(std::move(buffer)); }
+  void ensure_buffer();
+
+  // ---- confirms that wait for the WAL ----
+
+  std::vector<broker::AddressedEvent>& events_when_durable() { return confirms_; }
+  // Writes up to this one are durable: moves the confirms that waited for them to `events`.
+  void on_durable(WriteNumber write, std::vector<broker::AddressedEvent>& events);
+  WriteNumber durable_write() const { return pending_confirms_.durable_write(); }
+  // Whether too much is written and not durable.
+  bool is_full() const { return unsynced_bytes_ > settings_.unsynced_bytes_max; }
+
+  // ---- segments ----
+
+  // The store must be updated for this queue before the current segment is released, even if the queue is gone.
+  void mark_changed(QueueId queue) { current_ranges_[queue]; }
+
+  // The driver has started a segment. Its first write is the last one that was taken, or a later one.
+  void on_segment_started(std::uint64_t segment, std::uint64_t position);
+  // Whether the oldest segment should be flushed to the store, until on_segment_flushed(). oldest_ranges() has its
+  // queues.
+  bool should_flush_segment() const { return full_files_ > settings_.segments_kept; }
+  SegmentRanges& oldest_ranges() { return segments_.front().ranges; }
+  // Where recovery starts once the oldest segment is flushed. Requires: should_flush_segment().
+  Checkpoint checkpoint_after_oldest(ShardIndex shard) const;
+  // The store has everything in the oldest segment, durably.
+  void on_segment_flushed() {
+    full_files_ -= segments_.front().files;
+    segments_.pop_front();
+  }
+
+  // The store has everything before this segment, also if its last commit is corrupt. Zero: no change.
+  void release_before(std::uint64_t segment) { released_before_ = segment; }
+  std::uint64_t take_released() { return std::exchange(released_before_, 0); }
+
+  // ---- definitions ----
+
+  // Writes a definition to the WAL, and keeps it for the store.
+  void write_definition(const broker::DefinitionWrite& write);
+  // Writes a definition that a restart deletes anyway, so its sync may come late.
+  void write_transient_definition(broker::DefinitionWrite write);
+  bool has_definitions() const { return !definitions_.empty(); }
+  std::vector<broker::DefinitionWrite> take_definitions();
+
+ private:
+  struct Segment {
+    std::uint64_t next_segment = 0;   // of the next segment
+    std::uint64_t next_position = 0;  // LSN of the next segment's start
+    SegmentRanges ranges;
+    std::size_t files = 1;
+  };
+  struct PendingWrite {
+    WriteNumber write = 0;
+    std::size_t bytes = 0;
+  };
+
+  StorageSettings settings_;
+  broker::WalRecordWriter records_;
+  std::vector<ByteBuffer> buffers_;
+  WriteNumber last_write_ = 0;
+  Ring<PendingWrite> pending_writes_;
+  std::size_t unsynced_bytes_ = 0;
+  std::vector<broker::AddressedEvent> confirms_;  // for what is being recorded now
+  broker::PendingConfirms pending_confirms_;
+  std::deque<Segment> segments_;  // full ones, the oldest first
+  SegmentRanges current_ranges_;  // of the current segment
+  std::size_t current_files_ = 1;
+  std::size_t full_files_ = 0;  // of segments_; counts all recovered files, or short runs would grow the WAL forever
+  std::uint64_t released_before_ = 0;
+  Epoch highest_epoch_;
+  std::uint64_t definitions_seq_ = 0;
+  bool has_definitions_seq_ = true;       // the current write has no definitions, or has its number already
+  bool has_durable_definitions_ = false;  // in the current write
+  bool has_segment_ = false;              // there is a current segment
+  std::map<std::string, broker::DefinitionWrite> definitions_;
+};
+
+}  // namespace warren::shard

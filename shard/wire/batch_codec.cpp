@@ -1,0 +1,208 @@
+#include "shard/wire/batch_codec.hpp"
+
+#include <algorithm>
+#include <concepts>
+#include <utility>
+#include <variant>
+
+#include "base/check.hpp"
+#include "shard/wire/batch_reader.hpp"
+#include "shard/wire/batch_writer.hpp"
+#include "shard/wire/message_fields.hpp"
+
+namespace warren::shard {
+namespace {
+
+// Items for which memory is reserved before they are read.
+constexpr std::size_t kReservedMax = 1024;
+// No item is shorter: tag, receiver, a field.
+constexpr std::size_t kItemBytesMin = 4;
+
+void check_may_leave_node(const ShardBatch& batch) {
+  WARREN_CHECK(batch.catalog_commands.empty() && batch.proposals.empty(),
+               "only the controller sends catalog commands and proposals to other nodes");
+  WARREN_CHECK(batch.history.empty(), "exchange history stays within its node");
+  WARREN_CHECK(batch.publish_bytes >= 0 && batch.credit_bytes >= 0, "publish bytes and credit are not negative");
+}
+
+void write_content(BatchWriter& writer, const auto& content, const auto& write_receiver) {
+  writer.choice(tag_of(content), WireTag::none);
+  write_receiver();
+  message_fields(content, writer);
+}
+
+void write(BatchWriter& writer, const broker::AddressedCommand& addressed) {
+  std::visit([&](const auto& command) { write_content(writer, command, [&] { writer.queue(addressed.to); }); },
+             addressed.command);
+}
+
+void write(BatchWriter& writer, const broker::AddressedEvent& addressed) {
+  std::visit([&](const auto& event) { write_content(writer, event, [&] { writer.session(addressed.to); }); },
+             addressed.event);
+}
+
+void write(BatchWriter& writer, const mirror::ReplicationMessage& message) {
+  std::visit([&](const auto& content) { write_content(writer, content, [&] { writer.queue(message.queue); }); },
+             message.content);
+}
+
+void write(BatchWriter& writer, const broker::SessionMessage& message) {
+  WARREN_CHECK(!std::holds_alternative<broker::ProposalReply>(message.content),
+               "replies to proposals stay within their node");
+  const auto write_one = [&]<class Content>(const Content& content) {
+    if constexpr (!std::same_as<Content, broker::ProposalReply>)
+      write_content(writer, content, [&] { writer.session(message.to); });
+  };
+  std::visit(write_one, message.content);
+}
+
+template <class Item>
+void write_all(BatchWriter& writer, const std::vector<Item>& items) {
+  writer.begin_item();
+  writer.number(items.size());
+  writer.end_item();
+  for (const Item& item : items) {
+    writer.begin_item();
+    write(writer, item);
+    writer.end_item();
+  }
+}
+
+// Reads the content before it creates the item: an empty item would first be zeroed for its largest alternative.
+template <class Content, class Receiver, class Item>
+bool read_as(BatchReader& reader, const Receiver& to, std::vector<Item>& items) {
+  Content content;
+  message_fields(content, reader);
+  if (!reader.ok()) return false;
+  items.push_back({to, std::move(content)});
+  return true;
+}
+
+bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items) {
+  const auto tag = static_cast<WireTag>(reader.octet());
+  QueueRef to;
+  reader.queue(to);
+  switch (tag) {
+    case WireTag::enqueue: return read_as<broker::Enqueue>(reader, to, items);
+    case WireTag::enqueue_redelivered:
+      if (!read_as<broker::Enqueue>(reader, to, items)) return false;
+      std::get<broker::Enqueue>(items.back().command).redelivered = true;
+      return true;
+    case WireTag::consume: return read_as<broker::Consume>(reader, to, items);
+    case WireTag::cancel: return read_as<broker::Cancel>(reader, to, items);
+    case WireTag::get: return read_as<broker::Get>(reader, to, items);
+    case WireTag::ack: return read_as<broker::Ack>(reader, to, items);
+    case WireTag::window_update: return read_as<broker::WindowUpdate>(reader, to, items);
+    case WireTag::pause: return read_as<broker::Pause>(reader, to, items);
+    case WireTag::inspect: return read_as<broker::Inspect>(reader, to, items);
+    case WireTag::purge: return read_as<broker::Purge>(reader, to, items);
+    case WireTag::delete_queue: return read_as<broker::Delete>(reader, to, items);
+    case WireTag::abort_delete: return read_as<broker::AbortDelete>(reader, to, items);
+    default: return false;
+  }
+}
+
+bool read_item(BatchReader& reader, std::vector<broker::AddressedEvent>& items) {
+  const auto tag = static_cast<WireTag>(reader.octet());
+  SessionRef to;
+  reader.session(to);
+  switch (tag) {
+    case WireTag::delivery: return read_as<broker::Delivery>(reader, to, items);
+    case WireTag::publish_confirmed: return read_as<broker::PublishConfirmed>(reader, to, items);
+    case WireTag::publish_rejected: return read_as<broker::PublishRejected>(reader, to, items);
+    case WireTag::consume_ok: return read_as<broker::ConsumeOk>(reader, to, items);
+    case WireTag::consume_refused: return read_as<broker::ConsumeRefused>(reader, to, items);
+    case WireTag::cancel_ok: return read_as<broker::CancelOk>(reader, to, items);
+    case WireTag::get_reply: return read_as<broker::GetReply>(reader, to, items);
+    case WireTag::inspect_reply: return read_as<broker::InspectReply>(reader, to, items);
+    case WireTag::purge_reply: return read_as<broker::PurgeReply>(reader, to, items);
+    case WireTag::delete_reply: return read_as<broker::DeleteReply>(reader, to, items);
+    case WireTag::pause_ok: return read_as<broker::PauseOk>(reader, to, items);
+    case WireTag::consumer_cancelled: return read_as<broker::ConsumerCancelled>(reader, to, items);
+    default: return false;
+  }
+}
+
+bool read_item(BatchReader& reader, std::vector<mirror::ReplicationMessage>& items) {
+  const auto tag = static_cast<WireTag>(reader.octet());
+  QueueRef queue;
+  reader.queue(queue);
+  switch (tag) {
+    case WireTag::start_replication: return read_as<mirror::StartReplication>(reader, queue, items);
+    case WireTag::replication_batch: return read_as<mirror::ReplicationBatch>(reader, queue, items);
+    case WireTag::mirror_positions: return read_as<mirror::MirrorPositions>(reader, queue, items);
+    case WireTag::replication_ack: return read_as<mirror::ReplicationAck>(reader, queue, items);
+    case WireTag::replication_gap: return read_as<mirror::ReplicationGap>(reader, queue, items);
+    case WireTag::positions_request: return read_as<mirror::PositionsRequest>(reader, queue, items);
+    case WireTag::positions_response: return read_as<mirror::PositionsResponse>(reader, queue, items);
+    case WireTag::digest_request: return read_as<mirror::DigestRequest>(reader, queue, items);
+    case WireTag::digest_response: return read_as<mirror::DigestResponse>(reader, queue, items);
+    default: return false;
+  }
+}
+
+bool read_item(BatchReader& reader, std::vector<broker::SessionMessage>& items) {
+  const auto tag = static_cast<WireTag>(reader.octet());
+  SessionRef to;
+  reader.session(to);
+  switch (tag) {
+    case WireTag::direct_reply: return read_as<broker::DirectReply>(reader, to, items);
+    case WireTag::reply_consumer_check: return read_as<broker::ReplyConsumerCheck>(reader, to, items);
+    case WireTag::reply_consumer_status: return read_as<broker::ReplyConsumerStatus>(reader, to, items);
+    default: return false;
+  }
+}
+
+template <class Item>
+bool read_all(BatchReader& reader, std::vector<Item>& items) {
+  std::uint64_t count = 0;
+  reader.number(count);
+  if (!reader.ok() || count > reader.remaining() / kItemBytesMin) return false;
+  items.reserve(std::min<std::uint64_t>(count, kReservedMax));
+  for (; count > 0; --count)
+    if (!read_item(reader, items)) return false;
+  return true;
+}
+
+bool read_bytes_in_flight(BatchReader& reader, std::int64_t& bytes) {
+  std::uint64_t number = 0;
+  reader.number(number);
+  bytes = static_cast<std::int64_t>(number);
+  return bytes >= 0;
+}
+
+}  // namespace
+
+void encode(const ShardBatch& batch, ByteBuffer& out) {
+  check_may_leave_node(batch);
+  BatchWriter writer(out);
+  writer.begin_item();
+  writer.number(batch.from);
+  writer.number(batch.catalog_revision.value);
+  writer.number(static_cast<std::uint64_t>(batch.publish_bytes));
+  writer.number(static_cast<std::uint64_t>(batch.credit_bytes));
+  writer.end_item();
+  write_all(writer, batch.queue_commands);
+  write_all(writer, batch.session_events);
+  write_all(writer, batch.session_messages);
+  write_all(writer, batch.replication);
+}
+
+void encode(const ShardBatch& batch, std::string& out) {
+  ByteBuffer bytes;
+  encode(batch, bytes);
+  out.append(bytes.view());
+}
+
+bool decode(std::string_view bytes, ShardBatch& batch) {
+  BatchReader reader(bytes);
+  reader.number(batch.from);
+  reader.number(batch.catalog_revision.value);
+  if (!read_bytes_in_flight(reader, batch.publish_bytes)) return false;
+  if (!read_bytes_in_flight(reader, batch.credit_bytes)) return false;
+  return read_all(reader, batch.queue_commands) && read_all(reader, batch.session_events) &&
+         read_all(reader, batch.session_messages) && read_all(reader, batch.replication) && reader.ok() &&
+         reader.at_end();
+}
+
+}  // namespace warren::shard

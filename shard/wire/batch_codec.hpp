@@ -1,0 +1,33 @@
+// Encodes batches between shards of different nodes.
+//
+//   batch    shard, catalog revision, publish bytes, returned bytes, then four lists, each after its length:
+//            queue commands, session events, session messages, replication messages
+//   item     tag (message_fields.hpp), receiver, fields
+//   queue    id, epoch
+//   session  id rotated left by 16 bits, since its upper ones hold the shard; node, shard
+//   message  0: none; 1: the message follows (message_codec.hpp); 2: it follows, and later items may refer to it;
+//            n > 2: the (n - 2)th last message that was sent with 2
+//   text     length, bytes; WAL records the same, with length 0 for none; a table as AMQP encodes it
+//   ranges   count; for each the distance from the end of the one before, and its length less one
+//   digests  count; for each the distance from the position of the one before, and the digest
+//
+// Numbers are varints (varint.hpp), signed ones with the sign in the lowest bit.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/bytes.hpp"
+#include "shard/shard_batch.hpp"
+
+namespace warren::shard {
+
+// Appends to `out`. Requires: the batch has nothing that must not leave its node: no catalog commands, history,
+// proposals or replies to proposals.
+void encode(const ShardBatch& batch, ByteBuffer& out);
+void encode(const ShardBatch& batch, std::string& out);
+
+// Requires: `batch` is empty. False: the bytes are invalid; `batch` may have some of the items.
+bool decode(std::string_view bytes, ShardBatch& batch);
+
+}  // namespace warren::shard

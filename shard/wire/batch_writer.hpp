@@ -1,0 +1,137 @@
+// Writes a batch field by field.
+#pragma once
+
+#include <array>
+#include <bit>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "amqp/table.hpp"
+#include "base/bytes.hpp"
+#include "base/check.hpp"
+#include "broker/queue/queue_protocol.hpp"
+#include "broker/queue/storage/message_codec.hpp"
+#include "broker/queue/storage/position_set.hpp"
+#include "mirror/messages.hpp"
+
+namespace warren::shard {
+
+// The upper bits of a session's id hold its shard. Rotated they are the lower ones, and the varint is short.
+inline constexpr int kSessionRotation = 16;
+
+// Later items can refer to this many messages. Writer and reader remember the same ones.
+inline constexpr std::size_t kMessagesRemembered = 8;
+
+enum class MessageEncoding : std::uint8_t { none = 0, follows = 1, follows_and_is_kept = 2 };
+
+// Reserves memory per item, not per number. Between end() and the next begin() the buffer ends with the last item.
+class BatchWriter {
+ public:
+  explicit BatchWriter(ByteBuffer& out) : out_(out) {}
+
+  void begin_item() { at_ = out_.extend(kItemBytesMax); }
+  void end_item() {
+    const auto written = static_cast<std::size_t>(at_ - out_.data());
+    WARREN_CHECK(written <= out_.size(), "an item fits its room");
+    out_.truncate(written);
+  }
+
+  template <std::unsigned_integral Number>
+  void number(Number number) {
+    at_ = broker::put_varint(at_, number);
+  }
+  void signed_number(std::int64_t number) {
+    const auto shifted = static_cast<std::uint64_t>(number) << 1;
+    at_ = broker::put_varint(at_, number < 0 ? ~shifted : shifted);
+  }
+  void flag(bool value) { *at_++ = value ? 1 : 0; }
+  template <class Choice>
+  void choice(Choice value, Choice /*last*/) {
+    *at_++ = static_cast<char>(value);
+  }
+  void queue(const QueueRef& queue) {
+    number(queue.id.value);
+    number(queue.epoch.value);
+  }
+  void session(const SessionRef& session) {
+    number(std::rotl(session.id.value, kSessionRotation));
+    number(session.node.value);
+    number(session.shard);
+  }
+  void channel(const broker::ChannelRef& channel) {
+    number(channel.generation);
+    number(channel.number);
+  }
+  void text(std::string_view text) {
+    number(text.size());
+    end_item();
+    out_.append(text);
+    begin_item();
+  }
+  void bytes_or_none(const std::shared_ptr<const ByteBuffer>& bytes) {
+    text(bytes == nullptr ? std::string_view() : bytes->view());
+  }
+  void ranges(const std::vector<broker::PositionRange>& ranges) {
+    number(ranges.size());
+    Position before = 0;
+    for (const broker::PositionRange& range : ranges) {
+      number(range.first - before);
+      number(range.last - range.first);
+      before = range.last;
+      end_item();
+      begin_item();
+    }
+  }
+  void digests(const std::vector<mirror::MessageDigest>& digests) {
+    number(digests.size());
+    Position before = 0;
+    for (const mirror::MessageDigest& one : digests) {
+      number(one.position - before);
+      number(one.digest);
+      before = one.position;
+      end_item();
+      begin_item();
+    }
+  }
+  void table(const amqp::Table& table) {
+    end_item();
+    amqp::encode_table(table, out_);
+    begin_item();
+  }
+  void message(const broker::MessageRef& message) {
+    WARREN_CHECK(message, "a sent item has a message");
+    // This is the only reference, so no other item of the batch has the message.
+    if (!message->shared()) return write(*message, MessageEncoding::follows);
+    for (std::size_t back = 1; back <= kMessagesRemembered && back <= remembered_count_; ++back)
+      if (remembered_[(remembered_count_ - back) % kMessagesRemembered] == message.get())
+        return number(back + static_cast<std::size_t>(MessageEncoding::follows_and_is_kept));
+    remembered_[remembered_count_++ % kMessagesRemembered] = message.get();
+    write(*message, MessageEncoding::follows_and_is_kept);
+  }
+  void message_or_none(const broker::MessageRef& reference) {
+    if (reference) return message(reference);
+    choice(MessageEncoding::none, MessageEncoding::none);
+  }
+
+ private:
+  // More numbers than any item has between two texts.
+  static constexpr std::size_t kItemBytesMax = 16 * broker::kVarintBytesMax;
+
+  void write(const broker::Message& message, MessageEncoding mark) {
+    *at_++ = static_cast<char>(mark);
+    end_item();
+    broker::append_message(out_, message);
+    begin_item();
+  }
+
+  ByteBuffer& out_;
+  char* at_ = nullptr;
+  std::array<const broker::Message*, kMessagesRemembered> remembered_{};  // the batch keeps them alive
+  std::size_t remembered_count_ = 0;
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,328 @@
+// Lists the fields of every message between nodes, for writer and reader.
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <type_traits>
+
+#include "broker/queue/effects.hpp"
+#include "broker/session/session_messages.hpp"
+#include "mirror/messages.hpp"
+
+namespace warren::shard {
+
+// Different versions exchange these numbers: they are never changed or used for something else.
+enum class WireTag : std::uint8_t {
+  none = 0,
+  enqueue = 1,
+  consume = 2,
+  cancel = 3,
+  get = 4,
+  ack = 5,
+  window_update = 6,
+  pause = 7,
+  inspect = 8,
+  purge = 9,
+  delete_queue = 10,
+  abort_delete = 11,
+  enqueue_redelivered = 12,  // an enqueue of a message that a client may have seen
+  delivery = 32,
+  publish_confirmed = 33,
+  publish_rejected = 34,
+  consume_ok = 35,
+  consume_refused = 36,
+  cancel_ok = 37,
+  get_reply = 38,
+  inspect_reply = 39,
+  purge_reply = 40,
+  delete_reply = 41,
+  pause_ok = 42,
+  consumer_cancelled = 43,
+  start_replication = 96,
+  replication_batch = 97,
+  mirror_positions = 98,
+  replication_ack = 99,
+  replication_gap = 100,
+  positions_request = 101,
+  positions_response = 102,
+  digest_request = 103,
+  digest_response = 104,
+  direct_reply = 64,
+  reply_consumer_check = 65,
+  reply_consumer_status = 66,
+};
+
+template <class Self, class Kind>
+concept Of = std::same_as<std::remove_const_t<Self>, Kind>;
+
+// ---- commands ----
+
+constexpr WireTag tag_of(const broker::Enqueue& item) {
+  return item.redelivered ? WireTag::enqueue_redelivered : WireTag::enqueue;
+}
+void message_fields(Of<broker::Enqueue> auto& item, auto& visit) {
+  visit.message(item.message);
+  visit.session(item.publisher);
+  visit.channel(item.channel);
+  visit.number(item.sequence);
+}
+
+constexpr WireTag tag_of(const broker::Consume&) { return WireTag::consume; }
+void message_fields(Of<broker::Consume> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.text(item.tag);
+  visit.table(item.arguments);
+  visit.signed_number(item.priority);
+  visit.number(item.prefetch);
+  visit.flag(item.no_ack);
+  visit.flag(item.exclusive);
+  visit.flag(item.paused);
+}
+
+constexpr WireTag tag_of(const broker::Cancel&) { return WireTag::cancel; }
+void message_fields(Of<broker::Cancel> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.number(item.slot.value);
+}
+
+constexpr WireTag tag_of(const broker::Get&) { return WireTag::get; }
+void message_fields(Of<broker::Get> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+  visit.flag(item.no_ack);
+}
+
+constexpr WireTag tag_of(const broker::Ack&) { return WireTag::ack; }
+void message_fields(Of<broker::Ack> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+  visit.number(item.first);
+  visit.number(item.last);
+  visit.choice(item.outcome, broker::AckOutcome::undelivered);
+}
+
+constexpr WireTag tag_of(const broker::WindowUpdate&) { return WireTag::window_update; }
+void message_fields(Of<broker::WindowUpdate> auto& item, auto& visit) {
+  visit.number(item.slot.value);
+  visit.signed_number(item.bytes);
+}
+
+constexpr WireTag tag_of(const broker::Pause&) { return WireTag::pause; }
+void message_fields(Of<broker::Pause> auto& item, auto& visit) {
+  visit.number(item.slot.value);
+  visit.flag(item.paused);
+  visit.number(item.after);
+}
+
+constexpr WireTag tag_of(const broker::Inspect&) { return WireTag::inspect; }
+void message_fields(Of<broker::Inspect> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+  visit.flag(item.declared);
+}
+
+constexpr WireTag tag_of(const broker::Purge&) { return WireTag::purge; }
+void message_fields(Of<broker::Purge> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+}
+
+constexpr WireTag tag_of(const broker::AbortDelete&) { return WireTag::abort_delete; }
+void message_fields(Of<broker::AbortDelete> auto&, auto&) {}
+
+constexpr WireTag tag_of(const broker::Delete&) { return WireTag::delete_queue; }
+void message_fields(Of<broker::Delete> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+  visit.flag(item.if_unused);
+  visit.flag(item.if_empty);
+}
+
+// ---- events ----
+
+constexpr WireTag tag_of(const broker::Delivery&) { return WireTag::delivery; }
+void message_fields(Of<broker::Delivery> auto& item, auto& visit) {
+  visit.message(item.message);
+  visit.queue(item.queue);
+  visit.number(item.position);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.flag(item.redelivered);
+}
+
+constexpr WireTag tag_of(const broker::PublishConfirmed&) { return WireTag::publish_confirmed; }
+void message_fields(Of<broker::PublishConfirmed> auto& item, auto& visit) {
+  visit.channel(item.channel);
+  visit.number(item.first);
+  visit.number(item.last);
+}
+
+constexpr WireTag tag_of(const broker::PublishRejected&) { return WireTag::publish_rejected; }
+void message_fields(Of<broker::PublishRejected> auto& item, auto& visit) {
+  visit.channel(item.channel);
+  visit.number(item.first);
+  visit.number(item.last);
+}
+
+constexpr WireTag tag_of(const broker::ConsumeOk&) { return WireTag::consume_ok; }
+void message_fields(Of<broker::ConsumeOk> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.number(item.slot.value);
+}
+
+constexpr WireTag tag_of(const broker::ConsumeRefused&) { return WireTag::consume_refused; }
+void message_fields(Of<broker::ConsumeRefused> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.flag(item.gone);
+}
+
+constexpr WireTag tag_of(const broker::CancelOk&) { return WireTag::cancel_ok; }
+void message_fields(Of<broker::CancelOk> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.flag(item.gone);
+}
+
+constexpr WireTag tag_of(const broker::GetReply&) { return WireTag::get_reply; }
+void message_fields(Of<broker::GetReply> auto& item, auto& visit) {
+  visit.message_or_none(item.message);
+  visit.queue(item.queue);
+  visit.number(item.position);
+  visit.channel(item.channel);
+  visit.number(item.remaining);
+  visit.flag(item.redelivered);
+  visit.flag(item.no_ack);
+  visit.flag(item.gone);
+}
+
+constexpr WireTag tag_of(const broker::InspectReply&) { return WireTag::inspect_reply; }
+void message_fields(Of<broker::InspectReply> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.number(item.ready);
+  visit.number(item.consumers);
+  visit.flag(item.gone);
+}
+
+constexpr WireTag tag_of(const broker::PurgeReply&) { return WireTag::purge_reply; }
+void message_fields(Of<broker::PurgeReply> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.number(item.messages);
+  visit.flag(item.gone);
+}
+
+constexpr WireTag tag_of(const broker::DeleteReply&) { return WireTag::delete_reply; }
+void message_fields(Of<broker::DeleteReply> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.choice(item.status, broker::DeleteReply::DeleteStatus::gone);
+  visit.number(item.ready);
+}
+
+constexpr WireTag tag_of(const broker::PauseOk&) { return WireTag::pause_ok; }
+void message_fields(Of<broker::PauseOk> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+}
+
+constexpr WireTag tag_of(const broker::ConsumerCancelled&) { return WireTag::consumer_cancelled; }
+void message_fields(Of<broker::ConsumerCancelled> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+}
+
+// ---- between a queue's owner and its mirrors ----
+
+constexpr WireTag tag_of(const mirror::StartReplication&) { return WireTag::start_replication; }
+void message_fields(Of<mirror::StartReplication> auto& item, auto& visit) { visit.number(item.replication_id); }
+
+constexpr WireTag tag_of(const mirror::ReplicationBatch&) { return WireTag::replication_batch; }
+void message_fields(Of<mirror::ReplicationBatch> auto& item, auto& visit) {
+  visit.number(item.replication_id);
+  visit.number(item.number);
+  visit.flag(item.completes);
+  visit.bytes_or_none(item.records);
+}
+
+constexpr WireTag tag_of(const mirror::MirrorPositions&) { return WireTag::mirror_positions; }
+void message_fields(Of<mirror::MirrorPositions> auto& item, auto& visit) {
+  visit.number(item.replication_id);
+  visit.flag(item.last);
+  visit.ranges(item.ranges);
+}
+
+constexpr WireTag tag_of(const mirror::ReplicationAck&) { return WireTag::replication_ack; }
+void message_fields(Of<mirror::ReplicationAck> auto& item, auto& visit) {
+  visit.number(item.replication_id);
+  visit.number(item.durable);
+  visit.number(item.received);
+}
+
+constexpr WireTag tag_of(const mirror::ReplicationGap&) { return WireTag::replication_gap; }
+void message_fields(Of<mirror::ReplicationGap> auto& item, auto& visit) { visit.number(item.replication_id); }
+
+constexpr WireTag tag_of(const mirror::PositionsRequest&) { return WireTag::positions_request; }
+void message_fields(Of<mirror::PositionsRequest> auto& item, auto& visit) {
+  visit.number(item.verification_id);
+  visit.number(item.replication_id);
+  visit.number(item.last_batch);
+}
+
+constexpr WireTag tag_of(const mirror::PositionsResponse&) { return WireTag::positions_response; }
+void message_fields(Of<mirror::PositionsResponse> auto& item, auto& visit) {
+  visit.number(item.verification_id);
+  visit.flag(item.comparable);
+  visit.flag(item.last);
+  visit.ranges(item.ranges);
+}
+
+constexpr WireTag tag_of(const mirror::DigestRequest&) { return WireTag::digest_request; }
+void message_fields(Of<mirror::DigestRequest> auto& item, auto& visit) {
+  visit.number(item.verification_id);
+  visit.number(item.first);
+  visit.number(item.last);
+}
+
+constexpr WireTag tag_of(const mirror::DigestResponse&) { return WireTag::digest_response; }
+void message_fields(Of<mirror::DigestResponse> auto& item, auto& visit) {
+  visit.number(item.verification_id);
+  visit.number(item.first);
+  visit.digests(item.digests);
+}
+
+// ---- between sessions ----
+
+constexpr WireTag tag_of(const broker::DirectReply&) { return WireTag::direct_reply; }
+void message_fields(Of<broker::DirectReply> auto& item, auto& visit) {
+  visit.channel(item.channel);
+  visit.number(item.secret);
+  visit.message(item.message);
+}
+
+constexpr WireTag tag_of(const broker::ReplyConsumerCheck&) { return WireTag::reply_consumer_check; }
+void message_fields(Of<broker::ReplyConsumerCheck> auto& item, auto& visit) {
+  visit.channel(item.channel);
+  visit.number(item.secret);
+  visit.session(item.requester);
+  visit.channel(item.requesting_channel);
+}
+
+constexpr WireTag tag_of(const broker::ReplyConsumerStatus&) { return WireTag::reply_consumer_status; }
+void message_fields(Of<broker::ReplyConsumerStatus> auto& item, auto& visit) {
+  visit.channel(item.channel);
+  visit.flag(item.alive);
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,119 @@
+#include "cluster/controller/members/liveness.hpp"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+#include "tests/cluster/controller/test_cluster.hpp"
+
+namespace warren::liveness_test {
+
+using namespace warren::cluster;
+using namespace warren::cluster::testing;
+using Kinds = broker::NodeKind;
+
+namespace {
+
+constexpr const char* kNoDisc = "no disc node is running: definitions cannot be changed";
+
+}  // namespace
+
+TEST_CASE("one of two disc nodes is enough; without any, definitions are rejected at once until one is back") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::ram});
+  cluster.node(1).disconnected = true;
+  cluster.advance(2500);
+  CHECK(cluster.add_vhost(3, "one") == "");
+  cluster.node(2).disconnected = true;
+  cluster.advance(3000);
+  CHECK(cluster.add_vhost(3, "none", 0) == kNoDisc);
+  CHECK(std::ranges::find(cluster.node(3).log, "only running disc node went down") != cluster.node(3).log.end());
+  cluster.node(1).disconnected = false;
+  cluster.advance(4000);
+  CHECK(cluster.add_vhost(3, "again") == "");
+  CHECK(cluster.node(1).catalog->find_vhost("one") != nullptr);
+}
+
+TEST_CASE("a disc node counts as alive once the catalog lists it as running, before its first message") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::ram, Kinds::ram});
+  cluster.block_link(1, 2);
+  cluster.advance(4000);
+  REQUIRE(cluster.add_vhost(2, "none", 0) == kNoDisc);
+  cluster.node(1).controller->set_serving(false, cluster.now);
+  cluster.advance(300);
+  REQUIRE_FALSE(cluster.node(2).catalog->node_running(NodeId(1)));
+  cluster.node(1).controller->set_serving(true, cluster.now);
+  for (Instant waited = 0; waited < 300 && !cluster.node(2).catalog->node_running(NodeId(1)); waited += 10)
+    cluster.advance(10);
+  CHECK(cluster.node(2).controller->view().has_live_disc_member());
+  CHECK(cluster.add_vhost(2, "again", 300) == "");
+}
+
+TEST_CASE("a silent node is marked as down within a second, and registers itself when it returns") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  for (const std::uint32_t victim : {3u, 2u, 1u}) {
+    cluster.node(victim).disconnected = true;
+    cluster.advance(1000);
+    for (std::uint32_t at = 1; at <= 3; ++at)
+      if (at != victim) CHECK_FALSE(cluster.node(at).catalog->node_running(NodeId(victim)));
+    cluster.node(victim).disconnected = false;
+    cluster.advance(4000);
+    for (std::uint32_t at = 1; at <= 3; ++at) CHECK(cluster.node(at).catalog->node_running(NodeId(victim)));
+    for (std::uint32_t at = 1; at <= 3; ++at) {
+      const std::string name = " n" + std::to_string(victim);
+      const std::vector<std::string> noticed = std::exchange(cluster.node(at).event_texts, {});
+      if (at != victim) CHECK(noticed == std::vector{"node.unreachable" + name, "node.reachable" + name});
+    }
+  }
+}
+
+TEST_CASE("the process of an unreachable node counts as ended when that is known, or after a long time") {
+  ControllerCluster cluster;
+  cluster.settings.ended_after_ms = 5000;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  const auto may_return = [&](std::uint32_t node) { return cluster.node(1).catalog->node(NodeId(node))->may_return; };
+  cluster.node(2).disconnected = true;
+  cluster.advance(4500);
+  CHECK(may_return(2));
+  cluster.advance(2000);
+  CHECK_FALSE(may_return(2));
+  cluster.node(2).disconnected = false;
+  cluster.advance(4000);
+  cluster.node(3).disconnected = true;
+  cluster.advance(1000);
+  CHECK(may_return(3));
+  for (const std::uint32_t at : {1u, 2u}) cluster.node(at).controller->on_process_ended(NodeId(3), 7, cluster.now);
+  cluster.advance(500);
+  CHECK(may_return(3));  // another process
+  for (const std::uint32_t at : {1u, 2u})
+    cluster.node(at).controller->on_process_ended(NodeId(3), cluster.node(3).identity.incarnation, cluster.now);
+  cluster.advance(500);
+  CHECK_FALSE(may_return(3));
+}
+
+TEST_CASE("a shorter silence has no effect") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  const Revision before = cluster.node(1).catalog->revision();
+  for (const std::uint32_t victim : {3u, 2u, 1u}) {
+    cluster.node(victim).disconnected = true;
+    cluster.advance(350);
+    cluster.node(victim).disconnected = false;
+    cluster.advance(3000);
+  }
+  CHECK(cluster.node(1).catalog->revision() == before);
+}
+
+TEST_CASE("a node that restarts without a majority becomes unavailable, also if a later process of it ends") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  Controller& observer = *cluster.node(2).controller;
+  const std::uint64_t registered = cluster.node(1).identity.incarnation;
+  observer.on_process_connected(NodeId(1), registered + 200, cluster.now);
+  observer.on_process_ended(NodeId(1), registered + 100, cluster.now);
+  CHECK(observer.unavailable_nodes(cluster.now + Outages::kQuorumGrace_ms) == std::vector{NodeId(1)});
+}
+
+}  // namespace warren::liveness_test

@@ -1,0 +1,101 @@
+#include "cluster/membership/membership_check.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/cluster/controller/test_cluster.hpp"
+
+namespace warren::membership_check_test {
+
+using namespace warren::cluster;
+using namespace warren::cluster::testing;
+using broker::NodeKind;
+using cluster::FormationResponse;
+using cluster::MemberState;
+
+namespace {
+
+struct CheckFixture {
+  CheckFixture(const std::vector<NodeKind>& kinds, std::vector<std::string> seeds) {
+    cluster.start(kinds);
+    cluster.advance(500);
+    check.emplace(cluster.node(1).identity, std::move(seeds));
+  }
+
+  MembershipView view() { return {cluster.node(1).identity, *cluster.node(1).catalog, *cluster.node(1).controller}; }
+
+  // Runs for this time, and answers every request with `response`; an empty one is a failure.
+  MembershipCheckEffects run(Instant ms, const std::string& response) {
+    MembershipCheckEffects all;
+    for (Instant end = cluster.now + ms; cluster.now < end; cluster.advance(MembershipCheck::kInterval_ms)) {
+      MembershipCheckEffects effects;
+      check->step(view(), cluster.now, effects);
+      for (const RpcCall& call : effects.calls) {
+        check->on_result({call.call, !response.empty(), response.empty() ? "refused" : response}, view(), effects);
+        all.calls.push_back(call);
+      }
+      all.log.insert(all.log.end(), effects.log.begin(), effects.log.end());
+      all.removed_by.insert(all.removed_by.end(), effects.removed_by.begin(), effects.removed_by.end());
+    }
+    return all;
+  }
+
+  ControllerCluster cluster;
+  std::optional<MembershipCheck> check;
+};
+
+std::string response(const std::string& name, MemberState membership, bool is_forming = false) {
+  return cluster::encode(FormationResponse{.name = name, .is_forming = is_forming, .membership = membership});
+}
+
+}  // namespace
+
+TEST_CASE("a node with a majority sends no requests") {
+  CheckFixture fixture({NodeKind::disc, NodeKind::disc}, {"n1", "n2"});
+  const MembershipCheckEffects effects = fixture.run(10'000, {});
+  CHECK(effects.calls.empty());
+  CHECK(effects.log.empty());
+}
+
+TEST_CASE("a node sends the members of its cluster to an unreachable one, which may not know them") {
+  CheckFixture fixture({NodeKind::disc, NodeKind::disc, NodeKind::disc}, {});
+  fixture.cluster.node(3).disconnected = true;
+  fixture.cluster.advance(1000);
+  const MembershipCheckEffects effects = fixture.run(5000, {});
+  REQUIRE(effects.calls.size() == 1);
+  RpcMessage request;
+  REQUIRE(decode(effects.calls.front().request, request));
+  CHECK(std::get<MemberList>(request).generation == ControllerCluster::kGeneration);
+  CHECK(std::get<MemberList>(request).nodes.size() == 3);
+}
+
+TEST_CASE("without a majority a node warns once, and learns from a member that it was removed") {
+  CheckFixture fixture({NodeKind::disc, NodeKind::disc, NodeKind::disc}, {});
+  fixture.cluster.node(2).disconnected = fixture.cluster.node(3).disconnected = true;
+  const MembershipCheckEffects lost = fixture.run(6000, {});
+  REQUIRE(lost.log.size() == 1);
+  CHECK(lost.log.front().text.starts_with("controller: no majority: 1 of its 3 nodes can be reached"));
+  CHECK(lost.removed_by.empty());
+  CHECK(fixture.check->has_lost_majority(fixture.cluster.now));
+  // Only the node that was asked may say so.
+  const MembershipCheckEffects removed = fixture.run(600, response("n3", MemberState::removed));
+  CHECK(removed.removed_by == std::vector<std::string>{"n3"});
+}
+
+TEST_CASE("a seed node outside the cluster is reported once") {
+  CheckFixture fixture({NodeKind::disc}, {"a@h"});
+  SUBCASE("that does not answer") {
+    const MembershipCheckEffects effects = fixture.run(12'000, {});
+    CHECK(effects.calls.size() > 1);
+    REQUIRE(effects.log.size() == 1);
+    CHECK(effects.log.front().text.ends_with("does not answer: refused"));
+  }
+  SUBCASE("that has another cluster") {
+    const MembershipCheckEffects effects = fixture.run(12'000, response("a@h", MemberState::other_cluster));
+    CHECK(effects.calls.size() == 1);
+    REQUIRE(effects.log.size() == 1);
+    CHECK(effects.log.front().text.find("this node is not in the cluster of seed node a@h") != std::string::npos);
+  }
+  SUBCASE("unless it is new") { CHECK(fixture.run(12'000, response("a@h", MemberState::unknown, true)).log.empty()); }
+}
+
+}  // namespace warren::membership_check_test

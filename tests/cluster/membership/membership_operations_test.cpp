@@ -1,0 +1,273 @@
+#include "cluster/membership/membership_operations.hpp"
+
+#include <doctest/doctest.h>
+
+#include "cluster/membership/formation_messages.hpp"
+#include "tests/cluster/controller/test_cluster.hpp"
+
+namespace warren::membership_operations_test {
+
+using namespace warren::cluster;
+using namespace warren::cluster::testing;
+using broker::NodeKind;
+
+namespace {
+
+constexpr std::uint64_t kFreshGeneration = 99;
+
+// The operations of one node of a cluster. The test plays the driver and the other nodes.
+struct OperationsFixture {
+  explicit OperationsFixture(const std::vector<NodeKind>& kinds, std::uint32_t number = 1) : number(number) {
+    cluster.start(kinds);
+    cluster.advance(500);
+    operations.emplace(node().identity, kFreshGeneration);
+  }
+
+  ControllerNode& node() { return cluster.node(number); }
+
+  MembershipEffects step(const MembershipInput& input) {
+    MembershipEffects effects;
+    operations->step(input, {node().identity, *node().catalog, *node().controller}, effects);
+    return effects;
+  }
+  MembershipEffects request(cluster::MembershipCommand command) {
+    return step(OperatorRequest{++last_request, std::move(command)});
+  }
+  MembershipEffects respond(const MembershipEffects& asked, std::string response) {
+    REQUIRE(asked.calls.size() == 1);
+    return step(RpcResult{asked.calls.front().call, true, std::move(response)});
+  }
+  MembershipEffects fail(const MembershipEffects& asked, std::string why = "no answer") {
+    REQUIRE(asked.calls.size() == 1);
+    return step(RpcResult{asked.calls.front().call, false, std::move(why)});
+  }
+  void stop_app() {
+    node().controller->set_serving(false, cluster.now);
+    cluster.advance(500);
+  }
+
+  ControllerCluster cluster;
+  std::uint32_t number;
+  std::optional<MembershipOperations> operations;
+  std::uint64_t last_request = 0;
+};
+
+std::string status_response(const std::string& name, bool is_forming = false,
+                            cluster::MemberState membership = cluster::MemberState::other_cluster) {
+  return cluster::encode(cluster::FormationResponse{.name = name, .is_forming = is_forming, .membership = membership});
+}
+
+std::string join_response(std::uint32_t id) {
+  JoinResponse response;
+  response.node_id = id;
+  response.generation = 5;
+  return encode(response);
+}
+
+template <class Message>
+Message request_in(const MembershipEffects& effects) {
+  REQUIRE(effects.calls.size() == 1);
+  RpcMessage message;
+  REQUIRE(decode(effects.calls.front().request, message));
+  return std::get<Message>(message);
+}
+
+bool is_done(const MembershipEffects& effects) {
+  return effects.replies.size() == 1 && std::holds_alternative<Done>(effects.replies.front().reply);
+}
+
+std::string error_in(const MembershipEffects& effects) {
+  REQUIRE(effects.replies.size() == 1);
+  const auto* error = std::get_if<cluster::MembershipError>(&effects.replies.front().reply);
+  return error == nullptr ? std::string() : error->message;
+}
+
+}  // namespace
+
+TEST_CASE("a stopped node without a cluster joins one, and restarts when its new identity is durable") {
+  OperationsFixture fixture({NodeKind::disc});
+  fixture.stop_app();
+  const MembershipEffects check = fixture.request(cluster::JoinCluster{"a@h"});
+  CHECK(check.calls.front().to == "a@h");
+  const MembershipEffects join = fixture.respond(check, status_response("a@h"));
+  CHECK(request_in<JoinRequest>(join).name == "n1");
+  const MembershipEffects joined = fixture.respond(join, join_response(4));
+  REQUIRE(joined.store.has_value());
+  CHECK(joined.store->erase_data);
+  CHECK(joined.store->identity.self == NodeId(4));
+  CHECK(joined.store->identity.generation == 5);
+  CHECK_FALSE(joined.store->identity.bootstraps);
+  CHECK_FALSE(joined.store->identity.serves);
+  CHECK_FALSE(joined.restart);
+  const MembershipEffects stored = fixture.step(IdentityStored{});
+  CHECK(stored.restart);
+  CHECK(is_done(stored));
+}
+
+TEST_CASE("a running node stops to join, and serves again afterwards") {
+  OperationsFixture fixture({NodeKind::disc});
+  const MembershipEffects stop = fixture.respond(fixture.request(cluster::JoinCluster{"a@h"}), status_response("a@h"));
+  CHECK(stop.set_serving == false);
+  CHECK(stop.calls.empty());
+  CHECK(fixture.step(ServingChanged{true}).calls.empty());
+  const MembershipEffects join = fixture.step(ServingChanged{false});
+  SUBCASE("when it has joined") { CHECK(fixture.respond(join, join_response(4)).store->identity.serves); }
+  SUBCASE("when it was rejected") {
+    JoinResponse rejected;
+    rejected.error = "no";
+    const MembershipEffects failed = fixture.respond(join, encode(rejected));
+    CHECK(error_in(failed) == "no");
+    CHECK(failed.set_serving == true);
+  }
+}
+
+TEST_CASE("a node keeps its data and its cluster if the member to join does not answer as expected") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
+  fixture.stop_app();
+  const MembershipEffects check = fixture.request(cluster::JoinCluster{"a@h:5"});
+  MembershipEffects failed;
+  SUBCASE("no answer") {
+    failed = fixture.fail(check, "the cluster secrets differ");
+    CHECK(error_in(failed).ends_with("another cluster secret: the cluster secrets differ"));
+  }
+  SUBCASE("no cluster") {
+    failed = fixture.respond(check, status_response("a@h", true));
+    CHECK(error_in(failed) == "node a@h has no cluster yet");
+  }
+  SUBCASE("another node") {
+    failed = fixture.respond(check, status_response("b@h"));
+    CHECK(error_in(failed) == "unable to perform an operation on node 'a@h': its address belongs to node b@h");
+  }
+  CHECK(failed.calls.empty());
+  CHECK_FALSE(failed.store.has_value());
+}
+
+TEST_CASE("a node joins a cluster that it is in already only if that has removed it") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
+  using enum cluster::MemberState;
+  const auto respond = [&](cluster::MemberState membership) {
+    return fixture.respond(fixture.request(cluster::JoinCluster{"n2"}), status_response("n2", false, membership));
+  };
+  const auto is_member = [](const MembershipEffects& effects) {
+    return effects.replies.size() == 1 && std::holds_alternative<std::string>(effects.replies.front().reply);
+  };
+  CHECK(is_member(respond(member)));
+  CHECK(is_member(respond(unknown)));
+  fixture.stop_app();
+  CHECK(is_member(respond(member)));
+  CHECK(request_in<LeaveRequest>(respond(removed)).node_id == 1);
+}
+
+TEST_CASE("a member leaves its cluster before it founds one") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
+  CHECK_FALSE(error_in(fixture.request(cluster::Reset{})).empty());
+  fixture.stop_app();
+  const MembershipEffects leave = fixture.request(cluster::Reset{});
+  const broker::NodeDefinition& peer = *fixture.node().catalog->find_node("n2");
+  CHECK(leave.calls.front().to == peer.host + ":" + std::to_string(peer.cluster_port));
+  CHECK(request_in<LeaveRequest>(leave).generation == ControllerCluster::kGeneration);
+  SUBCASE("removed") {
+    const MembershipEffects left = fixture.respond(leave, encode(LeaveResponse{}));
+    REQUIRE(left.store.has_value());
+    CHECK(left.store->identity.generation == kFreshGeneration);
+    CHECK(left.store->identity.bootstraps);
+    CHECK(left.store->erase_data);
+  }
+  SUBCASE("rejected, and then repeated") {
+    CHECK(error_in(fixture.respond(leave, encode(LeaveResponse{"busy"}))) == "busy");
+    CHECK(request_in<LeaveRequest>(fixture.request(cluster::Reset{})).name == "n1");
+  }
+  SUBCASE("forced") {
+    CHECK_FALSE(error_in(fixture.fail(leave)).empty());
+    CHECK(fixture.request(cluster::Reset{true}).store.has_value());
+  }
+}
+
+TEST_CASE("a member that is in another cluster by now cannot remove this node, so it asks the next one") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc, NodeKind::disc});
+  fixture.stop_app();
+  const LeaveResponse elsewhere{{}, true};
+  SUBCASE("before it founds a cluster") {
+    const MembershipEffects leave = fixture.respond(fixture.request(cluster::Reset{}), encode(elsewhere));
+    CHECK_FALSE(leave.store.has_value());
+    CHECK(request_in<LeaveRequest>(leave).node_id == 1);
+    SUBCASE("which removes it") { CHECK(fixture.respond(leave, encode(LeaveResponse{})).store.has_value()); }
+    SUBCASE("which has left, too") { CHECK(fixture.respond(leave, encode(elsewhere)).store.has_value()); }
+    SUBCASE("which does not answer") { CHECK_FALSE(error_in(fixture.fail(leave)).empty()); }
+  }
+  SUBCASE("before it joins again with another type") {
+    const MembershipEffects first = fixture.request(cluster::ChangeNodeType{NodeKind::ram});
+    const MembershipEffects second = fixture.respond(first, encode(elsewhere));
+    CHECK(request_in<LeaveRequest>(second).node_id == 1);
+    SUBCASE("through the member that removed it") {
+      const MembershipEffects join = fixture.respond(second, encode(LeaveResponse{}));
+      CHECK(request_in<JoinRequest>(join).kind == NodeKind::ram);
+      CHECK(join.calls.front().to.starts_with("n3:"));
+    }
+    SUBCASE("unless no member is left") {
+      CHECK(error_in(fixture.respond(second, encode(elsewhere))).find("no_online_cluster_nodes") != std::string::npos);
+    }
+  }
+}
+
+TEST_CASE("a change of the node type joins the same cluster as a new member") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc}, 2);
+  fixture.stop_app();
+  CHECK(is_done(fixture.request(cluster::ChangeNodeType{NodeKind::disc})));
+  const MembershipEffects leave = fixture.request(cluster::ChangeNodeType{NodeKind::ram});
+  const MembershipEffects join = fixture.respond(leave, encode(LeaveResponse{}));
+  CHECK(join.calls.front().to.starts_with("n1:"));
+  CHECK(request_in<JoinRequest>(join).kind == NodeKind::ram);
+}
+
+TEST_CASE("only one change of membership runs at a time, and a failed one ends") {
+  OperationsFixture fixture({NodeKind::disc});
+  fixture.stop_app();
+  const MembershipEffects check = fixture.request(cluster::JoinCluster{"a@h"});
+  for (const cluster::MembershipCommand& other :
+       std::vector<cluster::MembershipCommand>{cluster::Reset{}, cluster::StartApp{}})
+    CHECK(error_in(fixture.request(other)).starts_with("node n1 is joining or leaving a cluster"));
+  CHECK_FALSE(error_in(fixture.fail(check)).empty());
+  CHECK(fixture.request(cluster::Reset{}).store.has_value());
+  CHECK(error_in(fixture.step(IdentityStored{"disk full"})) == "disk full");
+  CHECK(fixture.request(cluster::StartApp{}).set_serving == true);
+}
+
+TEST_CASE("start_app and stop_app are done when the broker has started or stopped") {
+  OperationsFixture fixture({NodeKind::disc});
+  const MembershipEffects stop = fixture.request(cluster::StopApp{});
+  CHECK(stop.set_serving == false);
+  CHECK(stop.replies.empty());
+  CHECK(fixture.step(ServingChanged{true}).replies.empty());
+  CHECK(is_done(fixture.step(ServingChanged{false})));
+}
+
+TEST_CASE("a running node removes another one, but not itself") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
+  CHECK(error_in(fixture.request(cluster::ForgetNode{"n1"})).find("must be stopped") != std::string::npos);
+  CHECK_FALSE(error_in(fixture.request(cluster::ForgetNode{"n9"})).empty());
+  CHECK_FALSE(error_in(fixture.request(cluster::ForgetNode{"n2", true})).empty());
+  const MembershipEffects removal = fixture.request(cluster::ForgetNode{"n2"});
+  REQUIRE(removal.proposals.size() == 1);
+  const auto command = std::get<broker::RemoveNode>(removal.proposals.front().command);
+  CHECK(command.node == NodeId(2));
+  CHECK(command.incarnation == fixture.cluster.node(2).identity.incarnation);
+  CHECK_FALSE(removal.force_recovery);
+}
+
+TEST_CASE("a node ends when its cluster has removed it, unless it may have asked for that") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
+  CHECK(fixture.step(RemovedFromCluster{"n2"}).removed_by == "n2");
+  const MembershipEffects stop = fixture.respond(fixture.request(cluster::JoinCluster{"a@h"}), status_response("a@h"));
+  CHECK(stop.set_serving == false);
+  fixture.stop_app();
+  const MembershipEffects leave = fixture.step(ServingChanged{false});
+  // The response is lost, and the broker starts again: the operator can still repeat the command.
+  CHECK(fixture.fail(leave).set_serving == true);
+  fixture.cluster.node(2).disconnected = true;
+  fixture.node().controller->set_serving(true, fixture.cluster.now);
+  fixture.cluster.advance(100);
+  CHECK(fixture.step(RemovedFromCluster{"n2"}).removed_by.empty());
+}
+
+}  // namespace warren::membership_operations_test

@@ -1,0 +1,104 @@
+#include "cluster/partition/forced_recovery.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/cluster/controller/test_cluster.hpp"
+#include "tests/cluster/controller/test_view.hpp"
+
+namespace warren::forced_recovery_test {
+
+using namespace warren::cluster;
+using namespace warren::cluster::testing;
+using Kinds = broker::NodeKind;
+
+TEST_CASE("one of two disc nodes forces a recovery, and the other one follows when it returns") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  cluster.node(1).disconnected = true;
+  cluster.advance(700);
+  CHECK(cluster.add_vhost(2, "early", 0) != "");
+  cluster.advance(1500);
+  CHECK(cluster.add_vhost(2, "meanwhile") == "");
+  cluster.node(1).disconnected = false;
+  cluster.advance(4000);
+  CHECK(cluster.node(1).controller->generation().id == cluster.node(2).controller->generation().id);
+  CHECK(cluster.node(1).catalog->revision() == cluster.node(2).catalog->revision());
+}
+
+TEST_CASE("a node that announced its stop and ended needs no timeout before a forced recovery") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  for (const std::uint32_t leaver : {cluster.leader().value}) {
+    const std::uint32_t other = 3 - leaver;
+    cluster.node(leaver).controller->shut_down(cluster.now);
+    for (int i = 0; i < 100 && !cluster.node(leaver).controller->has_left(cluster.now); ++i) cluster.advance(10);
+    REQUIRE(cluster.node(leaver).controller->has_left(cluster.now));
+    cluster.node(leaver).disconnected = true;
+    cluster.node(other).controller->on_process_ended(NodeId(leaver), cluster.node(leaver).identity.incarnation,
+                                                     cluster.now);
+    CHECK(cluster.add_vhost(other, "next", 30) == "");
+  }
+}
+
+TEST_CASE("if both nodes forced a recovery, the one with the lower name keeps its generation") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  cluster.node(1).disconnected = true;
+  cluster.advance(3000);
+  CHECK(cluster.add_vhost(1, "first") == "");
+  CHECK(cluster.add_vhost(2, "second") == "");
+  CHECK(cluster.node(1).controller->generation().id != cluster.node(2).controller->generation().id);
+  CHECK(cluster.node(2).controller->generation().recovered_by == "n2");
+  cluster.node(1).disconnected = false;
+  cluster.advance(5000);
+  for (std::uint32_t at = 1; at <= 2; ++at) {
+    CHECK(cluster.node(at).controller->generation().recovered_by == "n1");
+    CHECK(cluster.node(at).catalog->find_vhost("first") != nullptr);
+    CHECK(cluster.node(at).catalog->find_vhost("second") == nullptr);
+    CHECK(cluster.node(at).controller->status().configuration.voter_count() == 2);
+  }
+  // The node that follows logs it.
+  using Keys = std::vector<std::string>;
+  CHECK(cluster.node(1).event_texts == Keys{"node.unreachable n2", "node.reachable n2"});
+  CHECK(cluster.node(2).event_texts ==
+        Keys{"node.unreachable n1", "node.reachable n1", "partition.began n1", "partition.ended n1"});
+}
+
+TEST_CASE("a forced recovery includes a received snapshot that is not durable yet") {
+  ControllerCluster cluster;
+  cluster.slow_disks = {2};
+  cluster.start({Kinds::disc, Kinds::disc});
+  REQUIRE(cluster.node(2).catalog->node_count() == 0);
+  cluster.slow_disks.clear();
+  cluster.node(2).controller->force_recovery(cluster.now);
+  cluster.run_until_idle();
+  CHECK(cluster.node(2).catalog->find_node("n1") != nullptr);
+  CHECK(cluster.node(2).controller->generation().recovered_by == "n2");
+  CHECK(cluster.add_vhost(2, "own") == "");
+}
+
+TEST_CASE("no node of a cluster of three forces a recovery") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  cluster.node(1).disconnected = cluster.node(2).disconnected = cluster.node(3).disconnected = true;
+  cluster.advance(4000);
+  for (std::uint32_t at = 1; at <= 3; ++at)
+    CHECK(cluster.node(at).controller->generation().id == ControllerCluster::kGeneration);
+}
+
+TEST_CASE("an isolated node of two recovers after a short time, unless its configuration is not applied yet") {
+  for (const bool is_applied : {true, false}) {
+    TestView cluster(2);
+    cluster.isolate();
+    if (!is_applied) cluster.applied = {};
+    ForcedRecovery recovery(cluster.generation);
+    StepEffects early(0);
+    recovery.step(Update{}, cluster.view(), 5000, early);
+    CHECK_FALSE(early.forces_recovery);
+    StepEffects later(0);
+    recovery.step(Update{}, cluster.view(), 5400, later);
+    CHECK(later.forces_recovery == is_applied);
+  }
+}
+
+}  // namespace warren::forced_recovery_test

@@ -1,0 +1,68 @@
+#include "cluster/partition/partial_partition.hpp"
+
+#include <doctest/doctest.h>
+
+namespace warren::partial_partition_test {
+
+using namespace warren::cluster;
+using Kinds = broker::NodeKind;
+
+namespace {
+
+// Node 1 reaches node 3, which reports the nodes that it cannot reach. Node 2 is silent.
+struct PartialPartitionFixture {
+  PartialPartitionFixture() {
+    step(cluster::ClusterMembers{{NodeId(1), NodeId(2), NodeId(3)}});
+    for (int i = 0; i < 10; ++i) report({});
+  }
+  void report(std::vector<NodeId> third_sees_down) {
+    now += 100;
+    step(cluster::ObserverReport{NodeId(3), std::move(third_sees_down)});
+    step(cluster::DetectorTick{});
+  }
+  void step(const cluster::DetectorInput& input) {
+    cluster::DetectorEffects effects;
+    detector.step(input, now, effects);
+  }
+
+  Instant now = 1000;
+  cluster::FailureDetector detector{NodeId(1), {.heartbeat_ms = 100, .down_after_ms = 600}, 1000};
+  std::vector<MemberView> members{{NodeId(1), "a@h", Kinds::disc, true, false},
+                                  {NodeId(2), "b@h", Kinds::disc, false, false},
+                                  {NodeId(3), "c@h", Kinds::disc, true, false}};
+};
+
+}  // namespace
+
+TEST_CASE("a node that a third node reaches is partially partitioned, not down") {
+  PartialPartitionFixture seen;
+  const std::vector<PartialPartition> gaps = find_partial_partitions(NodeId(1), seen.members, seen.detector);
+  REQUIRE(gaps.size() == 1);
+  CHECK(gaps[0].node == NodeId(2));
+  CHECK(gaps[0].bridges == std::vector<NodeId>{NodeId(3)});
+}
+
+TEST_CASE("a node that no other node reaches is down") {
+  PartialPartitionFixture seen;
+  seen.report({NodeId(2)});
+  CHECK(find_partial_partitions(NodeId(1), seen.members, seen.detector).empty());
+}
+
+TEST_CASE("a node with another generation does not count as a third node") {
+  PartialPartitionFixture seen;
+  seen.members[2].is_partitioned = true;
+  CHECK(find_partial_partitions(NodeId(1), seen.members, seen.detector).empty());
+}
+
+TEST_CASE("of two nodes without a connection one isolates itself, and it is a disc node") {
+  std::vector<MemberView> members{{NodeId(1), "a@h", Kinds::disc}, {NodeId(2), "b@h", Kinds::disc}};
+  CHECK_FALSE(must_isolate(NodeId(1), {NodeId(2), {}}, members));
+  CHECK(must_isolate(NodeId(2), {NodeId(1), {}}, members));
+  members[1].kind = Kinds::ram;
+  CHECK(must_isolate(NodeId(1), {NodeId(2), {}}, members));
+  CHECK_FALSE(must_isolate(NodeId(2), {NodeId(1), {}}, members));
+  members[0].kind = Kinds::ram;
+  CHECK_FALSE(must_isolate(NodeId(1), {NodeId(2), {}}, members));
+}
+
+}  // namespace warren::partial_partition_test

@@ -1,0 +1,94 @@
+#include "server/settings/environment.hpp"
+
+#include <doctest/doctest.h>
+
+#include <cstring>
+
+#include "server/settings/settings.hpp"
+
+namespace warren::environment_test {
+
+using namespace warren::server;
+
+namespace {
+
+const char* nothing(const char*) { return nullptr; }
+const char* one_name(const char* name) { return std::strcmp(name, "RABBITMQ_NODENAME") == 0 ? "a@env" : nullptr; }
+
+// The variables of a file, applied as before and after configuration files.
+Settings settings_of(std::string_view file) {
+  Environment environment(nothing);
+  Settings settings;
+  settings.name = "warren@host1";
+  environment.read_file(file, "env", settings.notices);
+  CHECK(environment.apply_defaults(settings) == "");
+  CHECK(environment.apply_overrides(settings) == "");
+  return settings;
+}
+
+}  // namespace
+
+TEST_CASE("a file of variables has the syntax of a shell") {
+  Environment environment(nothing);
+  std::vector<std::string> notices;
+  environment.read_file(
+      "# NODE_PORT=1\n\nNODENAME=rabbit@a # first\n export RABBITMQ_LOG_BASE=\"/var/my "
+      "log\"\nDEFAULT_PASS='$x'\nnoise\n",
+      "env", notices);
+  CHECK(environment.value("NODENAME") == "rabbit@a");
+  CHECK(environment.value("LOG_BASE") == "/var/my log");
+  CHECK(environment.value("DEFAULT_PASS") == "$x");
+  CHECK(environment.value("NODE_PORT").empty());
+  CHECK(notices.empty());
+}
+
+TEST_CASE("text that a shell would have to evaluate has no effect, and causes a notice") {
+  const Settings settings = settings_of("NODENAME=rabbit@$(hostname)\nMNESIA_BASE=\"$HOME/x\"");
+  CHECK(settings.name == "warren@host1");
+  CHECK(settings.data_dir == "./var");
+  REQUIRE(settings.notices.size() == 2);
+  CHECK(settings.notices[0] == "env:1: NODENAME has no effect: Warren does not evaluate variables and commands");
+}
+
+TEST_CASE("the environment takes precedence over the file") {
+  Environment environment(one_name);
+  std::vector<std::string> notices;
+  environment.read_file("NODENAME=a@file\nNODE_PORT=1", "env", notices);
+  CHECK(environment.value("NODENAME") == "a@env");
+  CHECK(environment.value("NODE_PORT") == "1");
+}
+
+TEST_CASE("a node name without a host gets this host") {
+  CHECK(settings_of("NODENAME=rabbit").name == "rabbit@host1");
+  CHECK(settings_of("NODENAME=rabbit@b").name == "rabbit@b");
+}
+
+TEST_CASE("variables set ports, folders, the first user and the log") {
+  const Settings settings = settings_of(
+      "NODENAME=r@h\nNODE_PORT=5700\nNODE_IP_ADDRESS=127.0.0.1\nDIST_PORT=25700\nMNESIA_BASE=/data\nLOG_BASE=/log\n"
+      "DEFAULT_USER=ann\nDEFAULT_PASS=secret\nDEFAULT_VHOST=v\nLOG=debug,connection=error\n");
+  CHECK(settings.amqp_port == 5700);
+  CHECK(settings.listen_address == "127.0.0.1");
+  CHECK(settings.cluster.port == 25700);
+  CHECK(settings.data_dir == "/data/r@h");
+  CHECK(settings.log.file == "/log/");
+  CHECK(settings.first_user.name == "ann");
+  CHECK(settings.first_user.password.reveal() == "secret");
+  CHECK(settings.first_user.vhost == "v");
+  CHECK(settings.log.categories.at("default") == LogLevel::debug);
+  CHECK(settings.log.categories.at("connection") == LogLevel::error);
+}
+
+TEST_CASE("a hyphen writes the log to the console only") {
+  CHECK(settings_of("LOG_BASE=/log\nLOGS=-").log.file.empty());
+  CHECK(settings_of("LOGS=/log/a.log").log.file == "/log/a.log");
+}
+
+TEST_CASE("an invalid variable is reported") {
+  Environment environment(nothing);
+  Settings settings;
+  environment.read_file("NODE_PORT=amqp", "env", settings.notices);
+  CHECK(environment.apply_defaults(settings) == "'amqp' is not a valid value of RABBITMQ_NODE_PORT");
+}
+
+}  // namespace warren::environment_test

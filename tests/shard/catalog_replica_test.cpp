@@ -1,0 +1,140 @@
+#include "shard/catalog_replica.hpp"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace warren::catalog_replica_test {
+
+using namespace warren::cluster;
+using namespace warren::shard;
+
+namespace {
+
+constexpr NodeId kSelf{1};
+constexpr NodeId kOther{2};
+constexpr std::uint64_t kProcess = 7;
+constexpr std::uint64_t kFormerProcess = 6;
+
+struct ReplicaFixture {
+  ReplicaFixture() {
+    settings.identity.self = kSelf;
+    settings.identity.incarnation = kProcess;
+    settings.initial_commands = {broker::AddVhost{"v"}, broker::AddNode{"n1", broker::NodeKind::disc, "h", 1},
+                                 broker::AddNode{"n2", broker::NodeKind::disc, "h", 2},
+                                 broker::NodeUp{kOther, 9, "h", 2}};
+    replica.restore(settings, nullptr, log);
+  }
+
+  CatalogActions go_up(std::uint64_t process = kProcess) {
+    return replica.apply(broker::NodeUp{kSelf, process, "h", 1});
+  }
+  // Replaces the catalog with what it is after these commands.
+  CatalogActions replace_after(const std::vector<broker::Command>& missed) {
+    CatalogReplica ahead(settings.identity);
+    ShardSettings present;
+    present.catalog_image = replica.image();
+    ahead.restore(present, nullptr, log);
+    for (const broker::Command& command : missed) ahead.apply(command);
+    return replica.replace(*ahead.image());
+  }
+  broker::DeclareQueue declare_queue() const {
+    broker::QueueDefinition queue;
+    queue.vhost = replica.catalog().find_vhost("v")->id;
+    queue.name = "q";
+    queue.owner = kOther;
+    return broker::DeclareQueue{queue};
+  }
+
+  ShardSettings settings;
+  CatalogReplica replica{[] {
+    NodeIdentity identity;
+    identity.self = kSelf;
+    identity.incarnation = kProcess;
+    return identity;
+  }()};
+  LogLines log;
+};
+
+template <class Action>
+const Action* find(const CatalogActions& actions) {
+  for (const CatalogAction& action : actions)
+    if (const auto* found = std::get_if<Action>(&action)) return found;
+  return nullptr;
+}
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ReplicaFixture, "the queues start when this process is up, not when a former one was") {
+  CHECK(find<StartQueues>(go_up(kFormerProcess)) == nullptr);
+  CHECK_FALSE(replica.is_serving());
+  CHECK(find<ReconcileQueue>(replica.apply(declare_queue())) == nullptr);
+  CHECK(find<StartQueues>(go_up()) != nullptr);
+  CHECK(replica.queues_run());
+  CHECK(replica.is_serving());
+}
+
+TEST_CASE_FIXTURE(ReplicaFixture, "a deleted vhost closes its sessions after its queues were dropped") {
+  go_up();
+  CHECK(find<ReconcileQueue>(replica.apply(declare_queue())) != nullptr);
+  const CatalogActions actions = replica.apply(broker::DeleteVhost{"v"});
+  REQUIRE(find<CloseSessions>(actions) != nullptr);
+  CHECK(find<CloseSessions>(actions)->reason == "vhost 'v' is deleted");
+  CHECK(find<DropQueue>(actions) != nullptr);
+  CHECK(std::holds_alternative<CloseSessions>(actions.back()));
+}
+
+TEST_CASE_FIXTURE(ReplicaFixture, "a node that an operator drains closes its clients and hands its queues over") {
+  go_up();
+  const CatalogActions actions = replica.apply(broker::SetDraining{kSelf, true});
+  CHECK(find<CloseSessions>(actions) != nullptr);
+  CHECK(find<TransferQueues>(actions) != nullptr);
+  CHECK_FALSE(replica.is_serving());
+  CHECK(replica.apply(broker::SetDraining{kSelf, false}).empty());
+}
+
+TEST_CASE_FIXTURE(ReplicaFixture, "a snapshot has the same effect as the commands that this shard has missed") {
+  go_up();
+  CHECK(find<DropPeer>(replace_after({})) == nullptr);
+  const CatalogActions lost = replace_after({broker::NodeDown{kOther, 9}});
+  REQUIRE(find<DropPeer>(lost) != nullptr);
+  CHECK(find<DropPeer>(lost)->lost.node == kOther);
+  CHECK(find<DropPeer>(lost)->reset_stream);
+  const CatalogActions deleted = replace_after({broker::DeleteVhost{"v"}});
+  REQUIRE(find<CloseSessions>(deleted) != nullptr);
+  CHECK(find<CloseSessions>(deleted)->reason == "vhost 'v' is deleted");
+}
+
+TEST_CASE_FIXTURE(ReplicaFixture, "a queue that a snapshot lacks is reviewed, because a later entry may declare it") {
+  go_up();
+  const std::shared_ptr<const broker::CatalogImage> before = replica.image();
+  replica.apply(declare_queue());
+  const CatalogActions actions = replica.replace(*before);
+  REQUIRE(find<ReviewMissingQueue>(actions) != nullptr);
+  CHECK(find<ReviewMissingQueue>(actions)->queue.name == "q");
+}
+
+TEST_CASE_FIXTURE(ReplicaFixture,
+                  "a node that was marked as down drops what its peers have here, and reconciles its queues") {
+  go_up();
+  replica.apply(broker::NodeDown{kSelf, kProcess});
+  const CatalogActions actions = go_up();
+  REQUIRE(find<DropPeer>(actions) != nullptr);
+  CHECK_FALSE(find<DropPeer>(actions)->lost.ended);
+  REQUIRE(find<ReconcileQueues>(actions) != nullptr);
+  CHECK(find<ReconcileQueues>(actions)->hosted);
+}
+
+TEST_CASE_FIXTURE(ReplicaFixture, "an unreachable node is dropped once, and resolved when it is reachable") {
+  const CatalogActions lost = replica.set_unreachable({kOther});
+  CHECK(find<DropPeer>(lost) != nullptr);
+  CHECK(replica.set_unreachable({kOther}).empty());
+  CHECK_FALSE(replica.catalog().node_reachable(kOther));
+  const CatalogActions back = replica.set_unreachable({});
+  REQUIRE(find<ResolvePeer>(back) != nullptr);
+  CHECK_FALSE(find<ResolvePeer>(back)->found.ended);
+}
+
+}  // namespace warren::catalog_replica_test

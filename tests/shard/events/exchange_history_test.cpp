@@ -1,0 +1,148 @@
+#include "shard/events/exchange_history.hpp"
+
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/limits.hpp"
+#include "tests/broker/catalog/world.hpp"
+
+namespace warren::shard {
+namespace {
+
+using broker::MessageRef;
+using broker::Names;
+
+MessageRef message(std::string_view key, std::size_t body_bytes = 0, const amqp::Table& headers = {}) {
+  amqp::Properties properties;
+  properties.has_headers = !headers.empty();
+  properties.headers = headers;
+  ByteBuffer encoded;
+  amqp::encode_properties(properties, encoded);
+  broker::MessageBuilder draft("x", key, encoded.view(), body_bytes, {});
+  draft.append(std::string(body_bytes, 'b'));
+  return draft.finish();
+}
+
+// A catalog and the history of its exchanges.
+class HistoryFixture {
+ public:
+  broker::CatalogFixture catalog;
+
+  void apply(const broker::Command& command) { history_.apply_changes({catalog.apply(command)}); }
+  void declare(std::string name, std::int64_t length) {
+    const auto type = length == 0 ? "fanout" : "x-recent-history";
+    catalog.declare_exchange(std::move(name), type, broker::table({{"x-recent-history-length", length}}));
+  }
+  void store(std::string_view exchange, MessageRef kept) {
+    history_.add({catalog.exchange_record(exchange).definition.id, std::move(kept)});
+  }
+  void store_stale(ExchangeId exchange, MessageRef kept) { history_.add({exchange, std::move(kept)}); }
+
+  // Queue and routing key of each message sent since the last call.
+  Names sent() {
+    Names lines;
+    for (const broker::AddressedCommand& addressed : std::exchange(queue_commands_, {})) {
+      const auto& enqueue = std::get<broker::Enqueue>(addressed.command);
+      CHECK(enqueue.sequence == 0);
+      lines.push_back(catalog.catalog().queue(addressed.to.id)->name + " " +
+                      std::string(enqueue.message->routing_key()));
+    }
+    return lines;
+  }
+  std::vector<broker::HistoryMessage> take_history() { return std::exchange(history_messages_, {}); }
+
+ private:
+  broker::Router router_{catalog.catalog()};
+  std::vector<broker::AddressedCommand> queue_commands_;
+  std::vector<broker::HistoryMessage> history_messages_;
+  InternalPublisher publisher_{router_, catalog.rng(), queue_commands_, history_messages_};
+  ExchangeHistory history_{catalog.catalog(), publisher_, queue_commands_};
+};
+
+}  // namespace
+
+TEST_CASE("8.2/136 a new queue gets the last messages, oldest first, and again for each new binding") {
+  HistoryFixture fixture;
+  fixture.declare("h", 2);
+  fixture.catalog.declare_queue("q");
+  for (const char* key : {"1", "2", "3"}) fixture.store("h", message(key));
+  fixture.apply(fixture.catalog.queue_binding("h", "q"));
+  CHECK(fixture.sent() == Names{"q 2", "q 3"});
+  fixture.apply(fixture.catalog.queue_binding("h", "q"));  // exists already: no effect
+  CHECK(fixture.sent().empty());
+  fixture.store("h", message("4"));
+  fixture.apply(fixture.catalog.queue_binding("h", "q", "another"));
+  CHECK(fixture.sent() == Names{"q 3", "q 4"});
+}
+
+TEST_CASE("a binding from another exchange sends nothing") {
+  HistoryFixture fixture;
+  fixture.declare("h", 2);
+  fixture.declare("empty", 2);
+  fixture.declare("f", 0);
+  fixture.catalog.declare_queue("q");
+  fixture.store("h", message("1"));
+  fixture.apply(fixture.catalog.queue_binding("f", "q"));
+  fixture.apply(fixture.catalog.queue_binding("empty", "q"));
+  fixture.apply(fixture.catalog.exchange_binding("f", "h"));
+  CHECK(fixture.sent().empty());
+}
+
+TEST_CASE("a new exchange routes the history onward, with the original routing keys") {
+  HistoryFixture fixture;
+  fixture.declare("h", 5);
+  fixture.catalog.declare_exchange("d", "direct");
+  for (const char* name : {"a", "b"}) fixture.catalog.declare_queue(name);
+  fixture.catalog.bind("d", "a", "to-a");
+  fixture.catalog.bind("d", "b", "to-b");
+  fixture.store("h", message("to-a"));
+  fixture.store("h", message("nowhere"));
+  fixture.store("h", message("nor-here", 0, broker::table({{"CC", amqp::Array{amqp::Value("to-b")}}})));
+  fixture.apply(fixture.catalog.exchange_binding("h", "d"));
+  CHECK(fixture.sent() == Names{"a to-a", "b nor-here"});
+}
+
+TEST_CASE("an x-recent-history exchange bound to another one gets its history") {
+  HistoryFixture fixture;
+  fixture.declare("h", 5);
+  fixture.declare("next", 5);
+  fixture.store("h", message("1"));
+  fixture.apply(fixture.catalog.exchange_binding("h", "next"));
+  const auto memories = fixture.take_history();
+  REQUIRE(memories.size() == 1);
+  CHECK(memories.front().exchange == fixture.catalog.exchange_record("next").definition.id);
+  CHECK(memories.front().message->routing_key() == "1");
+}
+
+TEST_CASE("the history is deleted with its exchange, and later messages for it are dropped") {
+  HistoryFixture fixture;
+  fixture.declare("h", 5);
+  fixture.catalog.declare_queue("q");
+  fixture.store("h", message("1"));
+  const ExchangeId gone = fixture.catalog.exchange_record("h").definition.id;
+  fixture.apply(broker::DeleteExchange{fixture.catalog.vhost(), "h"});
+  fixture.store_stale(gone, message("2"));
+  fixture.declare("h", 5);
+  fixture.apply(fixture.catalog.queue_binding("h", "q"));
+  CHECK(fixture.sent().empty());
+}
+
+TEST_CASE("a history is limited in bytes: the oldest messages are dropped, but never the newest") {
+  HistoryFixture fixture;
+  fixture.declare("h", 100);
+  fixture.catalog.declare_queue("q");
+  constexpr std::size_t kThird = limits::kHistoryBytesMax / 3;
+  for (const char* key : {"1", "2", "3", "4"}) fixture.store("h", message(key, kThird));
+  fixture.apply(fixture.catalog.queue_binding("h", "q"));
+  CHECK(fixture.sent() == Names{"q 3", "q 4"});
+  fixture.store("h", message("5", limits::kHistoryBytesMax));
+  fixture.apply(fixture.catalog.queue_binding("h", "q", "another"));
+  CHECK(fixture.sent() == Names{"q 5"});
+  fixture.store("h", message("6", kThird));
+  fixture.apply(fixture.catalog.queue_binding("h", "q", "third"));
+  CHECK(fixture.sent() == Names{"q 6"});
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,23 @@
+#include "shard/events/timeline.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/shard/queues/mirrored_world.hpp"
+
+namespace warren::timeline_test {
+
+using namespace warren::cluster;
+using namespace warren::shard;
+using namespace warren::shard::testing;
+
+TEST_CASE_FIXTURE(MirroredHostFixture, "the timeline joins simultaneous moves and keeps only its newest entries") {
+  Timeline timeline;
+  for (std::size_t i = 0; i < Timeline::kEntriesMax; ++i) timeline.add(PauseChange{true}, now);
+  const broker::OwnerChanged move{QueueId(1), kLocalNode, kPeerNode};
+  timeline.add(catalog, {{move, move, broker::OwnerChanged{QueueId(2), kPeerNode, kPeerNode}}}, now);
+  const manage::Rows rows = timeline.rows();
+  CHECK(rows.size() == Timeline::kEntriesMax);
+  CHECK(manage::text_of(rows.front().cells, "text") == "2 queues moved from a@h to b@h");
+}
+
+}  // namespace warren::timeline_test

@@ -1,0 +1,214 @@
+#include "shard/queues/dead_letter_publisher.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "broker/queue/state/dead_messages.hpp"
+#include "tests/broker/queue/queue_fixture.hpp"
+#include "tests/broker/session/surroundings.hpp"
+
+namespace warren::dead_letter_publisher_test {
+
+using namespace warren::shard;
+using broker::testing::message;
+
+namespace {
+
+constexpr NodeId kLocalNode{1};
+constexpr NodeId kOther{2};
+constexpr SessionRef kDeadLetterPublisher{broker::kDeadLetterSession, kLocalNode, 0};
+
+struct DeadLetterFixture : broker::session::testing::SessionFixture {
+  DeadLetterFixture() {
+    add_node("n2");
+    source = declare_queue("source", kLocalNode, true);
+    target = declare_queue("target", kOther, true);
+    publisher.start(kDeadLetterPublisher, 100);
+  }
+
+  void dead_letter(Position position, const std::string& routing_key = "target", bool repeated = false) {
+    const broker::DeadLetterTarget to{"", routing_key};
+    const broker::ChannelRef reason{0, static_cast<ChannelNumber>(broker::DeathReason::expired)};
+    publisher.publish_at_least_once({message(std::to_string(position)), source, position, reason, {}, repeated}, &to,
+                                    now, rng, {queue_commands, history});
+  }
+  void confirm(std::uint64_t first, std::uint64_t last) {
+    publisher.on_reply(broker::PublishConfirmed{{}, first, last}, now.instant_ms, queue_commands);
+  }
+  void reject(std::uint64_t first, std::uint64_t last) {
+    publisher.on_reply(broker::PublishRejected{{}, first, last}, now.instant_ms, queue_commands);
+  }
+  void advance(Instant ms) {
+    now.instant_ms += ms;
+    publisher.publish_due(now.instant_ms, queue_commands);
+  }
+  // Returns what was sent to queues since the last call: "101 102*" are publishes with their sequence numbers, with a
+  // star for redelivered ones; "ack 1-3" are acked positions.
+  std::string sent() {
+    std::string text;
+    for (const broker::AddressedCommand& addressed : std::exchange(queue_commands, {})) {
+      if (!text.empty()) text += ' ';
+      if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command)) {
+        text += std::to_string(enqueue->sequence) + (enqueue->redelivered ? "*" : "");
+        CHECK((enqueue->sequence == 0 || enqueue->publisher == kDeadLetterPublisher));
+      } else if (const auto* ack = std::get_if<broker::Ack>(&addressed.command)) {
+        CHECK(addressed.to == source);
+        text += "ack " + std::to_string(ack->first) + '-' + std::to_string(ack->last);
+      }
+    }
+    return text;
+  }
+
+  QueueRef source;
+  QueueRef target;
+  DeadLetterPublisher publisher{catalog, router};
+};
+
+}  // namespace
+
+TEST_CASE("a dead message is acked when its target queue has confirmed the dead letter") {
+  DeadLetterFixture world;
+  for (const Position position : {1, 2, 3}) world.dead_letter(position);
+  CHECK(world.sent() == "101 102 103");
+  world.confirm(101, 102);
+  CHECK(world.sent() == "ack 1-2");
+  CHECK(world.publisher.unconfirmed() == 1);
+  world.confirm(101, 103);
+  CHECK(world.sent() == "ack 3-3");
+  CHECK(world.publisher.unconfirmed() == 0);
+}
+
+TEST_CASE("a dead message is acked at once if no durable queue gets its dead letter") {
+  DeadLetterFixture world;
+  world.dead_letter(1, "missing");
+  CHECK(world.sent() == "ack 1-1");
+  world.declare_queue("transient");
+  world.dead_letter(2, "transient");
+  CHECK(world.sent() == "0 ack 2-2");
+}
+
+TEST_CASE("a dead message is acked when all of several target queues have confirmed") {
+  DeadLetterFixture world;
+  const QueueRef second = world.declare_queue("second", kLocalNode, true);
+  for (const char* queue : {"target", "second"})
+    world.apply(broker::Bind{VhostId(1), "amq.fanout", broker::DestinationKind::queue, queue, "", {}});
+  const broker::DeadLetterTarget to{"amq.fanout", {}};
+  world.publisher.publish_at_least_once({message("m"), world.source, 7, {}, {}, false}, &to, world.now, world.rng,
+                                        {world.queue_commands, world.history});
+  CHECK(world.sent() == "101 102");
+  world.reject(101, 101);
+  world.confirm(102, 102);
+  // Only the queue that has rejected it gets it again.
+  CHECK(world.sent() == "");
+  world.advance(50);
+  CHECK(world.queue_commands.front().to != second);
+  CHECK(world.sent() == "103");
+  world.confirm(103, 103);
+  CHECK(world.sent() == "ack 7-7");
+}
+
+TEST_CASE("a target queue that rejects dead letters gets one at a time, at growing intervals, until it confirms") {
+  DeadLetterFixture world;
+  for (const Position position : {1, 2, 3, 4}) world.dead_letter(position);
+  world.sent();
+  world.reject(101, 104);
+  world.dead_letter(5);
+  CHECK(world.sent() == "");
+  Instant waited = 0;
+  for (std::uint64_t sequence = 105; sequence < 113; ++sequence) {
+    const Instant delay = world.publisher.deadline() - world.now.instant_ms;
+    CHECK(delay >= waited);
+    waited = delay;
+    world.advance(delay);
+    CHECK(world.sent() == std::to_string(sequence));
+    world.reject(sequence, sequence);
+  }
+  CHECK(waited == 2000);
+  world.advance(waited);
+  world.confirm(113, 113);
+  CHECK(world.sent() == "113 ack 1-1 114 115");
+  world.confirm(114, 115);
+  CHECK(world.sent() == "ack 2-2 116 117 ack 3-3");
+  world.confirm(116, 117);
+  CHECK(world.sent() == "ack 4-5");
+  // From now on dead letters are sent at once again.
+  world.dead_letter(6);
+  CHECK(world.sent() == "118");
+}
+
+TEST_CASE("a dead letter is published again and marked when its confirm may be lost") {
+  DeadLetterFixture world;
+  world.dead_letter(1);
+  world.dead_letter(2);
+  CHECK(world.sent() == "101 102");
+  world.publisher.on_peer_reset(NodeId(3), world.now.instant_ms);
+  CHECK(world.publisher.deadline() == kNever);
+  world.publisher.on_peer_reset(kOther, world.now.instant_ms);
+  world.advance(0);
+  CHECK(world.sent() == "103*");
+  // The late confirm is ignored.
+  world.confirm(101, 102);
+  CHECK(world.sent() == "");
+  world.confirm(103, 103);
+  CHECK(world.sent() == "ack 1-1 104*");
+}
+
+TEST_CASE("a dead letter for a queue that moves is confirmed by its former or its new owner, if both run") {
+  DeadLetterFixture world;
+  const std::vector<broker::OwnerChanged> there{{world.target.id, kOther, kLocalNode}};
+  const std::vector<broker::OwnerChanged> back{{world.target.id, kLocalNode, kOther}};
+  for (const Position position : {1, 2, 3}) world.dead_letter(position);
+  world.sent();
+  world.publisher.on_owner_changes(there, false, world.now.instant_ms);
+  CHECK(world.publisher.deadline() == kNever);
+  world.confirm(101, 101);
+  CHECK(world.sent() == "ack 1-1");
+  // The former owner may have forwarded the dead letter that it rejects.
+  world.reject(102, 102);
+  world.advance(50);
+  CHECK(world.sent() == "104*");
+  world.publisher.on_owner_changes(back, false, world.now.instant_ms);
+  world.advance(0);
+  CHECK(world.sent() == "105*");
+}
+
+TEST_CASE("a target queue whose owner is down gets its dead letters when it is back") {
+  DeadLetterFixture world;
+  world.dead_letter(1);
+  CHECK(world.sent() == "101");
+  world.apply(broker::NodeDown{kOther, 1});
+  world.publisher.on_peer_reset(kOther, world.now.instant_ms);
+  for (int i = 0; i < 10; ++i) world.advance(2000);
+  CHECK(world.sent() == "");
+  world.apply(broker::NodeUp{kOther, 2, "", 0});
+  world.advance(2000);
+  CHECK(world.sent() == "102*");
+}
+
+TEST_CASE("a dead letter is not published again if its source queue has moved or its target queue is deleted") {
+  DeadLetterFixture world;
+  world.dead_letter(1);
+  world.dead_letter(2);
+  world.sent();
+  world.reject(101, 101);
+  const std::vector<broker::OwnerChanged> moves{{world.source.id, kLocalNode, kOther}};
+  world.publisher.on_owner_changes(moves, false, world.now.instant_ms);
+  world.advance(50);
+  CHECK(world.sent() == "");
+  // The new owner does not send again what the target queue has confirmed.
+  world.confirm(102, 102);
+  CHECK(world.sent() == "ack 2-2");
+
+  DeadLetterFixture other;
+  other.dead_letter(1);
+  other.sent();
+  other.reject(101, 101);
+  other.apply(broker::DeleteQueue{other.target.id});
+  other.advance(50);
+  CHECK(other.sent() == "ack 1-1");
+}
+
+}  // namespace warren::dead_letter_publisher_test

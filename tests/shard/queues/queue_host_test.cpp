@@ -1,0 +1,220 @@
+#include "shard/queues/queue_host.hpp"
+
+#include <doctest/doctest.h>
+
+#include <variant>
+
+#include "tests/broker/queue/queue_fixture.hpp"
+#include "tests/broker/session/surroundings.hpp"
+#include "tests/shard/queues/step_one.hpp"
+
+namespace warren::queue_host_test {
+
+using namespace warren::shard;
+using broker::testing::kChannel;
+using broker::testing::kConsumerSession;
+using broker::testing::kPublisherSession;
+using broker::testing::message;
+
+namespace {
+
+struct HostFixture : broker::session::testing::SessionFixture {
+  QueueRef host_queue(std::string_view name, const amqp::Table& arguments = {}, bool auto_delete = false) {
+    broker::QueueDefinition queue;
+    queue.vhost = catalog.find_vhost("/")->id;
+    queue.name = std::string(name);
+    queue.owner = broker::session::testing::kNode;
+    queue.arguments = arguments;
+    queue.auto_delete = auto_delete;
+    apply(broker::DeclareQueue{queue});
+    const broker::QueueDefinition& made = *catalog.find_queue(queue.vhost, name);
+    host.create(made, now);
+    return made.ref;
+  }
+  bool run(QueueRef queue, broker::QueueCommand command) {
+    const bool accepted = shard::testing::step_one(host, queue, std::move(command), now, effects);
+    host.end_batch(now, rng, effects);
+    return accepted;
+  }
+  void publish(QueueRef queue, std::string_view key) {
+    run(queue, broker::Enqueue{message(key), kPublisherSession, kChannel, 0});
+  }
+  std::uint32_t ready(QueueRef queue) {
+    session_events.clear();
+    run(queue, broker::Inspect{kConsumerSession, kChannel, false});
+    return std::get<broker::InspectReply>(session_events.back().event).ready;
+  }
+
+  void apply_and_reconcile(const broker::Command& command) {
+    apply(command);
+    host.apply_policies(now, effects);
+    host.end_batch(now, rng, effects);
+  }
+
+  Timers timers;
+  StorageSettings storage;
+  QueueHost host{catalog, router, timers, storage};
+  broker::WalRecordWriter wal;
+  std::vector<broker::AddressedEvent> events_when_durable;
+  std::vector<broker::ChunkKey> erased_chunks;
+  std::vector<broker::AddressedCommand> requeued_commands;
+  std::vector<broker::AddressedEvent> session_events;
+  std::vector<mirror::OutboundReplication> outbound_replication;
+  std::vector<broker::ChunkRequest> loads;
+  HostEffects effects{queue_commands,      requeued_commands, session_events,       proposals, history, wal,
+                      events_when_durable, erased_chunks,     outbound_replication, loads};
+};
+
+}  // namespace
+
+TEST_CASE("commands reach their queue") {
+  HostFixture world;
+  const QueueRef one = world.host_queue("one");
+  const QueueRef two = world.host_queue("two");
+  CHECK(world.host.size() == 2);
+  world.publish(one, "a");
+  world.publish(one, "b");
+  world.publish(two, "c");
+  CHECK(world.ready(one) == 2);
+  CHECK(world.ready(two) == 1);
+}
+
+TEST_CASE("a command for a queue that is not here is not accepted") {
+  HostFixture world;
+  CHECK_FALSE(world.run({QueueId(99), Epoch(1)}, broker::Inspect{kConsumerSession, kChannel, false}));
+  CHECK(world.session_events.empty());
+}
+
+TEST_CASE("of an old epoch only messages and acks reach the queue") {
+  HostFixture world;
+  const QueueRef queue = world.host_queue("q");
+  const QueueRef former{queue.id, Epoch(queue.epoch.value - 1)};
+  world.publish(former, "a");
+  CHECK(world.ready(queue) == 1);
+  world.session_events.clear();
+  CHECK(world.run(former, broker::Get{kConsumerSession, kChannel, true}));
+  CHECK(world.run(former, broker::Purge{kConsumerSession, kChannel}));
+  CHECK(world.session_events.empty());
+  CHECK(world.ready(queue) == 1);
+  world.run(queue, broker::Get{kConsumerSession, kChannel, false});
+  const Position position = std::get<broker::GetReply>(world.session_events.back().event).position;
+  world.run(former, broker::Ack{kConsumerSession, kChannel, position, position, broker::AckOutcome::requeued});
+  CHECK(world.ready(queue) == 1);
+}
+
+TEST_CASE("a deleted queue cancels its consumers and is gone") {
+  HostFixture world;
+  const QueueRef queue = world.host_queue("q");
+  broker::Consume consume;
+  consume.session = kConsumerSession;
+  consume.channel = kChannel;
+  consume.consumer = broker::ConsumerId(1);
+  world.run(queue, consume);
+  world.session_events.clear();
+  world.host.on_deleted(queue.id, world.effects);
+  REQUIRE(world.session_events.size() == 1);
+  CHECK(std::holds_alternative<broker::ConsumerCancelled>(world.session_events[0].event));
+  CHECK_FALSE(world.host.has(queue.id));
+  CHECK_FALSE(world.run(queue, broker::Inspect{kConsumerSession, kChannel, false}));
+}
+
+TEST_CASE("a dead message is published to the dead-letter exchange") {
+  HostFixture world;
+  const QueueRef grave = world.host_queue("grave");
+  amqp::Table arguments;
+  arguments.set("x-dead-letter-exchange", "");
+  arguments.set("x-dead-letter-routing-key", "grave");
+  arguments.set("x-max-length", std::int32_t{1});
+  const QueueRef small = world.host_queue("small", arguments);
+  world.publish(small, "first");
+  CHECK(world.queue_commands.empty());
+  world.publish(small, "second");
+  REQUIRE(world.queue_commands.size() == 1);
+  CHECK(world.queue_commands[0].to == grave);
+  const auto& enqueue = std::get<broker::Enqueue>(world.queue_commands[0].command);
+  CHECK(enqueue.message->routing_key() == "grave");
+  CHECK(enqueue.sequence == 0);
+  CHECK(world.ready(small) == 1);
+}
+
+TEST_CASE("messages expire when their timer comes") {
+  HostFixture world;
+  amqp::Table arguments;
+  arguments.set("x-message-ttl", std::int32_t{50});
+  const QueueRef queue = world.host_queue("q", arguments);
+  world.publish(queue, "a");
+  CHECK(world.timers.next_ms() == world.now.instant_ms + 50);
+  world.now.instant_ms += 50;
+  world.host.tick(QueueId(world.timers.take().number), world.now, world.effects);
+  world.host.end_batch(world.now, world.rng, world.effects);
+  CHECK(world.ready(queue) == 0);
+}
+
+TEST_CASE("an auto-delete queue proposes its deletion when its last consumer leaves") {
+  HostFixture world;
+  const QueueRef queue = world.host_queue("q", {}, true);
+  broker::Consume consume;
+  consume.session = kConsumerSession;
+  consume.channel = kChannel;
+  consume.consumer = broker::ConsumerId(1);
+  world.run(queue, consume);
+  const broker::ConsumerSlot slot = std::get<broker::ConsumeOk>(world.session_events.back().event).slot;
+  CHECK(world.proposals.empty());
+  world.run(queue, broker::Cancel{kConsumerSession, kChannel, broker::ConsumerId(1), slot});
+  REQUIRE(world.proposals.size() == 1);
+  CHECK(std::get<broker::DeleteQueue>(world.proposals[0].command).queue == queue.id);
+}
+
+TEST_CASE("when a node is lost, its sessions leave all queues") {
+  HostFixture world;
+  constexpr SessionRef kFar{SessionId(5), NodeId(2), 0};
+  const QueueRef one = world.host_queue("one");
+  const QueueRef two = world.host_queue("two", {}, true);
+  world.publish(one, "a");
+  world.run(one, broker::Get{kFar, kChannel, false});
+  broker::Consume consume;
+  consume.session = kFar;
+  consume.channel = kChannel;
+  world.run(two, consume);
+  world.session_events.clear();
+  world.host.on_peer_reset(NodeId(2), world.now, world.effects);
+  CHECK(world.host.has_work());
+  world.host.end_batch(world.now, world.rng, world.effects);
+  CHECK(world.session_events.empty());
+  CHECK(world.ready(one) == 1);
+  REQUIRE(world.proposals.size() == 1);
+  CHECK(std::get<broker::DeleteQueue>(world.proposals.front().command).queue == two.id);
+  world.host.on_peer_reset(NodeId(2), world.now, world.effects);
+  CHECK_FALSE(world.host.has_work());
+}
+
+TEST_CASE("queues follow their policies, dead-lettering included") {
+  HostFixture world;
+  const QueueRef one = world.host_queue("one");
+  const QueueRef other = world.host_queue("other");
+  const QueueRef grave = world.host_queue("grave");
+  for (const char* key : {"a", "b", "c"}) {
+    world.publish(one, key);
+    world.publish(other, key);
+  }
+  broker::SetPolicy policy{"/", {}};
+  policy.policy.name = "p";
+  policy.policy.pattern = "^one";
+  policy.policy.definition = {
+      {{"max-length", std::int64_t{1}}, {"dead-letter-exchange", ""}, {"dead-letter-routing-key", "grave"}}};
+  world.apply_and_reconcile(policy);
+  CHECK(world.ready(one) == 1);
+  CHECK(world.ready(other) == 3);
+  REQUIRE(world.queue_commands.size() == 2);
+  CHECK(world.queue_commands.front().to == grave);
+  world.apply_and_reconcile(broker::ClearPolicy{"/", broker::PolicyKind::user, "p"});
+  world.publish(one, "d");
+  CHECK(world.ready(one) == 2);
+  world.apply_and_reconcile(policy);
+  const QueueRef later = world.host_queue("one more");
+  world.publish(later, "a");
+  world.publish(later, "b");
+  CHECK(world.ready(later) == 1);
+}
+
+}  // namespace warren::queue_host_test

@@ -1,0 +1,67 @@
+#include "shard/queues/queue_reconciler.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/broker/queue/queue_fixture.hpp"
+#include "tests/shard/queues/mirrored_world.hpp"
+
+namespace warren::queue_reconciler_test {
+
+using namespace warren::shard;
+using namespace warren::shard::testing;
+
+namespace {
+
+struct ReconcilerFixture : MirroredHostFixture {
+  ReconcilerFixture() { shard_settings.identity.self = kLocalNode; }
+
+  // Returns whether the queue is here.
+  template <class Action>
+  bool execute(const Action& action, QueueId queue) {
+    reconciler.execute(action, now, effects);
+    end_batch();
+    return host.has_any(queue);
+  }
+
+  ShardSettings shard_settings;
+  WalTracker wal_tracker{shard_settings.storage};
+  QueueReconciler reconciler{shard_settings, catalog, host, wal_tracker};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ReconcilerFixture, "a shard hosts the queues of the catalog that are declared on it") {
+  const QueueId queue = declare_queue("q").id;
+  CHECK(execute(ReconcileQueue{queue}, queue));
+  CHECK_FALSE(execute(DropQueue{queue}, queue));
+  CHECK(execute(ReconcileQueues{}, queue));
+  shard_settings.shards = 2;
+  shard_settings.shard = 1;
+  const QueueId other = declare_queue("other").id;
+  CHECK_FALSE(execute(ReconcileQueue{other}, other));
+}
+
+TEST_CASE_FIXTURE(ReconcilerFixture,
+                  "a queue that only the discarded generation has is kept until the new log is complete") {
+  const QueueId queue = host_queue("q");
+  run(queue, broker::Enqueue{broker::testing::message("m"), {}, {}, 0});
+  const QueueOwnership ownership = queue_ownership(*catalog.queue(queue), catalog);
+  CompareGenerations replaced{catalog.counters(), Epoch(9)};
+  replaced.former.generations = {{77}, Epoch(0)};
+  apply(broker::DeleteQueue{queue});
+  CHECK(execute(replaced, queue));
+  CHECK(execute(ReviewMissingQueue{ownership}, queue));
+  CHECK(execute(CheckDiscardedGeneration{}, queue));
+  reconciler.end_discarded_generation(effects);
+  CHECK_FALSE(host.has_any(queue));
+  CHECK_FALSE(reconciler.discarded().replay().idle());
+}
+
+TEST_CASE_FIXTURE(ReconcilerFixture, "without another generation, a queue that a snapshot lacks is dropped at once") {
+  const QueueId queue = host_queue("q");
+  const QueueOwnership ownership = queue_ownership(*catalog.queue(queue), catalog);
+  apply(broker::DeleteQueue{queue});
+  CHECK_FALSE(execute(ReviewMissingQueue{ownership}, queue));
+}
+
+}  // namespace warren::queue_reconciler_test

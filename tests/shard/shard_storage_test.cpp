@@ -1,0 +1,208 @@
+// A shard and its disk, as clients see them.
+#include <doctest/doctest.h>
+
+#include "tests/shard/disk_node.hpp"
+
+namespace warren::shard_storage_test {
+
+using namespace warren::shard;
+using namespace warren::shard::testing;
+
+TEST_CASE("a persistent message is confirmed when it is durable, a transient one at once") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  node.send(client, "confirm.select");
+  CHECK(node.take_output(client) == "queue.declare-ok confirm.select-ok");
+  node.hold_syncs(true);
+  node.publish(client, "q", "kept");
+  CHECK(node.take_output(client) == "");
+  node.hold_syncs(false);
+  CHECK(node.take_output(client) == "basic.ack");
+  node.hold_syncs(true);
+  node.publish(client, "q", "passing", false);
+  CHECK(node.take_output(client) == "basic.ack");
+}
+
+TEST_CASE("a durable declaration gets its reply when it is durable") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.hold_syncs(true);
+  node.send(client, "queue.declare queue='q' durable=1");
+  CHECK(node.take_output(client) == "");
+  node.hold_syncs(false);
+  CHECK(node.take_output(client) == "queue.declare-ok");
+}
+
+TEST_CASE("after a power loss confirmed messages are there, and unacked ones are redelivered") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  node.send(client, "queue.declare queue='t'");
+  for (const std::string_view body : {"a", "b", "c", "d"}) node.publish(client, "q", body);
+  node.publish(client, "q", "passing", false);
+  node.send(client, "basic.get queue='q'");
+  node.send(client, "basic.get queue='q'");
+  node.send(client, "basic.ack delivery-tag=1");
+  node.restart(1);
+  CHECK(node.queue_count() == 1);
+  const SessionId again = node.connect(0);
+  CHECK(node.get_all(again, "q") == "b* c d");
+  node.restart(1);
+  CHECK(node.get_all(node.connect(0), "q") == "");
+}
+
+TEST_CASE("paged-out messages come back in order, before a restart and after it") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  const std::string padding(900, '.');
+  std::string expected;
+  for (int i = 100; i < 200; ++i) {
+    node.publish(client, "q", std::to_string(i) + padding);
+    expected += (i == 100 ? "" : " ") + std::to_string(i) + padding;
+  }
+  CHECK(node.store.size() > 10);
+  for (int round = 0; round < 2; ++round) node.restart(1);
+  CHECK(node.get_all(node.connect(0), "q") == expected);
+  CHECK(node.log.empty());
+  // Nothing of them stays in the store.
+  node.advance(1000);
+  ByteBuffer value;
+  std::size_t chunks = 0;
+  CHECK(node.store.scan(persist::StoreTable::bodies, "", [&](std::string_view, std::string_view) { return ++chunks; })
+            .ok());
+  CHECK(chunks == 0);
+}
+
+namespace {
+
+// A step takes a bounded part of what can leave memory.
+void page_out(DiskNode& node) {
+  for (int i = 0; i < 50; ++i) node.advance(1);
+}
+
+}  // namespace
+
+TEST_CASE("unacked messages leave memory, and come back in order and marked as redelivered") {
+  for (const bool persistent : {true, false}) {
+    DiskNode node;
+    const SessionId client = node.connect(0);
+    node.send(client, "queue.declare queue='q' durable=1");
+    const std::string padding(900, '.');
+    std::string expected;
+    for (int i = 100; i < 300; ++i) {
+      node.publish(client, "q", std::to_string(i) + padding, persistent);
+      expected += (i == 100 ? "" : " ") + std::to_string(i) + padding + "*";
+    }
+    const SessionId holder = node.connect(0);
+    node.send(holder, "basic.consume queue='q'");
+    page_out(node);
+    const QueueHost& host = node.shard(0).queues();
+    CHECK(host.paging().ready_bytes() == 0);
+    CHECK(host.paging().unacked_excess_bytes() == 0);
+    node.step(0, ClientDisconnected{holder});
+    page_out(node);
+    CHECK(host.paging().ready_bytes() <= small_storage().ready_bytes);
+    CHECK(node.get_all(node.connect(0), "q") == expected);
+    CHECK(node.log.empty());
+  }
+}
+
+TEST_CASE("paged-out messages that are rejected become dead letters in order, within bounded memory") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='dead' durable=1");
+  node.send(client,
+            "queue.declare queue='q' durable=1 arguments={x-dead-letter-exchange='',"
+            "x-dead-letter-routing-key='dead'}");
+  const std::string padding(900, '.');
+  std::string expected;
+  for (int i = 100; i < 300; ++i) {
+    node.publish(client, "q", std::to_string(i) + padding);
+    expected += (i == 100 ? "" : " ") + std::to_string(i) + padding;
+  }
+  const SessionId holder = node.connect(0);
+  node.send(holder, "basic.consume queue='q'");
+  page_out(node);
+  node.send(holder, "basic.nack delivery-tag=0 multiple=1");
+  page_out(node);
+  CHECK(node.shard(0).queues().paging().ready_bytes() <= 2 * small_storage().ready_bytes);
+  CHECK(node.shard(0).queues().paging().unacked_excess_bytes() == 0);
+  CHECK(node.get_all(client, "dead") == expected);
+  CHECK(node.get_all(client, "q") == "");
+}
+
+TEST_CASE("WAL segments are released while a queue still has their messages") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  for (int i = 0; i < 200; ++i) node.publish(client, "q", std::string(900, '.'));
+  CHECK(node.folder.files.size() < 8);
+  node.restart(1);
+  const SessionId again = node.connect(0);
+  node.send(again, "queue.declare queue='q' durable=1 passive=1");
+  std::size_t count = 0;
+  for (const char byte : node.get_all(again, "q")) count += byte == ' ';
+  CHECK(count == 199);
+}
+
+TEST_CASE("publishers are blocked while the store fails, and continue afterwards") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  node.store.fail_commits(persist::IoError{persist::IoErrorKind::no_space, "no space"});
+  for (int i = 0; i < 40; ++i) node.publish(client, "q", std::string(900, '.'));
+  REQUIRE_FALSE(node.log.empty());
+  CHECK(node.log[0] == "no space");
+  CHECK(node.log[1] ==
+        "disk resource limit alarm set on node warren@localhost: publishers are blocked until it clears");
+  node.store.fail_commits(std::nullopt);
+  node.advance(1000);
+  CHECK(node.log.back() == "disk resource limit alarm cleared across the cluster");
+  std::size_t count = 0;
+  for (const char byte : node.get_all(client, "q")) count += byte == ' ';
+  CHECK(count == 39);
+}
+
+TEST_CASE("messages of a corrupt chunk are reported as lost, and all other messages are served") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  for (int i = 0; i < 60; ++i) node.publish(client, "q", std::string(900, '.'));
+  std::vector<std::string> keys;
+  const auto note = [&](std::string_view key, std::string_view) { return keys.emplace_back(key), true; };
+  CHECK(node.store.scan(persist::StoreTable::bodies, "", note).ok());
+  for (const std::string& key : keys) node.store.damage(persist::StoreTable::bodies, key);
+  int count = 1;
+  for (const char byte : node.get_all(client, "q")) count += byte == ' ';
+  int lost = 0;
+  for (const std::string& line : node.log) {
+    CHECK(line.find(" messages of queue 'q' lost: ") != std::string::npos);
+    lost += std::stoi(line.substr(line.find_first_of("0123456789")));
+  }
+  CHECK(lost > 0);
+  CHECK(count > 0);
+  CHECK(count + lost == 60);
+}
+
+TEST_CASE("a single node declares, binds and deletes transient queues without log entries and syncs") {
+  DiskNode node(2);
+  const SessionId client = node.connect(1);
+  node.hold_syncs(true);
+  const raft::Index before = node.shard(0).controller()->status().last.index;
+  for (const char* method :
+       {"queue.declare queue='q' exclusive=1", "queue.bind queue='q' exchange='amq.topic'", "queue.delete queue='q'"})
+    node.send(client, method);
+  CHECK(node.take_output(client) == "queue.declare-ok queue.bind-ok queue.delete-ok");
+  CHECK(node.shard(0).controller()->status().last.index == before);
+  node.send(client, "queue.declare queue='q' durable=1");
+  CHECK(node.take_output(client).empty());
+  node.hold_syncs(false);
+  CHECK(node.take_output(client) == "queue.declare-ok");
+  node.publish(client, "q", "kept");
+  node.restart(1);
+  CHECK(node.get_all(node.connect(0), "q") == "kept");
+}
+
+}  // namespace warren::shard_storage_test

@@ -1,0 +1,241 @@
+#include "shard/storage/recovery.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+
+#include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "cluster/controller/disc_rule.hpp"
+#include "shard/storage/store_codec.hpp"
+#include "tests/shard/disk_node.hpp"
+
+namespace warren::recovery_test {
+
+using namespace warren::cluster;
+using namespace warren::shard;
+using namespace warren::shard::testing;
+using persist::StoreTable;
+
+namespace {
+
+constexpr Now kNow{1000, 1'700'000'000};
+
+// Queues on two shards: some of their messages are paged out, some acked, some with clients.
+void fill_queues(DiskNode& node) {
+  const SessionId one = node.connect(0), two = node.connect(1);
+  node.send(one, "queue.declare queue='one' durable=1");
+  node.send(two, "queue.declare queue='two' durable=1 arguments={x-max-priority=2}");
+  for (int i = 100; i < 160; ++i)
+    for (const std::string_view queue : {"one", "two"})
+      node.publish(i % 2 == 0 ? one : two, queue, std::to_string(i) + std::string(500, '.'));
+  for (int i = 0; i < 5; ++i) node.send(one, "basic.get queue='one'");
+  node.send(one, "basic.ack delivery-tag=3 multiple=1");
+  node.send(two, "basic.get queue='two' no-ack=1");
+}
+
+// Bodies without their padding.
+std::string take_bodies(DiskNode& node, std::string_view queue) {
+  std::string text = node.get_all(node.connect(0), queue);
+  std::erase(text, '.');
+  return text;
+}
+
+std::string expected_numbers(int first, int end, std::string_view flagged) {
+  std::string text(flagged);
+  for (int i = first; i < end; ++i) text += (text.empty() ? "" : " ") + std::to_string(i);
+  return text;
+}
+
+const std::string kOne = expected_numbers(105, 160, "103* 104*");
+const std::string kTwo = expected_numbers(101, 160, "");
+
+std::size_t size(persist::Store& store, StoreTable table) {
+  std::size_t count = 0;
+  CHECK(store.scan(table, "", [&](std::string_view, std::string_view) { return ++count, true; }).ok());
+  return count;
+}
+
+bool chunks_overlap(persist::Store& store) {
+  broker::ChunkMeta before;
+  bool overlap = false;
+  const auto read = [&](std::string_view key, std::string_view value) {
+    const broker::ChunkMeta note = *decode_chunk_meta(key, value);
+    overlap |=
+        note.key.queue == before.key.queue && note.key.level == before.key.level && note.key.first <= before.last;
+    before = note;
+    return true;
+  };
+  CHECK(store.scan(StoreTable::chunks, "", read).ok());
+  return overlap;
+}
+
+}  // namespace
+
+TEST_CASE("an empty disk gives an empty node") {
+  persist::MemoryFolder folder;
+  persist::MemoryStore store;
+  const Result<RecoveredNode, persist::IoError> recovered = recover(folder, store, 3, small_storage(), kNow);
+  REQUIRE(recovered.ok());
+  CHECK(recovered->shards.size() == 3);
+  CHECK(recovered->catalog_image->empty());
+  CHECK(recovered->log.empty());
+}
+
+TEST_CASE("a node restarts with its contents, whatever the number of its shards") {
+  for (const ShardIndex shards : {2, 1, 3}) {
+    DiskNode node(2);
+    fill_queues(node);
+    node.restart(shards);
+    CHECK(node.queue_count() == 2);
+    CHECK(take_bodies(node, "one") == kOne);
+    CHECK(take_bodies(node, "two") == kTwo);
+    CHECK(node.log.empty());
+  }
+}
+
+TEST_CASE("the number of shards can change repeatedly") {
+  DiskNode node(2);
+  fill_queues(node);
+  for (const ShardIndex shards : {1, 3, 2, 4, 1}) node.restart(shards);
+  CHECK(take_bodies(node, "one") == kOne);
+  CHECK(take_bodies(node, "two") == kTwo);
+}
+
+TEST_CASE("recovery erases chunks without live messages in the job that writes others at their positions") {
+  StorageSettings storage = small_storage();
+  storage.segments_kept = 100;
+  DiskNode node(2, storage);
+  const SessionId client = node.connect(1);
+  node.send(client, "queue.declare queue='q' durable=1");
+  node.publish(client, "q", "0");
+  node.send(client, "basic.get queue='q'");
+  for (int i = 1; i < 40; ++i) node.publish(client, "q", std::to_string(i) + std::string(500, '.'));
+  CHECK(size(node.store, StoreTable::chunks) != 0);
+  for (int i = 1; i < 39; ++i) node.send(client, "basic.get queue='q' no-ack=1");
+  node.folder.lose_power();
+  CHECK(recover(node.folder, node.store, 1, storage, kNow).ok());
+  CHECK_FALSE(chunks_overlap(node.store));
+  node.restart(1);
+  CHECK(take_bodies(node, "q") == "0* 39");
+}
+
+TEST_CASE("a queue whose declaration was synced and not applied keeps its messages, whatever the number of shards") {
+  for (const ShardIndex shards : {2, 1, 3, 4}) {
+    DiskNode node(2);
+    const SessionId client = node.connect(1);
+    node.limit_syncs(1);
+    node.send(client, "queue.declare queue='q' durable=1 arguments={x-max-priority=2}");
+    REQUIRE(node.take_output(client) == "queue.declare-ok");
+    for (const std::string_view body : {"1", "2", "3"}) node.publish(client, "q", body);
+    node.restart(shards);
+    CHECK(take_bodies(node, "q") == "1 2 3");
+    node.restart(2);
+    CHECK(node.log.empty());
+  }
+}
+
+TEST_CASE("messages of a queue that only other members know go to the store, where every shard finds them") {
+  DiskNode node(2);
+  fill_queues(node);
+  persist::MemoryFolder folder = node.folder.copy();
+  folder.lose_power();
+  std::erase_if(folder.files, [](const auto& file) { return file.first.starts_with("0."); });
+  persist::MemoryStore store;
+  const raft::Configuration group({{NodeId(1), kDiscMember, true, 1}, {NodeId(2), kDiscMember, true, 2}});
+  const broker::DefinitionWrite applied = applied_write({{1, 1}, group, {}, {}});
+  persist::StoreBatch batch;
+  batch.puts.push_back({StoreTable::catalog, applied.key, {}});
+  batch.puts.back().value.append(applied.value);
+  REQUIRE(store.commit(batch));
+  const Result<RecoveredNode, persist::IoError> recovered = recover(folder, store, 3, small_storage(), kNow);
+  REQUIRE(recovered.ok());
+  for (const RecoveredShard& shard : recovered->shards) {
+    REQUIRE(shard.queues.size() == 1);
+    std::uint64_t messages = 0;
+    for (const broker::ChunkMeta& note : shard.queues.front().chunks) messages += note.messages;
+    CHECK(messages != 0);
+  }
+}
+
+TEST_CASE("a recovery that was interrupted can be repeated") {
+  std::uint64_t operations = 0;
+  for (std::uint64_t fail = 1; operations == 0 || fail <= operations; ++fail) {
+    DiskNode node(2);
+    fill_queues(node);
+    node.folder.lose_power();
+    node.folder.operations = 0;
+    node.folder.fail_from = fail;
+    const Result<RecoveredNode, persist::IoError> first = recover(node.folder, node.store, 1, small_storage(), kNow);
+    if (first.ok()) operations = node.folder.operations;
+    node.folder.fail_from = 0;
+    node.restart(1);
+    CHECK(take_bodies(node, "one") == kOne);
+    CHECK(take_bodies(node, "two") == kTwo);
+    REQUIRE(fail < 1000);
+    if (first.ok()) break;
+  }
+  CHECK(operations > 0);
+}
+
+TEST_CASE("recovery fails with a full store only if it must write to it") {
+  DiskNode node(2);
+  fill_queues(node);
+  node.folder.lose_power();
+  node.store.fail_commits(persist::IoError{persist::IoErrorKind::no_space, "no space"});
+  CHECK(recover(node.folder, node.store, 2, small_storage(), kNow).ok());
+  CHECK_FALSE(recover(node.folder, node.store, 1, small_storage(), kNow).ok());
+  node.store.fail_commits(std::nullopt);
+  node.restart(1);
+  CHECK(take_bodies(node, "one") == kOne);
+}
+
+TEST_CASE("data of unknown queues is erased") {
+  DiskNode node;
+  persist::StoreBatch batch;
+  const broker::ChunkKey key{QueueId(77), 0, 1};
+  batch.puts.push_back({StoreTable::chunks, chunk_key(key), encode(broker::ChunkMeta{key, 1, 1, 0, false, {}})});
+  batch.puts.push_back({StoreTable::bodies, chunk_key(key), encode(std::vector<broker::StoredMessage>{})});
+  batch.puts.push_back({StoreTable::queues, queue_meta_key(key.queue), encode(broker::QueueMeta{key.queue, 2, {}})});
+  REQUIRE(node.store.commit(batch));
+  node.restart(1);
+  CHECK(size(node.store, StoreTable::chunks) == 0);
+  CHECK(size(node.store, StoreTable::bodies) == 0);
+  CHECK(size(node.store, StoreTable::queues) == 0);
+}
+
+TEST_CASE("corrupt and undecodable records are skipped and reported") {
+  DiskNode node(2);
+  fill_queues(node);
+  persist::StoreBatch batch;
+  for (const auto& [table, key] : {std::pair{StoreTable::meta, std::string("checkpoint")},
+                                   {StoreTable::chunks, "short"},
+                                   {StoreTable::queues, "short"}}) {
+    batch.puts.push_back({table, key, {}});
+    batch.puts.back().value.append("x");
+  }
+  batch.puts.push_back({StoreTable::meta, checkpoint_key(9), {}});
+  REQUIRE(node.store.commit(batch));
+  node.store.damage(StoreTable::meta, checkpoint_key(9));
+  node.restart(2);
+  CHECK(node.log.size() == 4);
+  CHECK(take_bodies(node, "one") == kOne);
+}
+
+TEST_CASE("a WAL that has lost its end does not undo what the store has") {
+  DiskNode node(1);
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  node.hold_syncs(true);
+  node.send(client, "exchange.declare exchange='x' type='fanout'");
+  node.advance(100);
+  persist::MemoryFolder folder = node.folder.copy();
+  folder.lose_power();
+  const Result<RecoveredNode, persist::IoError> recovered = recover(folder, node.store, 1, small_storage(), kNow);
+  REQUIRE(recovered.ok());
+  broker::Catalog catalog;
+  recovered->catalog_image->restore(catalog);
+  REQUIRE(catalog.find_exchange(VhostId(1), "x") != nullptr);
+  CHECK(broker::catalog_snapshot(catalog) == broker::catalog_snapshot(node.shard(0).catalog()));
+}
+
+}  // namespace warren::recovery_test

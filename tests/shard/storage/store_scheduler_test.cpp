@@ -1,0 +1,299 @@
+#include "shard/storage/store_scheduler.hpp"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "tests/broker/queue/queue_fixture.hpp"
+#include "tests/broker/session/surroundings.hpp"
+#include "tests/shard/queues/step_one.hpp"
+
+namespace warren::store_scheduler_test {
+
+using namespace warren::shard;
+using broker::testing::kChannel;
+using broker::testing::kConsumerSession;
+using broker::testing::kPublisherSession;
+using broker::testing::message;
+
+namespace {
+
+StorageSettings small_settings() {
+  StorageSettings settings;
+  settings.enabled = true;
+  settings.ready_bytes = 20'000;
+  settings.chunk_bytes = 2'000;
+  settings.job_bytes = 10'000;
+  settings.segments_kept = 0;
+  return settings;
+}
+
+persist::IoError disk_full_error() { return {persist::IoErrorKind::no_space, "no space"}; }
+
+// A shard's queues, WAL tracker and store scheduler, without the shard.
+struct SchedulerFixture : broker::session::testing::SessionFixture {
+  QueueRef host_queue(std::string_view name) {
+    broker::QueueDefinition queue;
+    queue.vhost = catalog.find_vhost("/")->id;
+    queue.name = std::string(name);
+    queue.owner = broker::session::testing::kNode;
+    queue.durable = true;
+    apply(broker::DeclareQueue{queue});
+    const broker::QueueDefinition& made = *catalog.find_queue(queue.vhost, name);
+    host.create(made, now);
+    return made.ref;
+  }
+  std::vector<mirror::OutboundReplication> outbound_replication;
+  std::vector<broker::ChunkRequest> loads;
+  HostEffects effects() {
+    return {queue_commands,
+            requeued_commands,
+            session_events,
+            proposals,
+            history,
+            wal_tracker.records(),
+            wal_tracker.events_when_durable(),
+            scheduler.erased_chunks(),
+            outbound_replication,
+            loads};
+  }
+  void run(QueueRef queue, broker::QueueCommand command) {
+    wal_tracker.ensure_buffer();
+    REQUIRE(shard::testing::step_one(host, queue, std::move(command), now, effects()));
+    host.end_batch(now, rng, effects());
+    wal_tracker.take_write();
+  }
+  void publish(QueueRef queue, int count, bool persistent = true) {
+    for (int i = 0; i < count; ++i)
+      run(queue, broker::Enqueue{message("k", 900, {.persistent = persistent}), kPublisherSession, kChannel, 0});
+  }
+  void purge(QueueRef queue) { run(queue, broker::Purge{kConsumerSession, kChannel}); }
+  std::uint64_t finish_job(StoreJob job) { return scheduler.on_job_done({std::move(job), {}}, now); }
+  // The positions of one queue that a job writes.
+  static std::set<Position> positions(const StoreJob& job, QueueRef queue) {
+    std::set<Position> all;
+    for (const broker::ChunkWrite& write : job.writes)
+      if (write.key.queue == queue.id)
+        for (const broker::StoredMessage& one : write.messages) CHECK(all.insert(one.position).second);
+    return all;
+  }
+
+  Timers timers;
+  StorageSettings storage = small_settings();
+  QueueHost host{catalog, router, timers, storage};
+  WalTracker wal_tracker{storage};
+  StoreScheduler scheduler{wal_tracker, host, 3};
+  std::vector<broker::AddressedCommand> requeued_commands;
+  std::vector<broker::AddressedEvent> session_events;
+};
+
+}  // namespace
+
+TEST_CASE("there is no job while all messages fit into memory") {
+  SchedulerFixture world;
+  const QueueRef queue = world.host_queue("q");
+  world.publish(queue, 10);
+  CHECK_FALSE(world.scheduler.next(world.now));
+  CHECK(world.scheduler.deadline(world.now.instant_ms) == kNever);
+}
+
+TEST_CASE("above the limit the last messages of the largest queue are paged out, job by job") {
+  SchedulerFixture world;
+  const QueueRef small = world.host_queue("small");
+  const QueueRef large = world.host_queue("large");
+  world.publish(small, 3);
+  world.publish(large, 40);
+  int jobs = 0;
+  for (; std::optional<StoreJob> job = world.scheduler.next(world.now); ++jobs) {
+    CHECK(job->writes.size() == job->chunk_metas.size());
+    CHECK(job->checkpoints.empty());
+    CHECK(SchedulerFixture::positions(*job, small).empty());
+    CHECK_FALSE(SchedulerFixture::positions(*job, large).contains(1));
+    // Only one job runs at a time.
+    CHECK_FALSE(world.scheduler.next(world.now));
+    world.finish_job(*std::move(job));
+  }
+  CHECK(jobs >= 2);
+  CHECK(world.host.paging().ready_bytes() <= world.storage.ready_bytes);
+}
+
+TEST_CASE("a failed job is retried after a delay, and no other job runs meanwhile") {
+  SchedulerFixture world;
+  const QueueRef queue = world.host_queue("q");
+  world.publish(queue, 40);
+  std::optional<StoreJob> job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  const std::set<Position> positions = SchedulerFixture::positions(*job, queue);
+  const std::size_t hot_bytes = world.host.paging().ready_bytes();
+  CHECK(world.scheduler.on_job_done({*std::move(job), disk_full_error()}, world.now) == 0);
+  CHECK(world.scheduler.is_failing());
+  CHECK_FALSE(world.scheduler.next(world.now));
+  CHECK(world.host.paging().ready_bytes() == hot_bytes);
+  CHECK(world.scheduler.deadline(world.now.instant_ms) > world.now.instant_ms);
+  world.now.instant_ms = world.scheduler.deadline(world.now.instant_ms);
+  std::optional<StoreJob> again = world.scheduler.next(world.now);
+  REQUIRE(again);
+  CHECK(SchedulerFixture::positions(*again, queue) == positions);
+  CHECK_FALSE(world.scheduler.next(world.now));
+  world.finish_job(*std::move(again));
+  CHECK_FALSE(world.scheduler.is_failing());
+  CHECK(world.host.paging().ready_bytes() < hot_bytes);
+}
+
+TEST_CASE("a full segment is flushed in several jobs, and the last of them has the checkpoint") {
+  SchedulerFixture world;
+  const QueueRef one = world.host_queue("one");
+  const QueueRef two = world.host_queue("two");
+  const QueueRef idle = world.host_queue("idle");
+  world.storage.ready_bytes = 1 << 20;
+  world.publish(one, 8);
+  world.publish(two, 8);
+  world.publish(idle, 1);
+  world.purge(idle);
+  world.wal_tracker.on_segment_started(1, 0);
+  world.publish(one, 1);
+  world.wal_tracker.on_segment_started(2, 777);
+  std::set<Position> of_one, of_two;
+  std::set<QueueId> noted;
+  int jobs = 0;
+  for (bool emptied = false; !emptied;) {
+    std::optional<StoreJob> job = world.scheduler.next(world.now);
+    REQUIRE(job);
+    ++jobs;
+    of_one.merge(SchedulerFixture::positions(*job, one));
+    of_two.merge(SchedulerFixture::positions(*job, two));
+    for (const broker::QueueMeta& note : job->queue_metas) noted.insert(note.queue);
+    emptied = !job->checkpoints.empty();
+    if (emptied) {
+      CHECK((job->checkpoints[0].shard == 3 && job->checkpoints[0].segment == 2));
+      CHECK(job->checkpoints[0].position == 777);
+    }
+    world.finish_job(*std::move(job));
+  }
+  CHECK(jobs >= 2);
+  // Messages in the first write of the next segment may be flushed early.
+  CHECK(of_one.size() >= 8);
+  CHECK(of_two.size() == 8);
+  CHECK(noted == std::set<QueueId>{one.id, two.id, idle.id});
+  CHECK_FALSE(world.wal_tracker.should_flush_segment());
+}
+
+TEST_CASE("WAL segments are released one commit after the checkpoint") {
+  SchedulerFixture world;
+  const QueueRef queue = world.host_queue("q");
+  world.publish(queue, 2);
+  world.wal_tracker.on_segment_started(1, 0);
+  world.wal_tracker.on_segment_started(2, 100);
+  std::optional<StoreJob> job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  CHECK(job->checkpoints.size() == 1);
+  CHECK(world.finish_job(*std::move(job)) == 0);
+  world.publish(queue, 2);
+  world.wal_tracker.on_segment_started(3, 200);
+  std::optional<StoreJob> next = world.scheduler.next(world.now);
+  REQUIRE(next);
+  CHECK(world.finish_job(*std::move(next)) == 2);
+}
+
+TEST_CASE("chunks that are not needed are erased together, after a delay") {
+  SchedulerFixture world;
+  const QueueRef queue = world.host_queue("q");
+  world.publish(queue, 40, false);
+  while (std::optional<StoreJob> job = world.scheduler.next(world.now)) world.finish_job(*std::move(job));
+  world.purge(queue);
+  const std::size_t erased = world.scheduler.erased_chunks().size();
+  REQUIRE(erased > 0);
+  CHECK_FALSE(world.scheduler.next(world.now));
+  REQUIRE(world.scheduler.deadline(world.now.instant_ms) != kNever);
+  world.now.instant_ms = world.scheduler.deadline(world.now.instant_ms);
+  const std::optional<StoreJob> job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  CHECK(job->erased_chunks.size() == erased);
+  CHECK(world.scheduler.erased_chunks().empty());
+}
+
+TEST_CASE("all unneeded chunks are erased with a checkpoint, and definitions are written with any job") {
+  SchedulerFixture world;
+  const QueueRef queue = world.host_queue("q");
+  world.publish(queue, 1);
+  world.wal_tracker.on_segment_started(1, 0);
+  world.wal_tracker.on_segment_started(2, 100);
+  world.wal_tracker.write_definition({"d", "v", false});
+  for (Position first = 1; first <= 3000; ++first) world.scheduler.erased_chunks().push_back({queue.id, 9, first});
+  const std::optional<StoreJob> job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  CHECK(job->checkpoints.size() == 1);
+  CHECK(job->erased_chunks.size() == 3000);
+  CHECK(job->definitions.size() == 1);
+}
+
+TEST_CASE("new definitions are stored at once, and later ones together, 50 ms after them") {
+  SchedulerFixture world;
+  const auto define = [&world](std::string_view key) {
+    world.wal_tracker.write_definition({std::string(key), "v", false});
+  };
+  define("a");
+  std::optional<StoreJob> job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  world.finish_job(*std::move(job));
+  define("b");
+  CHECK_FALSE(world.scheduler.next(world.now));
+  CHECK(world.scheduler.deadline(world.now.instant_ms) == world.now.instant_ms + 50);
+  define("c");
+  world.now.instant_ms += 50;
+  job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  CHECK(job->definitions.size() == 2);
+}
+
+TEST_CASE("without a checkpoint a job erases a bounded number of chunks") {
+  SchedulerFixture world;
+  for (Position first = 1; first <= 3000; ++first) world.scheduler.erased_chunks().push_back({QueueId(1), 0, first});
+  std::size_t erased = 0;
+  for (int jobs = 0; erased < 3000; ++jobs) {
+    REQUIRE(jobs < 10);
+    std::optional<StoreJob> job = world.scheduler.next(world.now);
+    if (!job) {
+      world.now.instant_ms = world.scheduler.deadline(world.now.instant_ms);
+      continue;
+    }
+    CHECK(job->erased_chunks.size() <= 1024);
+    erased += job->erased_chunks.size();
+    world.finish_job(*std::move(job));
+  }
+  CHECK(world.scheduler.erased_chunks().empty());
+}
+
+TEST_CASE("the job that writes a chunk erases an unneeded one at the same position") {
+  SchedulerFixture world;
+  const QueueRef queue = world.host_queue("q");
+  world.publish(queue, 40);
+  for (Position first = 1; first <= 3000; ++first) world.scheduler.erased_chunks().push_back({QueueId(9), 0, first});
+  for (Position first = 1; first <= 40; ++first) world.scheduler.erased_chunks().push_back({queue.id, 0, first});
+  const std::optional<StoreJob> job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  const std::set<Position> positions = SchedulerFixture::positions(*job, queue);
+  REQUIRE_FALSE(positions.empty());
+  for (const Position position : positions)
+    CHECK(std::ranges::find(job->erased_chunks, broker::ChunkKey{queue.id, 0, position}) != job->erased_chunks.end());
+  CHECK_FALSE(world.scheduler.erased_chunks().empty());
+}
+
+TEST_CASE("records of a deleted queue are erased") {
+  SchedulerFixture world;
+  const QueueRef queue = world.host_queue("q");
+  world.publish(queue, 2);
+  world.host.on_deleted(queue.id, world.effects());
+  world.wal_tracker.on_segment_started(1, 0);
+  world.wal_tracker.on_segment_started(2, 100);
+  const std::optional<StoreJob> job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  CHECK(job->writes.empty());
+  CHECK(job->erased_queues == std::vector<QueueId>{queue.id});
+  CHECK(job->checkpoints.size() == 1);
+}
+
+}  // namespace warren::store_scheduler_test
