@@ -1,5 +1,5 @@
 project('warren', 'cpp', version: '0.2.0', meson_version: '>=1.0',
-  default_options: ['cpp_std=c++20', 'warning_level=2', 'werror=true', 'buildtype=release', 'b_lto=false'])
+  default_options: ['cpp_std=c++20', 'warning_level=2', 'werror=true', 'buildtype=release', 'b_lto=false', 'b_staticpic=false'])
 
 fs = import('fs')
 cpp = meson.get_compiler('cpp')
@@ -17,7 +17,11 @@ boost_json = dependency('boost', version: '>=1.81', modules: ['json'], static: t
 add_project_arguments(cpp.get_supported_arguments('-Wno-maybe-uninitialized', '-Wno-free-nonheap-object', '-Wno-restrict',
   '-Wno-stringop-overflow', '-Wno-stringop-overread', '-Wno-array-bounds'), language: 'cpp')
 # Without these, ccache does not see the headers inside a precompiled one, and returns outdated objects.
-add_project_arguments(cpp.get_supported_arguments('-fpch-preprocess', '-fpch-deps'), language: 'cpp')
+if cpp.get_id() == 'gcc'
+  add_project_arguments('-fpch-preprocess', '-fpch-deps', language: 'cpp')
+else
+  add_project_arguments('-fpch-instantiate-templates', '-Xclang', '-fno-pch-timestamp', language: 'cpp')
+endif
 # GCC copies and clears short blocks with 'rep' instructions, whose start takes longer than a call of memcpy.
 add_project_arguments(cpp.get_supported_arguments('-mstringop-strategy=libcall'), language: 'cpp')
 if get_option('mutants')

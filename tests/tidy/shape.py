@@ -112,7 +112,7 @@ def check_folders(paths):
 def needs_readme(folder):
     """Top-level folders have one, and folders of tests that do not mirror a module."""
     above, _, name = folder.rpartition("/")
-    return not folder.startswith(".") if above == "" else above == "tests" and name not in modules.FOLDERS
+    return not folder.startswith(".") if above == "" else above == "tests" and name not in modules.FOLDERS + ["pch"]
 
 
 def check_tests(paths):

@@ -1,4 +1,4 @@
-// Precompiled for the sources of the light tests, which include what they need themselves.
+// Precompiled for the unit tests, which include what they need themselves.
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 #include <algorithm>
@@ -18,3 +18,6 @@
 #include <utility>
 #include <variant>
 #include <vector>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/queue.hpp"

@@ -1,0 +1,18 @@
+amqp_tests = files(
+  'assembler_test.cpp',
+  'codec_test.cpp',
+  'frame_reader_test.cpp',
+  'frame_writer_test.cpp',
+  'methods_test.cpp',
+  'properties_test.cpp',
+  'reply_codes_test.cpp',
+  'table_test.cpp',
+  'wire/erlang_text_test.cpp',
+  'wire/field_io_test.cpp',
+  'wire/frame_rules_test.cpp',
+  'wire/method_text_test.cpp',
+  'wire/table_decode_test.cpp',
+  'wire/table_encode_test.cpp',
+  'wire/table_text_test.cpp',
+  'wire/utf8_test.cpp',
+)

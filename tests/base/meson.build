@@ -1,0 +1,16 @@
+base_tests = files(
+  'base64_test.cpp',
+  'bytes_test.cpp',
+  'check_test.cpp',
+  'flat_map_test.cpp',
+  'hash_index_test.cpp',
+  'hash_test.cpp',
+  'numbered_fields_test.cpp',
+  'password_test.cpp',
+  'pool_test.cpp',
+  'regex_test.cpp',
+  'result_test.cpp',
+  'ring_test.cpp',
+  'rng_test.cpp',
+  'secret_test.cpp',
+)
