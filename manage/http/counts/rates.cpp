@@ -98,8 +98,8 @@ Result<SampleRanges, std::string> sample_ranges(const ApiRequest& request) {
     std::uint32_t age_s = broker::kStatsInterval_s;
     std::uint32_t step_s = broker::kStatsInterval_s;
     if (has_range(request.query, kind)) {
-      age_s = seconds_in(*parameter(request.query, kind.name, "age"));
-      step_s = seconds_in(*parameter(request.query, kind.name, "incr"));
+      age_s = seconds_in(*sample_parameter(request.query, kind.name, "age"));
+      step_s = seconds_in(*sample_parameter(request.query, kind.name, "incr"));
       if (age_s == 0 || step_s == 0 || age_s / step_s >= SampleTimes::kCountMax)
         return fmt::format("{0}_age and {0}_incr must be positive numbers of seconds, for at most {1} samples",
                            kind.name, SampleTimes::kCountMax - 1);
