@@ -10,11 +10,11 @@ namespace warren::mirror_host_test {
 
 using namespace warren::mirror;
 using namespace warren::shard;
-using testing::kPeerNode;
+using shard::testing::kPeerNode;
 
 namespace {
 
-struct MirrorHostFixture : testing::MirroredHostFixture {
+struct MirrorHostFixture : shard::testing::MirroredHostFixture {
   MirrorHostFixture() : queue(host_queue("q", kPeerNode)), definition(*catalog.queue(queue)) {}
   void receive(mirror::ReplicationBody content, Epoch epoch) {
     outbound_replication.clear();

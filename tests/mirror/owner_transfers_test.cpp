@@ -9,11 +9,11 @@
 namespace warren::owner_transfers_test {
 
 using namespace warren::mirror;
-using testing::kPeerNode;
+using shard::testing::kPeerNode;
 
 namespace {
 
-struct OwnerTransfersFixture : testing::MirroredHostFixture {
+struct OwnerTransfersFixture : shard::testing::MirroredHostFixture {
   OwnerTransfersFixture() : queue(host_queue("q")) { run_catch_up(queue); }
   const broker::QueueDefinition& definition() const { return *catalog.queue(queue); }
   void step() { transfers.step(definition().ref, host.replicator(queue), now, effects.of_transfers()); }

@@ -101,7 +101,9 @@ TEST_CASE("the reply to a node command becomes the result") {
 
 TEST_CASE("errors of a node command are passed on unchanged") {
   const AdminFixture rig;
-  CHECK(error_of(finish(first(rig, "reset", {}, false), queues_would_be_lost("a@h", {}))).kind == "would_lose");
+  CHECK(
+      error_of(finish(first(rig, "reset", {}, false), admin_error(cluster::queues_would_be_lost("a@h", {{"/", "q"}}))))
+          .kind == "would_lose");
   const RequestStep vhost = first(rig, "add_vhost", JsonMap{{"name", "v"}});
   CHECK(error_of(finish(vhost, broker::ClientError{amqp::ReplyCode::precondition_failed, "no"})).message == "no");
 }

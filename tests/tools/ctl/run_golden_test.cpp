@@ -162,8 +162,9 @@ TEST_CASE("alarms and their limits") {
 TEST_CASE("a command that would destroy messages lists the queues and the option that confirms it") {
   SimulatedNode node;
   node.app_running = false;
-  node.command_reply =
-      manage::queues_would_be_lost("a@h", {JsonMap{{"vhost", "/"}, {"name", "orders"}, {"messages", 20}}});
+  manage::AdminError error = manage::admin_error(cluster::queues_would_be_lost("a@h", {{"/", "orders"}}));
+  error.details.at(0).as_object()["messages"] = 20;
+  node.command_reply = error;
   check(node, "reset", 69, "Resetting node a@h ...\n",
         "Error:\nthis would destroy 1 durable queue(s) with messages that exist only on node a@h:\n  queue 'orders' in "
         "vhost '/' with 20 messages\nNothing was changed. Use --accept-loss to confirm the loss.\n");
