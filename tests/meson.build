@@ -7,16 +7,28 @@ endforeach
 test_args = ['-DWARREN_SOURCE_DIR="' + meson.project_source_root() + '"']
 # A test runs once, so optimising it costs more time than it saves.
 test_options = ['optimization=0']
-test_support = static_library('test-support', 'main_test.cpp', 'broker/session/message_text.cpp', 'broker/session/method_reader.cpp',
-  'broker/session/transcript.cpp', 'mirror/pair.cpp', include_directories: root_include, dependencies: [broker_dep, doctest],
-  cpp_args: test_args, override_options: test_options + ['unity=off'])
+test_support_sources = files(
+  'broker/queue/model/queue_disk.cpp',
+  'broker/queue/model/queue_model.cpp',
+  'broker/queue/model/queue_model_state.cpp',
+  'broker/queue/model/random_queue.cpp',
+  'broker/session/message_text.cpp',
+  'broker/session/method_reader.cpp',
+  'broker/session/transcript.cpp',
+  'mirror/pair.cpp',
+)
+test_support = [
+  static_library('test-main', 'main_test.cpp', dependencies: doctest, override_options: test_options),
+  static_library('test-support', test_support_sources, dependencies: [broker_dep, doctest], cpp_args: test_args,
+    override_options: test_options),
+]
 
 # One program per row: its name, sources and the code that it tests.
 foreach row : [
   ['base', base_tests + amqp_tests, amqp_dep],
   ['broker', broker_tests + mirror_tests, shard_dep],
   ['cluster', cluster_tests + raft_sim_sources, shard_dep],
-  ['manage', manage_tests, manage_dep],
+  ['manage', manage_tests, [manage_dep, manage_socket_dep]],
   ['shard', shard_tests + persist_tests + sim_test_sources, [sim_dep, persist_disk_dep]],
   ['server', server_tests + tools_tests, [server_dep, perf_dep, logdump_dep, ctl_dep]],
 ]
