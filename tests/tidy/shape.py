@@ -80,6 +80,7 @@ def kind_of(head):
 def check_tree(sources):
     paths = [source.path for source in sources]
     yield from check_folders(paths)
+    yield from check_decisions(paths)
     yield from check_tests(paths)
     yield from check_mutants(sources)
 
@@ -107,6 +108,15 @@ def check_folders(paths):
             yield Violation(folder, "readme", 0, "has no README.md")
         if has_readme and not needs_readme(folder) and modules.module_of(folder.removeprefix("tests/") + "/"):
             yield Violation(folder, "readme", 0, "is described by the README.md of its module")
+
+
+def check_decisions(paths):
+    """A number names one decision."""
+    first = {}
+    for path in sorted(paths):
+        if match := re.fullmatch(r"docs/decisions/(?:\w+/)?(\d+)-.*", path):
+            if first.setdefault(match[1], path) != path:
+                yield Violation(path, "decision", 0, f"has the number of {first[match[1]]}")
 
 
 def needs_readme(folder):

@@ -209,6 +209,11 @@ class Tree(unittest.TestCase):
         self.check([f"base/{number}.hpp" for number in range(30)] + ["base/meson.build"])
         self.check([f"base/{number}.hpp" for number in range(33)], ("base", "folder-size"))
 
+    def test_two_decisions_do_not_share_a_number(self):
+        pages = ["docs/README.md", "docs/decisions/0001-a.md"]
+        self.check(pages + ["docs/decisions/cluster/0002-b.md"])
+        self.check(pages + ["docs/decisions/cluster/0001-b.md"], ("docs/decisions/cluster/0001-b.md", "decision"))
+
     def test_a_component_has_a_test(self):
         self.check(["base/a.cpp"], ("base", "test"))
         self.check(["base/a.cpp", "base/b.cpp", "tests/base/a_test.cpp"])
