@@ -1,4 +1,4 @@
-"""The commands that README.md has for a migration, on hosts of their own."""
+"""The commands that docs/migration.md has for a migration, on hosts of their own."""
 
 import os
 import re
@@ -95,7 +95,7 @@ class Machines:
 
 def commands():
     """Returns the command lines of the section."""
-    section = re.search(r"## Moving from RabbitMQ\n.*?```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
+    section = re.search(r"# Moving from RabbitMQ\n.*?```sh\n(.*?)```", (ROOT / "docs/migration.md").read_text(), re.DOTALL)
     return [line for line in section[1].splitlines() if not line.startswith("#")]
 
 
@@ -117,7 +117,7 @@ def fill(old):
 
 
 def migration_in_six_commands(cluster):
-    """the commands in README.md move a running RabbitMQ with its users, definitions and messages to three new nodes"""
+    """the commands in docs/migration.md move a running RabbitMQ with its users, definitions and messages to three new nodes"""
     _, copy, start, import_definitions, enable, forward = commands()
     hosts = Hosts(cluster, ("old1", *NEW))
     old = OldCluster(cluster, hosts).await_serving()
