@@ -1,0 +1,35 @@
+"""Finds links and paths in the pages that lead nowhere."""
+
+import re
+
+CODE_BLOCK = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
+LINK = re.compile(r"\]\((?![a-z]+:)([^)#]*)(?:#([^)]*))?\)")
+# The first word between backticks, if it has a slash or names a page.
+PATH = re.compile(r"`([\w.-]+/[\w./*-]*|[\w-]+\.md)(?:[ :][^`]*)?`")
+PLACEHOLDER = re.compile(r"/[A-Z]{2,}(?![A-Z]*\.md)")
+
+
+def anchors(page):
+    titles = re.findall(r"^#+ (.*)$", CODE_BLOCK.sub("", page.read_text()), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
+
+
+def exists(folder, path):
+    """A unit may be named without .hpp or .py."""
+    return any(folder.glob(path.rstrip("/"))) or any(folder.glob(path.rstrip("/") + ".*"))
+
+
+def broken(root, page):
+    """Yields what `page` names but the tree lacks. A path counts if its first part is a folder of the tree or beside the page."""
+    text = CODE_BLOCK.sub("", page.read_text())
+    for path, anchor in LINK.findall(text):
+        target = page.parent / path if path else page
+        if not target.exists() or (anchor and anchor not in anchors(target)):
+            yield f"{path}#{anchor}" if anchor else path
+    for path in PATH.findall(text):
+        first = path.partition("/")[0]
+        if first in ("build", "var", "..") or path.startswith("./") or PLACEHOLDER.search(path):
+            continue
+        folders = [folder for folder in (root, page.parent) if path.endswith(".md") or (folder / first).is_dir()]
+        if folders and not any(exists(folder, path) for folder in folders):
+            yield path
