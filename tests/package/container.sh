@@ -2,6 +2,7 @@
 set -eux
 [ "$(id -u)" = 999 ]
 [ ! -w /etc/rabbitmq ]
+for library in boost fmt cli11 mithril chart.js; do grep -q "^======== .*$library" /usr/share/doc/warren/copyright; done
 export RABBITMQ_DEFAULT_USER=app RABBITMQ_DEFAULT_PASS=secret RABBITMQ_DEFAULT_VHOST=shop RABBITMQ_ERLANG_COOKIE=cookie
 for command in declare_queue purge_queue; do
   docker-entrypoint.sh rabbitmq-server &
