@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/utf8.hpp"
 #include "manage/protocol/utf8.hpp"
 
 namespace warren::manage {
@@ -14,7 +15,7 @@ constexpr bool is_plain(char c) { return c >= ' ' && c <= '~' && c != '"' && c !
 // UTF-8.
 std::size_t write_special(std::string_view text, std::string& out) {
   const char c = text.front();
-  const std::size_t bytes = utf8::sequence_bytes(text);
+  const std::size_t bytes = utf8_sequence_bytes(text);
   if (bytes == 0)
     out += utf8::kReplacement;
   else if (c == '\n')

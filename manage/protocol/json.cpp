@@ -9,6 +9,7 @@
 #include <iterator>
 #include <limits>
 
+#include "base/utf8.hpp"
 #include "manage/protocol/utf8.hpp"
 
 namespace warren::manage {
@@ -30,7 +31,7 @@ void write_text(std::string_view text, std::string& out) {
   out.append(text.data(), at);
   while (at < text.size()) {
     const char c = text[at];
-    const std::size_t bytes = utf8::sequence_bytes(text.substr(at));
+    const std::size_t bytes = utf8_sequence_bytes(text.substr(at));
     if (bytes == 0)
       out += utf8::kReplacement;
     else if (c == '"' || c == '\\')

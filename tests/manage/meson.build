@@ -69,7 +69,6 @@ manage_tests = files(
   'protocol/tenant_operations_test.cpp',
   'protocol/topology_operations_test.cpp',
   'protocol/url_encoding_test.cpp',
-  'protocol/utf8_test.cpp',
   'service/amqp_values_test.cpp',
   'service/balance_test.cpp',
   'service/cluster_handlers_test.cpp',

@@ -1,0 +1,26 @@
+// The rules of UTF-8 (RFC 3629).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace warren {
+
+// Returns the length of the valid sequence at the start of the text, or 0 if it is truncated, overlong, a surrogate or
+// above U+10FFFF. Requires: the text is not empty.
+inline std::size_t utf8_sequence_bytes(std::string_view text) {
+  const auto byte = [&](std::size_t at) { return static_cast<std::uint8_t>(text[at]); };
+  const std::uint8_t first = byte(0);
+  if (first < 0x80) return 1;
+  const std::size_t bytes = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
+  if (first < 0xc2 || first > 0xf4 || bytes > text.size()) return 0;
+  for (std::size_t at = 1; at < bytes; ++at)
+    if ((byte(at) & 0xc0) != 0x80) return 0;
+  const std::uint8_t second = byte(1);
+  const bool longer_than_needed = (first == 0xe0 && second < 0xa0) || (first == 0xf0 && second < 0x90);
+  const bool beyond = (first == 0xed && second >= 0xa0) || (first == 0xf4 && second >= 0x90);
+  return longer_than_needed || beyond ? 0 : bytes;
+}
+
+}  // namespace warren
