@@ -32,6 +32,5 @@ tools_tests = files(
   'perf/client/confirm_window_test.cpp',
   'perf/histogram_test.cpp',
   'perf/integrity_test.cpp',
-  'perf/json_test.cpp',
   'perf/plan_test.cpp',
 )

@@ -2,10 +2,10 @@
 
 #include <fmt/core.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <array>
 #include <charconv>
-#include <optional>
+#include <limits>
 #include <string_view>
 #include <utility>
 
@@ -20,42 +20,9 @@ struct Draft {
   Address address;  // from --host, --port and so on
   std::vector<std::string> uris;
   std::vector<std::string> publish_uris;
-  std::optional<double> warmup_s;
+  std::vector<std::string> queue_arguments;
+  std::string churn;
 };
-
-struct Option {
-  std::string_view name;
-  std::string_view value;  // as shown in the help; empty: a flag
-  std::string_view meaning;
-  bool (*read)(std::string_view value, Draft& draft);  // false: invalid value
-};
-
-template <class Number>
-bool number(std::string_view text, Number& to) {
-  Number value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size() || text.empty()) return false;
-  if constexpr (std::is_floating_point_v<Number>)
-    if (!(value >= 0 && value < 1e9)) return false;
-  to = value;
-  return true;
-}
-
-template <class Number>
-bool positive(std::string_view text, Number& to) {
-  return number(text, to) && to > 0;
-}
-
-bool choose_churn(std::string_view what, Plan& plan) {
-  constexpr std::array<std::pair<std::string_view, Mode>, 3> kChurns{
-      {{"connection", Mode::churn_connections}, {"channel", Mode::churn_channels}, {"queue", Mode::churn_queues}}};
-  for (const auto& [name, mode] : kChurns) {
-    if (name != what) continue;
-    plan.mode = mode;
-    return true;
-  }
-  return false;
-}
 
 // Parses NAME=VALUE. Integers, true and false keep their type, everything else is text; VALUE in double quotes is
 // always text.
@@ -65,9 +32,10 @@ bool add_argument(std::string_view text, amqp::Table& to) {
   const std::string_view name = text.substr(0, at);
   const std::string_view value = text.substr(at + 1);
   std::int64_t integer = 0;
+  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), integer);
   if (value == "true" || value == "false")
     to.set(name, value == "true");
-  else if (number(value, integer))
+  else if (error == std::errc{} && end == value.data() + value.size())
     to.set(name, integer);
   else if (value.size() >= 2 && value.front() == '"' && value.back() == '"')
     to.set(name, value.substr(1, value.size() - 2));
@@ -76,108 +44,120 @@ bool add_argument(std::string_view text, amqp::Table& to) {
   return true;
 }
 
-bool set_flag(bool& flag) { return flag = true; }
+// Without a range, CLI11 reads "-1" as the largest unsigned number.
+CLI::Validator between(std::int64_t least, std::int64_t most = std::numeric_limits<std::int64_t>::max()) {
+  return CLI::Range(least, most).description("");
+}
 
-constexpr std::array kOptions{
-    Option{"--uri", "URI", "amqp://user:password@host:port/vhost; if repeated, connections take turns",
-           [](std::string_view v, Draft& d) { return d.uris.emplace_back(v), true; }},
-    Option{"--publish-uri", "URI", "the same, for publishers",
-           [](std::string_view v, Draft& d) { return d.publish_uris.emplace_back(v), true; }},
-    Option{"--host", "NAME", "127.0.0.1", [](std::string_view v, Draft& d) { return d.address.host = v, !v.empty(); }},
-    Option{"--port", "N", "5672", [](std::string_view v, Draft& d) { return positive(v, d.address.port); }},
-    Option{"--user", "NAME", "guest", [](std::string_view v, Draft& d) { return d.address.user = v, true; }},
-    Option{"--password", "TEXT", "guest", [](std::string_view v, Draft& d) { return d.address.password = v, true; }},
-    Option{"--vhost", "NAME", "/", [](std::string_view v, Draft& d) { return d.address.vhost = v, true; }},
-    Option{"--tls", "", "over TLS, without verifying the broker's certificate",
-           [](std::string_view, Draft& d) { return set_flag(d.address.tls); }},
-    Option{"--frame-max", "BYTES", "the largest frame to ask for: 131072",
-           [](std::string_view v, Draft& d) {
-             return number(v, d.plan.frame_max) && d.plan.frame_max >= limits::kFrameBytesMin;
-           }},
+CLI::Validator seconds_from(double least) { return CLI::Range(least, 1e9).description(""); }
 
-    Option{
-        "--publishers", "N", "one connection each: 1",
-        [](std::string_view v, Draft& d) { return number(v, d.plan.publishers) && d.plan.publishers < kStreamsMax; }},
-    Option{"--consumers", "N", "one connection each, taking turns at the queues: 1",
-           [](std::string_view v, Draft& d) { return number(v, d.plan.consumers); }},
-    Option{"--queues", "N", "1", [](std::string_view v, Draft& d) { return positive(v, d.plan.queues); }},
-    Option{"--prefix", "NAME", "prefix of the names of queues and exchanges: warren-perf",
-           [](std::string_view v, Draft& d) { return d.plan.prefix = v, !v.empty() && v.size() <= 200; }},
-    Option{"--exchange", "TYPE", "publish to an exchange of this type; without it, to the queues by name",
-           [](std::string_view v, Draft& d) { return d.plan.exchange = v, !v.empty(); }},
-    Option{"--bindings", "N", "of the exchange, a routing key each: as many as queues",
-           [](std::string_view v, Draft& d) { return positive(v, d.plan.bindings); }},
-    Option{"--bind", "KEY", "a binding key instead of made-up ones; repeated, queues take turns",
-           [](std::string_view v, Draft& d) { return d.plan.bind_keys.emplace_back(v), true; }},
-    Option{"--key", "KEY", "a routing key instead of made-up ones; repeated, messages take turns",
-           [](std::string_view v, Draft& d) { return d.plan.keys.emplace_back(v), true; }},
-    Option{"--queue-argument", "NAME=VALUE", "of queue.declare; may be repeated",
-           [](std::string_view v, Draft& d) { return add_argument(v, d.plan.queue_arguments); }},
-    Option{"--durable", "", "durable queues and exchange",
-           [](std::string_view, Draft& d) { return set_flag(d.plan.durable); }},
-    Option{"--auto-delete", "", "delete queues with their last consumer",
-           [](std::string_view, Draft& d) { return set_flag(d.plan.auto_delete); }},
-    Option{"--no-declare", "", "use existing queues and exchanges, and keep them",
-           [](std::string_view, Draft& d) { return d.plan.declare = false, true; }},
-    Option{"--keep", "", "leave queues and exchange behind",
-           [](std::string_view, Draft& d) { return set_flag(d.plan.keep); }},
+CLI::Validator length_up_to(std::size_t most) {
+  const auto check = [most](const std::string& text) {
+    return text.empty() || text.size() > most ? fmt::format("needs 1 to {} bytes", most) : std::string();
+  };
+  return {check, ""};
+}
 
-    Option{"--body", "BYTES", "16; below that nothing is checked or timed",
-           [](std::string_view v, Draft& d) {
-             return number(v, d.plan.body_bytes) && d.plan.body_bytes <= limits::kBodyBytesCeiling;
-           }},
-    Option{"--persistent", "", "delivery-mode 2",
-           [](std::string_view, Draft& d) { return set_flag(d.plan.persistent); }},
-    Option{"--mandatory", "", "unroutable messages are returned",
-           [](std::string_view, Draft& d) { return set_flag(d.plan.mandatory); }},
-    Option{"--confirms", "N", "confirm mode, at most N in flight per publisher",
-           [](std::string_view v, Draft& d) { return positive(v, d.plan.confirms) && d.plan.confirms <= (1u << 24); }},
-    Option{"--rate", "N", "messages per second in all; latency counts from the time each should have been sent",
-           [](std::string_view v, Draft& d) { return positive(v, d.plan.rate); }},
-    Option{"--backlog", "N", "at most N messages published and not yet delivered",
-           [](std::string_view v, Draft& d) { return positive(v, d.plan.backlog); }},
+// Each use of the option adds one value.
+void add_list(CLI::App& app, const char* name, std::vector<std::string>& values, const char* meaning) {
+  app.add_option(name, values, meaning)->allow_extra_args(false)->take_all();
+}
 
-    Option{"--acks", "N", "acknowledge every N deliveries; default: no acknowledgements",
-           [](std::string_view v, Draft& d) { return number(v, d.plan.ack_every); }},
-    Option{"--prefetch", "N", "per consumer", [](std::string_view v, Draft& d) { return number(v, d.plan.prefetch); }},
-    Option{"--no-check", "", "do not look for lost, repeated, reordered or corrupted messages",
-           [](std::string_view, Draft& d) { return d.plan.check = false, true; }},
-    Option{"--allow-loss", "", "lost messages are counted, but are no error (limited or expiring queues)",
-           [](std::string_view, Draft& d) { return set_flag(d.plan.allow_loss); }},
+void add_connection_options(CLI::App& app, Draft& draft) {
+  add_list(app, "--uri", draft.uris, "amqp://user:password@host:port/vhost; if repeated, connections take turns");
+  add_list(app, "--publish-uri", draft.publish_uris, "the same, for publishers");
+  app.add_option("--host", draft.address.host, "127.0.0.1")->check(length_up_to(limits::kShortStringBytesMax));
+  app.add_option("--port", draft.address.port, "5672")->check(between(1));
+  app.add_option("--user", draft.address.user, "guest");
+  app.add_option("--password", draft.address.password, "guest");
+  app.add_option("--vhost", draft.address.vhost, "/");
+  app.add_flag("--tls", draft.address.tls, "over TLS, without verifying the broker's certificate");
+  app.add_option("--frame-max", draft.plan.frame_max, "the largest frame to ask for, in bytes: 131072")
+      ->check(between(limits::kFrameBytesMin));
+}
 
-    Option{"--count", "N", "messages in all, instead of a duration",
-           [](std::string_view v, Draft& d) { return positive(v, d.plan.count); }},
-    Option{"--duration", "SECONDS", "5", [](std::string_view v, Draft& d) { return positive(v, d.plan.duration_s); }},
-    Option{"--warmup", "SECONDS", "published before measuring begins: 1, with --count 0",
-           [](std::string_view v, Draft& d) { return number(v, d.warmup_s.emplace()); }},
-    Option{"--drain", "SECONDS", "without progress, until the rest counts as lost: 10",
-           [](std::string_view v, Draft& d) { return positive(v, d.plan.drain_s); }},
-    Option{"--pid", "PID", "of the broker: its processor time and memory are reported",
-           [](std::string_view v, Draft& d) { return positive(v, d.plan.pid); }},
-    Option{"--label", "TEXT", "repeated in the result",
-           [](std::string_view v, Draft& d) { return d.plan.label = v, true; }},
-    Option{"--quiet", "", "no progress lines", [](std::string_view, Draft& d) { return set_flag(d.plan.quiet); }},
+void add_topology_options(CLI::App& app, Draft& draft) {
+  Plan& plan = draft.plan;
+  app.add_option("--publishers", plan.publishers, "one connection each: 1")->check(between(0, kStreamsMax - 1));
+  app.add_option("--consumers", plan.consumers, "one connection each, taking turns at the queues: 1")
+      ->check(between(0));
+  app.add_option("--queues", plan.queues, "1")->check(between(1));
+  app.add_option("--prefix", plan.prefix, "of the names of queues and exchanges: warren-perf")
+      ->check(length_up_to(200));
+  app.add_option("--exchange", plan.exchange, "publish to an exchange of this type; without it, to the queues by name")
+      ->check(length_up_to(limits::kShortStringBytesMax));
+  app.add_option("--bindings", plan.bindings, "of the exchange, a routing key each: as many as queues")
+      ->check(between(1));
+  add_list(app, "--bind", plan.bind_keys, "a binding key instead of made-up ones; repeated, queues take turns");
+  add_list(app, "--key", plan.keys, "a routing key instead of made-up ones; repeated, messages take turns");
+  add_list(app, "--queue-argument", draft.queue_arguments, "NAME=VALUE for queue.declare; may be repeated");
+  app.add_flag("--durable", plan.durable, "durable queues and exchange");
+  app.add_flag("--auto-delete", plan.auto_delete, "delete queues with their last consumer");
+  app.add_flag_callback(
+      "--no-declare", [&plan] { plan.declare = false; }, "use existing queues and exchanges");
+  app.add_flag("--keep", plan.keep, "leave queues and exchange behind");
+}
 
-    Option{"--churn", "WHAT", "instead of a load: open and close, over and over, a connection, channel or queue",
-           [](std::string_view v, Draft& d) { return choose_churn(v, d.plan); }},
-    Option{"--workers", "N", "that do so at once: 4",
-           [](std::string_view v, Draft& d) { return positive(v, d.plan.workers); }},
-    Option{"--exclusive", "", "the queues of --churn and --declare-queues",
-           [](std::string_view, Draft& d) { return set_flag(d.plan.exclusive); }},
-    Option{"--idle-connections", "N", "instead of a load: hold N connections with a channel for the duration",
-           [](std::string_view v, Draft& d) {
-             return d.plan.mode = Mode::idle_connections, positive(v, d.plan.idle_connections);
-           }},
-    Option{"--declare-queues", "N", "instead of a load: declare N queues, hold them, delete them",
-           [](std::string_view v, Draft& d) {
-             return d.plan.mode = Mode::declare_queues, positive(v, d.plan.declared_queues);
-           }},
-};
+void add_message_options(CLI::App& app, Plan& plan) {
+  app.add_option("--body", plan.body_bytes, "bytes: 16; below that nothing is checked or timed")
+      ->check(between(0, limits::kBodyBytesCeiling));
+  app.add_flag("--persistent", plan.persistent, "delivery-mode 2");
+  app.add_flag("--mandatory", plan.mandatory, "unroutable messages are returned");
+  app.add_option("--confirms", plan.confirms, "confirm mode, with this limit of messages in flight per publisher")
+      ->check(between(1, 1 << 24));
+  app.add_option("--rate", plan.rate, "messages per second in all; latency counts from the time each was due")
+      ->check(between(1));
+  app.add_option("--backlog", plan.backlog, "limit of messages published and not yet delivered")->check(between(1));
+  app.add_option("--acks", plan.ack_every, "deliveries per ack; default: no acks")->check(between(0));
+  app.add_option("--prefetch", plan.prefetch, "per consumer");
+  app.add_flag_callback(
+      "--no-check", [&plan] { plan.check = false; }, "do not look for lost, repeated, reordered or corrupted messages");
+  app.add_flag("--allow-loss", plan.allow_loss,
+               "lost messages are counted, but are no error (limited or expiring queues)");
+}
 
-const Option* find_option(std::string_view name) {
-  for (const Option& option : kOptions)
-    if (option.name == name) return &option;
-  return nullptr;
+void add_run_options(CLI::App& app, Draft& draft) {
+  Plan& plan = draft.plan;
+  constexpr double kShortest_s = 0.001;
+  app.add_option("--count", plan.count, "messages in all, instead of a duration")->check(between(1));
+  app.add_option("--duration", plan.duration_s, "seconds: 5")->check(seconds_from(kShortest_s));
+  app.add_option("--warmup", plan.warmup_s, "seconds before measuring begins: 1, with --count 0")
+      ->check(seconds_from(0));
+  app.add_option("--drain", plan.drain_s, "seconds without progress, until the rest counts as lost: 10")
+      ->check(seconds_from(kShortest_s));
+  app.add_option("--pid", plan.pid, "of the broker: its processor time and memory are reported")->check(between(1));
+  app.add_option("--label", plan.label, "repeated in the result");
+  app.add_flag("--quiet", plan.quiet, "no progress lines");
+  CLI::Option* churn = app.add_option(
+      "--churn", draft.churn, "instead of a load: open and close, over and over, a connection, channel or queue");
+  app.add_option("--workers", plan.workers, "that do so at once: 4")->check(between(1));
+  app.add_flag("--exclusive", plan.exclusive, "the queues of --churn and --declare-queues");
+  CLI::Option* idle = app.add_option("--idle-connections", plan.idle_connections,
+                                     "instead of a load: hold connections with a channel for the duration");
+  idle->check(between(1))->excludes(churn);
+  app.add_option("--declare-queues", plan.declared_queues, "instead of a load: declare queues, hold them, delete them")
+      ->check(between(1))
+      ->excludes(churn, idle);
+}
+
+// Binds all options to `draft`, which must outlive `app`. The last of several values of an option counts.
+void add_options(CLI::App& app, Draft& draft) {
+  app.option_defaults()->take_last();
+  app.set_help_flag("--help", "this text");
+  add_connection_options(app, draft);
+  add_topology_options(app, draft);
+  add_message_options(app, draft.plan);
+  add_run_options(app, draft);
+}
+
+Result<Mode, std::string> mode_of(const Draft& draft) {
+  if (draft.plan.idle_connections != 0) return Mode::idle_connections;
+  if (draft.plan.declared_queues != 0) return Mode::declare_queues;
+  if (draft.churn.empty()) return Mode::load;
+  if (draft.churn == "connection") return Mode::churn_connections;
+  if (draft.churn == "channel") return Mode::churn_channels;
+  if (draft.churn == "queue") return Mode::churn_queues;
+  return fmt::format("--churn: '{}' is not connection, channel or queue", draft.churn);
 }
 
 // Returns an error if valid options contradict each other; empty: none.
@@ -212,38 +192,38 @@ Result<Done, std::string> read_addresses(const std::vector<std::string>& uris, c
 
 Result<Plan, std::string> read_plan(const std::vector<std::string>& arguments) {
   Draft draft;
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const std::string& name = arguments[i];
-    const Option* option = find_option(name);
-    if (option == nullptr) return fmt::format("unknown option '{}' (see --help)", name);
-    std::string_view value;
-    if (!option->value.empty()) {
-      if (i + 1 == arguments.size()) return fmt::format("{} needs a value: {}", name, option->value);
-      value = arguments[++i];
-    }
-    if (!option->read(value, draft)) return fmt::format("'{}' is not a valid value of {} (see --help)", value, name);
-  }
+  CLI::App app;
+  add_options(app, draft);
+  try {
+    app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));  // CLI11 takes them from the back
+  } catch (const CLI::ParseError& error) { return fmt::format("{} (see --help)", error.what()); }
   Plan& plan = draft.plan;
+  auto mode = mode_of(draft);
+  if (!mode) return std::move(mode.error());
+  plan.mode = *mode;
+  for (const std::string& argument : draft.queue_arguments)
+    if (!add_argument(argument, plan.queue_arguments))
+      return fmt::format("--queue-argument: '{}' is not NAME=VALUE", argument);
   for (const auto& [uris, to] :
        {std::pair{&draft.uris, &plan.addresses}, {&draft.publish_uris, &plan.publish_addresses}})
     if (auto read = read_addresses(*uris, draft.address, *to); !read) return std::move(read.error());
   if (plan.addresses.empty()) plan.addresses.push_back(draft.address);
   if (plan.publish_addresses.empty()) plan.publish_addresses = plan.addresses;
-  plan.warmup_s = draft.warmup_s.value_or(plan.count != 0 ? 0 : plan.warmup_s);
+  if (plan.count != 0 && app.count("--warmup") == 0) plan.warmup_s = 0;
   if (std::string wrong = contradiction(plan); !wrong.empty()) return wrong;
   return std::move(plan);
 }
 
 std::string usage() {
-  constexpr int kColumn = 28;
-  std::string text =
-      "warren-perf: load, latency and integrity of an AMQP 0-9-1 broker\nPrints progress to stderr and one JSON object "
-      "to stdout.\nExit codes: 0 success, 3 messages lost, repeated, reordered or corrupted, 64 wrong arguments, 69 "
-      "broker error.\n\n";
-  for (const Option& option : kOptions)
-    text += fmt::format("  {:<{}}{}\n", fmt::format("{} {}", option.name, option.value), kColumn, option.meaning);
-  text += fmt::format("  {:<{}}{}\n", "--help", kColumn, "this text");
-  return text;
+  Draft draft;
+  CLI::App app(
+      "Measures load, latency and integrity of an AMQP 0-9-1 broker.\nPrints progress to stderr and one JSON object to "
+      "stdout.",
+      "warren-perf");
+  app.footer(
+      "Exit codes: 0 success, 3 messages lost, repeated, reordered or corrupted, 64 wrong arguments, 69 broker error.");
+  add_options(app, draft);
+  return app.help();
 }
 
 }  // namespace warren::perf

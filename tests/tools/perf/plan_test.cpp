@@ -72,14 +72,21 @@ TEST_CASE("each mode has an option") {
   CHECK(read_plan({"--declare-queues", "10"})->mode == Mode::declare_queues);
 }
 
-TEST_CASE("invalid arguments are reported with the reason") {
-  CHECK(error_of({"--nonsense"}) == "unknown option '--nonsense' (see --help)");
-  CHECK(error_of({"--body"}) == "--body needs a value: BYTES");
-  CHECK(error_of({"--body", "many"}) == "'many' is not a valid value of --body (see --help)");
-  CHECK(error_of({"--port", "0"}) == "'0' is not a valid value of --port (see --help)");
-  CHECK(error_of({"--port", "65536"}) == "'65536' is not a valid value of --port (see --help)");
-  CHECK(error_of({"--duration", "-1"}) == "'-1' is not a valid value of --duration (see --help)");
-  CHECK(error_of({"--churn", "milk"}) == "'milk' is not a valid value of --churn (see --help)");
+TEST_CASE("a repeated option adds to a list, and replaces a single value") {
+  const auto plan = read_plan({"--key", "[a,b]", "--body", "1", "--key", "", "--body", "2"});
+  REQUIRE(plan.ok());
+  CHECK(plan->keys == std::vector<std::string>{"[a,b]", ""});
+  CHECK(plan->body_bytes == 2);
+}
+
+TEST_CASE("the error for an invalid argument names the option") {
+  const std::vector<std::vector<std::string>> invalid = {
+      {"--nonsense"},    {"--body"},           {"--body", "many"},  {"--port", "0"},          {"--port", "65536"},
+      {"--count", "-1"}, {"--duration", "-1"}, {"--churn", "milk"}, {"--queue-argument", "x"}};
+  for (const std::vector<std::string>& arguments : invalid) {
+    CAPTURE(arguments.front());
+    CHECK(error_of(arguments).find(arguments.front()) != std::string::npos);
+  }
   CHECK(error_of({"--uri", "http://x"}) == "'http://x' is not of the form amqp://user:password@host:port/vhost");
 }
 

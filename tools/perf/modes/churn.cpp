@@ -101,14 +101,14 @@ RunResult run_churn(const Plan& plan) {
     all.merge(worker.cycles_ns());
   }
   RunResult outcome;
-  outcome.result.add("mode", "churn")
-      .add("label", plan.label)
-      .add("what", name_of(plan.mode))
-      .add("seconds", seconds, 3)
-      .add("cycles", all.count())
-      .add("cycles_per_s", static_cast<double>(all.count()) / seconds, 0)
-      .add("cycle_us", percentiles(all));
-  if (plan.pid != 0) outcome.result.add("broker_cpu", (after.cpu_s - before.cpu_s) / seconds, 2);
+  outcome.result["mode"] = "churn";
+  outcome.result["label"] = plan.label;
+  outcome.result["what"] = name_of(plan.mode);
+  outcome.result["seconds"] = rounded(seconds, 3);
+  outcome.result["cycles"] = all.count();
+  outcome.result["cycles_per_s"] = std::llround(static_cast<double>(all.count()) / seconds);
+  outcome.result["cycle_us"] = percentiles(all);
+  if (plan.pid != 0) outcome.result["broker_cpu"] = rounded((after.cpu_s - before.cpu_s) / seconds, 2);
   return outcome;
 }
 

@@ -9,6 +9,7 @@
 #include "tools/perf/client/amqp_connection.hpp"
 #include "tools/perf/modes/clock.hpp"
 #include "tools/perf/modes/modes.hpp"
+#include "tools/perf/modes/report.hpp"
 #include "tools/perf/process.hpp"
 
 namespace warren::perf {
@@ -22,13 +23,13 @@ constexpr std::size_t kInFlightMax = 100;
 void sleep_for(double seconds) { std::this_thread::sleep_for(std::chrono::duration<double>(seconds)); }
 
 // Reports the broker's memory per connection or queue.
-void add_memory(JsonObject& object, const Plan& plan, const ProcessUse& before, const ProcessUse& after,
+void add_memory(manage::JsonMap& object, const Plan& plan, const ProcessUse& before, const ProcessUse& after,
                 std::size_t things) {
   constexpr double kKilobyte = 1 << 10;
   if (plan.pid == 0) return;
   const double grown = static_cast<double>(after.resident_bytes) - static_cast<double>(before.resident_bytes);
-  object.add("resident_kb_each", grown / kKilobyte / static_cast<double>(things), 2)
-      .add("broker_resident_mb", static_cast<double>(after.resident_bytes) / kKilobyte / kKilobyte, 1);
+  object["resident_kb_each"] = rounded(grown / kKilobyte / static_cast<double>(things), 2);
+  object["broker_resident_mb"] = rounded(static_cast<double>(after.resident_bytes) / kKilobyte / kKilobyte, 1);
 }
 
 // Sends `count` requests, several at a time, and waits for all responses. Returns requests per second.
@@ -58,10 +59,10 @@ RunResult run_idle_connections(const Plan& plan) {
   const double seconds = seconds_between(begin_ns, clock_ns());
   sleep_for(plan.duration_s);
   RunResult outcome;
-  outcome.result.add("mode", "idle-connections")
-      .add("label", plan.label)
-      .add("connections", std::uint64_t{links.size()})
-      .add("connects_per_s", static_cast<double>(links.size()) / seconds, 0);
+  outcome.result["mode"] = "idle-connections";
+  outcome.result["label"] = plan.label;
+  outcome.result["connections"] = links.size();
+  outcome.result["connects_per_s"] = std::llround(static_cast<double>(links.size()) / seconds);
   add_memory(outcome.result, plan, before, use_of(plan.pid), links.size());
   for (auto& link : links) link->close();
   return outcome;
@@ -81,17 +82,17 @@ RunResult run_declare_queues(const Plan& plan) {
   });
   sleep_for(plan.duration_s);
   RunResult outcome;
-  outcome.result.add("mode", "declare-queues")
-      .add("label", plan.label)
-      .add("queues", std::uint64_t{plan.declared_queues})
-      .add("declares_per_s", declares_per_s, 0);
+  outcome.result["mode"] = "declare-queues";
+  outcome.result["label"] = plan.label;
+  outcome.result["queues"] = plan.declared_queues;
+  outcome.result["declares_per_s"] = std::llround(declares_per_s);
   add_memory(outcome.result, plan, before, use_of(plan.pid), plan.declared_queues);
   if (!plan.keep) {
     const double deletes_per_s = pipeline<amqp::QueueDeleteOk>(connection, plan.declared_queues, [&](std::size_t i) {
       const std::string queue = name(i);
       amqp::append_method_frame(connection.out(), kChannel, amqp::QueueDelete{.queue = queue});
     });
-    outcome.result.add("deletes_per_s", deletes_per_s, 0);
+    outcome.result["deletes_per_s"] = std::llround(deletes_per_s);
   }
   connection.close();
   return outcome;

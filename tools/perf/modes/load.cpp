@@ -95,9 +95,9 @@ RunResult Load::run() {
   const bool intact =
       (lost == 0 || plan_.allow_loss) && found.repeated == 0 && found.reordered == 0 && found.corrupted == 0;
   RunResult outcome{load_report(plan_, counters_, from_, to_, lost, drained_), intact};
-  outcome.result.add("declare_s", declare_s_, 3)
-      .add("least_publisher_share", least_share(publishers_), 2)
-      .add("least_consumer_share", least_share(consumers_), 2);
+  outcome.result["declare_s"] = rounded(declare_s_, 3);
+  outcome.result["least_publisher_share"] = rounded(least_share(publishers_), 2);
+  outcome.result["least_consumer_share"] = rounded(least_share(consumers_), 2);
   close_connections();
   return outcome;
 }

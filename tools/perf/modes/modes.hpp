@@ -1,13 +1,13 @@
 // The modes of warren-perf, one function each. They throw BrokerError.
 #pragma once
 
-#include "tools/perf/json.hpp"
+#include "manage/protocol/json.hpp"
 #include "tools/perf/plan.hpp"
 
 namespace warren::perf {
 
 struct RunResult {
-  JsonObject result;
+  manage::JsonMap result;
   bool intact = true;  // nothing was lost, repeated, reordered or corrupted
 };
 

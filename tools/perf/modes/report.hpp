@@ -1,11 +1,12 @@
 // The results of a run.
 #pragma once
 
+#include <cmath>
 #include <cstdint>
 
+#include "manage/protocol/json.hpp"
 #include "tools/perf/client/counters.hpp"
 #include "tools/perf/histogram.hpp"
-#include "tools/perf/json.hpp"
 #include "tools/perf/plan.hpp"
 #include "tools/perf/process.hpp"
 
@@ -23,11 +24,14 @@ struct Sample {
 
 Sample take_sample(const Plan& plan, const Counters& counters, std::uint64_t now_ns);
 
+// Rounds to `digits` after the decimal point.
+double rounded(double value, int digits);
+
 // Returns percentiles in microseconds.
-JsonObject percentiles(const Histogram& ns);
+manage::JsonMap percentiles(const Histogram& ns);
 
 // Reports rates between two samples, totals and percentiles. `lost`: messages that did not arrive.
-JsonObject load_report(const Plan& plan, const Counters& counters, const Sample& from, const Sample& to,
-                       std::uint64_t lost, bool drained);
+manage::JsonMap load_report(const Plan& plan, const Counters& counters, const Sample& from, const Sample& to,
+                            std::uint64_t lost, bool drained);
 
 }  // namespace warren::perf
