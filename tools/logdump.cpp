@@ -10,9 +10,9 @@
 #include <system_error>
 #include <vector>
 
-#include "tools/logdump/journal_dump.hpp"
 #include "tools/logdump/read_only_folder.hpp"
 #include "tools/logdump/store_dump.hpp"
+#include "tools/logdump/wal_dump.hpp"
 
 using namespace warren;
 namespace fs = std::filesystem;

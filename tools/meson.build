@@ -20,7 +20,7 @@ perf_dep = declare_dependency(link_with: perf_lib, dependencies: [amqp_dep, mana
 perf_main = files('warren_perf.cpp')
 
 logdump_sources = files(
-  'logdump/journal_dump.cpp',
+  'logdump/wal_dump.cpp',
   'logdump/read_only_folder.cpp',
   'logdump/store_dump.cpp',
   'logdump/value_words.cpp',

@@ -23,7 +23,7 @@ tools_tests = files(
   'ctl/run_golden_test.cpp',
   'ctl/run_test.cpp',
   'ctl/usage_test.cpp',
-  'logdump/journal_dump_test.cpp',
+  'logdump/wal_dump_test.cpp',
   'logdump/read_only_folder_test.cpp',
   'logdump/store_dump_test.cpp',
   'logdump/text_test.cpp',

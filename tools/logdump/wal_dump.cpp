@@ -1,4 +1,4 @@
-#include "tools/logdump/journal_dump.hpp"
+#include "tools/logdump/wal_dump.hpp"
 
 #include <fmt/core.h>
 

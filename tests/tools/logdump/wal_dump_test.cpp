@@ -1,4 +1,4 @@
-#include "tools/logdump/journal_dump.hpp"
+#include "tools/logdump/wal_dump.hpp"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 #include "tests/persist/memory_folder.hpp"
 #include "tests/tools/logdump/lines.hpp"
 
-namespace warren::journal_dump_test {
+namespace warren::wal_dump_test {
 
 using namespace warren::logdump;
 using testing::PrintedLines;
@@ -110,4 +110,4 @@ TEST_CASE("a dump ends after any corruption") {
   }
 }
 
-}  // namespace warren::journal_dump_test
+}  // namespace warren::wal_dump_test
