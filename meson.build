@@ -29,6 +29,9 @@ if get_option('mutants')
 endif
 add_project_arguments('-DWARREN_VERSION="' + meson.project_version() + '"', language: 'cpp')
 
+# For code that no message passes through: settings, administration and tools. It compiles in half the time of -O3.
+lightly_optimised = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
+
 subdir('base')
 subdir('persist')
 subdir('amqp')
@@ -42,12 +45,14 @@ subdir('tools')
 subdir('tests')
 
 # Defined here, so that the programs are built into the top of the build folder.
-executable('warren', server_main, include_directories: root_include, dependencies: server_dep, install: true)
-executable('warren-perf', perf_main, include_directories: root_include, dependencies: perf_dep, install: true)
-executable('logdump', logdump_main, include_directories: root_include, dependencies: logdump_dep, install: true)
-executable('warrenctl', ctl_main, include_directories: root_include, dependencies: ctl_dep, install: true)
+# The linker keeps the first copy of an inline function, so the fully optimised libraries come first.
+executable('warren', server_main, dependencies: server_dep, install: true,
+  link_whole: [server_lib, shard_lib, mirror_lib, broker_lib, persist_lib, amqp_lib, base_lib])
+executable('warren-perf', perf_main, override_options: lightly_optimised, dependencies: perf_dep, install: true)
+executable('logdump', logdump_main, override_options: lightly_optimised, dependencies: logdump_dep, install: true)
+executable('warrenctl', ctl_main, override_options: lightly_optimised, dependencies: ctl_dep, install: true)
 foreach name : ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-queues', 'rabbitmq-streams', 'rabbitmq-upgrade']
   install_symlink(name, pointing_to: 'warrenctl', install_dir: get_option('bindir'))
 endforeach
-executable('cluster-sim', cluster_sim_main, include_directories: root_include, dependencies: sim_dep)
-executable('warren-sim', sim_main, include_directories: root_include, dependencies: sim_dep, install: true)
+executable('cluster-sim', cluster_sim_main, override_options: lightly_optimised, dependencies: sim_dep)
+executable('warren-sim', sim_main, override_options: lightly_optimised, dependencies: sim_dep, install: true)

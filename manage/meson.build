@@ -17,12 +17,12 @@ manage_protocol_sources = files(
   'protocol/request.cpp',
   'protocol/inspection_operations.cpp',
 )
-manage_protocol_lib = static_library('manage-protocol', manage_protocol_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [base_dep, boost_json])
+manage_protocol_lib = static_library('manage-protocol', manage_protocol_sources, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp', dependencies: [base_dep, boost_json])
 manage_protocol_dep = declare_dependency(link_with: manage_protocol_lib, dependencies: [base_dep, boost_json])
 
-manage_socket_lib = static_library('manage-socket', files('local/run_directory.cpp'), include_directories: root_include,
+manage_socket_lib = static_library('manage-socket', files('local/run_directory.cpp'), override_options: lightly_optimised,
   dependencies: base_dep)
-manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), include_directories: root_include,
+manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), override_options: lightly_optimised,
   dependencies: manage_protocol_dep)
 manage_http_dep = declare_dependency(link_with: manage_http_lib, dependencies: manage_protocol_dep)
 
@@ -106,5 +106,5 @@ manage_sources = files(
   'messages/message_arguments.cpp',
   'messages/route_explanation.cpp',
 )
-manage_lib = static_library('manage', manage_sources, include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, manage_protocol_dep, manage_http_dep, web_dep])
 manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, manage_protocol_dep, manage_http_dep, web_dep])

@@ -24,7 +24,7 @@ ensure_packages() {
   echo "installing ${missing[*]}" >&2
   log=$(mktemp)
   if ! { "${as_root[@]}" apt-get -qq update &&
-    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends install "${missing[@]}"; } \
+    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=600 --no-install-recommends install "${missing[@]}"; } \
     </dev/null >"$log" 2>&1; then
     tail -n 5 "$log" >&2
     die "apt-get cannot install ${missing[*]}; see its last lines above, or $log" 69
@@ -32,5 +32,23 @@ ensure_packages() {
   rm -f "$log"
 }
 
+# Prints how many compilers may run at a time: one per core, if each has 2 GB of memory.
+parallel_compilers() {
+  local by_memory=$(($(awk '/^MemTotal:/ { print $2 }' /proc/meminfo) / 1900000)) cores
+  cores=$(nproc)
+  echo $((by_memory < 1 ? 1 : by_memory < cores ? by_memory : cores))
+}
+
+# Builds warren and warrenctl, and says how long that takes if it is the first time.
+build_programs() {
+  ensure_packages "${BUILD_PACKAGES[@]}"
+  if [ ! -x "$ROOT/build/release/warren" ]; then
+    local minutes=$((FIRST_BUILD_CPU_MINUTES / $(parallel_compilers)))
+    echo "building warren and warrenctl; the first time this takes about $((minutes > 2 ? minutes : 2)) minutes" >&2
+  fi
+  "$ROOT/tools/build" release warren warrenctl
+}
+
+FIRST_BUILD_CPU_MINUTES=8
 BUILD_PACKAGES=(g++ meson ninja-build pkg-config libboost1.81-dev libboost-json1.81-dev libfmt-dev
   doctest-dev libssl-dev libpcre2-dev zlib1g-dev libcli11-dev ccache esbuild node-mithril libjs-chart.js)

@@ -26,7 +26,7 @@ logdump_sources = files(
   'logdump/value_words.cpp',
   'logdump/text.cpp',
 )
-logdump_lib = static_library('logdump', logdump_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp',
+logdump_lib = static_library('logdump', logdump_sources, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp',
   dependencies: [shard_dep, persist_disk_dep])
 logdump_dep = declare_dependency(link_with: logdump_lib, dependencies: [shard_dep, persist_disk_dep])
 logdump_main = files('logdump.cpp')
@@ -56,7 +56,7 @@ ctl_sources = files(
   'ctl/run.cpp',
   'ctl/usage.cpp',
 )
-ctl_lib = static_library('ctl', ctl_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
+ctl_lib = static_library('ctl', ctl_sources, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
   manage_http_dep, persist_disk_dep, boost, threads])
 ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [manage_protocol_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads])
 ctl_main = files('warren_ctl.cpp')

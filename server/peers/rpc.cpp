@@ -14,7 +14,7 @@ using cluster::LinkPurpose;
 namespace {
 
 constexpr std::size_t kInboundCallsMax = 256;
-constexpr std::chrono::seconds kConnectTimeout{10};
+constexpr std::chrono::seconds kRpcConnectTimeout{10};
 // Time for a request to arrive and to be answered.
 constexpr std::chrono::seconds kInboundCallTimeout{120};
 
@@ -35,7 +35,7 @@ struct RpcEndpoint::OutboundCall : std::enable_shared_from_this<OutboundCall> {
       if (!error) self->finish(false, "request timed out");
     });
     ConnectTarget target = to;
-    target.timeout = std::min<std::chrono::milliseconds>(to.timeout, kConnectTimeout);
+    target.timeout = std::min<std::chrono::milliseconds>(to.timeout, kRpcConnectTimeout);
     connector = Connector::start(endpoint.context_.io, endpoint.context_.identity, LinkPurpose::rpc, std::move(target),
                                  [this](std::shared_ptr<FrameSocket> created, const std::string& error) {
                                    if (!created) return finish(false, error);
