@@ -1,5 +1,7 @@
 """Brokers under test: Warren processes that the tests start, or a running RabbitMQ."""
 
+import contextlib
+import fcntl
 import os
 import pathlib
 import random
@@ -115,26 +117,23 @@ class Warren(Running):
         return None if code in (0, -signal.SIGTERM) else f"ended with {code} after SIGTERM"
 
 
-def _shuffled_ports():
-    """Returns ports below the range for outgoing connections, which could take a port before the broker listens."""
-    return iter(random.Random().sample(range(20000, 32000), 1000))
-
-
-def _shuffle_again():
-    global _ports
-    _ports = _shuffled_ports()
-
-
-_ports = _shuffled_ports()
-os.register_at_fork(after_in_child=_shuffle_again)
+# Below the range for outgoing connections, which could take a port before the broker listens.
+PORTS = range(20000, 32000)
+_reserved = set()
+_reserving = threading.Lock()
+# Byte N of this file is locked while port N belongs to a running test program.
+_port_locks = os.open(pathlib.Path(tempfile.gettempdir()) / f"warren-test-ports-{os.getuid()}", os.O_CREAT | os.O_RDWR, 0o600)
 
 
 def free_port():
-    """Returns a port without a listener that no earlier call returned."""
-    for port in _ports:
-        with socket.socket() as probe:
-            if probe.connect_ex(("127.0.0.1", port)) != 0:
-                return port
+    """Returns a port without a listener. No test program gets it again before this process ends."""
+    with _reserving:
+        for port in random.SystemRandom().sample(PORTS, 100):
+            with socket.socket() as probe, contextlib.suppress(BlockingIOError):
+                fcntl.lockf(_port_locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+                if port not in _reserved and probe.connect_ex(("127.0.0.1", port)) != 0:
+                    _reserved.add(port)
+                    return port
     raise RuntimeError("no free port")
 
 

@@ -4,7 +4,7 @@ import re
 import time
 
 from clients import Traffic, accepted, confirming
-from nodes import PATIENCE, Unsupported, same, wait_for
+from nodes import PATIENCE, same, wait_for
 
 DOWN_WITHIN = 1.0  # seconds
 STALL = 0.35  # seconds; shorter than cluster_down_after
@@ -65,15 +65,16 @@ def frozen_node_keeps_its_clients_queues(cluster):
 
 def short_stall_has_no_effect(cluster):
     """a stall shorter than cluster_down_after marks no node down, cancels no consumer and loses no message"""
-    if PATIENCE > 1:
-        raise Unsupported("on a busy machine every process stalls for longer")
-    nodes = cluster.form("disc", "disc", "disc")
+    # On a busy machine every process stalls for longer.
+    config = cluster.folder / "patient.conf"
+    config.write_text(f"cluster_down_after = {600 * PATIENCE:.0f}\n")
+    nodes = cluster.form("disc", "disc", "disc", options=("--config", str(config)))
     a, b, c = nodes
     a.declare(queue="q", durable=True)
     traffic = Traffic(b, "q")
     for node in (a, c, a, b):
         node.freeze()
-        time.sleep(STALL)
+        time.sleep(STALL * PATIENCE)
         node.thaw()
         wait_for(lambda: node.running() == "abc", what="all nodes run")
         count = traffic.published

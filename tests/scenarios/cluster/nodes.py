@@ -10,22 +10,19 @@ import socket
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[1] / "conformance"))
 
 import wire
-from harness import broker
+from harness.broker import free_port
 
 NO_DISC = "no disc node is running: definitions cannot be changed"
 NO_MAJORITY = "no majority of the cluster is reachable: definitions cannot be changed"
 WITHIN = 15.0  # seconds; generous, for a busy machine
 
 programs = HERE.parents[2] / "build/release"  # directory of warren and warrenctl
-_ports = threading.Lock()
-
 
 # The promised time limits hold on an idle machine. Elsewhere they are multiplied by this.
 PATIENCE = float(os.environ.get("CLUSTER_PATIENCE", "1"))
@@ -35,18 +32,15 @@ class Unsupported(Exception):
     """The scenario cannot run on this machine and is skipped."""
 
 
-def free_port():
-    with _ports:
-        return broker.free_port()
-
-
 def wait_for(condition, within=WITHIN, what="it"):
     """Waits until the condition gives a true value, and returns that value."""
-    deadline = time.monotonic() + within
+    began = time.monotonic()
+    deadline = began + within
     while not (value := condition()):
         if time.monotonic() > deadline:
             raise AssertionError(f"not within {within} s: {what}")
-        time.sleep(0.01)
+        # A condition may start a process each time, so a long wait asks less often.
+        time.sleep(min(0.1, 0.01 + (time.monotonic() - began) / 20))
     return value
 
 

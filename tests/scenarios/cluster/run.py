@@ -1,16 +1,17 @@
 #!/usr/bin/python3
 """Runs the scenarios of clusters; the last line is 'N passed, N failed, N skipped'.
 
-The runner in `../mirror` uses the same `main`.
+The runners of the other folders use the same `main`.
 """
 
 import argparse
 import ast
-import concurrent.futures
+import collections
 import importlib
 import os
 import pathlib
 import re
+import resource
 import signal
 import sys
 import time
@@ -19,6 +20,7 @@ import traceback
 import nodes
 
 FOLDERS = (nodes.HERE, nodes.HERE / "cut")
+OUTCOMES = ("PASS", "FAIL", "SKIP")  # by exit code
 SCENARIOS = nodes.HERE.parent
 sys.path.append(str(FOLDERS[1]))
 
@@ -36,7 +38,6 @@ def run(scenario):
     cluster = nodes.Cluster()
     try:
         with cluster:
-            running.append(cluster)
             scenario(cluster)
         return "PASS", ""
     except nodes.Unsupported as reason:
@@ -48,28 +49,50 @@ def run(scenario):
         return "FAIL", f" -- {type(error).__name__}: {error} ({where}, logs in {cluster.folder})"
 
 
-def timed(scenario):
-    began = time.monotonic()
-    return scenario, *run(scenario), time.monotonic() - began
+def start(scenario):
+    """Runs the scenario in a process of its own, so that it shares no interpreter lock with others. Returns the process id."""
+    if pid := os.fork():
+        return pid
+    try:
+        # The handler leaves `with cluster`, which kills the nodes.
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        began = time.monotonic()
+        outcome, why = run(scenario)
+        own, children = (resource.getrusage(whose) for whose in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+        cpu = own.ru_utime + own.ru_stime + children.ru_utime + children.ru_stime
+        print(f"{outcome} {name_of(scenario)} ({time.monotonic() - began:.1f} s, CPU {cpu:.1f} s){why}", flush=True)
+        os._exit(OUTCOMES.index(outcome))
+    finally:
+        os._exit(len(OUTCOMES))
 
 
-running = []
+def name_of(scenario):
+    return f"{scenario.__module__}.{scenario.__name__}"
 
 
-def kill_all(*_):
-    """Kills all nodes of all scenarios."""
-    for cluster in running:
-        for node in cluster.nodes:
-            if node.alive():
-                node.process.kill()
-    os._exit(1)
+def run_all(chosen, jobs):
+    """Yields the outcomes."""
+    waiting, running = collections.deque(chosen), {}
+    try:
+        while waiting or running:
+            while waiting and len(running) < jobs:
+                running[start(waiting[0])] = waiting[0]
+                waiting.popleft()
+            pid, status = os.wait()
+            scenario, code = running.pop(pid), os.waitstatus_to_exitcode(status)
+            if code not in range(len(OUTCOMES)):
+                print(f"FAIL {name_of(scenario)} -- its process ended with {code}", flush=True)
+            yield OUTCOMES[code] if code in range(len(OUTCOMES)) else "FAIL"
+    finally:
+        for pid in running:
+            os.kill(pid, signal.SIGTERM)
 
 
 def arguments(about):
     options = argparse.ArgumentParser(description=about)
     options.add_argument("--bin", type=lambda path: pathlib.Path(path).resolve(), default=nodes.programs, help="directory of warren and warrenctl")
     options.add_argument("--only", default="", metavar="PATTERN", help="run only the scenarios whose file or name matches")
-    options.add_argument("--jobs", type=int, default=2, help="scenarios at a time; most of them only wait")
+    options.add_argument("--jobs", type=int, default=6, help="scenarios at a time; most of them only wait")
     options.add_argument("--list", action="store_true", help="list the scenarios and exit")
     return options.parse_args()
 
@@ -82,13 +105,8 @@ def main(folders=FOLDERS, about=__doc__):
         for one in chosen:
             print(f"{one.__module__:12} {one.__name__:48} {one.__doc__}")
         return 0
-    signal.signal(signal.SIGTERM, kill_all)
-    count = {"PASS": 0, "FAIL": 0, "SKIP": 0}
-    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        for future in concurrent.futures.as_completed([pool.submit(timed, one) for one in chosen]):
-            scenario, outcome, why, seconds = future.result()
-            count[outcome] += 1
-            print(f"{outcome} {scenario.__module__}.{scenario.__name__} ({seconds:.1f} s){why}", flush=True)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    count = collections.Counter(run_all(chosen, options.jobs))
     print("{PASS} passed, {FAIL} failed, {SKIP} skipped".format_map(count))
     return 1 if count["FAIL"] else 0
 

@@ -3,13 +3,13 @@
 import contextlib
 import itertools
 import os
-import random
 import shutil
 import subprocess
 import time
 
 import nodes
 from clients import DOWN, PERSISTENT, Traffic, accepted, confirming, expect_406_at_once
+from harness.broker import PORTS
 from nodes import NO_MAJORITY, PATIENCE, same, wait_for
 
 _numbers = itertools.count()
@@ -26,7 +26,8 @@ class Network:
         if os.geteuid() != 0 or shutil.which("ip") is None:
             raise nodes.Unsupported("network namespaces need root and ip")
         self.name = f"w{os.getpid() % 100000}n{next(_numbers)}"
-        self.net = f"10.{random.randrange(200, 250)}.{random.randrange(250)}"
+        # A port belongs to one running scenario, and so does the subnet with its number.
+        self.net = "10.{}.{}".format(*divmod(200 * 256 + nodes.free_port() - PORTS.start, 256))
         ip("link", "add", self.name, "type", "bridge")
         cluster.cleanup.callback(ip, "link", "del", self.name)
         ip("addr", "add", f"{self.net}.254/24", "dev", self.name)
