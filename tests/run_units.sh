@@ -1,5 +1,5 @@
 #!/bin/bash
-# tests/run_units.sh PROGRAM: runs the unit tests in slices on all cores. The last line is 'N passed, N failed, N skipped'.
+# tests/run_units.sh PROGRAM...: runs the unit tests in slices on all cores. The last line is 'N passed, N failed, N skipped'.
 set -uo pipefail
 SLICE=20
 
@@ -16,8 +16,13 @@ run_slice() {
 export SLICE
 export -f run_slice
 
-total=$("$1" --count | sed -n 's/.*current filters: //p')
-[ -n "$total" ] || exit 1
-seq 1 "$SLICE" "$total" | xargs -P "$(nproc)" -n 1 bash -c 'run_slice "$@"' - "$1" "$total" |
+total=0 slices=()
+for program; do
+  count=$("$program" --count | sed -n 's/.*current filters: //p')
+  [ -n "$count" ] || exit 1
+  total=$((total + count))
+  for first in $(seq 1 "$SLICE" "$count"); do slices+=("$program" "$count" "$first"); done
+done
+printf '%s\n' "${slices[@]}" | xargs -P "$(nproc)" -n 3 bash -c 'run_slice "$@"' - |
   awk -v total="$total" '/^slice [0-9]+$/ { passed += $2; next } { print }
     END { printf "%d passed, %d failed, 0 skipped\n", passed, total - passed; exit passed != total }'

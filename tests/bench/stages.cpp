@@ -250,16 +250,16 @@ std::uint64_t messages_per_read() { return limits::kReadBytesMax / (encoded_publ
 }  // namespace
 }  // namespace warren::bench
 
-// With an argument N, runs only the path, N thousand steps, for a profiler.
+// With an argument N, runs only the path, N thousand steps, for a profiler. With --allocations, measures no times.
 int main(int argc, char** argv) {
   using namespace warren::bench;
-  if (argc > 1) {
+  if (argc > 1 && std::string_view(argv[1]) != "--allocations") {
     MessagePath path;
     const warren::ByteBuffer bytes = encoded_publishes("", kQueue);
     for (int i = 0; i < std::atoi(argv[1]) * 1000; ++i) path.publish(bytes);
     return 0;
   }
-  print_stages();
+  if (argc == 1) print_stages();
   check_counter();
   fmt::print("\nin steady state:\n");
   const std::uint64_t found = count_allocations(kMessages) + count_allocations(messages_per_read());

@@ -1,0 +1,107 @@
+"""The steps of tools/test. Earlier ones start first."""
+
+import os
+import subprocess
+
+from schedule import Lane, Step
+
+LANES = {
+    "install": Lane(width=1, niceness=0),
+    "build": Lane(width=1, niceness=19),
+    "compute": Lane(width=os.cpu_count(), niceness=19),
+    "nodes": Lane(width=2, niceness=0),  # of SCENARIO_JOBS scenarios each
+}
+SCENARIO_JOBS = 4
+UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
+SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
+# Seeds per simulator and mix. CI runs as many again that no earlier commit has run, and a twentieth with sanitizers.
+SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80}
+BROWSER = "chromium chromium-driver python3-selenium fonts-inter fonts-dejavu-core"
+
+
+def build(name, kind, targets):
+    return Step(name, f"tools/build {kind} {targets}", "build", limit_s=3600)
+
+
+def units(name, kind, needs):
+    programs = " ".join(f"build/{kind}/{program}" for program in UNIT_PROGRAMS)
+    return Step(name, f"tests/run_units.sh {programs}", "compute", (needs,), limit_s=1800)
+
+
+def seeds(name, kind, needs, share=1, first=1, options=""):
+    counts = " ".join(f"{simulator}={max(1, int(count * share))}" for simulator, count in SEEDS.items())
+    return Step(name, f"tests/sim/seeds.py run build/{kind} --first {first} {options} {counts}", "compute", (needs,), limit_s=1800)
+
+
+def live(name, command, *needs):
+    return Step(name, command, "nodes", ("build", "install", *needs), limit_s=1200)
+
+
+def scenarios(folder, *needs):
+    return live(folder, f"CLUSTER_PATIENCE=5 tests/scenarios/{folder}/run.py --jobs {SCENARIO_JOBS}", *needs)
+
+
+def first_fresh_seed():
+    """Depends on the commit, so that a failure can be repeated, and the next commit tries other seeds."""
+    commit = subprocess.run(["git", "rev-parse", "HEAD"], capture_output=True, text=True, check=False).stdout
+    return 1_000_000 + int(commit[:7] or "0", 16)
+
+
+def basic():
+    """One build without sanitizers, which tools/run shares."""
+    return [
+        Step("install", "tools/install clang-format-14 node-typescript python3-pika procps iproute2 openssl", "install"),
+        build("build", "release", "warren warrenctl"),
+        build("build-simulators", "release", f"{SIMULATORS} tests/bench/bench-stages fuzz-replays"),
+        build("build-units", "release", " ".join(UNIT_PROGRAMS)),
+        scenarios("mirror"),
+        scenarios("cluster"),
+        live("conformance", "tests/conformance/run.py --shards 3"),
+        live("pika", "tests/clients/run.py --no-install --only '^pika$'"),
+        seeds("seeds", "release", "build-simulators", options="--chosen"),
+        units("units", "release", "build-units"),
+        Step("check", "tools/check", "compute", ("install",)),
+        Step("corpus", "tests/fuzz/replay.sh build/release", "compute", ("build-simulators",)),
+        Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-simulators",), tests=1),
+    ]
+
+
+def continuous():
+    clients, operators = "install-clients", "install-operators"
+    return [
+        Step(clients, "tools/install e2fsprogs lmdb-utils && tests/clients/install.sh", "install"),
+        Step(operators, "tests/scenarios/operators/install.sh", "install"),
+        Step("install-browser", f"tools/install {BROWSER}", "install"),
+        Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
+        build("build-tools", "release", "warren-perf logdump"),
+        Step("build-asan", f"tools/build asan {SIMULATORS} fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
+        live("clients", "tests/clients/run.py --no-install --only '^(?!pika$)'", clients),
+        scenarios("operators", operators),
+        scenarios("management", clients, operators),
+        live("conformance-1-shard", "tests/conformance/run.py --shards 1"),
+        live("conformance-no-affinity", "tests/conformance/run.py --shards 2 --no-affinity"),
+        live("crash-kills", "tests/crash/kill_cycles.py --cycles 10", clients),
+        live("crash-restarts", "tests/crash/restart_clients.py", clients),
+        live("crash-full-disk", "tests/crash/full_disk.py", clients),
+        live("crash-damage", "tests/crash/damage.py --sample 60", clients),
+        scenarios("care", "install-browser", "build-tools"),
+        seeds("fresh-seeds", "release", "build-simulators", first=first_fresh_seed()),
+        units("units-asan", "asan", "build-asan"),
+        seeds("seeds-asan", "asan", "build-asan", share=0.05),
+        Step("corpus-asan", "tests/fuzz/replay.sh build/asan", "compute", ("build-asan",)),
+    ]
+
+
+def remaining():
+    tsan = f"tools/build tsan warren warrenctl {' '.join(UNIT_PROGRAMS)}"
+    return [
+        build("build-mutants", "mutants", SIMULATORS),
+        Step("build-tsan", tsan, "build", ("install-clang",), 3600),
+        Step("build-package", "tools/package", "build", ("install",), 3600),
+        Step("build-baseline", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
+        Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
+        units("units-tsan", "tsan", "build-tsan"),
+        live("conformance-tsan", "tests/conformance/run.py --bin build/tsan/warren --shards 2 --jobs 8", "build-tsan"),
+        live("package", "tests/package/run.sh", "build-package"),
+        live("upgrade", "CLUSTER_PATIENCE=5 tests/scenarios/care/upgrade/run.sh", "build-baseline"),
+    ]

@@ -1,0 +1,127 @@
+#!/usr/bin/python3
+"""Runs the simulators on all cores. The last line is 'N passed, N failed, N skipped'.
+
+`run` checks seeds; a seed is a test. `mutants` checks that a simulator finds each mutant of base/mutants.hpp, with a seed that has no
+violation without the mutant. chosen_seeds.txt remembers these seeds.
+"""
+
+import argparse
+import concurrent.futures
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+CHOSEN = HERE / "chosen_seeds.txt"
+SIMULATORS = {
+    "node": "warren-sim",
+    "durable": "warren-sim --mix durable",
+    "raft": "tests/cluster/raft/sim/raft-sim",
+    "cluster": "cluster-sim",
+    "membership": "cluster-sim --mix membership",
+    "mirrors": "cluster-sim --mix mirrors",
+}
+# The simulator for each group of mutants, and how many seeds it may need.
+SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors"}
+SEARCHED_SEEDS_MAX = 6000
+SEEDS_PER_PROCESS = 10
+
+
+def command(folder, simulator, seed, count=1, mutant=None):
+    program, *options = SIMULATORS[simulator].split()
+    return [str(folder / program), *options, "--seed", str(seed), "--seeds", str(count), *(["--mutant", mutant] if mutant else [])]
+
+
+def violations(folder, simulator, first, count=1, mutant=None):
+    """Returns {seed: what failed}. A process that crashes does not name its seed, so failing seeds are tried one by one."""
+    done = subprocess.run(command(folder, simulator, first, count, mutant), capture_output=True, text=True, errors="replace", check=False)
+    if done.returncode == 64:
+        raise SystemExit(f"FAIL {' '.join(done.args)}: wrong options, or not a build with mutants")
+    if done.returncode == 0:
+        return {}
+    named = re.findall(r"^seed (\d+)\b(.*)", done.stdout, re.MULTILINE)
+    if named and done.returncode == 1:
+        return {int(seed): text for seed, text in reversed(named)}
+    if count == 1:
+        return {first: f": exit code {done.returncode}: {done.stderr[-3000:]}"}
+    alone = {seed: text for one in range(first, first + count) for seed, text in violations(folder, simulator, one, 1, mutant).items()}
+    return alone or {first: f": exit code {done.returncode} with the {count} seeds from here: {done.stderr[-3000:]}"}
+
+
+def chosen_seeds():
+    """Returns {mutant: (simulator, seed)}."""
+    rows = (line.split() for line in CHOSEN.read_text().splitlines() if not line.startswith("#"))
+    return {mutant: (simulator, int(seed)) for mutant, simulator, seed in rows}
+
+
+def run(options, pool):
+    ranges = {}
+    for simulator, _, count in (word.partition("=") for word in options.counts):
+        ranges[simulator] = range(options.first, options.first + int(count))
+    parts = [(name, seed, min(SEEDS_PER_PROCESS, seeds.stop - seed)) for name, seeds in ranges.items() for seed in seeds[::SEEDS_PER_PROCESS]]
+    if options.chosen:
+        parts += [(name, seed, 1) for name, seed in sorted(set(chosen_seeds().values())) if seed not in ranges.get(name, ())]
+    failed = 0
+    for (simulator, _, _), found in zip(parts, pool.map(lambda part: violations(options.folder, *part), parts)):
+        for seed, text in found.items():
+            print(f"FAIL {' '.join(command(options.folder, simulator, seed))}{text}", flush=True)
+            failed += 1
+    return sum(count for _, _, count in parts) - failed, failed
+
+
+def find(folder, simulator, mutant, known):
+    """Returns a seed that fails with the mutant and only with it, and what fails; or None. Tries the known seed first."""
+    parts = [(known, 1)] if known else []
+    parts += [(seed, SEEDS_PER_PROCESS) for seed in range(1, SEARCHED_SEEDS_MAX, SEEDS_PER_PROCESS)]
+    for first, count in parts:
+        for seed, text in sorted(violations(folder, simulator, first, count, mutant).items()):
+            if not violations(folder, simulator, seed):
+                return seed, text
+    return None
+
+
+def mutants(options, pool):
+    table = re.findall(r'\{"(\w+)",\s+"(\w+)"', (HERE.parents[1] / "base/mutants.hpp").read_text())
+    simulators = {mutant: SEARCHES[group] for group, mutant in table}
+    wanted = [mutant for mutant in simulators if re.search(options.only, mutant)]
+    chosen = {mutant: row for mutant, row in chosen_seeds().items() if mutant in simulators}
+    known = {mutant: seed for mutant, (_, seed) in chosen.items()}
+    failed = 0
+    for mutant, found in zip(wanted, pool.map(lambda one: find(options.folder, simulators[one], one, known.get(one)), wanted)):
+        if found is None:
+            print(f"FAIL {mutant} -- not found in {SEARCHED_SEEDS_MAX} seeds", flush=True)
+            failed += 1
+            continue
+        seed, text = found
+        chosen[mutant] = simulators[mutant], seed
+        hint = "" if known.get(mutant) == seed else " (a new seed; --record keeps it)"
+        print(f"PASS {mutant}{hint}: seed {seed}{text.strip()[:200]}", flush=True)
+    if options.record:
+        rows = (f"{mutant} {simulator} {seed}\n" for mutant, (simulator, seed) in sorted(chosen.items()))
+        CHOSEN.write_text("# Mutant, simulator, and a seed that finds it. Written by: seeds.py mutants build/mutants --record\n" + "".join(rows))
+    return len(wanted) - failed, failed
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    actions = parser.add_subparsers(required=True)
+    of_run, of_mutants = actions.add_parser("run"), actions.add_parser("mutants")
+    for action, function in (of_run, run), (of_mutants, mutants):
+        action.set_defaults(function=function)
+        action.add_argument("folder", type=pathlib.Path, help="of the build")
+    of_run.add_argument("counts", nargs="+", metavar="SIMULATOR=SEEDS", help=f"simulators: {', '.join(SIMULATORS)}")
+    of_run.add_argument("--first", type=int, default=1, help="the first seed (1)")
+    of_run.add_argument("--chosen", action="store_true", help="add the seeds that find the mutants")
+    of_mutants.add_argument("--only", default="", metavar="PATTERN", help="mutants whose name matches")
+    of_mutants.add_argument("--record", action="store_true", help="write chosen_seeds.txt")
+    options = parser.parse_args()
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        passed, failed = options.function(options, pool)
+    print(f"{passed} passed, {failed} failed, 0 skipped")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
