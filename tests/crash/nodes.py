@@ -20,18 +20,10 @@ REFERENCE_STARTS_WITHIN = 90.0  # seconds
 class Node(Warren):
     """A Warren node that can be killed and restarted."""
 
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
-
     def terminate(self):
         self.ask_to_stop()
         if error := self.wait_for_end():
             raise RuntimeError(error)
-
-    def start(self):
-        self.launch()
-        self.wait_until_listening()
 
     def set_shards(self, shards):
         """Changes the number of shards. Takes effect at the next start."""

@@ -84,6 +84,7 @@ def continuous():
         live("crash-restarts", "tests/crash/restart_clients.py", clients),
         live("crash-full-disk", "tests/crash/full_disk.py", clients),
         live("crash-damage", "tests/crash/damage.py --sample 60", clients),
+        live("documents", "tests/docs/run.py", clients, operators),
         scenarios("care", "install-browser", "build-tools"),
         seeds("fresh-seeds", "release", "build-simulators", first=first_fresh_seed()),
         units("units-asan", "asan", "build-asan"),

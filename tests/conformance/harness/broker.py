@@ -11,11 +11,10 @@ import socket
 import subprocess
 import tempfile
 import threading
-import time
 
 from harness.instances import INSTANCES
+from harness.process import NodeProcess
 
-START_WITHIN = 20.0
 STOP_WITHIN = 10.0
 
 
@@ -41,58 +40,34 @@ class Running:
         """Waits for the end of the process. Returns an error if it ended early or badly, else None."""
 
 
-class Warren(Running):
+class Warren(NodeProcess, Running):
     """A Warren process that the tests start, with a new data directory unless one is given."""
 
     def __init__(self, binary, name, settings, shards, data=None):
-        super().__init__(free_port())
-        self.name = name
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"warren-{name}-"))
+        folder = pathlib.Path(tempfile.mkdtemp(prefix=f"warren-{name}-"))
+        # A separate run directory keeps warrenctl from finding other brokers on this machine.
+        super().__init__(f"{name}@localhost", folder, free_port(), {**os.environ, "WARREN_RUN_DIR": str(folder)})
         self.data = data or self.folder / "data"
         config = self.folder / "warren.conf"
         config.write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
-        self.command = [binary, "--name", f"{name}@localhost", "--data-dir", str(self.data)]
+        self.command = [binary, "--name", self.name, "--data-dir", str(self.data)]
         # The default cluster port, 20000 above the AMQP port, may be in use by an outgoing connection.
         self.command += ["--amqp-port", str(self.port), "--cluster-port", str(free_port())]
         self.command += ["--config", str(config)]
         self.command += ["--shards", str(shards)] if shards else []
-        # A separate run directory keeps warrenctl from finding other brokers on this machine.
-        self.environment = {**os.environ, "WARREN_RUN_DIR": str(self.folder)}
-        self.launch()
-        self.wait_until_listening()
+        self.start()
 
     def launch(self):
-        with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen(
-                self.command, stdout=log, stderr=subprocess.STDOUT, env=self.environment
-            )
+        return self.spawn(self.command)
+
+    def start(self):
+        self.launch().await_serving()
 
     def ctl(self, *words):
-        command = [str(pathlib.Path(self.command[0]).with_name("warrenctl")), "-n", f"{self.name}@localhost", *words]
-        done = subprocess.run(command, env=self.environment, capture_output=True, text=True, timeout=30, check=False)
+        done = self.run_ctl(pathlib.Path(self.command[0]).parent, words)
         if done.returncode != 0:
             raise RuntimeError(f"warrenctl {' '.join(words)} ended with {done.returncode}: {done.stderr}{done.stdout}")
         return done.stdout
-
-    def wait_until_listening(self):
-        deadline = time.monotonic() + START_WITHIN
-        while time.monotonic() < deadline:
-            if self.process.poll() is not None:
-                raise RuntimeError(f"broker {self.name} ended during startup: {self.last_words()}")
-            try:
-                socket.create_connection((self.host, self.port), timeout=1).close()
-                return
-            except OSError:
-                time.sleep(0.005)
-        self.process.kill()
-        raise RuntimeError(f"broker {self.name} does not listen after {START_WITHIN} s: {self.last_words()}")
-
-    def memory(self):
-        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
-        return next(int(row.split()[1]) * 1024 for row in status.splitlines() if row.startswith("VmRSS:"))
-
-    def last_words(self):
-        return (self.folder / "log").read_text(errors="replace")[-600:].strip()
 
     def ask_to_stop(self):
         self.ended_early = self.process.poll() is not None
@@ -109,8 +84,7 @@ class Warren(Running):
         try:
             code = self.process.wait(STOP_WITHIN)
         except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
+            self.kill()
             return f"still running {STOP_WITHIN} s after SIGTERM"
         if self.ended_early:
             return f"ended during the tests with {code}"

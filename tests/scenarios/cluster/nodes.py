@@ -6,8 +6,6 @@ import os
 import pathlib
 import shutil
 import signal
-import socket
-import subprocess
 import sys
 import tempfile
 import time
@@ -17,6 +15,7 @@ sys.path.append(str(HERE.parents[1] / "conformance"))
 
 import wire
 from harness.broker import free_port
+from harness.process import NodeProcess
 
 NO_DISC = "no disc node is running: definitions cannot be changed"
 NO_MAJORITY = "no majority of the cluster is reachable: definitions cannot be changed"
@@ -48,26 +47,22 @@ def same(got, wanted, what="it"):
     assert got == wanted, f"{what}: {got!r}, expected {wanted!r}"
 
 
-class Node:
+class Node(NodeProcess):
     """One process with its own data directory."""
 
     host = "localhost"
-    address = "127.0.0.1"  # for clients
     prefix = ()  # the command that starts the program
     version = None  # the directory of another build of the program
     named = True  # whether the command line has --name
 
     def __init__(self, cluster, name, options):
+        super().__init__(f"{name}@{self.host}", cluster.folder / name, free_port(), dict(cluster.environment))
         self.cluster = cluster
         self.short = name
-        self.name = f"{name}@{self.host}"
-        self.folder = cluster.folder / name
         self.folder.mkdir()
-        self.environment = dict(cluster.environment)
-        self.port, self.cluster_port = free_port(), free_port()
+        self.cluster_port = free_port()
         self.ports = ["--amqp-port", str(self.port), "--cluster-port", str(self.cluster_port)]
         self.options = list(options)
-        self.process = None
 
     # Process
 
@@ -75,10 +70,7 @@ class Node:
         """Starts the process without waiting for it."""
         command = [*self.prefix, str((self.version or programs) / "warren"), "--data-dir", str(self.folder / "data")]
         command += ["--name", self.name] if self.named else []
-        command += [*self.ports, *self.options, *options]
-        with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT, env=self.environment)
-        return self
+        return self.spawn([*command, *self.ports, *self.options, *options])
 
     def start(self, *options, within=WITHIN):
         return self.launch(*options).await_serving(within)
@@ -87,24 +79,6 @@ class Node:
         """Waits until warrenctl reaches the node; it may not accept clients yet."""
         wait_for(lambda: self.alive() and self.ctl_code("ping") == 0, what=f"{self.name} responds to warrenctl")
         return self
-
-    def serves(self):
-        with contextlib.suppress(OSError):
-            socket.create_connection((self.address, self.port), timeout=1).close()
-            return True
-        return False
-
-    def await_serving(self, within=WITHIN):
-        def ready():
-            assert self.process.poll() is None, f"{self.name} exited: {self.log()[-800:]}"
-            return self.serves()
-
-        wait_for(ready, within, f"{self.name} serves clients")
-        return self
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
 
     def stop(self):
         self.process.terminate()
@@ -122,28 +96,15 @@ class Node:
         for about in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/stat"):
             yield about.read_text().rsplit(")", 1)[1].split()[0]
 
-    def thaw(self):
-        self.process.send_signal(signal.SIGCONT)
-
-    def alive(self):
-        return self.process is not None and self.process.poll() is None
-
     def end(self):
         if self.alive():
-            self.thaw()
             self.kill()
-
-    def log(self):
-        return (self.folder / "log").read_text(errors="replace")
 
     # Commands
 
     def ctl(self, *words, exit_code=0, output="", within=60):
         """Runs warrenctl and returns its output. Checks the exit code, and that the text contains `output`."""
-        done = subprocess.run(
-            [str(programs / "warrenctl"), "-n", self.name, *map(str, words)],
-            env=self.environment, capture_output=True, text=True, timeout=within, check=False,
-        )  # fmt: skip
+        done = self.run_ctl(programs, words, within)
         text = done.stdout + done.stderr if exit_code else done.stdout
         command = f"'warrenctl {' '.join(map(str, words))}' of {self.short}"
         same(done.returncode, exit_code, f"the exit code of {command}, which printed {(done.stderr + done.stdout)[:600]!r}")
@@ -151,8 +112,7 @@ class Node:
         return text
 
     def ctl_code(self, *words):
-        command = [str(programs / "warrenctl"), "-n", self.name, *words]
-        return subprocess.run(command, env=self.environment, capture_output=True, check=False).returncode
+        return self.run_ctl(programs, words, None).returncode
 
     def rows(self, *words):
         return json.loads(self.ctl(*words, "--formatter", "json"))
