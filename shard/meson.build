@@ -10,6 +10,7 @@ shard_sources = files(
   'lanes.cpp',
   'messages/message_inspector.cpp',
   'messages/message_job.cpp',
+  'queues/confirmed_publisher.cpp',
   'queues/dead_letter_publisher.cpp',
   'queues/discarded_generation.cpp',
   'queues/divergent_replay.cpp',

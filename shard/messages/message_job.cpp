@@ -31,6 +31,7 @@ MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::Mes
       query_(std::move(query)),
       user_(std::move(user)),
       scan_(std::in_place, id, queue, query_.filter),
+      publisher_({static_cast<std::uint32_t>(id), 1}),
       next_batch_us_(now * 1000),
       total_(queue.depth().ready) {
   if (query_.is_dry_run) query_.rate = 0;
@@ -38,7 +39,7 @@ MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::Mes
 
 Instant MessageJob::deadline() const {
   if (!is_running()) return kNever;
-  if (unconfirmed_ != 0) return stepped_ms_ + kJobCheck_ms;
+  if (publisher_.unconfirmed() != 0) return stepped_ms_ + kJobCheck_ms;
   if (!batch_.empty() || is_cancelled_ || !error_.empty() || is_complete()) return 0;
   return scan_->is_waiting() ? stepped_ms_ + kJobCheck_ms : next_batch_us_ / 1000;
 }
@@ -51,12 +52,14 @@ void MessageJob::step(const JobContext& context, WorkBudget& work) {
   }
   if (now < deadline()) return;
   stepped_ms_ = now;
-  if (awaits_confirms(context)) return;
+  // A copy with an unknown outcome stays unconfirmed in the batch, which ends the job.
+  publisher_.take_sent_until(now - kJobConfirmTimeout_ms);
+  publisher_.take_unreachable(context.catalog);
+  if (publisher_.unconfirmed() != 0) return;
   finish_batch(context);
   scanned_ = scan_->scanned();
   if (!is_permitted(context.catalog)) error_ = fmt::format("user '{}' has lost the permission", user_);
   if (is_cancelled_ || !error_.empty() || is_complete()) return scan_.reset();
-  batch_began_ms_ = now;
   if (context.is_congested && query_.action != JobAction::purge)
     next_batch_us_ = std::max(next_batch_us_, (now + kCongestedDelay_ms) * 1000);
   if (now >= next_batch_us_ / 1000) begin_batch(context, work);
@@ -71,13 +74,6 @@ bool MessageJob::is_permitted(const broker::Catalog& catalog) {
   return queue == nullptr ||
          (allows(Permission::read, queue->name) &&
           (query_.action == JobAction::purge || allows(Permission::write, manage::kDefaultExchangeName)));
-}
-
-bool MessageJob::awaits_confirms(const JobContext& context) const {
-  const auto may_come = [&](const Selected& one) {
-    return !one.is_confirmed.has_value() && context.catalog.node_reachable(one.owner);
-  };
-  return context.now.instant_ms < batch_began_ms_ + kJobConfirmTimeout_ms && std::ranges::any_of(batch_, may_come);
 }
 
 void MessageJob::begin_batch(const JobContext& context, WorkBudget& work) {
@@ -119,23 +115,15 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
   } else if (destination == nullptr) {
     error_ = "the destination was deleted";
   } else {
-    context.effects.queue_commands.push_back(
-        {destination->ref, broker::Enqueue{std::move(found.message), context.publisher, channel(),
-                                           first_sequence_ + batch_.size(), found.redelivered}});
-    batch_.push_back({found.place.level, removal, destination->ref.id, {}, destination->owner});
-    ++unconfirmed_;
+    publisher_.publish(context.publisher, *destination, {std::move(found.message), found.redelivered, batch_.size()},
+                       context.now.instant_ms, context.effects.queue_commands);
+    batch_.push_back({found.place.level, removal, destination->ref.id});
   }
 }
 
 void MessageJob::on_reply(const broker::QueueEvent& event) {
-  const auto record = [this](const auto* reply, bool is_confirmed) {
-    if (reply == nullptr || reply->channel != channel()) return;
-    const std::uint64_t end = std::min(reply->last + 1, first_sequence_ + batch_.size());
-    for (std::uint64_t sequence = std::max(reply->first, first_sequence_); sequence < end; ++sequence)
-      if (!std::exchange(batch_[sequence - first_sequence_].is_confirmed, is_confirmed).has_value()) --unconfirmed_;
-  };
-  record(std::get_if<broker::PublishConfirmed>(&event), true);
-  record(std::get_if<broker::PublishRejected>(&event), false);
+  for (const ConfirmedPublisher::EndedPublish& ended : publisher_.on_reply(event))
+    batch_[ended.publish.tag].is_confirmed = ended.outcome == ConfirmedPublisher::Outcome::confirmed;
 }
 
 void MessageJob::finish_batch(const JobContext& context) {
@@ -145,7 +133,7 @@ void MessageJob::finish_batch(const JobContext& context) {
     // A deleted queue confirms what it drops.
     if (one.destination && destination == nullptr)
       error_ = "the destination was deleted";
-    else if (one.is_confirmed == true)
+    else if (one.is_confirmed)
       removals[one.level].push_back(one.removal);
     else
       error_ = fmt::format("queue '{}' did not accept a message; it may be full, or its node may be down",
@@ -157,9 +145,7 @@ void MessageJob::finish_batch(const JobContext& context) {
     done_ += were_copied ? of_level.size() : removed;
     repeated_ += were_copied ? of_level.size() - removed : 0;
   }
-  first_sequence_ += batch_.size();
   batch_.clear();
-  unconfirmed_ = 0;
 }
 
 std::string_view MessageJob::state() const {

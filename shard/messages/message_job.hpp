@@ -10,6 +10,7 @@
 #include "broker/queue/browse/message_scan.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "manage/service/shard_query.hpp"
+#include "shard/queues/confirmed_publisher.hpp"
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
@@ -53,14 +54,11 @@ class MessageJob {
     broker::Level level = 0;
     broker::Removal removal;
     QueueId destination;  // none: purged
-    std::optional<bool> is_confirmed = {};
-    NodeId owner = {};  // of the destination, when the copy was sent
+    bool is_confirmed = false;
   };
 
-  broker::ChannelRef channel() const { return {static_cast<std::uint32_t>(id_), 1}; }
   bool is_complete() const { return scan_->is_finished() || (query_.count != 0 && done_ >= query_.count); }
   bool is_permitted(const broker::Catalog& catalog);
-  bool awaits_confirms(const JobContext& context) const;
   void begin_batch(const JobContext& context, WorkBudget& work);
   void select(broker::FoundMessage found, const JobContext& context);
   void finish_batch(const JobContext& context);
@@ -73,9 +71,7 @@ class MessageJob {
   broker::session::UserPermissions permissions_;
   std::optional<broker::MessageScan> scan_;  // none: the job has ended
   std::vector<Selected> batch_;
-  std::uint64_t first_sequence_ = 1;  // of the batch
-  std::size_t unconfirmed_ = 0;
-  Instant batch_began_ms_ = 0;
+  ConfirmedPublisher publisher_;  // tags are indexes of batch_, which is kept until nothing is unconfirmed
   Instant stepped_ms_ = 0;
   std::int64_t next_batch_us_;  // by the rate
   std::uint64_t total_;         // ready messages at the start

@@ -16,7 +16,6 @@ namespace {
 using broker::AddressedCommand;
 using broker::QueueDefinition;
 
-constexpr broker::ChannelRef kConfirmChannel{1, 1};
 // A target queue that rejects dead letters gets one after the first delay, then after twice as long, and so on.
 constexpr Instant kBacklogDelayMin_ms = 50;
 constexpr Instant kBacklogDelayMax_ms = 2000;
@@ -76,55 +75,40 @@ void DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead, co
     if (backlogs_.contains(to->ref.id))
       defer(to->ref.id, id, dead.redelivered, now.instant_ms);
     else
-      send(id, *to, dead.redelivered, effects.queue_commands);
+      send(id, *to, dead.redelivered, now.instant_ms, effects.queue_commands);
   }
 }
 
-void DeadLetterPublisher::send(LetterId id, const QueueDefinition& target, bool repeated,
+void DeadLetterPublisher::send(LetterId id, const QueueDefinition& target, bool repeated, Instant now,
                                std::vector<AddressedCommand>& queue_commands) {
-  sent_.emplace(++last_sequence_, SentLetter{id, target.ref.id, target.owner, {}, repeated});
-  queue_commands.push_back(
-      {target.ref, broker::Enqueue{letters_.at(id).message, self_, kConfirmChannel, last_sequence_, repeated}});
+  publisher_.publish(self_, target, {letters_.at(id).message, repeated, id}, now, queue_commands);
 }
 
 // ---- confirms and rejections ----
 
 void DeadLetterPublisher::on_reply(const broker::QueueEvent& event, Instant now,
                                    std::vector<AddressedCommand>& queue_commands) {
-  const auto* confirmed = std::get_if<broker::PublishConfirmed>(&event);
-  const auto* rejected = std::get_if<broker::PublishRejected>(&event);
-  if (confirmed == nullptr && rejected == nullptr) return;
-  const std::uint64_t first = confirmed != nullptr ? confirmed->first : rejected->first;
-  const std::uint64_t last = confirmed != nullptr ? confirmed->last : rejected->last;
-  // The loop below may send more, with higher numbers.
-  std::vector<SentLetter> finished;
-  for (auto at = sent_.lower_bound(first); at != sent_.end() && at->first <= last; at = sent_.erase(at))
-    finished.push_back(at->second);
-  for (const SentLetter& sent : finished) {
-    if (confirmed != nullptr)
-      on_confirmed(sent, now, queue_commands);
-    else
-      defer(sent.target, sent.letter, sent.repeated || may_have_stored(sent), now);
+  for (const auto& [publish, target, outcome] : publisher_.on_reply(event)) {
+    if (outcome == ConfirmedPublisher::Outcome::confirmed) {
+      on_confirmed(target, publish.tag, now, queue_commands);
+      continue;
+    }
+    // An owner whose mirrors do not respond rejects messages that it has stored.
+    const QueueDefinition* queue = catalog_.queue(target);
+    defer(target, publish.tag, publish.redelivered || (queue != nullptr && !queue->mirrors.empty()), now);
   }
 }
 
-// A former owner may have forwarded a message that it rejects. An owner whose mirrors do not respond rejects messages
-// that it has stored.
-bool DeadLetterPublisher::may_have_stored(const SentLetter& rejected) const {
-  const QueueDefinition* target = catalog_.queue(rejected.target);
-  return rejected.former_owner || (target != nullptr && !target->mirrors.empty());
-}
-
-void DeadLetterPublisher::on_confirmed(const SentLetter& sent, Instant now,
+void DeadLetterPublisher::on_confirmed(QueueId target, LetterId id, Instant now,
                                        std::vector<AddressedCommand>& queue_commands) {
-  finish(sent.letter, true, queue_commands);
-  const auto backlog = backlogs_.find(sent.target);
+  finish(id, true, queue_commands);
+  const auto backlog = backlogs_.find(target);
   if (backlog == backlogs_.end()) return;
   if (backlog->second.deferred.empty()) return (void)backlogs_.erase(backlog);
   backlog->second.delay = kBacklogDelayMin_ms;
   backlog->second.due = now + kBacklogDelayMin_ms;
   next_due_ = std::min(next_due_, backlog->second.due);
-  send_deferred(sent.target, kSentPerConfirm, queue_commands);
+  send_deferred(target, kSentPerConfirm, now, queue_commands);
 }
 
 void DeadLetterPublisher::finish(LetterId id, bool complete, std::vector<AddressedCommand>& queue_commands) {
@@ -160,42 +144,17 @@ void DeadLetterPublisher::defer(QueueId target, LetterId id, bool repeated, Inst
   next_due_ = std::min(next_due_, backlog.due);
 }
 
-template <class Lost>
-void DeadLetterPublisher::defer_unconfirmed(Instant now, Lost&& lost) {
-  for (auto at = sent_.begin(); at != sent_.end();) {
-    const auto one = at++;
-    if (!lost(one->second)) continue;
-    const SentLetter sent = one->second;
-    sent_.erase(one);
-    defer(sent.target, sent.letter, true, now);
-    backlogs_.at(sent.target).due = next_due_ = now;
+void DeadLetterPublisher::repeat_now(const ConfirmedPublisher::EndedPublishes& lost, Instant now) {
+  for (const ConfirmedPublisher::EndedPublish& one : lost) {
+    defer(one.queue, one.publish.tag, one.publish.redelivered, now);
+    backlogs_.at(one.queue).due = next_due_ = now;
   }
 }
 
-void DeadLetterPublisher::on_peer_reset(NodeId node, Instant now) {
-  defer_unconfirmed(now, [node](const SentLetter& sent) { return sent.owner == node || sent.former_owner == node; });
-}
-
-void DeadLetterPublisher::on_node_restart(NodeId node, Instant now) {
-  defer_unconfirmed(now, [node](const SentLetter& sent) { return sent.owner == node && sent.former_owner; });
-}
-
 void DeadLetterPublisher::on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now) {
-  if (letters_.empty()) return;
-  const auto move_of = [&](QueueId id) { return std::ranges::find(moves, id, &broker::OwnerChanged::queue); };
-  // A single former owner that runs forwards what it did not accept. After several moves the outcome is unknown.
-  const auto is_forwarded = [&](const SentLetter& sent, const broker::OwnerChanged& move) {
-    const bool runs = move.from == self_.node || catalog_.node_running(move.from);
-    return !missed && runs && move.from != move.to && move.from == sent.owner && !sent.former_owner;
-  };
-  defer_unconfirmed(now, [&](SentLetter& sent) {
-    const auto move = move_of(sent.target);
-    if (move == moves.end()) return false;
-    if (!is_forwarded(sent, *move)) return true;
-    sent.former_owner = std::exchange(sent.owner, move->to);
-    return false;
-  });
-  for (auto& [id, letter] : letters_) letter.source_moved |= move_of(letter.source.id) != moves.end();
+  repeat_now(publisher_.on_owner_changes(moves, missed, catalog_, self_.node), now);
+  for (auto& [id, letter] : letters_)
+    letter.source_moved |= std::ranges::find(moves, letter.source.id, &broker::OwnerChanged::queue) != moves.end();
 }
 
 void DeadLetterPublisher::publish_due(Instant now, std::vector<AddressedCommand>& queue_commands) {
@@ -211,14 +170,14 @@ void DeadLetterPublisher::publish_due(Instant now, std::vector<AddressedCommand>
     }
     backlog.due = now + backlog.delay;
     backlog.delay = std::min(2 * backlog.delay, kBacklogDelayMax_ms);
-    send_deferred(target, 1, queue_commands);
+    send_deferred(target, 1, now, queue_commands);
   }
   next_due_ = kNever;
   for (const auto& [target, backlog] : backlogs_) next_due_ = std::min(next_due_, backlog.due);
 }
 
 // Sends the oldest first. Nothing waits for a target queue that was deleted.
-void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count,
+void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count, Instant now,
                                         std::vector<AddressedCommand>& queue_commands) {
   const QueueDefinition* queue = catalog_.queue(target);
   if (queue != nullptr && queue->owner != self_.node && !catalog_.node_reachable(queue->owner)) return;
@@ -231,7 +190,7 @@ void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count,
       finish(id, queue == nullptr, queue_commands);
       continue;
     }
-    send(id, *queue, repeated, queue_commands);
+    send(id, *queue, repeated, now, queue_commands);
     --count;
   }
   if (queue == nullptr) backlogs_.erase(backlog);

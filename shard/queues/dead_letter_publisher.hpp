@@ -17,6 +17,7 @@
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/session/session_messages.hpp"
+#include "shard/queues/confirmed_publisher.hpp"
 
 namespace warren::shard {
 
@@ -39,7 +40,7 @@ class DeadLetterPublisher {
   // must not be used again.
   void start(SessionRef self, std::uint64_t last_sequence) {
     self_ = self;
-    last_sequence_ = last_sequence;
+    publisher_ = ConfirmedPublisher(kChannel, last_sequence);
   }
 
   // Publishes a dead letter once, without a confirm.
@@ -53,9 +54,9 @@ class DeadLetterPublisher {
   // A target queue has confirmed or rejected dead letters.
   void on_reply(const broker::QueueEvent& event, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
   // Confirms from that node may be lost.
-  void on_peer_reset(NodeId node, Instant now);
+  void on_peer_reset(NodeId node, Instant now) { repeat_now(publisher_.on_peer_reset(node), now); }
   // The node has restarted. Dead letters that former owners of its queues forwarded to its last process may be lost.
-  void on_node_restart(NodeId node, Instant now);
+  void on_node_restart(NodeId node, Instant now) { repeat_now(publisher_.on_node_restart(node), now); }
   // Queues have new owners, or the same owner in a new epoch. Source queues send again what is not confirmed. `missed`:
   // it is unknown what happened to the former owners since.
   void on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now);
@@ -70,6 +71,7 @@ class DeadLetterPublisher {
  private:
   using LetterId = std::uint64_t;  // in the order of dead-lettering
   static constexpr std::size_t kBytesMax = 64 << 20;
+  static constexpr broker::ChannelRef kChannel{1, 1};
 
   struct Letter {
     QueueRef source;
@@ -79,13 +81,6 @@ class DeadLetterPublisher {
     std::uint32_t unconfirmed = 0;  // target queues
     bool source_moved = false;      // the source queue sends it again itself
     bool incomplete = false;        // some target queue did not get it, because it was abandoned
-  };
-  struct SentLetter {
-    LetterId letter = 0;
-    QueueId target;
-    NodeId owner;
-    NodeId former_owner = {};  // either may confirm
-    bool repeated = false;
   };
   // Dead letters for a target queue that has rejected some, or from which a confirm may be lost. Lasts until a confirm
   // comes and nothing waits.
@@ -98,24 +93,21 @@ class DeadLetterPublisher {
   template <class Visit>
   void route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
              DeadLetterEffects effects, Visit&& visit);
-  void send(LetterId id, const broker::QueueDefinition& target, bool repeated,
+  void send(LetterId id, const broker::QueueDefinition& target, bool repeated, Instant now,
             std::vector<broker::AddressedCommand>& queue_commands);
   void defer(QueueId target, LetterId id, bool repeated, Instant now);
-  template <class Lost>
-  void defer_unconfirmed(Instant now, Lost&& lost);
-  void send_deferred(QueueId target, std::size_t count, std::vector<broker::AddressedCommand>& queue_commands);
-  bool may_have_stored(const SentLetter& rejected) const;
-  void on_confirmed(const SentLetter& sent, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
+  void repeat_now(const ConfirmedPublisher::EndedPublishes& lost, Instant now);
+  void send_deferred(QueueId target, std::size_t count, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
+  void on_confirmed(QueueId target, LetterId id, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
   void finish(LetterId id, bool complete, std::vector<broker::AddressedCommand>& queue_commands);
   static void ack(const Letter& letter, std::vector<broker::AddressedCommand>& queue_commands);
 
   const broker::Catalog& catalog_;
   broker::Router& router_;
   SessionRef self_;
-  std::uint64_t last_sequence_ = 0;
+  ConfirmedPublisher publisher_{kChannel};  // tags are keys of letters_
   LetterId last_letter_ = 0;
   std::map<LetterId, Letter> letters_;
-  std::map<std::uint64_t, SentLetter> sent_;  // by sequence number
   std::map<QueueId, Backlog> backlogs_;
   std::size_t bytes_ = 0;  // footprints of letters_
   Instant next_due_ = kNever;

@@ -3,8 +3,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
-#include <variant>
 
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/queue/storage/contents.hpp"
@@ -19,13 +19,13 @@ constexpr Instant kConfirmTimeout_ms = 5000;
 constexpr Instant kRetry_ms = 250;
 // A queue that rejects a message this often is full, and will stay full.
 constexpr int kRejectionsMax = 40;
-constexpr broker::ChannelRef kChannel{1, 1};
 
 }  // namespace
 
 void DivergentReplay::add(DivergentMessages divergent) {
   if (divergent.messages.empty() && divergent.on_disk.empty()) return;
-  QueueReplay& replay = replays_.emplace_back(QueueReplay{std::move(divergent.vhost), std::move(divergent.queue)});
+  QueueReplay& replay = replays_.emplace_back(QueueReplay{.vhost = std::move(divergent.vhost),
+     .queue = std::move(divergent.queue), .publisher = ConfirmedPublisher({++last_channel_, 1})});
   for (ReplayMessage& message : divergent.messages) replay.pending.push_back(std::move(message));
   replay.id = divergent.id;
   replay.chunks.assign(divergent.chunks.begin(), divergent.chunks.end());
@@ -44,10 +44,9 @@ void DivergentReplay::publish(const broker::Catalog& catalog, SessionRef publish
     const Chunk& chunk = replay.chunks.front();
     loads.push_back({{replay.id, {}}, chunk.level, chunk.first, {}, false, true});
   }
-  std::erase_if(replays_, [this](const QueueReplay& replay) {
-    if (!replay.empty()) return false;
-    return report(replay), true;
-  });
+  for (const QueueReplay& replay : replays_)
+    if (replay.empty()) report(replay);
+  std::erase_if(replays_, [](const QueueReplay& replay) { return replay.empty(); });
 }
 
 void DivergentReplay::publish(QueueReplay& replay, const broker::Catalog& catalog, SessionRef publisher, Instant now,
@@ -55,42 +54,24 @@ void DivergentReplay::publish(QueueReplay& replay, const broker::Catalog& catalo
   const broker::VhostDefinition* vhost = catalog.find_vhost(replay.vhost);
   const broker::QueueDefinition* queue = vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, replay.queue);
   if (queue == nullptr) return drop(replay);
-  retry_timed_out(replay, now);
+  on_ended(replay, replay.publisher.take_sent_until(now - kConfirmTimeout_ms), now);
   const broker::NodeDefinition* owner = catalog.node(queue->owner);
   if (owner != nullptr) replay.owner = owner->name;
+  const auto has_next = [&] {
+    return !replay.pending.empty() && !replay.chunk_is_next() && replay.publisher.unconfirmed() < kUnconfirmedMax;
+  };
   // Publishes to an unreachable owner are rejected, and a message that is rejected kRejectionsMax times is lost.
-  if (now >= replay.retry_at && catalog.node_reachable(queue->owner)) {
-    for (; !replay.pending.empty() && !replay.chunk_is_next() && replay.in_flight.size() < kUnconfirmedMax;
-         replay.pending.pop_front()) {
-      ReplayMessage& message = replay.pending.front();
-      const std::uint64_t sequence = ++last_sequence_;
-      commands.push_back(
-          {queue->ref, broker::Enqueue{message.message, publisher, kChannel, sequence, message.redelivered}});
-      replay.in_flight.emplace(sequence, InFlight{std::move(message), now});
-    }
-  }
-  if (!replay.in_flight.empty())
-    next_publish_ms_ = std::min(next_publish_ms_, replay.in_flight.begin()->second.sent_at + kConfirmTimeout_ms);
-  const bool room = replay.in_flight.size() < kUnconfirmedMax;
-  if (!replay.pending.empty() && !replay.chunk_is_next() && room)
-    next_publish_ms_ = std::min(next_publish_ms_, std::max(replay.retry_at, now + kRetry_ms));
-}
-
-// Publishes again what is not confirmed in time.
-void DivergentReplay::retry_timed_out(QueueReplay& replay, Instant now) {
-  const auto old = [now](const auto& one) { return one.second.sent_at + kConfirmTimeout_ms <= now; };
-  auto late = std::find_if_not(replay.in_flight.begin(), replay.in_flight.end(), old);
-  // The last ones first, so that they keep their order.
-  while (late != replay.in_flight.begin()) {
-    retry(replay, std::move((--late)->second.message));
-    late = replay.in_flight.erase(late);
-  }
+  if (now >= replay.retry_at && catalog.node_reachable(queue->owner))
+    for (; has_next(); replay.pending.pop_front())
+      replay.publisher.publish(publisher, *queue, std::move(replay.pending.front()), now, commands);
+  if (replay.publisher.unconfirmed() != 0)
+    next_publish_ms_ = std::min(next_publish_ms_, replay.publisher.oldest_sent_at() + kConfirmTimeout_ms);
+  if (has_next()) next_publish_ms_ = std::min(next_publish_ms_, std::max(replay.retry_at, now + kRetry_ms));
 }
 
 void DivergentReplay::drop(QueueReplay& replay) {
-  replay.lost += replay.pending.size() + replay.in_flight.size() + replay.on_disk.count();
+  replay.lost += replay.pending.size() + replay.publisher.take_sent_until(kNever).size() + replay.on_disk.count();
   replay.pending.clear();
-  replay.in_flight.clear();
   replay.chunks.clear();
   replay.on_disk = {};
 }
@@ -116,8 +97,8 @@ void DivergentReplay::add_chunk_messages(QueueReplay& replay, broker::Level leve
   for (const broker::StoredMessage& one : messages) {
     if (!replay.on_disk.contains(one.position)) continue;
     found.push_back({one.position, one.position});
-    ReplayMessage message{one.message, one.redelivered || one.position <= seen_to, 0, one.position};
-    const auto at = std::ranges::upper_bound(replay.pending, one.position, {}, &ReplayMessage::position);
+    ReplayMessage message{one.message, one.redelivered || one.position <= seen_to, one.position};
+    const auto at = std::ranges::upper_bound(replay.pending, one.position, {}, &ReplayMessage::tag);
     replay.pending.insert(at, std::move(message));
   }
   replay.on_disk = replay.on_disk.without(broker::PositionSet::from_ranges(std::move(found)));
@@ -141,33 +122,25 @@ void DivergentReplay::keep_unread(std::vector<broker::ChunkKey>& erased) {
   unread_chunks_ = std::move(kept);
 }
 
-void DivergentReplay::retry(QueueReplay& replay, ReplayMessage message) {
-  // The queue may have the message even after a rejection: a broken link and silent mirrors cause one too.
-  message.redelivered = true;
-  replay.pending.push_front(std::move(message));
+// Messages to repeat go before all that wait, the last one first, so that they keep their order.
+void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPublishes ended, Instant now) {
+  using enum ConfirmedPublisher::Outcome;
+  for (auto one = ended.rbegin(); one != ended.rend(); ++one) {
+    if (one->outcome == confirmed) {
+      ++replay.confirmed;
+    } else if (one->publish.rejections >= kRejectionsMax) {
+      ++replay.lost;
+    } else {
+      // The queue may have the message even after a rejection: a broken link and silent mirrors cause one too.
+      one->publish.redelivered = true;
+      replay.pending.push_front(std::move(one->publish));
+      if (one->outcome == rejected) replay.retry_at = now + kRetry_ms;
+    }
+  }
 }
 
 void DivergentReplay::on_reply(const broker::QueueEvent& event, Instant now) {
-  const auto* confirmed = std::get_if<broker::PublishConfirmed>(&event);
-  const auto* rejected = std::get_if<broker::PublishRejected>(&event);
-  if (confirmed == nullptr && rejected == nullptr) return;
-  const std::uint64_t first = confirmed != nullptr ? confirmed->first : rejected->first;
-  const std::uint64_t last = confirmed != nullptr ? confirmed->last : rejected->last;
-  for (QueueReplay& replay : replays_) {
-    const auto begin = replay.in_flight.lower_bound(first);
-    const auto end = replay.in_flight.upper_bound(last);
-    // The last ones first, so that they keep their order.
-    for (auto at = end; at != begin;) {
-      InFlight& one = (--at)->second;
-      if (confirmed != nullptr)
-        ++replay.confirmed;
-      else if (++one.message.rejections >= kRejectionsMax)
-        ++replay.lost;
-      else
-        retry(replay, std::move(one.message)), replay.retry_at = now + kRetry_ms;
-    }
-    replay.in_flight.erase(begin, end);
-  }
+  for (QueueReplay& replay : replays_) on_ended(replay, replay.publisher.on_reply(event), now);
   next_publish_ms_ = std::min(next_publish_ms_, now);
 }
 
@@ -187,7 +160,7 @@ std::vector<cluster::DivergentReplayed> DivergentReplay::take_finished() { retur
 
 broker::PositionSet DivergentReplay::DivergentMessages::positions() const {
   std::vector<broker::PositionRange> all = on_disk.ranges();
-  for (const ReplayMessage& message : messages) all.push_back({message.position, message.position});
+  for (const ReplayMessage& message : messages) all.push_back({message.tag, message.tag});
   return broker::PositionSet::from_ranges(std::move(all));
 }
 
@@ -210,7 +183,7 @@ DivergentReplay::DivergentMessages find_divergent(const broker::QueueMessages& q
     const std::size_t level = broker::level_of(*queued.message, queue.levels());
     const bool marked = level < divergent.delivered_to.size() && queued.position <= divergent.delivered_to[level];
     const bool seen = with_client || queued.redelivered != 0 || marked;
-    found.emplace(queued.position, DivergentReplay::ReplayMessage{queued.message, seen, 0, queued.position});
+    found.emplace(queued.position, DivergentReplay::ReplayMessage{queued.message, seen, queued.position});
   };
   queue.for_each_in_memory(take);
   std::vector<broker::PositionRange> there;

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -18,23 +17,20 @@
 #include "broker/queue/storage/types.hpp"
 #include "broker/session/session_messages.hpp"
 #include "cluster/controller/status/node_event.hpp"
+#include "shard/queues/confirmed_publisher.hpp"
 
 namespace warren::shard {
 
-// An internal publisher. Messages that are rejected, or not confirmed in time, are published again; in the second case
-// they are marked as redelivered. After too many rejections they are dropped. Chunks stay in the store until they are
-// read. The state is in memory only: a restart ends the replay.
+// Messages that are rejected, or not confirmed in time, are published again and marked as redelivered. After too many
+// rejections they are dropped. Chunks stay in the store until they are read. The state is in memory only: a restart
+// ends the replay.
 class DivergentReplay {
  public:
   // No client has this id.
   static constexpr SessionId kPublisher{~std::uint64_t{0}};
 
-  struct ReplayMessage {
-    broker::MessageRef message;
-    bool redelivered = false;
-    int rejections = 0;
-    Position position = 0;  // in the queue that accepted the message
-  };
+  // Its tag is the position in the queue that accepted the message.
+  using ReplayMessage = ConfirmedPublisher::Publish;
   struct Chunk {
     broker::Level level = 0;
     Position first = 0;
@@ -75,15 +71,11 @@ class DivergentReplay {
   std::vector<cluster::DivergentReplayed> take_finished();
 
  private:
-  struct InFlight {
-    ReplayMessage message;
-    Instant sent_at = 0;
-  };
   struct QueueReplay {
     std::string vhost;
     std::string queue;
-    std::deque<ReplayMessage> pending = {};
-    std::map<std::uint64_t, InFlight> in_flight = {};  // by sequence number
+    ConfirmedPublisher publisher;
+    std::deque<ReplayMessage> pending = {};  // not published yet, or to be published again
     Instant retry_at = 0;
     std::uint64_t confirmed = 0;
     std::uint64_t lost = 0;
@@ -94,26 +86,24 @@ class DivergentReplay {
     std::vector<Position> delivered_to = {};
     bool is_reading = false;  // the first chunk is being read
 
-    bool empty() const { return pending.empty() && in_flight.empty() && chunks.empty(); }
+    bool empty() const { return pending.empty() && publisher.unconfirmed() == 0 && chunks.empty(); }
     bool chunk_is_next() const {
-      return !chunks.empty() && (pending.empty() || chunks.front().first < pending.front().position);
+      return !chunks.empty() && (pending.empty() || chunks.front().first < pending.front().tag);
     }
   };
 
   void publish(QueueReplay& replay, const broker::Catalog& catalog, SessionRef publisher, Instant now,
                std::vector<broker::AddressedCommand>& commands);
-  void retry_timed_out(QueueReplay& replay, Instant now);
   static void drop(QueueReplay& replay);
   static void add_chunk_messages(QueueReplay& replay, broker::Level level,
                                  const std::vector<broker::StoredMessage>& messages);
   bool needs_chunk(const broker::ChunkKey& key) const;
-  // Puts the message before all that wait.
-  static void retry(QueueReplay& replay, ReplayMessage message);
+  static void on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPublishes ended, Instant now);
   void report(const QueueReplay& replay);
 
   std::vector<QueueReplay> replays_;
   std::vector<broker::ChunkKey> unread_chunks_;
-  std::uint64_t last_sequence_ = 0;
+  std::uint32_t last_channel_ = 0;  // each replay has its own
   Instant next_publish_ms_ = kNever;
   std::vector<std::string> log_;
   std::vector<cluster::DivergentReplayed> finished_;

@@ -9,6 +9,7 @@ shard_tests = files(
   'lanes_test.cpp',
   'messages/message_inspector_test.cpp',
   'messages/message_job_test.cpp',
+  'queues/confirmed_publisher_test.cpp',
   'queues/dead_letter_publisher_test.cpp',
   'queues/discarded_generation_test.cpp',
   'queues/divergent_replay_test.cpp',

@@ -36,10 +36,10 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
                                     now, rng, {queue_commands, history});
   }
   void confirm(std::uint64_t first, std::uint64_t last) {
-    publisher.on_reply(broker::PublishConfirmed{{}, first, last}, now.instant_ms, queue_commands);
+    publisher.on_reply(broker::PublishConfirmed{channel, first, last}, now.instant_ms, queue_commands);
   }
   void reject(std::uint64_t first, std::uint64_t last) {
-    publisher.on_reply(broker::PublishRejected{{}, first, last}, now.instant_ms, queue_commands);
+    publisher.on_reply(broker::PublishRejected{channel, first, last}, now.instant_ms, queue_commands);
   }
   void advance(Instant ms) {
     now.instant_ms += ms;
@@ -52,6 +52,7 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
     for (const broker::AddressedCommand& addressed : std::exchange(queue_commands, {})) {
       if (!text.empty()) text += ' ';
       if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command)) {
+        if (enqueue->sequence != 0) channel = enqueue->channel;
         text += std::to_string(enqueue->sequence) + (enqueue->redelivered ? "*" : "");
         CHECK((enqueue->sequence == 0 || enqueue->publisher == kDeadLetterPublisher));
       } else if (const auto* ack = std::get_if<broker::Ack>(&addressed.command)) {
@@ -62,6 +63,7 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
     return text;
   }
 
+  broker::ChannelRef channel;  // of the last publish
   QueueRef source;
   QueueRef target;
   DeadLetterPublisher publisher{catalog, router};

@@ -52,20 +52,21 @@ struct ReplayFixture : broker::session::testing::SessionFixture {
       CHECK(enqueue.publisher == kSelf);
       CHECK(one.to == catalog.find_queue(catalog.find_vhost("/")->id, "q")->ref);
       last = enqueue.sequence;
+      channel = enqueue.channel;
       keys.push_back(std::string(enqueue.message->routing_key()) + (enqueue.redelivered ? "!" : ""));
     }
     return keys;
   }
   void confirm(std::uint64_t first, std::uint64_t up_to) {
-    replay.on_reply(broker::PublishConfirmed{{}, first, up_to}, now.instant_ms);
+    replay.on_reply(broker::PublishConfirmed{channel, first, up_to}, now.instant_ms);
   }
   void reject(std::uint64_t first, std::uint64_t up_to) {
-    replay.on_reply(broker::PublishRejected{{}, first, up_to}, now.instant_ms);
+    replay.on_reply(broker::PublishRejected{channel, first, up_to}, now.instant_ms);
   }
 
   // A message that was accepted at that position.
   static DivergentReplay::ReplayMessage message_at(Position position) {
-    return {message(std::to_string(position)), false, 0, position};
+    return {message(std::to_string(position)), false, position};
   }
   // Reads the requested chunk: it has these messages.
   void read(const std::vector<Position>& positions) {
@@ -78,6 +79,7 @@ struct ReplayFixture : broker::session::testing::SessionFixture {
 
   DivergentReplay replay;
   std::uint64_t last = 0;
+  broker::ChannelRef channel;  // of the last publish
   std::vector<broker::ChunkRequest> loads;
 };
 
@@ -253,11 +255,11 @@ TEST_CASE("only messages of the discarded generation are divergent, marked as re
   std::vector<AddressedEvent> events;
   std::vector<DeadLetter> dead_letters;
   std::vector<QueueUnused> unused;
-  WalRecordWriter journal;
+  WalRecordWriter wal;
   std::vector<AddressedEvent> when_durable;
   std::vector<ChunkKey> erased;
-  journal.begin({});
-  QueueEffects effects{events, dead_letters, unused, journal, when_durable, erased};
+  wal.begin({});
+  QueueEffects effects{events, dead_letters, unused, wal, when_durable, erased};
   const Now now{1000, 50};
   const auto enqueue = [&](Queue& queue, std::string_view key) {
     broker::testing::step_one(queue, Enqueue{message(key), {}, {}, 0}, now, effects);
