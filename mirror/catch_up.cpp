@@ -111,7 +111,7 @@ void Replicator::finish_catch_up(MirrorProgress& progress, const broker::QueueMe
       mutant("count_sent_as_received") ? MirrorProgress::State::caught_up : MirrorProgress::State::finishing;
   send(progress, encode_delivered_marks(queue), true, effects);
   progress.on_batch_sent(batch_index_, 0);
-  // Mutant 326 waits neither for this batch nor for the one before it, which has the last messages.
+  // The mutant waits neither for this batch nor for the one before it, which has the last messages.
   progress.final_batch =
       progress.last_batch - (mutant("sync_before_last_batch") ? std::min<std::uint64_t>(progress.last_batch, 2) : 0);
 }

@@ -97,7 +97,7 @@ class Mirror final : public broker::QueueMessages {
   void mark_stale(const ChunkStart& chunk);
   void remove_range(Position first, Position last, const Now& now, MirrorEffects& effects);
   void flush(MirrorEffects& effects);
-  // Drops the stale chunks for which `which(place)` is true.
+  // Drops the stale chunks for which `which(chunk_start)` is true.
   template <class Which>
   void drop_stale(const Which& which, const Now& now, MirrorEffects& effects);
   void log_chunk_replacement(const ChunkStart& chunk, Position last, const Now& now, MirrorEffects& effects);

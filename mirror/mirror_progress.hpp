@@ -10,13 +10,50 @@
 
 #include "base/ids.hpp"
 #include "base/ring.hpp"
+#include "base/time.hpp"
 #include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "mirror/messages.hpp"
-#include "mirror/rate_limiter.hpp"
 
 namespace warren::mirror {
 
+// A token bucket that limits catch-up. One send may take more tokens than there are; the next one then waits longer.
+class RateLimiter {
+ public:
+  // Whether a send is allowed now. `bytes_per_s` 0: no limit. After false, try again at next().
+  bool try_acquire(std::uint64_t bytes_per_s, Instant now) {
+    const std::int64_t passed = std::clamp<std::int64_t>(now - refilled_at_, 0, kMsPerSecond);
+    refilled_at_ = now;
+    if (bytes_per_s == 0) {
+      tokens_ = kBurstBytes;
+    } else {
+      const auto rate = static_cast<std::int64_t>(std::min<std::uint64_t>(bytes_per_s, kRateMax));
+      tokens_ = std::min(kBurstBytes, tokens_ + passed * rate / kMsPerSecond);
+      next_ = now + 1 - tokens_ * kMsPerSecond / rate;
+    }
+    if (tokens_ > 0) next_ = kNever;
+    return tokens_ > 0;
+  }
+  void consume(std::size_t bytes) { tokens_ -= static_cast<std::int64_t>(std::min(bytes, kSentMax)); }
+  // Nothing will be sent for a while: next() returns kNever.
+  void pause() { next_ = kNever; }
+  // When the next send is allowed; kNever unless try_acquire() has returned false.
+  Instant next() const { return next_; }
+
+ private:
+  static constexpr std::int64_t kMsPerSecond = 1000;
+  static constexpr std::int64_t kBurstBytes = 256 << 10;  // burst after a pause
+  static constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40;
+  static constexpr std::size_t kSentMax = std::size_t{1} << 40;
+
+  Instant refilled_at_ = 0;
+  std::int64_t tokens_ = kBurstBytes;
+  Instant next_ = kNever;
+};
+
+// A batch has two numbers: its *number* counts the batches of one stream to one mirror, from 1 and without gaps; its
+// *index* counts the owner's batches of changes, and is the same for all mirrors. start() resets what belongs to a
+// stream.
 struct MirrorProgress {
   enum class State : std::uint8_t {
     disconnected,  // replication must be started
@@ -47,7 +84,7 @@ struct MirrorProgress {
   void on_batch_sent(std::uint64_t index, std::size_t catch_up_bytes) {
     unacked_batches.push_back({++last_batch, index, catch_up_bytes});
   }
-  // The mirror has received all batches up to `up_to`. To be called before held(). Returns false if that batch was
+  // The mirror has received all batches up to `up_to`. Call it before on_durable(). Returns false if that batch was
   // never sent.
   bool on_received(std::uint64_t up_to) {
     if (up_to > last_batch) return false;
@@ -78,23 +115,32 @@ struct MirrorProgress {
   std::uint64_t last_sent() const { return last_batch; }
 
   NodeId node;
+  // Within a stream it only advances. The replicator sets it back to disconnected when the stream breaks, or when the
+  // mirror leaves the in-sync set.
   State state = State::disconnected;
-  bool in_sync = false;        // as committed by the controller
-  bool join_proposed = false;  // joining the in-sync set was proposed to the controller
+  // As committed by the controller. While it is set, confirms wait for this mirror in every state.
+  bool in_sync = false;
+  // Set only in caught_up, when the mirror has every confirmed message. Any new version of the mirror list clears it.
+  bool join_proposed = false;
+  bool must_catch_up = false;  // outlasts streams: catch up even if the policy leaves that to operators
+  // Names the stream. Replies with another id are ignored.
   ReplicationId current_replication_id = 0;
-  Position live_from = 0;  // messages from this position on are replicated as they arrive
-  std::vector<broker::PositionRange> positions = {};
-  broker::PositionSet missing = {};
-  std::uint64_t missing_at_start = 0;  // number of missing messages at the start of catch-up
-  std::size_t unacked_bytes = 0;       // catch-up bytes in flight
-  std::optional<std::pair<broker::Level, Position>> loading = {};  // the chunk that is being read for this mirror
-  std::pair<broker::Level, Position> next_chunk = {};              // where the search for missing messages continues
+  // Messages from this position on are replicated as they arrive; catch-up concerns only lower ones.
+  Position live_from = 0;
+  std::vector<broker::PositionRange> positions = {};  // that the mirror has reported so far in probing
+  broker::PositionSet missing = {};                   // all below live_from; empty from finishing on
+  std::uint64_t missing_at_start = 0;                 // missing.count() when catching_up began
+  std::uint64_t missing_sent = 0;                     // missing messages sent in this stream
+  // The sum of catch_up_bytes in unacked_batches. No catch-up batch is begun while it fills the window.
+  std::size_t unacked_bytes = 0;
+  // The chunk that is being read for this mirror. No catch-up batch is begun while it is set.
+  std::optional<std::pair<broker::Level, Position>> loading = {};
+  std::pair<broker::Level, Position> next_chunk = {};  // where the search for missing messages continues
   // Missing messages read from memory or a chunk; the next one to send is last.
   std::vector<broker::StoredMessage> collected = {};
-  std::uint64_t missing_sent = 0;  // missing messages sent in this stream
-  bool must_catch_up = false;      // catch up even if the policy leaves that to operators
+  // The number of the batch that completes catch-up. Counts only in finishing, which ends when that batch is durable.
   std::uint64_t final_batch = 0;
-  RateLimiter rate_limiter = {};  // limits catch-up
+  RateLimiter rate_limiter = {};  // outlasts streams
 
  private:
   struct SentBatch {
@@ -104,10 +150,13 @@ struct MirrorProgress {
   };
 
   friend class Replicator;
-  std::uint64_t last_batch = 0;      // of the last batch sent in this stream
-  std::uint64_t durable_index = 0;   // owner's index of the last durable batch
-  std::uint64_t received_index = 0;  // owner's index of the last batch received
-  Ring<SentBatch> unacked_batches;   // batches that are not yet durable on the mirror; numbers without gaps
+  std::uint64_t last_batch = 0;  // the number of the last batch sent
+  // durable_index <= received_index <= the index of the owner's last batch. Both count only in caught_up: before, the
+  // mirror lacks older messages.
+  std::uint64_t durable_index = 0;
+  std::uint64_t received_index = 0;
+  // The batches that are not durable on the mirror. Their numbers have no gaps and end at last_batch.
+  Ring<SentBatch> unacked_batches;
 };
 
 }  // namespace warren::mirror

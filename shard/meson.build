@@ -1,7 +1,6 @@
 shard_sources = files(
   'catalog_replica.cpp',
   'controller_host.cpp',
-  'events/change_log.cpp',
   'events/event_publisher.cpp',
   'events/exchange_history.cpp',
   'events/internal_publisher.cpp',

@@ -3,7 +3,7 @@
 #include <variant>
 
 #include "base/mutants.hpp"
-#include "shard/events/change_log.hpp"
+#include "shard/events/mirror_events.hpp"
 #include "shard/shard.hpp"
 
 namespace warren::shard {

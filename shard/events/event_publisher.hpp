@@ -1,4 +1,4 @@
-// Publishes changes of definitions and node events to the event exchange (amqp.md 4.12).
+// Publishes changes of definitions and node events to the event exchange.
 #pragma once
 
 #include <string_view>

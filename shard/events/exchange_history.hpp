@@ -1,4 +1,4 @@
-// Keeps the last messages of `x-recent-history` exchanges for new bindings (amqp.md 4.10).
+// Keeps the last messages of `x-recent-history` exchanges for new bindings.
 #pragma once
 
 #include <cstddef>

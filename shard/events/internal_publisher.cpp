@@ -13,7 +13,7 @@ void InternalPublisher::publish(const broker::Exchange& exchange, std::span<cons
   const std::vector<std::string_view> more_keys(keys.begin() + 1, keys.end());
   for (const QueueRef& queue : router_.route(exchange, keys.front(), {more_keys, &properties}, rng_))
     queue_commands_.push_back({queue, broker::Enqueue{message, {}, {}, 0}});
-  for (const ExchangeId memory : router_.history_exchanges()) history_messages_.push_back({memory, message});
+  for (const ExchangeId history : router_.history_exchanges()) history_messages_.push_back({history, message});
 }
 
 }  // namespace warren::shard

@@ -15,8 +15,8 @@ namespace warren::shard {
 class InternalPublisher {
  public:
   InternalPublisher(broker::Router& router, Rng& rng, std::vector<broker::AddressedCommand>& queue_commands,
-                    std::vector<broker::HistoryMessage>& memories)
-      : router_(router), rng_(rng), queue_commands_(queue_commands), history_messages_(memories) {}
+                    std::vector<broker::HistoryMessage>& history)
+      : router_(router), rng_(rng), queue_commands_(queue_commands), history_messages_(history) {}
 
   // Routes like a client's message, but also accepts internal exchanges. Requires: at least one key, and an exchange
   // of the router's catalog.

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <string>
+#include <utility>
 #include <variant>
 
 namespace warren::shard {
@@ -78,6 +79,21 @@ std::vector<std::string> mirror_log_lines(const broker::Catalog& catalog, const 
     }
   }
   if (more != 0) lines.push_back(fmt::format("Mirrored queues: {} more changes by the same command", more));
+  return lines;
+}
+
+LogLines change_log_lines(const broker::Catalog& catalog, const broker::CatalogChanges& applied, NodeId self) {
+  LogLines lines;
+  const auto add = [&](NodeId id, const char* event) {
+    const broker::NodeDefinition* node = catalog.node(id);
+    if (node != nullptr && id != self) lines.push_back(fmt::format("rabbit on node {} {}", node->name, event));
+  };
+  for (const broker::Change& change : applied.changes) {
+    if (const auto* up = std::get_if<broker::NodeWentUp>(&change)) add(up->node, "up");
+    if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) add(down->node, "down");
+  }
+  for (std::string& line : mirror_log_lines(catalog, applied))
+    lines.push_back({std::move(line), LogLevel::info, LogCategory::mirroring});
   return lines;
 }
 

@@ -1,10 +1,11 @@
-// Changes of a queue's owner and mirrors, as events and as log lines.
+// Changes of a queue's owner and mirrors, and of the nodes that have them, as events and as log lines.
 #pragma once
 
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/log_line.hpp"
 #include "broker/catalog/catalog.hpp"
 
 namespace warren::shard {
@@ -21,5 +22,9 @@ std::vector<MirrorEvent> mirror_events(const broker::MirrorsChanged& change, con
 
 // Log lines for the changes of one command, up to a limit.
 std::vector<std::string> mirror_log_lines(const broker::Catalog& catalog, const broker::CatalogChanges& applied);
+
+// Returns the lines for the changes of one command, up to a limit. `self`: this node, which does not report itself. The
+// words about other nodes are RabbitMQ's.
+LogLines change_log_lines(const broker::Catalog& catalog, const broker::CatalogChanges& applied, NodeId self);
 
 }  // namespace warren::shard

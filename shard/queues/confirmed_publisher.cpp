@@ -11,8 +11,9 @@ void ConfirmedPublisher::publish(SessionRef session, const broker::QueueDefiniti
   ++last_sequence_;
   commands.push_back(
       {queue.ref, broker::Enqueue{publish.message, session, channel_, last_sequence_, publish.redelivered}});
-  sent_.emplace(last_sequence_,
-                SentPublish{.publish = std::move(publish), .queue = queue.ref.id, .sent_at = now, .owner = queue.owner});
+  sent_.emplace(
+      last_sequence_,
+      SentPublish{.publish = std::move(publish), .queue = queue.ref.id, .sent_at = now, .owner = queue.owner});
 }
 
 ConfirmedPublisher::EndedPublish ConfirmedPublisher::end(SentPublish& sent, Outcome outcome) {

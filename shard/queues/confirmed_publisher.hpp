@@ -1,4 +1,4 @@
-// Publishes messages of the broker itself to queues with confirms, and tells how each publish has ended.
+// Publishes messages of the broker itself to queues with confirms, and reports how each publish has ended.
 #pragma once
 
 #include <cstddef>
@@ -50,9 +50,9 @@ class ConfirmedPublisher {
 
   // ---- publishes whose reply may be lost; their outcome is unknown ----
 
-  // Those sent at that time or earlier.
+  // Takes the publishes that were sent at that time or earlier.
   EndedPublishes take_sent_until(Instant time);
-  // Those whose owner cannot be reached.
+  // Takes the publishes whose owner cannot be reached.
   EndedPublishes take_unreachable(const broker::Catalog& catalog);
   // Messages from and to that node were lost.
   EndedPublishes on_peer_reset(NodeId node);

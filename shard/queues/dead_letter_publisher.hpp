@@ -97,7 +97,8 @@ class DeadLetterPublisher {
             std::vector<broker::AddressedCommand>& queue_commands);
   void defer(QueueId target, LetterId id, bool repeated, Instant now);
   void repeat_now(const ConfirmedPublisher::EndedPublishes& lost, Instant now);
-  void send_deferred(QueueId target, std::size_t count, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
+  void send_deferred(QueueId target, std::size_t count, Instant now,
+                     std::vector<broker::AddressedCommand>& queue_commands);
   void on_confirmed(QueueId target, LetterId id, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
   void finish(LetterId id, bool complete, std::vector<broker::AddressedCommand>& queue_commands);
   static void ack(const Letter& letter, std::vector<broker::AddressedCommand>& queue_commands);

@@ -25,7 +25,8 @@ constexpr int kRejectionsMax = 40;
 void DivergentReplay::add(DivergentMessages divergent) {
   if (divergent.messages.empty() && divergent.on_disk.empty()) return;
   QueueReplay& replay = replays_.emplace_back(QueueReplay{.vhost = std::move(divergent.vhost),
-     .queue = std::move(divergent.queue), .publisher = ConfirmedPublisher({++last_channel_, 1})});
+                                                          .queue = std::move(divergent.queue),
+                                                          .publisher = ConfirmedPublisher({++last_channel_, 1})});
   for (ReplayMessage& message : divergent.messages) replay.pending.push_back(std::move(message));
   replay.id = divergent.id;
   replay.chunks.assign(divergent.chunks.begin(), divergent.chunks.end());

@@ -1,4 +1,4 @@
-// Keeps the publishes of a client in order when a queue moves to another node (amqp.md 3.15). Before the move they go
+// Keeps the publishes of a client in order when a queue moves to another node. Before the move they go
 // through the former owner; later ones go directly to the new owner, and could overtake them. So commands wait here
 // until an Inspect that was sent on the old route is answered.
 #pragma once

@@ -9,6 +9,26 @@
 #include "broker/queue/queue_types.hpp"
 
 namespace warren::shard {
+namespace {
+
+// Takes what a queue says to clients, and holds it back until the changes behind it are committed.
+struct CommitPath {
+  std::vector<broker::AddressedEvent>& events;
+  std::vector<broker::AddressedEvent>& confirms;
+  broker::WalRecordWriter* mirror_records;
+};
+
+// Events leave at once, and confirms wait for this node's WAL.
+CommitPath through_wal(const HostEffects& effects) {
+  return {.events = effects.session_events, .confirms = effects.events_when_durable, .mirror_records = nullptr};
+}
+
+// Both wait for the in-sync mirrors, and confirms for this node's WAL too.
+CommitPath through_mirrors(mirror::Replicator& replicator) {
+  return {.events = replicator.events(), .confirms = replicator.confirms(), .mirror_records = &replicator.records()};
+}
+
+}  // namespace
 
 QueueHost::LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
                                   const Now& now)
@@ -89,20 +109,19 @@ QueueHost::LocalQueue* QueueHost::find(QueueId id) {
 }
 
 broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects effects) {
-  mirror::Replicator* replicator = hosted.replicator.get();
-  return {replicator == nullptr ? effects.session_events : replicator->events(),
-          at_most_once_dead_letters_,
-          unused_queues_,
-          effects.wal,
-          replicator == nullptr ? effects.events_when_durable : replicator->confirms(),
-          effects.erased_chunks,
-          replicator == nullptr ? nullptr : &replicator->records(),
-          dead_letter_publisher_.full(),
-          false,
-          &dropped_,
-          &statistics_.begin_call(hosted.traffic.get()),
-          &statistics_.host_counts(),
-          &window_reserve_};
+  const CommitPath commit = hosted.replicator == nullptr ? through_wal(effects) : through_mirrors(*hosted.replicator);
+  return {.events = commit.events,
+          .dead_letters = at_most_once_dead_letters_,
+          .unused = unused_queues_,
+          .wal = effects.wal,
+          .events_when_durable = commit.confirms,
+          .erased_chunks = effects.erased_chunks,
+          .replication = commit.mirror_records,
+          .dead_letters_full = dead_letter_publisher_.full(),
+          .dropped = &dropped_,
+          .counts = &statistics_.begin_call(hosted.traffic.get()),
+          .host_counts = &statistics_.host_counts(),
+          .window_reserve = &window_reserve_};
 }
 
 bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {

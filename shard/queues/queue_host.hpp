@@ -21,13 +21,41 @@
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
-#include "shard/queues/host_effects.hpp"
 #include "shard/queues/queue_paging.hpp"
 #include "shard/queues/queue_statistics.hpp"
 #include "shard/queues/timers.hpp"
 #include "shard/storage/store_jobs.hpp"
 
 namespace warren::shard {
+
+// The output of the queues and mirrors. Requires: the referenced objects outlive the call. The receiver only appends to
+// them.
+struct HostEffects {
+  std::vector<broker::AddressedCommand>& queue_commands;
+  std::vector<broker::AddressedCommand>& requeued_commands;  // held back during a transfer; older than queue_commands
+  std::vector<broker::AddressedEvent>& session_events;
+  std::vector<broker::CatalogProposal>& proposals;
+  std::vector<broker::HistoryMessage>& history;
+  broker::WalRecordWriter& wal;
+  std::vector<broker::AddressedEvent>& events_when_durable;
+  std::vector<broker::ChunkKey>& erased_chunks;
+  // Between owners and mirrors.
+  std::vector<mirror::OutboundReplication>& outbound_replication;
+  std::vector<broker::ChunkRequest>& loads;
+  std::uint64_t next_write = 1;          // the WAL write that will have the records
+  std::uint64_t durable_write = 0;       // WAL writes up to it are durable
+  std::span<const NodeId> stalled = {};  // nodes that do not process what they are sent
+
+  mirror::MirrorHostEffects of_mirrors() const {
+    return {.wal = wal,
+            .erased_chunks = erased_chunks,
+            .outbound_replication = outbound_replication,
+            .loads = loads,
+            .next_write = next_write,
+            .durable_write = durable_write};
+  }
+  mirror::TransferEffects of_transfers() const { return {queue_commands, requeued_commands, proposals}; }
+};
 
 // Requires: all references outlive this.
 class QueueHost {
@@ -206,7 +234,11 @@ class QueueHost {
                                       HostEffects effects);
   bool is_marked_down(NodeId self) const;
   mirror::ReplicatorEffects replicator_effects(HostEffects effects) {
-    return {effects.outbound_replication, effects.proposals, effects.session_events, effects.loads, effects.stalled};
+    return {.outbound_replication = effects.outbound_replication,
+            .proposals = effects.proposals,
+            .events = effects.session_events,
+            .loads = effects.loads,
+            .stalled = effects.stalled};
   }
 
   const broker::Catalog& catalog_;

@@ -15,7 +15,7 @@ constexpr Instant kTransferRetry_ms = 15'000;
 // Commands that were sent to the former owner have arrived by then (order_barriers.cpp).
 constexpr Instant kTransferPause_s = 3;
 
-// Whether mirrors catch up without a command (clustering.md 4.1).
+// Whether mirrors catch up without a command.
 bool syncs_automatically(const broker::PolicyList::EffectivePolicyPtr& policy) {
   const amqp::Value* mode = policy == nullptr ? nullptr : policy->settings.find("ha-sync-mode");
   const auto* text = mode == nullptr ? nullptr : mode->get<amqp::LongStr>();

@@ -3,10 +3,10 @@ mirror_tests = files(
   'digest_scan_test.cpp',
   'mirror_host_test.cpp',
   'mirror_paging_test.cpp',
+  'mirror_progress_test.cpp',
   'mirror_test.cpp',
   'owner_transfers_test.cpp',
   'pair_test.cpp',
-  'rate_limiter_test.cpp',
   'replicator_test.cpp',
   'verification_test.cpp',
 )

@@ -3,29 +3,41 @@
 #include <doctest/doctest.h>
 
 #include <variant>
+#include <vector>
 
-#include "tests/shard/queues/mirrored_world.hpp"
+#include "tests/broker/queue/queue_fixture.hpp"
+#include "tests/broker/session/surroundings.hpp"
 
 namespace warren::mirror_host_test {
 
 using namespace warren::mirror;
-using namespace warren::shard;
-using shard::testing::kPeerNode;
 
 namespace {
 
-struct MirrorHostFixture : shard::testing::MirroredHostFixture {
-  MirrorHostFixture() : queue(host_queue("q", kPeerNode)), definition(*catalog.queue(queue)) {}
-  void receive(mirror::ReplicationBody content, Epoch epoch) {
+// The catalog has a queue of another node, which this one mirrors.
+struct MirrorHostFixture : broker::session::testing::SessionFixture {
+  MirrorHostFixture() : owner(add_node("n2")) {
+    add_mirror_policy(".*");
+    queue = declare_queue("q", owner).id;
+    definition = *catalog.queue(queue);
+  }
+  void receive(ReplicationBody content, Epoch epoch) {
     outbound_replication.clear();
-    mirrors.on_replication(kPeerNode, {{queue, epoch}, std::move(content)}, now, effects.of_mirrors());
-    mirrors.send_acks(effects.of_mirrors());
+    mirrors.on_replication(owner, {{queue, epoch}, std::move(content)}, now, effects);
+    mirrors.send_acks(effects);
   }
 
+  NodeId owner;
   QueueId queue;
   broker::QueueDefinition definition;
-  QueuePaging paging{storage, 0};
-  MirrorHost mirrors{catalog, paging.lists()};
+  broker::PagingLists paging;
+  MirrorHost mirrors{catalog, paging};
+  broker::WalRecordWriter wal;
+  std::vector<broker::ChunkKey> erased_chunks;
+  std::vector<OutboundReplication> outbound_replication;
+  std::vector<broker::ChunkRequest> loads;
+  MirrorHostEffects effects{
+      .wal = wal, .erased_chunks = erased_chunks, .outbound_replication = outbound_replication, .loads = loads};
 };
 
 }  // namespace
@@ -37,7 +49,7 @@ TEST_CASE("a mirror answers its owner, and ignores owners of other epochs") {
   CHECK(f.outbound_replication.empty());
   f.receive(mirror::StartReplication{7}, f.definition.ref.epoch);
   REQUIRE_FALSE(f.outbound_replication.empty());
-  CHECK(f.outbound_replication.front().to == kPeerNode);
+  CHECK(f.outbound_replication.front().to == f.owner);
   CHECK(std::holds_alternative<mirror::MirrorPositions>(f.outbound_replication.front().message.content));
   CHECK(f.mirrors.find(f.queue)->is_replicating());
   CHECK_FALSE(f.mirrors.has_work());
@@ -49,18 +61,18 @@ TEST_CASE("the contents of a mirror can be taken, and count as memory until then
   contents.next_position = 5;
   contents.messages.push_back({broker::testing::message("a", 100), 4});
   f.mirrors.add(f.definition, {}, std::move(contents));
-  CHECK(f.paging.ready_bytes() > 100);
+  CHECK(f.paging.ready.total_bytes() > 100);
   CHECK(f.mirrors.find(f.queue)->message_count() == 1);
   CHECK(f.mirrors.take(f.queue).messages.size() == 1);
-  CHECK(f.paging.ready_bytes() == 0);
+  CHECK(f.paging.ready.total_bytes() == 0);
   CHECK(f.mirrors.find(f.queue) == nullptr);
 }
 
 TEST_CASE("a dropped mirror is gone") {
   MirrorHostFixture f;
   f.mirrors.add(f.definition, {}, {});
-  f.mirrors.drop(f.queue, f.effects.of_mirrors());
-  f.mirrors.drop(f.queue, f.effects.of_mirrors());
+  f.mirrors.drop(f.queue, f.effects);
+  f.mirrors.drop(f.queue, f.effects);
   CHECK(f.mirrors.find(f.queue) == nullptr);
 }
 

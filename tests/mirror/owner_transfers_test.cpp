@@ -3,20 +3,33 @@
 #include <doctest/doctest.h>
 
 #include <variant>
+#include <vector>
 
-#include "tests/shard/queues/mirrored_world.hpp"
+#include "tests/broker/session/surroundings.hpp"
 
 namespace warren::owner_transfers_test {
 
 using namespace warren::mirror;
-using shard::testing::kPeerNode;
 
 namespace {
 
-struct OwnerTransfersFixture : shard::testing::MirroredHostFixture {
-  OwnerTransfersFixture() : queue(host_queue("q")) { run_catch_up(queue); }
+constexpr NodeId kPeerNode{2};
+
+// The catalog has a queue of this node with an in-sync mirror, which does not respond.
+struct OwnerTransfersFixture : broker::session::testing::SessionFixture {
+  OwnerTransfersFixture() {
+    REQUIRE(add_node("n2") == kPeerNode);
+    add_mirror_policy(".*");
+    queue = declare_queue("q").id;
+    REQUIRE(contains(definition().in_sync, kPeerNode));
+  }
   const broker::QueueDefinition& definition() const { return *catalog.queue(queue); }
-  void step() { transfers.step(definition().ref, host.replicator(queue), now, effects.of_transfers()); }
+  void step() {
+    ReplicationId last_replication_id = 0;
+    Replicator replicator(definition().ref, last_replication_id);
+    replicator.set_mirrors(definition(), true);
+    transfers.step(definition().ref, &replicator, now, effects);
+  }
   bool hold() {
     broker::AddressedCommand command{definition().ref, broker::Inspect{}};
     return transfers.hold(queue, {&command, 1});
@@ -24,13 +37,14 @@ struct OwnerTransfersFixture : shard::testing::MirroredHostFixture {
 
   QueueId queue;
   OwnerTransfers transfers{catalog};
+  std::vector<broker::AddressedCommand> requeued_commands;
+  TransferEffects effects{queue_commands, requeued_commands, proposals};
 };
 
 }  // namespace
 
 TEST_CASE("only a running node with an in-sync mirror can become the owner") {
   OwnerTransfersFixture f;
-  f.apply(broker::SetInSync{f.queue, f.definition().ref.epoch, f.definition().mirrors_version, kPeerNode, true});
   CHECK(f.transfers.is_possible(f.definition(), kPeerNode));
   CHECK_FALSE(f.transfers.is_possible(f.definition(), NodeId(3)));
   f.apply(broker::SetDraining{kPeerNode, true});
@@ -44,7 +58,7 @@ TEST_CASE("commands are held only for a queue in transfer, and come back first w
   CHECK(f.transfers.target(f.queue) == kPeerNode);
   CHECK(f.hold());
   f.requeued_commands.push_back({f.definition().ref, broker::Purge{}});
-  f.transfers.end(f.queue, f.effects.of_transfers());
+  f.transfers.end(f.queue, f.effects);
   REQUIRE(f.requeued_commands.size() == 2);
   CHECK(std::holds_alternative<broker::Inspect>(f.requeued_commands.front().command));
   CHECK(f.transfers.empty());

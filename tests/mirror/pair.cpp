@@ -93,9 +93,9 @@ void MirroredQueue::publish(std::string_view key, std::uint64_t sequence, bool p
   run(broker::Enqueue{broker::testing::message(key, 10, traits), kPublisherSession, kChannel, sequence});
 }
 
-void MirroredQueue::get(bool settle) {
+void MirroredQueue::get(bool acks) {
   run(broker::Get{kConsumerSession, kChannel, false});
-  if (!settle || unacked_.empty()) return;
+  if (!acks || unacked_.empty()) return;
   const Position position = unacked_.back();
   unacked_.pop_back();
   run(broker::Ack{kConsumerSession, kChannel, position, position, broker::AckOutcome::acked});

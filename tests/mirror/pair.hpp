@@ -30,7 +30,7 @@ class MirroredQueue {
   void run(broker::QueueCommand command);
   void publish(std::string_view key, std::uint64_t sequence, bool persistent = true, std::uint8_t priority = 0);
   // Gets one message. Then acks the last delivered one, or leaves all unacked.
-  void get(bool settle);
+  void get(bool acks);
   void ack_all();
   // Unacked messages of the client.
   std::size_t unacked_count() const { return unacked_.size(); }

@@ -110,10 +110,10 @@ TEST_CASE("an x-recent-history exchange bound to another one gets its history") 
   fixture.declare("next", 5);
   fixture.store("h", message("1"));
   fixture.apply(fixture.catalog.exchange_binding("h", "next"));
-  const auto memories = fixture.take_history();
-  REQUIRE(memories.size() == 1);
-  CHECK(memories.front().exchange == fixture.catalog.exchange_record("next").definition.id);
-  CHECK(memories.front().message->routing_key() == "1");
+  const auto history = fixture.take_history();
+  REQUIRE(history.size() == 1);
+  CHECK(history.front().exchange == fixture.catalog.exchange_record("next").definition.id);
+  CHECK(history.front().message->routing_key() == "1");
 }
 
 TEST_CASE("the history is deleted with its exchange, and later messages for it are dropped") {

@@ -16,7 +16,7 @@ struct InspectorFixture : warren::shard::testing::MirroredHostFixture {
   }
 
   // Runs the steps that are due.
-  void settle() {
+  void run_due_steps() {
     while (inspector.deadline() <= now.instant_ms)
       inspector.step({catalog, host, {}, now, false, effects}), end_batch();
   }
@@ -31,7 +31,7 @@ struct InspectorFixture : warren::shard::testing::MirroredHostFixture {
                       .user = user,
                       .messages = messages}},
                     catalog, host, now);
-    settle();
+    run_due_steps();
     std::vector<QueryResult> results;
     inspector.take_results(results);
     return results.at(0).rows.at(0).cells;
@@ -40,7 +40,7 @@ struct InspectorFixture : warren::shard::testing::MirroredHostFixture {
   template <class Reply>
   void reply(std::uint64_t first, std::uint64_t last) {
     inspector.on_reply(Reply{std::get<broker::Enqueue>(queue_commands.back().command).channel, first, last});
-    settle();
+    run_due_steps();
   }
 
   std::string job_state() { return std::string(manage::text_of(ask(manage::QueryKind::jobs), "state")); }

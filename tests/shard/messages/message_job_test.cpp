@@ -16,7 +16,7 @@ TEST_CASE_FIXTURE(InspectorFixture, "a moved message stays in its queue until it
   reply<broker::PublishConfirmed>(1, 2);
   CHECK(left() == 3);
   SUBCASE("rejected") { reply<broker::PublishRejected>(3, 3); }
-  SUBCASE("not confirmed in time") { now.instant_ms += 30'000, settle(); }
+  SUBCASE("not confirmed in time") { now.instant_ms += 30'000, run_due_steps(); }
   CHECK(left() == 1);
   CHECK(job_state() == "failed");
 }
@@ -33,9 +33,9 @@ TEST_CASE_FIXTURE(InspectorFixture, "a job keeps its rate and skips messages tha
   ask(job_start, {.destination = destination, .rate = 2});
   reply<broker::PublishConfirmed>(1, 1);
   run(source, broker::Get{{}, {}, true});
-  now.instant_ms += 499, settle();
+  now.instant_ms += 499, run_due_steps();
   CHECK(queue_commands.size() == 1);
-  now.instant_ms += 1, settle();
+  now.instant_ms += 1, run_due_steps();
   CHECK(std::get<broker::Enqueue>(queue_commands.at(1).command).message->routing_key() == "c");
   reply<broker::PublishConfirmed>(2, 2);
   CHECK(job_state() == "finished");

@@ -9,16 +9,14 @@
 #include <variant>
 #include <vector>
 
-#include "shard/queues/queue_host.hpp"
-#include "tests/broker/session/surroundings.hpp"
-#include "tests/shard/queues/step_one.hpp"
+#include "tests/shard/queues/host_fixture.hpp"
 
 namespace warren::shard::testing {
 
 inline constexpr NodeId kLocalNode{1};
 inline constexpr NodeId kPeerNode{2};
 
-struct MirroredHostFixture : broker::session::testing::SessionFixture {
+struct MirroredHostFixture : QueueHostFixture {
   MirroredHostFixture() {
     apply(broker::AddNode{"a@h", broker::NodeKind::disc, "h", 1});
     apply(broker::AddNode{"b@h", broker::NodeKind::disc, "h", 2});
@@ -44,7 +42,6 @@ struct MirroredHostFixture : broker::session::testing::SessionFixture {
     host.reconcile(*catalog.queue(id), kLocalNode, now, effects);
     end_batch();
   }
-  void end_batch() { host.end_batch(now, rng, effects); }
   void receive(QueueId id, mirror::ReplicationBody content) {
     mirror::ReplicationMessage message{catalog.queue(id)->ref, std::move(content)};
     host.on_replication(kPeerNode, message, now, effects);
@@ -59,8 +56,7 @@ struct MirroredHostFixture : broker::session::testing::SessionFixture {
                     serial, std::get<mirror::ReplicationBatch>(outbound_replication.back().message.content).number});
   }
   void run(QueueId id, broker::QueueCommand command) {
-    CHECK(shard::testing::step_one(host, catalog.queue(id)->ref, std::move(command), now, effects));
-    end_batch();
+    CHECK(QueueHostFixture::run(catalog.queue(id)->ref, std::move(command)));
   }
   // The last message of this type that was sent.
   template <class Content>
@@ -71,19 +67,6 @@ struct MirroredHostFixture : broker::session::testing::SessionFixture {
     REQUIRE(found != nullptr);
     return *found;
   }
-
-  Timers timers;
-  StorageSettings storage;
-  QueueHost host{catalog, router, timers, storage};
-  broker::WalRecordWriter wal;
-  std::vector<broker::AddressedEvent> events_when_durable;
-  std::vector<broker::ChunkKey> erased_chunks;
-  std::vector<broker::AddressedCommand> requeued_commands;
-  std::vector<broker::AddressedEvent> session_events;
-  std::vector<mirror::OutboundReplication> outbound_replication;
-  std::vector<broker::ChunkRequest> loads;
-  HostEffects effects{queue_commands,      requeued_commands, session_events,       proposals, history, wal,
-                      events_when_durable, erased_chunks,     outbound_replication, loads};
 };
 
 }  // namespace warren::shard::testing

@@ -5,8 +5,7 @@
 
 #include "shard/queues/queue_host.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
-#include "tests/broker/session/surroundings.hpp"
-#include "tests/shard/queues/step_one.hpp"
+#include "tests/shard/queues/host_fixture.hpp"
 
 namespace warren::queue_host_replication_test {
 
@@ -21,7 +20,7 @@ namespace {
 constexpr NodeId kSelf = broker::session::testing::kNode;
 constexpr NodeId kOther{77};
 
-struct ReplicationFixture : broker::session::testing::SessionFixture {
+struct ReplicationFixture : shard::testing::QueueHostFixture {
   ReplicationFixture() {
     ByteBuffer buffer;
     buffer.extend(64);
@@ -37,12 +36,10 @@ struct ReplicationFixture : broker::session::testing::SessionFixture {
     definition.in_sync = definition.mirrors;
     definition.ref.epoch = Epoch(epoch);
     host.reconcile(definition, kSelf, now, effects);
-    host.end_batch(now, rng, effects);
+    end_batch();
   }
   void publish(std::string_view key, std::uint64_t sequence = 0) {
-    broker::QueueCommand command = broker::Enqueue{message(key), kPublisherSession, kChannel, sequence};
-    REQUIRE(shard::testing::step_one(host, definition.ref, std::move(command), now, effects));
-    host.end_batch(now, rng, effects);
+    REQUIRE(run(definition.ref, broker::Enqueue{message(key), kPublisherSession, kChannel, sequence}));
   }
   template <class Content>
   const Content* last_sent() const {
@@ -53,22 +50,10 @@ struct ReplicationFixture : broker::session::testing::SessionFixture {
   void receive(mirror::ReplicationBody content) {
     mirror::ReplicationMessage received{definition.ref, std::move(content)};
     host.on_replication(kOther, received, now, effects);
-    host.end_batch(now, rng, effects);
+    end_batch();
   }
 
   broker::QueueDefinition definition;
-  Timers timers;
-  StorageSettings storage;
-  QueueHost host{catalog, router, timers, storage};
-  broker::WalRecordWriter wal;
-  std::vector<broker::AddressedEvent> events_when_durable;
-  std::vector<broker::ChunkKey> erased_chunks;
-  std::vector<broker::AddressedCommand> requeued_commands;
-  std::vector<broker::AddressedEvent> session_events;
-  std::vector<mirror::OutboundReplication> outbound_replication;
-  std::vector<broker::ChunkRequest> loads;
-  HostEffects effects{queue_commands,      requeued_commands, session_events,       proposals, history, wal,
-                      events_when_durable, erased_chunks,     outbound_replication, loads};
 };
 
 }  // namespace

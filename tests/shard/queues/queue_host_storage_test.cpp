@@ -5,8 +5,7 @@
 
 #include "shard/queues/queue_host.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
-#include "tests/broker/session/surroundings.hpp"
-#include "tests/shard/queues/step_one.hpp"
+#include "tests/shard/queues/host_fixture.hpp"
 
 namespace warren::queue_host_storage_test {
 
@@ -18,28 +17,13 @@ using broker::testing::message;
 
 namespace {
 
-struct StorageFixture : broker::session::testing::SessionFixture {
+struct StorageFixture : shard::testing::QueueHostFixture {
   StorageFixture() {
     storage.enabled = true;
     storage.chunk_bytes = 2'000;
     wal.begin({});
   }
 
-  QueueRef host_queue(std::string_view name, bool durable = true) {
-    broker::QueueDefinition queue;
-    queue.vhost = catalog.find_vhost("/")->id;
-    queue.name = std::string(name);
-    queue.owner = broker::session::testing::kNode;
-    queue.durable = durable;
-    apply(broker::DeclareQueue{queue});
-    const broker::QueueDefinition& made = *catalog.find_queue(queue.vhost, name);
-    host.create(made, now);
-    return made.ref;
-  }
-  void run(QueueRef queue, broker::QueueCommand command) {
-    REQUIRE(shard::testing::step_one(host, queue, std::move(command), now, effects));
-    host.end_batch(now, rng, effects);
-  }
   void publish(QueueRef queue, int count) {
     for (int i = 0; i < count; ++i)
       run(queue, broker::Enqueue{message("k", 900, {.persistent = true}), kPublisherSession, kChannel, 0});
@@ -49,11 +33,6 @@ struct StorageFixture : broker::session::testing::SessionFixture {
     host.request_chunks(loads);
     return loads;
   }
-  std::uint32_t ready(QueueRef queue) {
-    session_events.clear();
-    run(queue, broker::Inspect{kConsumerSession, kChannel, false});
-    return std::get<broker::InspectReply>(session_events.back().event).ready;
-  }
   void get_all(QueueRef queue) {
     broker::Consume consume;
     consume.session = kConsumerSession;
@@ -62,26 +41,13 @@ struct StorageFixture : broker::session::testing::SessionFixture {
     consume.no_ack = true;
     run(queue, consume);
   }
-
-  Timers timers;
-  StorageSettings storage;
-  QueueHost host{catalog, router, timers, storage};
-  broker::WalRecordWriter wal;
-  std::vector<broker::AddressedEvent> events_when_durable;
-  std::vector<broker::ChunkKey> erased_chunks;
-  std::vector<broker::AddressedCommand> requeued_commands;
-  std::vector<broker::AddressedEvent> session_events;
-  std::vector<mirror::OutboundReplication> outbound_replication;
-  std::vector<broker::ChunkRequest> loads;
-  HostEffects effects{queue_commands,      requeued_commands, session_events,       proposals, history, wal,
-                      events_when_durable, erased_chunks,     outbound_replication, loads};
 };
 
 }  // namespace
 
 TEST_CASE("the host counts the messages in memory, and pages out the largest queues first") {
   StorageFixture world;
-  const QueueRef small = world.host_queue("small"), large = world.host_queue("large");
+  const QueueRef small = world.create_queue("small"), large = world.create_queue("large");
   world.publish(small, 5);
   world.publish(large, 20);
   const std::size_t all = world.host.paging().ready_bytes();
@@ -102,7 +68,7 @@ TEST_CASE("the host counts the messages in memory, and pages out the largest que
 
 TEST_CASE("a queue with consumers requests its chunks, and delivers when they are read") {
   StorageFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 10);
   StoreJob job;
   world.host.paging().page_out(1 << 20, world.now, job);
@@ -135,7 +101,7 @@ TEST_CASE("a chunk of a deleted queue is ignored") {
 
 TEST_CASE("a range is flushed to chunks in parts, and the job notes the queue") {
   StorageFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 10);
   StoreJob job;
   int parts = 0;
@@ -157,7 +123,7 @@ TEST_CASE("a range is flushed to chunks in parts, and the job notes the queue") 
 
 TEST_CASE("a chunk that the WAL has dropped is erased when its segment is flushed, even if the queue is idle") {
   StorageFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   broker::ChunkMeta gone;
   gone.key = {queue.id, 0, 3};
   gone.last = 5;
@@ -175,7 +141,7 @@ TEST_CASE("a chunk that the WAL has dropped is erased when its segment is flushe
 
 TEST_CASE("a queue gets its recovered contents") {
   StorageFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   broker::RecoveredQueue recovered;
   recovered.meta = {queue.id, 9, {}};
   recovered.messages = {{message("a", 0, {.persistent = true}), 4}, {message("b", 0, {.persistent = true}), 8}};
@@ -191,7 +157,7 @@ TEST_CASE("a queue gets its recovered contents") {
 TEST_CASE("without storage nothing is written to the WAL, not even for durable queues") {
   StorageFixture world;
   world.storage.enabled = false;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.run(queue, broker::Enqueue{message("k", 0, {.persistent = true}), kPublisherSession, kChannel, 1});
   CHECK(world.wal.empty());
   CHECK(world.events_when_durable.empty());

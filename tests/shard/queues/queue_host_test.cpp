@@ -5,8 +5,7 @@
 #include <variant>
 
 #include "tests/broker/queue/queue_fixture.hpp"
-#include "tests/broker/session/surroundings.hpp"
-#include "tests/shard/queues/step_one.hpp"
+#include "tests/shard/queues/host_fixture.hpp"
 
 namespace warren::queue_host_test {
 
@@ -18,59 +17,23 @@ using broker::testing::message;
 
 namespace {
 
-struct HostFixture : broker::session::testing::SessionFixture {
-  QueueRef host_queue(std::string_view name, const amqp::Table& arguments = {}, bool auto_delete = false) {
-    broker::QueueDefinition queue;
-    queue.vhost = catalog.find_vhost("/")->id;
-    queue.name = std::string(name);
-    queue.owner = broker::session::testing::kNode;
-    queue.arguments = arguments;
-    queue.auto_delete = auto_delete;
-    apply(broker::DeclareQueue{queue});
-    const broker::QueueDefinition& made = *catalog.find_queue(queue.vhost, name);
-    host.create(made, now);
-    return made.ref;
-  }
-  bool run(QueueRef queue, broker::QueueCommand command) {
-    const bool accepted = shard::testing::step_one(host, queue, std::move(command), now, effects);
-    host.end_batch(now, rng, effects);
-    return accepted;
-  }
+struct HostFixture : shard::testing::QueueHostFixture {
   void publish(QueueRef queue, std::string_view key) {
     run(queue, broker::Enqueue{message(key), kPublisherSession, kChannel, 0});
   }
-  std::uint32_t ready(QueueRef queue) {
-    session_events.clear();
-    run(queue, broker::Inspect{kConsumerSession, kChannel, false});
-    return std::get<broker::InspectReply>(session_events.back().event).ready;
-  }
-
   void apply_and_reconcile(const broker::Command& command) {
     apply(command);
     host.apply_policies(now, effects);
-    host.end_batch(now, rng, effects);
+    end_batch();
   }
-
-  Timers timers;
-  StorageSettings storage;
-  QueueHost host{catalog, router, timers, storage};
-  broker::WalRecordWriter wal;
-  std::vector<broker::AddressedEvent> events_when_durable;
-  std::vector<broker::ChunkKey> erased_chunks;
-  std::vector<broker::AddressedCommand> requeued_commands;
-  std::vector<broker::AddressedEvent> session_events;
-  std::vector<mirror::OutboundReplication> outbound_replication;
-  std::vector<broker::ChunkRequest> loads;
-  HostEffects effects{queue_commands,      requeued_commands, session_events,       proposals, history, wal,
-                      events_when_durable, erased_chunks,     outbound_replication, loads};
 };
 
 }  // namespace
 
 TEST_CASE("commands reach their queue") {
   HostFixture world;
-  const QueueRef one = world.host_queue("one");
-  const QueueRef two = world.host_queue("two");
+  const QueueRef one = world.create_queue("one");
+  const QueueRef two = world.create_queue("two");
   CHECK(world.host.size() == 2);
   world.publish(one, "a");
   world.publish(one, "b");
@@ -87,7 +50,7 @@ TEST_CASE("a command for a queue that is not here is not accepted") {
 
 TEST_CASE("of an old epoch only messages and acks reach the queue") {
   HostFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   const QueueRef former{queue.id, Epoch(queue.epoch.value - 1)};
   world.publish(former, "a");
   CHECK(world.ready(queue) == 1);
@@ -104,7 +67,7 @@ TEST_CASE("of an old epoch only messages and acks reach the queue") {
 
 TEST_CASE("a deleted queue cancels its consumers and is gone") {
   HostFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   broker::Consume consume;
   consume.session = kConsumerSession;
   consume.channel = kChannel;
@@ -120,12 +83,12 @@ TEST_CASE("a deleted queue cancels its consumers and is gone") {
 
 TEST_CASE("a dead message is published to the dead-letter exchange") {
   HostFixture world;
-  const QueueRef grave = world.host_queue("grave");
+  const QueueRef grave = world.create_queue("grave");
   amqp::Table arguments;
   arguments.set("x-dead-letter-exchange", "");
   arguments.set("x-dead-letter-routing-key", "grave");
   arguments.set("x-max-length", std::int32_t{1});
-  const QueueRef small = world.host_queue("small", arguments);
+  const QueueRef small = world.create_queue("small", arguments);
   world.publish(small, "first");
   CHECK(world.queue_commands.empty());
   world.publish(small, "second");
@@ -141,7 +104,7 @@ TEST_CASE("messages expire when their timer comes") {
   HostFixture world;
   amqp::Table arguments;
   arguments.set("x-message-ttl", std::int32_t{50});
-  const QueueRef queue = world.host_queue("q", arguments);
+  const QueueRef queue = world.create_queue("q", arguments);
   world.publish(queue, "a");
   CHECK(world.timers.next_ms() == world.now.instant_ms + 50);
   world.now.instant_ms += 50;
@@ -152,7 +115,7 @@ TEST_CASE("messages expire when their timer comes") {
 
 TEST_CASE("an auto-delete queue proposes its deletion when its last consumer leaves") {
   HostFixture world;
-  const QueueRef queue = world.host_queue("q", {}, true);
+  const QueueRef queue = world.create_queue("q", {}, true);
   broker::Consume consume;
   consume.session = kConsumerSession;
   consume.channel = kChannel;
@@ -168,8 +131,8 @@ TEST_CASE("an auto-delete queue proposes its deletion when its last consumer lea
 TEST_CASE("when a node is lost, its sessions leave all queues") {
   HostFixture world;
   constexpr SessionRef kFar{SessionId(5), NodeId(2), 0};
-  const QueueRef one = world.host_queue("one");
-  const QueueRef two = world.host_queue("two", {}, true);
+  const QueueRef one = world.create_queue("one");
+  const QueueRef two = world.create_queue("two", {}, true);
   world.publish(one, "a");
   world.run(one, broker::Get{kFar, kChannel, false});
   broker::Consume consume;
@@ -190,9 +153,9 @@ TEST_CASE("when a node is lost, its sessions leave all queues") {
 
 TEST_CASE("queues follow their policies, dead-lettering included") {
   HostFixture world;
-  const QueueRef one = world.host_queue("one");
-  const QueueRef other = world.host_queue("other");
-  const QueueRef grave = world.host_queue("grave");
+  const QueueRef one = world.create_queue("one");
+  const QueueRef other = world.create_queue("other");
+  const QueueRef grave = world.create_queue("grave");
   for (const char* key : {"a", "b", "c"}) {
     world.publish(one, key);
     world.publish(other, key);
@@ -211,7 +174,7 @@ TEST_CASE("queues follow their policies, dead-lettering included") {
   world.publish(one, "d");
   CHECK(world.ready(one) == 2);
   world.apply_and_reconcile(policy);
-  const QueueRef later = world.host_queue("one more");
+  const QueueRef later = world.create_queue("one more");
   world.publish(later, "a");
   world.publish(later, "b");
   CHECK(world.ready(later) == 1);

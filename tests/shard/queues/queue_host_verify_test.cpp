@@ -6,7 +6,6 @@
 
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/shard/queues/mirrored_world.hpp"
-#include "tests/shard/queues/step_one.hpp"
 
 namespace warren::queue_host_verify_test {
 

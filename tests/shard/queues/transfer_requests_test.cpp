@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "tests/shard/queues/mirrored_world.hpp"
-#include "tests/shard/queues/step_one.hpp"
 
 namespace warren::transfer_requests_test {
 

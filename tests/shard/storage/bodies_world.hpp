@@ -14,10 +14,9 @@
 #include "shard/storage/run_store_job.hpp"
 #include "shard/storage/store_codec.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
-#include "tests/broker/session/surroundings.hpp"
 #include "tests/persist/memory_folder.hpp"
 #include "tests/persist/memory_store.hpp"
-#include "tests/shard/queues/step_one.hpp"
+#include "tests/shard/queues/host_fixture.hpp"
 
 namespace warren::shard::testing {
 
@@ -30,7 +29,7 @@ inline broker::MessageRef numbered_message(int number, std::size_t body_bytes = 
   return broker::make_message("", "key", std::string_view("\0\0", 2), body, {.persistent = true});
 }
 
-struct SharedBodiesFixture : broker::session::testing::SessionFixture {
+struct SharedBodiesFixture : QueueHostFixture {
   SharedBodiesFixture() {
     storage.enabled = true;
     StoreJob job;
@@ -56,10 +55,6 @@ struct SharedBodiesFixture : broker::session::testing::SessionFixture {
     // The first message of a queue stays in memory.
     publish(numbered_message(0, 8), {made.ref});
     return made.ref;
-  }
-  void run(QueueRef queue, broker::QueueCommand command) {
-    shard::testing::step_one(host, queue, std::move(command), now, effects);
-    host.end_batch(now, rng, effects);
   }
   void publish(const broker::MessageRef& message, std::initializer_list<QueueRef> queues) {
     for (const QueueRef& queue : queues)
@@ -130,18 +125,6 @@ struct SharedBodiesFixture : broker::session::testing::SessionFixture {
 
   persist::MemoryFolder folder;
   persist::MemoryStore store;
-  Timers timers;
-  StorageSettings storage;
-  QueueHost host{catalog, router, timers, storage};
-  broker::WalRecordWriter wal;
-  std::vector<broker::AddressedEvent> events_when_durable;
-  std::vector<broker::ChunkKey> erased_chunks;
-  std::vector<broker::AddressedCommand> requeued_commands;
-  std::vector<broker::AddressedEvent> session_events;
-  std::vector<mirror::OutboundReplication> outbound_replication;
-  std::vector<broker::ChunkRequest> loads;
-  HostEffects effects{queue_commands,      requeued_commands, session_events,       proposals, history, wal,
-                      events_when_durable, erased_chunks,     outbound_replication, loads};
 };
 
 }  // namespace warren::shard::testing

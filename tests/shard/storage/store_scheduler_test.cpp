@@ -8,8 +8,7 @@
 #include <utility>
 
 #include "tests/broker/queue/queue_fixture.hpp"
-#include "tests/broker/session/surroundings.hpp"
-#include "tests/shard/queues/step_one.hpp"
+#include "tests/shard/queues/host_fixture.hpp"
 
 namespace warren::store_scheduler_test {
 
@@ -34,21 +33,10 @@ StorageSettings small_settings() {
 persist::IoError disk_full_error() { return {persist::IoErrorKind::no_space, "no space"}; }
 
 // A shard's queues, WAL tracker and store scheduler, without the shard.
-struct SchedulerFixture : broker::session::testing::SessionFixture {
-  QueueRef host_queue(std::string_view name) {
-    broker::QueueDefinition queue;
-    queue.vhost = catalog.find_vhost("/")->id;
-    queue.name = std::string(name);
-    queue.owner = broker::session::testing::kNode;
-    queue.durable = true;
-    apply(broker::DeclareQueue{queue});
-    const broker::QueueDefinition& made = *catalog.find_queue(queue.vhost, name);
-    host.create(made, now);
-    return made.ref;
-  }
-  std::vector<mirror::OutboundReplication> outbound_replication;
-  std::vector<broker::ChunkRequest> loads;
-  HostEffects effects() {
+struct SchedulerFixture : shard::testing::QueueHostFixture {
+  SchedulerFixture() : QueueHostFixture(small_settings()) {}
+
+  HostEffects tracked_effects() {
     return {queue_commands,
             requeued_commands,
             session_events,
@@ -62,8 +50,8 @@ struct SchedulerFixture : broker::session::testing::SessionFixture {
   }
   void run(QueueRef queue, broker::QueueCommand command) {
     wal_tracker.ensure_buffer();
-    REQUIRE(shard::testing::step_one(host, queue, std::move(command), now, effects()));
-    host.end_batch(now, rng, effects());
+    REQUIRE(shard::testing::step_one(host, queue, std::move(command), now, tracked_effects()));
+    host.end_batch(now, rng, tracked_effects());
     wal_tracker.take_write();
   }
   void publish(QueueRef queue, int count, bool persistent = true) {
@@ -81,20 +69,15 @@ struct SchedulerFixture : broker::session::testing::SessionFixture {
     return all;
   }
 
-  Timers timers;
-  StorageSettings storage = small_settings();
-  QueueHost host{catalog, router, timers, storage};
   WalTracker wal_tracker{storage};
   StoreScheduler scheduler{wal_tracker, host, 3};
-  std::vector<broker::AddressedCommand> requeued_commands;
-  std::vector<broker::AddressedEvent> session_events;
 };
 
 }  // namespace
 
 TEST_CASE("there is no job while all messages fit into memory") {
   SchedulerFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 10);
   CHECK_FALSE(world.scheduler.next(world.now));
   CHECK(world.scheduler.deadline(world.now.instant_ms) == kNever);
@@ -102,8 +85,8 @@ TEST_CASE("there is no job while all messages fit into memory") {
 
 TEST_CASE("above the limit the last messages of the largest queue are paged out, job by job") {
   SchedulerFixture world;
-  const QueueRef small = world.host_queue("small");
-  const QueueRef large = world.host_queue("large");
+  const QueueRef small = world.create_queue("small");
+  const QueueRef large = world.create_queue("large");
   world.publish(small, 3);
   world.publish(large, 40);
   int jobs = 0;
@@ -122,7 +105,7 @@ TEST_CASE("above the limit the last messages of the largest queue are paged out,
 
 TEST_CASE("a failed job is retried after a delay, and no other job runs meanwhile") {
   SchedulerFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 40);
   std::optional<StoreJob> job = world.scheduler.next(world.now);
   REQUIRE(job);
@@ -145,9 +128,9 @@ TEST_CASE("a failed job is retried after a delay, and no other job runs meanwhil
 
 TEST_CASE("a full segment is flushed in several jobs, and the last of them has the checkpoint") {
   SchedulerFixture world;
-  const QueueRef one = world.host_queue("one");
-  const QueueRef two = world.host_queue("two");
-  const QueueRef idle = world.host_queue("idle");
+  const QueueRef one = world.create_queue("one");
+  const QueueRef two = world.create_queue("two");
+  const QueueRef idle = world.create_queue("idle");
   world.storage.ready_bytes = 1 << 20;
   world.publish(one, 8);
   world.publish(two, 8);
@@ -183,7 +166,7 @@ TEST_CASE("a full segment is flushed in several jobs, and the last of them has t
 
 TEST_CASE("WAL segments are released one commit after the checkpoint") {
   SchedulerFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 2);
   world.wal_tracker.on_segment_started(1, 0);
   world.wal_tracker.on_segment_started(2, 100);
@@ -200,7 +183,7 @@ TEST_CASE("WAL segments are released one commit after the checkpoint") {
 
 TEST_CASE("chunks that are not needed are erased together, after a delay") {
   SchedulerFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 40, false);
   while (std::optional<StoreJob> job = world.scheduler.next(world.now)) world.finish_job(*std::move(job));
   world.purge(queue);
@@ -217,7 +200,7 @@ TEST_CASE("chunks that are not needed are erased together, after a delay") {
 
 TEST_CASE("all unneeded chunks are erased with a checkpoint, and definitions are written with any job") {
   SchedulerFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 1);
   world.wal_tracker.on_segment_started(1, 0);
   world.wal_tracker.on_segment_started(2, 100);
@@ -269,7 +252,7 @@ TEST_CASE("without a checkpoint a job erases a bounded number of chunks") {
 
 TEST_CASE("the job that writes a chunk erases an unneeded one at the same position") {
   SchedulerFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 40);
   for (Position first = 1; first <= 3000; ++first) world.scheduler.erased_chunks().push_back({QueueId(9), 0, first});
   for (Position first = 1; first <= 40; ++first) world.scheduler.erased_chunks().push_back({queue.id, 0, first});
@@ -284,9 +267,9 @@ TEST_CASE("the job that writes a chunk erases an unneeded one at the same positi
 
 TEST_CASE("records of a deleted queue are erased") {
   SchedulerFixture world;
-  const QueueRef queue = world.host_queue("q");
+  const QueueRef queue = world.create_queue("q");
   world.publish(queue, 2);
-  world.host.on_deleted(queue.id, world.effects());
+  world.host.on_deleted(queue.id, world.tracked_effects());
   world.wal_tracker.on_segment_started(1, 0);
   world.wal_tracker.on_segment_started(2, 100);
   const std::optional<StoreJob> job = world.scheduler.next(world.now);

@@ -107,12 +107,12 @@ void MirrorChecks::observe_mirrors(std::size_t entity, const shard::QueueHost& h
   using State = mirror::MirrorProgress::State;
   const mirror::Replicator* replicator = host.replicator(queue.id);
   if (replicator == nullptr) return;
-  for (const mirror::MirrorProgress& follower : replicator->mirrors()) {
-    const bool catching_up = follower.state == State::catching_up || follower.state == State::finishing;
-    if (catching_up && catching_up_.emplace(queue, follower.node, follower.current_replication_id).second)
-      triggers_.push_back({Trigger::Kind::catching_up, entity, follower.node});
-    if (follower.join_proposed && proposed_.emplace(queue, follower.node, follower.current_replication_id).second)
-      triggers_.push_back({Trigger::Kind::proposed, entity, follower.node});
+  for (const mirror::MirrorProgress& progress : replicator->mirrors()) {
+    const bool catching_up = progress.state == State::catching_up || progress.state == State::finishing;
+    if (catching_up && catching_up_.emplace(queue, progress.node, progress.current_replication_id).second)
+      triggers_.push_back({Trigger::Kind::catching_up, entity, progress.node});
+    if (progress.join_proposed && proposed_.emplace(queue, progress.node, progress.current_replication_id).second)
+      triggers_.push_back({Trigger::Kind::proposed, entity, progress.node});
   }
 }
 

@@ -1,4 +1,4 @@
-#include "mirror/rate_limiter.hpp"
+#include "mirror/mirror_progress.hpp"
 
 #include <doctest/doctest.h>
 
