@@ -29,7 +29,7 @@ if get_option('mutants')
 endif
 add_project_arguments('-DWARREN_VERSION="' + meson.project_version() + '"', language: 'cpp')
 
-# For code that no message passes through: settings, administration and tools. It compiles in half the time of -O3.
+# For code that no message passes through: settings, administration, the controller and tools. It compiles in half the time of -O3.
 lightly_optimised = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
 
 subdir('base')
