@@ -1,11 +1,6 @@
 # Code without I/O. Each folder with I/O is a library of its own.
 persist_sources = files(
   'crc32c.cpp',
-  'store/body_file.cpp',
-  'store/file_store.cpp',
-  'store/free_pages.cpp',
-  'store/index_log.cpp',
-  'store/packed_map.cpp',
   'wal/format.cpp',
   'wal/reader.cpp',
   'wal/segment_reader.cpp',
@@ -18,3 +13,4 @@ persist_lib = static_library('persist', persist_sources, include_directories: ro
 persist_dep = declare_dependency(link_with: persist_lib, dependencies: base_dep)
 
 subdir('disk')
+subdir('store')

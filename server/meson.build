@@ -83,7 +83,7 @@ server_control_sources = files(
   'settings/settings.cpp',
   'settings/values.cpp',
 )
-server_needs = [shard_dep, manage_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads, ssl, zlib]
+server_needs = [shard_dep, manage_dep, manage_socket_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
 server_lib = static_library('server', server_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs)
 server_control_lib = static_library('server-control', server_control_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs,
   override_options: lightly_optimised)

@@ -29,7 +29,7 @@ foreach row : [
   ['broker', broker_tests + mirror_tests, shard_dep],
   ['cluster', cluster_tests + raft_sim_sources, shard_dep],
   ['manage', manage_tests, [manage_dep, manage_socket_dep]],
-  ['shard', shard_tests + persist_tests + sim_test_sources, [sim_dep, persist_disk_dep]],
+  ['shard', shard_tests + persist_tests + sim_test_sources, [sim_dep, persist_store_dep]],
   ['server', server_tests + tools_tests, [server_dep, perf_dep, logdump_dep, ctl_dep]],
 ]
   test(row[0], executable(row[0] + '-tests', row[1], include_directories: root_include, link_with: test_support,

@@ -65,8 +65,8 @@ bool dump(const fs::path& path, std::size_t quote_max) {
     const bool is_intact = dump(path / "store", quote_max);
     return dump(path / "journal", quote_max) && is_intact;
   }
+  if (fs::weakly_canonical(path, error).filename() == "store") return logdump::dump_store(path, quote_max, print);
   logdump::ReadOnlyFolder folder(path.string());
-  if (fs::weakly_canonical(path, error).filename() == "store") return logdump::dump_store(folder, quote_max, print);
   return logdump::dump_wal_folder(folder, quote_max, print);
 }
 

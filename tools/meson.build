@@ -27,8 +27,8 @@ logdump_sources = files(
   'logdump/text.cpp',
 )
 logdump_lib = static_library('logdump', logdump_sources, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp',
-  dependencies: [shard_dep, persist_disk_dep])
-logdump_dep = declare_dependency(link_with: logdump_lib, dependencies: [shard_dep, persist_disk_dep])
+  dependencies: [shard_dep, persist_store_dep])
+logdump_dep = declare_dependency(link_with: logdump_lib, dependencies: [shard_dep, persist_store_dep])
 logdump_main = files('logdump.cpp')
 
 ctl_sources = files(

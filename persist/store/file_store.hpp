@@ -1,43 +1,43 @@
-// The store in files of its own.
+// The store on a disk.
 //
-//   index-0, index-1  a log of all changes, twice (index_log.hpp). It has the values of the small tables, and for each
-//                     body its location and checksum
-//   bodies            the values of the table of bodies (body_file.hpp)
+//   index-0.mdb, index-1.mdb  two LMDB environments with the same records (lmdb_index.hpp). A key begins with the
+//   number
+//                             of its table. The record of a body has its location and checksum
+//   bodies                    the values of the table of bodies (body_file.hpp)
 //
-// A commit writes its bodies, syncs them, and then appends one batch to the index. Space of replaced or erased bodies
-// is reused after that batch is durable. The index is also in memory.
+// A commit writes its bodies, syncs them, and then commits to the index. Space of replaced or erased bodies is reused
+// after both files of the index have that commit.
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/rng.hpp"
 #include "persist/file.hpp"
 #include "persist/store.hpp"
 #include "persist/store/body_file.hpp"
-#include "persist/store/index_log.hpp"
-#include "persist/store/packed_map.hpp"
 
 namespace warren::persist {
 
+class LmdbIndex;
+
 struct FileStoreSettings {
-  std::uint64_t salt_seed = 0;  // see WalSettings
-  bool compact = false;         // first return unused space to the disk
-  bool read_only = false;       // repair nothing, and refuse commits
+  bool compact = false;    // first return unused space to the disk
+  bool read_only = false;  // repair nothing, and refuse commits
 };
 
 class FileStore final : public Store {
  public:
   // Reads the index, but no bodies, and repairs a damaged index. Damage is no error. Returns IoErrorKind::foreign for
-  // files of a newer version. Requires: the folder outlives the store.
-  static Result<std::unique_ptr<FileStore>, IoError> open(Folder& folder, const FileStoreSettings& settings);
+  // files of another version. Starts child processes and waits for them. Requires: `folder` is the directory at `path`,
+  // and outlives the store.
+  static Result<std::unique_ptr<FileStore>, IoError> open(Folder& folder, const std::string& path,
+                                                          const FileStoreSettings& settings);
+  ~FileStore() override;
 
   IoResult commit(const StoreBatch& batch) override;
   Result<bool, IoError> get(StoreTable table, std::string_view key, ByteBuffer& value) override;
@@ -55,33 +55,21 @@ class FileStore final : public Store {
   const std::vector<std::string>& messages() const { return messages_; }
 
  private:
-  struct Entry;
+  FileStore(const FileStoreSettings& settings, BodyFile bodies, std::unique_ptr<LmdbIndex> index);
 
-  FileStore(Folder& folder, const FileStoreSettings& settings, BodyFile bodies)
-      : folder_(folder), settings_(settings), salts_(settings.salt_seed), body_file_(std::move(bodies)) {}
+  IoResult restore_body_file();
+  // Repeats a step of the index that lacked space, after the body file has returned its free pages.
+  template <class Step>
+  auto with_space(const Step& step);
+  void release(const std::vector<BodyLocation>& bodies);
+  // Visits the records of one table as the index has them.
+  Result<std::uint64_t, IoError> scan_index(StoreTable table, std::string_view from, const Visit& visit);
 
-  IoResult load();
-  void restore_body_file();
-  void repair();
-  IoResult append(ByteBuffer& entries);
-  IoResult replace_log(std::uint64_t payload_bytes);
-  void apply(std::string_view payload, std::vector<BodyLocation>& replaced);
-  void apply(const Entry& entry, std::vector<BodyLocation>& replaced);
-  template <class VisitEntry>
-  void for_each_entry(VisitEntry&& visit) const;
-  PackedMap& entries(StoreTable table) { return tables_[static_cast<std::uint8_t>(table)]; }
-
-  Folder& folder_;
   FileStoreSettings settings_;
-  Rng salts_;
   BodyFile body_file_;
+  std::unique_ptr<LmdbIndex> index_;
   std::optional<std::vector<BodyLocation>> pinned_;  // erased, and not released yet
-  IndexLogState log_state_;
-  std::optional<IndexLogWriter> log_;  // none: the next commit must write a new log first
-  std::uint64_t log_room_ = 0;         // allocated in the current log beyond its first entries
-
-  std::mutex mutex_;                              // for the tables, which commit() changes while others read
-  std::array<PackedMap, kTableLast + 1> tables_;  // the table of bodies has their locations
+  std::vector<BodyLocation> uncertain_;              // of a failed commit, which a file of the index may have
   std::atomic<std::uint64_t> reusable_bytes_ = 0;
   std::vector<std::string> messages_;
 };

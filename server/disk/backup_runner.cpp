@@ -110,7 +110,7 @@ persist::IoResult BackupRunner::copy_logs(persist::BackupWriter& backup, const S
   store_.pin_bodies();
   for (const WalPart& part : *wals)
     if (persist::IoResult copied = backup.add(part.name, part.valid_bytes); !copied) return copied;
-  for (const char* name : {"store/index-0", "store/index-1", "node.spare"})
+  for (const char* name : {"store/index-0.mdb", "store/index-1.mdb", "node.spare"})
     if (persist::IoResult copied = copy_if_present(backup, name); !copied) return copied;
   return backup.add("node");
 }

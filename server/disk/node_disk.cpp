@@ -41,17 +41,6 @@ void make_folder(const std::string& path) {
     throw std::runtime_error(fmt::format("the data folder {} is not writable: {}", path, std::strerror(errno)));
 }
 
-// Before 0.1.0 was released, the store was one file.
-void refuse_old_store(const std::string& folder) {
-  std::error_code error;
-  if (!std::filesystem::is_regular_file(folder + "/store", error)) return;
-  throw std::runtime_error(
-      fmt::format("the data folder {} was written by a development version of Warren, and this version cannot read it: "
-                  "to keep its messages, start that version and consume them; then remove the folder and start this "
-                  "version (a member of a cluster gets its definitions and mirrored queues back from the other nodes)",
-                  folder));
-}
-
 std::uint64_t random_seed() {
   std::random_device device;
   return (std::uint64_t{device()} << 32) | device();
@@ -100,9 +89,8 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
         throw std::runtime_error(written.error());
   }
   wal_folder_ = or_throw(persist::DiskFolder::open(folder + "/journal"));
-  refuse_old_store(folder);
   store_folder_ = or_throw(persist::DiskFolder::open(folder + "/store"));
-  store_ = or_throw(persist::FileStore::open(*store_folder_, {random_seed(), settings.compact}));
+  store_ = or_throw(persist::FileStore::open(*store_folder_, folder + "/store", {.compact = settings.compact}));
   syncer_ = std::make_unique<DiskThread>();
   writer_ = std::make_unique<DiskThread>();
   reader_ = std::make_unique<DiskThread>();

@@ -18,7 +18,8 @@
 namespace warren::server {
 namespace {
 
-constexpr int kFormat = 1;
+// The format covers the whole data directory. In format 1 the index of the store was a log; since 2 it is in LMDB.
+constexpr int kFormat = 2;
 constexpr std::size_t kBytesMax = 256 << 10;
 constexpr const char* kCopySuffix = ".spare";
 
@@ -47,10 +48,7 @@ bool parse_line(const std::string& line, StoredIdentity& stored) {
   std::string key, text;
   cluster::NodeIdentity& identity = stored.identity;
   words >> key;
-  if (key == "format") {
-    int format = 0;
-    return words >> format && format == kFormat;
-  }
+  if (key == "format") return true;  // see check_format()
   if (key == "name") return static_cast<bool>(words >> identity.name);
   if (key == "node") return static_cast<bool>(words >> identity.self.value);
   if (key == "kind") return words >> text && cluster::parse_node_kind(text, identity.kind);
@@ -89,7 +87,25 @@ FileCopy read_copy(const std::string& path) {
   return copy;
 }
 
+// The format is the first line, in every version.
+void check_format(const std::string& text, const std::string& path) {
+  std::istringstream words(text);
+  std::string key;
+  int format = 0;
+  if (!(words >> key >> format) || key != "format")
+    throw std::runtime_error(fmt::format("the file {} does not begin with a format", path));
+  if (format == kFormat) return;
+  throw std::runtime_error(fmt::format(
+      "the data directory {} has format {}, and this version of Warren reads only format {}: {}",
+      std::filesystem::path(path).parent_path().string(), format, kFormat,
+      format > kFormat ? "start the newer version that wrote it"
+                       : "start the older version that wrote it, run 'warrenctl export_definitions' and consume the "
+                         "messages that you need; then remove the directory, start this version and run 'warrenctl "
+                         "import_definitions'"));
+}
+
 StoredIdentity parse_identity(const std::string& text, const std::string& path) {
+  check_format(text, path);
   StoredIdentity stored;
   std::istringstream lines(text);
   std::string line;

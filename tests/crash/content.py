@@ -30,7 +30,7 @@ def await_confirms(client, unconfirmed):
 def await_definitions(channel, folder):
     """Waits until the store has all definitions. Before, one damaged record of the WAL can lose them."""
     channel.call("queue.declare", queue="last", durable=True)
-    files = [pathlib.Path(folder) / "store" / f"index-{copy}" for copy in (0, 1)]
+    files = [pathlib.Path(folder) / "store" / f"index-{copy}.mdb" for copy in (0, 1)]
     eventually(lambda: all(file.exists() and b"last" in file.read_bytes() for file in files))
 
 

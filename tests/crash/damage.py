@@ -87,7 +87,7 @@ def cases(options, image, content, from_store):
     only = "^store/" if from_store else options.only
     kinds = {kind: names for kind, names in image.kinds().items() if re.search(only, kind)}
     flipped = list(flips(choose, kinds, image, options.flips // 2))
-    name = "store/index-0" if from_store else content.newest_wal_file(image)
+    name = "store/index-0.mdb" if from_store else content.newest_wal_file(image)
     end = image.written(name) if name else 0
     cuts = [Damage(name, offset) for offset in range(max(0, end - options.truncations), end + 1)] if name else []
     return sampled(choose, flipped, options.sample) + sampled(choose, cuts, options.sample)

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "base/check.hpp"
-#include "tests/persist/memory_folder.hpp"
 #include "tests/persist/store/store_content.hpp"
+#include "tests/persist/store/store_folder.hpp"
 
 using namespace warren;
 using namespace warren::persist;
@@ -21,30 +21,30 @@ std::string value_of(std::uint64_t key, std::uint64_t round) {
   return random_bytes((key * 1'000 + round * 300) % 9'000, key * kRounds + round);
 }
 
-MemoryFolder written_store() {
-  MemoryFolder folder;
-  const auto store = open_store(folder);
+StoreFiles written_store() {
+  StoreFolder folder;
+  const auto store = folder.open_store();
   for (std::uint64_t round = 0; round < kRounds; ++round) {
     StoreContent content;
     for (std::uint64_t key = round % 3; key < 10; key += 2) {
       content[{StoreTable::bodies, std::to_string(key)}] = value_of(key, round);
       content[{StoreTable::chunks, std::to_string(key)}] = value_of(key, round).substr(0, 50);
     }
-    WARREN_CHECK(store->commit(batch_of(content)).ok(), "memory does not fail");
+    WARREN_CHECK(store->commit(batch_of(content)).ok(), "the disk does not fail");
   }
-  return folder;
+  return folder.files();
 }
 
-void damage(MemoryFolder& folder, std::string_view how) {
-  for (auto& [name, content] : folder.files) {
+void damage(StoreFiles& files, std::string_view how) {
+  for (auto& [name, bytes] : files) {
     if (how.empty()) return;
-    const auto missing = static_cast<unsigned char>(how[0]) * content->bytes.size() / 255;
-    content->bytes.resize(content->bytes.size() - missing);
+    const auto missing = static_cast<unsigned char>(how[0]) * bytes.size() / 255;
+    bytes.resize(bytes.size() - missing);
     how.remove_prefix(1);
   }
   for (; how.size() >= 4; how.remove_prefix(4)) {
-    const auto number = static_cast<std::ptrdiff_t>(static_cast<unsigned char>(how[0]) % folder.files.size());
-    std::string& bytes = std::next(folder.files.begin(), number)->second->bytes;
+    const auto number = static_cast<std::ptrdiff_t>(static_cast<unsigned char>(how[0]) % files.size());
+    std::string& bytes = std::next(files.begin(), number)->second;
     if (const std::size_t offset = load_big<std::uint16_t>(how.data() + 1); offset < bytes.size())
       bytes[offset] = how[3];
   }
@@ -64,16 +64,17 @@ void check_values_were_written(Store& store) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static const MemoryFolder whole = written_store();
-  MemoryFolder folder = whole.copy();
-  damage(folder, {reinterpret_cast<const char*>(data), size});
+  static const StoreFiles whole = written_store();
+  StoreFiles files = whole;
+  damage(files, {reinterpret_cast<const char*>(data), size});
+  StoreFolder folder(files);
   const StoreContent content{{{StoreTable::bodies, "1"}, value_of(1, 1)}, {{StoreTable::chunks, "1"}, "new"}};
   {
-    const auto store = open_store(folder);
+    const auto store = folder.open_store();
     check_values_were_written(*store);
-    WARREN_CHECK(store->commit(batch_of(content)).ok(), "memory does not fail");
+    WARREN_CHECK(store->commit(batch_of(content)).ok(), "the disk does not fail");
   }
-  const auto store = open_store(folder);
+  const auto store = folder.open_store();
   WARREN_CHECK(store->messages().empty(), "the store was repaired");
   for (const auto& [name, value] : content)
     WARREN_CHECK(read_value(*store, name.first, name.second) == value, "new values can be read");

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "persist/store/file_store.hpp"
+#include "tools/logdump/read_only_folder.hpp"
 
 namespace warren::logdump {
 namespace {
@@ -28,8 +29,9 @@ bool dump_value(persist::Store& store, StoreTable table, std::string_view key, s
 
 }  // namespace
 
-bool dump_store(persist::Folder& folder, std::size_t quote_max, const Print& print) {
-  const auto store = persist::FileStore::open(folder, {.read_only = true});
+bool dump_store(const std::string& path, std::size_t quote_max, const Print& print) {
+  ReadOnlyFolder folder(path);
+  const auto store = persist::FileStore::open(folder, path, {.read_only = true});
   if (!store) return print(store.error().message), false;
   for (const std::string& message : (*store)->messages()) print(message);
   bool is_intact = (*store)->messages().empty();

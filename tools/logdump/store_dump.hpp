@@ -2,14 +2,14 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 
-#include "persist/file.hpp"
 #include "tools/logdump/text.hpp"
 
 namespace warren::logdump {
 
 // Prints every valid value, table by table in the order of keys. Reports corrupt values and continues after them.
-// False: something is corrupt, or the folder has no store that this version can read.
-bool dump_store(persist::Folder& folder, std::size_t quote_max, const Print& print);
+// False: something is corrupt, or the folder at `path` has no store that this version can read.
+bool dump_store(const std::string& path, std::size_t quote_max, const Print& print);
 
 }  // namespace warren::logdump

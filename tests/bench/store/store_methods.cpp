@@ -28,7 +28,7 @@ class StoreStorage : public StorageMethod {
     auto folder = persist::DiskFolder::open(path);
     WARREN_CHECK(folder.ok(), "the folder opens");
     folder_ = std::move(*folder);
-    auto opened = FileStore::open(*folder_, {});
+    auto opened = FileStore::open(*folder_, path, {});
     WARREN_CHECK(opened.ok(), "the store opens");
     store_ = std::move(*opened);
   }

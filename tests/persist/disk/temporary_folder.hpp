@@ -1,7 +1,6 @@
 // A directory that is deleted after the test.
 #pragma once
 
-#include <doctest/doctest.h>
 #include <stdlib.h>
 
 #include <cstddef>
@@ -12,13 +11,15 @@
 #include <string_view>
 #include <system_error>
 
+#include "base/check.hpp"
+
 namespace warren::persist {
 
 class TemporaryFolder {
  public:
   TemporaryFolder() {
     std::string path = (std::filesystem::temp_directory_path() / "warren-test-XXXXXX").string();
-    REQUIRE(::mkdtemp(path.data()) != nullptr);
+    WARREN_CHECK(::mkdtemp(path.data()) != nullptr, "a temporary directory can be created");
     path_ = path;
   }
   TemporaryFolder(const TemporaryFolder&) = delete;

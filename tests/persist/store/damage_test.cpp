@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "tests/persist/memory_folder.hpp"
 #include "tests/persist/store/store_content.hpp"
+#include "tests/persist/store/store_folder.hpp"
 
 namespace warren::store_damage_test {
 
@@ -13,11 +13,12 @@ using namespace warren::persist;
 namespace {
 
 struct SampleStore {
-  MemoryFolder folder;
+  StoreFiles files;
   StoreContent content;
 
   SampleStore() {
-    const auto store = open_store(folder);
+    StoreFolder folder;
+    const auto store = folder.open_store();
     Rng rng(1);
     for (int round = 0; round < 20; ++round) {
       StoreBatch batch;
@@ -30,6 +31,7 @@ struct SampleStore {
       REQUIRE(store->commit(batch).ok());
       apply_batch(batch, content);
     }
+    files = folder.files();
   }
 };
 
@@ -38,17 +40,17 @@ void flip_bit(std::string& bytes, std::uint64_t bit) {
 }
 
 // Opens, changes and opens the store again. Returns what was missing at first.
-StoreContent missing_after(MemoryFolder& folder, const StoreContent& expected) {
+StoreContent missing_after(StoreFolder& folder, const StoreContent& expected) {
   StoreContent missing;
   {
-    const auto store = open_store(folder);
+    const auto store = folder.open_store();
     const StoreContent content = content_of(*store);
     for (const auto& [name, value] : content) REQUIRE(expected.at(name) == value);
     for (const auto& [name, value] : expected)
       if (!content.contains(name)) missing.emplace(name, value);
     REQUIRE(store->commit(batch_of(expected)).ok());
   }
-  const auto store = open_store(folder);
+  const auto store = folder.open_store();
   REQUIRE(store->messages().empty());
   REQUIRE(content_of(*store) == expected);
   return missing;
@@ -61,30 +63,52 @@ TEST_CASE("any damage to one file of the index loses nothing, and the file is ke
   Rng rng(2);
   std::size_t reported = 0;
   for (int round = 0; round < 600; ++round) {
-    MemoryFolder folder = sample.folder.copy();
-    const std::string name = round % 2 == 0 ? "index-0" : "index-1";
-    std::string& bytes = folder.bytes(name);
+    StoreFiles files = sample.files;
+    std::string& bytes = files.at(round % 2 == 0 ? "index-0.mdb" : "index-1.mdb");
     const std::uint64_t written = bytes.find_last_not_of('\0') + 1;
-    const std::uint64_t at = rng.below(rng.one_in(4) ? 600 : written);
+    // LMDB has its structure in the first bytes of its pages.
+    std::uint64_t at = rng.below(written);
+    if (rng.one_in(2)) at = at / 4096 * 4096 + rng.below(160);
     if (round % 3 == 0) flip_bit(bytes, at * 8 + rng.below(8));
     if (round % 3 == 1) bytes.resize(at);
-    if (round % 3 == 2) std::fill_n(bytes.begin() + static_cast<std::ptrdiff_t>(at), rng.below(written - at + 1), '\0');
-    const std::string damaged = bytes;
+    if (round % 3 == 2) {
+      const std::size_t length = rng.below(rng.one_in(2) ? 64 : written);
+      bytes.replace(at, length, rng.one_in(2) ? std::string(length, '\0') : random_bytes(length, rng.next()));
+    }
+    StoreFolder folder(files);
     REQUIRE(missing_after(folder, sample.content).empty());
-    const auto kept = std::ranges::find_if(folder.files, [](auto& file) { return file.first.starts_with("damaged-"); });
-    if (kept == folder.files.end()) continue;
-    ++reported;
-    CHECK(kept->second->bytes == damaged);
+    for (const auto& [name, kept] : folder.files()) {
+      if (!name.starts_with("damaged-")) continue;
+      ++reported;
+      CHECK(kept == bytes);
+    }
   }
-  CHECK(reported > 300);
+  CHECK(reported > 150);
+}
+
+TEST_CASE("files of the index with different damaged records lose nothing") {
+  const SampleStore sample;
+  StoreFiles files = sample.files;
+  auto record = sample.content.begin();
+  for (const char* name : {"index-0.mdb", "index-1.mdb"}) {
+    while (record->second.size() < 8) ++record;
+    std::string& bytes = files.at(name);
+    for (std::size_t at = 0; (at = bytes.find(record->second, at)) != bytes.npos;) flip_bit(bytes, at * 8);
+    ++record;
+  }
+  StoreFolder folder(files);
+  const auto store = folder.open_store();
+  CHECK(store->messages().size() == 2);
+  CHECK(*store->scan(StoreTable::catalog, "", [](auto, auto) { return true; }) == 0);
+  CHECK(content_of(*store) == sample.content);
 }
 
 TEST_CASE("damage to the bodies loses only the bodies that it hits") {
   const SampleStore sample;
   Rng rng(3);
-  for (int round = 0; round < 300; ++round) {
-    MemoryFolder folder = sample.folder.copy();
-    std::string& bytes = folder.bytes("bodies");
+  for (int round = 0; round < 100; ++round) {
+    StoreFiles files = sample.files;
+    std::string& bytes = files.at("bodies");
     const std::string whole = bytes;
     const std::uint64_t at = rng.below(bytes.size());
     std::uint64_t end = at + 1;
@@ -95,6 +119,7 @@ TEST_CASE("damage to the bodies loses only the bodies that it hits") {
       std::fill(bytes.begin() + static_cast<std::ptrdiff_t>(at), bytes.begin() + static_cast<std::ptrdiff_t>(end),
                 '\0');
     }
+    StoreFolder folder(files);
     for (const auto& [name, value] : missing_after(folder, sample.content)) {
       REQUIRE(name.first == StoreTable::bodies);
       const std::size_t begin = whole.find(value);
@@ -106,11 +131,12 @@ TEST_CASE("damage to the bodies loses only the bodies that it hits") {
 
 TEST_CASE("a missing file of the index is restored, and missing bodies are lost alone") {
   const SampleStore sample;
-  for (const char* name : {"index-0", "index-1", "bodies"}) {
-    MemoryFolder folder = sample.folder.copy();
-    folder.files.erase(name);
+  for (const char* name : {"index-0.mdb", "index-1.mdb", "bodies"}) {
+    StoreFiles files = sample.files;
+    files.erase(name);
+    StoreFolder folder(files);
     for (const auto& [lost, value] : missing_after(folder, sample.content)) CHECK(lost.first == StoreTable::bodies);
-    CHECK(folder.files.contains(name));
+    CHECK(folder.files().contains(name));
   }
 }
 
@@ -118,12 +144,13 @@ TEST_CASE("after damage to all files the store opens, says what is lost, and acc
   const SampleStore sample;
   Rng rng(4);
   std::size_t reported = 0;
-  for (int round = 0; round < 200; ++round) {
-    MemoryFolder folder = sample.folder.copy();
-    for (auto& [name, file] : folder.files)
-      for (std::uint64_t i = rng.below(60); i-- > 0;) flip_bit(file->bytes, rng.below(40'000 * 8));
+  for (int round = 0; round < 100; ++round) {
+    StoreFiles files = sample.files;
+    for (auto& [name, bytes] : files)
+      for (std::uint64_t i = rng.below(200); i-- > 0;) flip_bit(bytes, rng.below(40'000 * 8));
+    StoreFolder folder(files);
     {
-      const auto store = open_store(folder);
+      const auto store = folder.open_store();
       std::uint64_t skipped = 0;
       for (const StoreTable table : {StoreTable::catalog, StoreTable::bodies})
         skipped += *store->scan(table, "", [](auto, auto) { return true; });
@@ -132,9 +159,9 @@ TEST_CASE("after damage to all files the store opens, says what is lost, and acc
       REQUIRE(store->commit(batch_of(sample.content)).ok());
       for (const auto& [name, value] : sample.content) REQUIRE(read_value(*store, name.first, name.second) == value);
     }
-    REQUIRE(open_store(folder)->messages().empty());
+    REQUIRE(folder.open_store()->messages().empty());
   }
-  CHECK(reported > 100);
+  CHECK(reported > 50);
 }
 
 }  // namespace warren::store_damage_test

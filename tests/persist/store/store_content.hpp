@@ -3,14 +3,13 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/check.hpp"
 #include "base/rng.hpp"
-#include "persist/store/file_store.hpp"
+#include "persist/store.hpp"
 
 namespace warren::persist {
 
@@ -60,12 +59,6 @@ inline std::string read_value(Store& store, StoreTable table, std::string_view k
   const auto found = store.get(table, key, value);
   if (!found) return found.error().kind == IoErrorKind::corrupt ? "(corrupt)" : found.error().message;
   return *found ? std::string(value.view()) : "(none)";
-}
-
-inline std::unique_ptr<FileStore> open_store(Folder& folder, const FileStoreSettings& settings = {}) {
-  auto opened = FileStore::open(folder, settings);
-  WARREN_CHECK(opened.ok(), opened.ok() ? "" : opened.error().message.c_str());
-  return std::move(*opened);
 }
 
 }  // namespace warren::persist

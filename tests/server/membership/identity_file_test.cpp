@@ -1,6 +1,7 @@
 #include "server/membership/identity_file.hpp"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include <filesystem>
 #include <fstream>
@@ -8,6 +9,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "persist/crc32c.hpp"
 #include "tests/persist/disk/temporary_folder.hpp"
 
 namespace warren::server {
@@ -122,6 +124,15 @@ TEST_CASE("a vote is read again, and a corrupt one counts as none") {
   CHECK(read_founder_vote(data_dir) == std::string("a\0vote", 6));
   put(data_dir + "/founder_vote", "a vote");
   CHECK(read_founder_vote(data_dir).empty());
+}
+
+TEST_CASE("a data directory of another format is refused with instructions") {
+  const TemporaryFolder folder;
+  for (const auto& [format, advice] : {std::pair(1, "export_definitions"), std::pair(1000, "the newer version")}) {
+    const std::string text = fmt::format("format {}\nname one@host\nnode 1\n", format);
+    put(folder.file("node"), fmt::format("{}sum {:08x}\n", text, persist::crc32c(0, text)));
+    CHECK_THROWS_WITH(read_identity(folder.path()), doctest::Contains(advice));
+  }
 }
 
 TEST_CASE("two corrupt files cause an exception") {

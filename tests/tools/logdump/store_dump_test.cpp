@@ -4,23 +4,24 @@
 
 #include "broker/catalog/codec/definition_records.hpp"
 #include "shard/storage/run_store_job.hpp"
-#include "tests/persist/memory_folder.hpp"
 #include "tests/persist/store/store_content.hpp"
+#include "tests/persist/store/store_folder.hpp"
 #include "tests/tools/logdump/lines.hpp"
 
 namespace warren::store_dump_test {
 
 using namespace warren::logdump;
-using persist::MemoryFolder;
+using persist::StoreFiles;
+using persist::StoreFolder;
 using testing::PrintedLines;
 
 namespace {
 
 // Returns a store with a value in each table.
-MemoryFolder small_store() {
-  MemoryFolder folder;
+StoreFiles small_store() {
+  StoreFolder folder;
   {
-    const auto store = persist::open_store(folder);
+    const auto store = folder.open_store();
     shard::StoreJob job;
     const broker::MessageRef message = testing::sample_message(std::string(3000, 'b'));
     job.bodies.push_back({BodyId(5), message});
@@ -34,12 +35,14 @@ MemoryFolder small_store() {
     job.checkpoints.push_back({0, 12, 3456});
     REQUIRE(shard::run_store_job(job, *store).ok());
   }
-  return folder;
+  return folder.files();
 }
 
-std::string dump(MemoryFolder folder, bool sound) {
+std::string dump(const StoreFiles& files, bool sound) {
+  const StoreFolder folder(files);
   PrintedLines lines;
-  CHECK(dump_store(folder, 10, lines.print) == sound);
+  CHECK(dump_store(folder.path(), 10, lines.print) == sound);
+  CHECK(folder.files() == files);
   return lines.text;
 }
 
@@ -60,10 +63,10 @@ TEST_CASE("a store is printed table by table") {
 }
 
 TEST_CASE("a corrupt value is reported, and all other values are printed") {
-  MemoryFolder folder = small_store();
-  std::string& bytes = folder.bytes("bodies");
+  StoreFiles files = small_store();
+  std::string& bytes = files.at("bodies");
   bytes[bytes.find(std::string(3000, 'b')) + 100] = 'x';
-  CHECK(dump(folder, false) ==
+  CHECK(dump(files, false) ==
         kSmall + kChunk + "bodies: key \"\\xff\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x05\", CORRUPT\n");
 }
 
