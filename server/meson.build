@@ -44,6 +44,7 @@ server_control_sources = files(
   'admin/control_connection.cpp',
   'admin/control_socket.cpp',
   'admin/node_admin.cpp',
+  'admin/node_admin_queries.cpp',
   'admin/process_commands.cpp',
   'admin/request_forwarder.cpp',
   'admin/startup_socket.cpp',

@@ -31,6 +31,11 @@ logdump_lib = static_library('logdump', logdump_sources, override_options: light
 logdump_dep = declare_dependency(link_with: logdump_lib, dependencies: [shard_dep, persist_store_dep])
 logdump_main = files('logdump.cpp')
 
+# warrenctl gets its commands from the table of operations, without linking their handlers.
+describe_operations = executable('describe-operations', 'describe_operations.cpp', override_options: lightly_optimised,
+  dependencies: manage_reference_dep)
+ctl_commands = custom_target('ctl-commands', output: 'node_commands.cpp', command: [describe_operations, '--table', '@OUTPUT@'])
+
 ctl_sources = files(
   'ctl/banner.cpp',
   'ctl/command.cpp',
@@ -47,16 +52,14 @@ ctl_sources = files(
   'ctl/node/socket_client.cpp',
   'ctl/offline_commands.cpp',
   'ctl/plugins.cpp',
-  'ctl/node/try_connection.cpp',
   'ctl/print/cells.cpp',
-  'ctl/print/failures.cpp',
   'ctl/print/rows.cpp',
   'ctl/print/sections.cpp',
   'ctl/print/sizes.cpp',
   'ctl/run.cpp',
   'ctl/usage.cpp',
 )
-ctl_lib = static_library('ctl', ctl_sources, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
+ctl_lib = static_library('ctl', ctl_sources, ctl_commands, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
   manage_http_dep, persist_disk_dep, boost, threads])
 ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [manage_protocol_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads])
 ctl_main = files('warren_ctl.cpp')

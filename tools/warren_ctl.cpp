@@ -17,7 +17,6 @@
 #include "tools/ctl/node/find_node.hpp"
 #include "tools/ctl/node/http_client.hpp"
 #include "tools/ctl/node/socket_client.hpp"
-#include "tools/ctl/node/try_connection.hpp"
 #include "tools/ctl/plugins.hpp"
 #include "tools/ctl/run.hpp"
 

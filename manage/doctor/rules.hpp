@@ -1,4 +1,4 @@
-// The rules that find problems. Each group runs where its facts are.
+// The rules that find problems. Each group runs where its data is.
 #pragma once
 
 #include "broker/catalog/catalog.hpp"

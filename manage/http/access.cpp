@@ -41,12 +41,28 @@ bool grants(const std::vector<std::string>& tags, RequiredTag required) {
   return false;
 }
 
+bool has_tag(const AdminContext& context, RequiredTag required) {
+  const broker::UserDefinition* user = context.catalog.find_user(context.user);
+  return context.user.empty() || (user != nullptr && grants(user->tags, required));
+}
+
+std::string_view tag_name(RequiredTag tag) {
+  switch (tag) {
+    case RequiredTag::administrator: return "administrator";
+    case RequiredTag::monitoring: return "monitoring";
+    case RequiredTag::policymaker: return "policymaker";
+    case RequiredTag::none:
+    case RequiredTag::management: break;
+  }
+  return "management";
+}
+
 std::optional<HttpResponse> authorize(ApiRequest& request, const broker::UserDefinition& user,
                                       const broker::Catalog& catalog) {
   const RequiredTag required = required_tag(*request.route);
   if (!grants(user.tags, RequiredTag::management)) return not_authorised(missing_tag_reason(RequiredTag::management));
   if (!grants(user.tags, required)) return not_authorised(missing_tag_reason(required));
-  request.caller = {user.name, user.tags, grants(user.tags, RequiredTag::monitoring)};
+  request.caller = {user.name, grants(user.tags, RequiredTag::monitoring)};
   if (!grants(user.tags, RequiredTag::administrator)) request.caller.vhosts = permitted_vhosts(user, catalog);
   if (const JsonValue* vhost = request.path.if_contains("vhost")) {
     const std::string_view name = *vhost->if_string();

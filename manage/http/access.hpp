@@ -13,6 +13,12 @@ namespace warren::manage {
 // Whether the tags grant what `required` does. Each tag includes those of less power.
 bool grants(const std::vector<std::string>& tags, RequiredTag required);
 
+// Whether the user of the request has the tag, or one that includes it. An operator on the control socket has all.
+bool has_tag(const AdminContext& context, RequiredTag required);
+
+// "administrator"
+std::string_view tag_name(RequiredTag tag);
+
 // Sets request.caller and request.existed, and returns the error response if the user may not make this request.
 // Requires: the user has logged in.
 std::optional<HttpResponse> authorize(ApiRequest& request, const broker::UserDefinition& user,

@@ -8,6 +8,7 @@
 #include "manage/http/multipart.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/url_encoding.hpp"
+#include "manage/service/arguments.hpp"
 
 namespace warren::manage {
 namespace {
@@ -20,42 +21,28 @@ std::string_view take_until(std::string_view& text, char separator) {
   return part;
 }
 
-// Null: the request has no such value.
-const JsonValue* find_value(const ApiRequest& request, std::string_view name, std::string_view with_dashes) {
-  if (const JsonValue* value = request.path.if_contains(name)) return value;
-  if (const JsonValue* value = request.body.if_contains(name)) return value;
-  return request.body.if_contains(with_dashes);
+// Returns null if the request has no such value.
+const JsonValue* find_value(const ApiRequest& request, const Parameter& parameter, const JsonMap& preset,
+                            const JsonMap& query) {
+  std::string with_dashes(parameter.api_name.empty() ? parameter.name : parameter.api_name);
+  std::ranges::replace(with_dashes, '_', '-');
+  for (const JsonMap* values : {&preset, &request.path, &request.body})
+    if (const JsonValue* value = values->if_contains(parameter.name)) return value;
+  if (const JsonValue* value = request.body.if_contains(with_dashes)) return value;
+  return parameter.type == ValueType::boolean ? query.if_contains(with_dashes) : nullptr;
 }
 
-std::string text_from(const JsonValue& value) {
-  const auto* text = value.if_string();
-  return text == nullptr ? to_json(value) : std::string(*text);
-}
-
-struct WantedValue {
-  std::string_view name;
-  bool is_flag = false;
-  bool is_list = false;
-  bool required = false;
-  std::string_view api_name = {};
-};
-
-std::vector<WantedValue> wanted_values(const Operation& operation) {
-  std::vector<WantedValue> wanted;
-  for (const Argument& argument : operation.arguments)
-    wanted.push_back(
-        {argument.name, false, argument.presence == Presence::rest, argument.presence == Presence::required});
-  for (const Option& option : operation.options)
-    wanted.push_back({option.name, option.value.empty(), false, false, option.api_name});
-  if (operation.takes_vhost) wanted.push_back({"vhost"});
-  return wanted;
+JsonMap values_of(const QueryParameters& parameters) {
+  JsonMap values;
+  for (const auto& [name, text] : parameters) values[name] = text;
+  return values;
 }
 
 // Returns a name in the request that would be ignored.
-std::optional<std::string> find_ignored(const ApiRequest& request, const std::vector<WantedValue>& wanted) {
+std::optional<std::string> find_ignored(const ApiRequest& request, const std::vector<Parameter>& wanted) {
   const auto find = [&](std::string name) {
     std::ranges::replace(name, '-', '_');
-    return std::ranges::find(wanted, name, &WantedValue::name);
+    return std::ranges::find(wanted, name, &Parameter::name);
   };
   // The server adds "reason" to every body.
   for (const auto& [name, value] : request.body)
@@ -65,18 +52,6 @@ std::optional<std::string> find_ignored(const ApiRequest& request, const std::ve
 }
 
 }  // namespace
-
-JsonList list_from(const JsonValue& value) {
-  JsonList parts;
-  if (const JsonList* list = value.if_array()) {
-    for (const JsonValue& element : *list) parts.emplace_back(text_from(element));
-    return parts;
-  }
-  const std::string text = text_from(value);
-  for (std::string_view rest = text; !rest.empty();)
-    if (const std::string_view part = take_until(rest, ','); !part.empty()) parts.emplace_back(part);
-  return parts;
-}
 
 QueryParameters parse_query(std::string_view text) {
   QueryParameters parameters;
@@ -100,7 +75,7 @@ Result<JsonMap, HttpResponse> parse_body(std::string_view text) {
 }
 
 std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view content_type, std::string body) {
-  if (!request.route->takes_text) {
+  if (request.route->body_argument.empty()) {
     Result<JsonMap, HttpResponse> read = parse_body(body);
     if (!read) return std::move(read.error());
     request.body = *std::move(read);
@@ -120,33 +95,29 @@ std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view cont
   return std::nullopt;
 }
 
-Result<AdminRequest, AdminError> operation_request(const ApiRequest& request) {
-  const Operation& operation = *find_operation(request.route->operation);
-  AdminRequest found{std::string(operation.name), {}};
-  if (const auto ignored = request.route->is_strict ? find_ignored(request, wanted_values(operation)) : std::nullopt)
+Result<JsonMap, AdminError> arguments_of(const ApiRequest& request) {
+  const Route& route = *request.route;
+  const std::vector<Parameter> parameters = parameters_of(*route.operation);
+  if (const auto ignored = route.is_strict ? find_ignored(request, parameters) : std::nullopt)
     return AdminError{fmt::format("null or unknown argument '{}'", *ignored), kUsage, "bad_argument", {}};
+  const JsonMap preset = values_of(parse_query(route.preset));
+  const JsonMap query = values_of(request.query);
+  JsonMap arguments;
   std::string missing;
-  for (const WantedValue& wanted : wanted_values(operation)) {
-    std::string with_dashes(wanted.api_name.empty() ? wanted.name : wanted.api_name);
-    std::ranges::replace(with_dashes, '_', '-');
-    const JsonValue* value = find_value(request, wanted.name, with_dashes);
-    const auto parameter = request.query.find(with_dashes);
-    const JsonValue of_query = parameter == request.query.end() ? JsonValue() : JsonValue(parameter->second);
-    if (value == nullptr && wanted.is_flag) value = &of_query;
-    if (value == nullptr || value->is_null()) {
-      if (wanted.required) missing += fmt::format("{}{{key_missing,{}}}", missing.empty() ? "" : ",", wanted.name);
-    } else if (wanted.is_flag) {
-      const Result<bool, AdminError> flag = read_flag(wanted.name, text_from(*value));
-      if (!flag) return flag.error();
-      found.arguments[wanted.name] = *flag;
-    } else if (wanted.is_list) {
-      found.arguments[wanted.name] = list_from(*value);
-    } else {
-      found.arguments[wanted.name] = text_from(*value);
+  for (const Parameter& parameter : parameters) {
+    const JsonValue* value = find_value(request, parameter, preset, query);
+    if (parameter.name == route.body_argument) {
+      arguments[parameter.name] = request.text;
+    } else if (value != nullptr && !value->is_null()) {
+      Result<JsonValue, AdminError> typed = typed_value(parameter, *value);
+      if (!typed) return std::move(typed.error());
+      arguments[parameter.name] = *std::move(typed);
+    } else if (parameter.is_required) {
+      missing += fmt::format("{}{{key_missing,{}}}", missing.empty() ? "" : ",", parameter.name);
     }
   }
   if (!missing.empty()) return AdminError{fmt::format("[{}]", missing), kUsage, "key_missing", {}};
-  return found;
+  return arguments;
 }
 
 }  // namespace warren::manage

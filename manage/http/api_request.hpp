@@ -13,14 +13,11 @@
 
 namespace warren::manage {
 
-struct Route;
-
 using QueryParameters = std::map<std::string, std::string, std::less<>>;
 
 // The sender of the request, and what that user may see. Set by authorize() (access.hpp).
 struct ApiCaller {
   std::string user;
-  std::vector<std::string> tags;
   bool sees_all_clients = false;                     // otherwise only the user's own connections
   std::optional<std::set<std::string>> vhosts = {};  // none: all
 };
@@ -49,13 +46,9 @@ Result<JsonMap, HttpResponse> parse_body(std::string_view text);
 // of the field `file`, and the body has the other fields. Returns the response to an invalid body.
 std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view content_type, std::string body);
 
-// A list of texts: an array, or a text such as "a,b".
-JsonList list_from(const JsonValue& value);
-
-// The operation of the request's route with the values for its arguments and options: those of the path, of the body
-// and of the query, in this order. Names may have '-' instead of '_'. Values are converted to the type of the argument:
-// objects to JSON text, "true" to a flag, "a,b" to a list. Other values in the body are ignored, as in RabbitMQ.
-// The error says which argument is missing.
-Result<AdminRequest, AdminError> operation_request(const ApiRequest& request);
+// The typed arguments of the route's operation: from the route's preset, the path, the body and, for booleans, the
+// query, in this order. Names may have '-' instead of '_'. Null counts as absent. Other values in the body are ignored,
+// as in RabbitMQ. The error says which argument is missing or has the wrong type.
+Result<JsonMap, AdminError> arguments_of(const ApiRequest& request);
 
 }  // namespace warren::manage

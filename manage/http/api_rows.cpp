@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/regex.hpp"
-#include "manage/http/counts/rates.hpp"
 #include "manage/http/lists/page.hpp"
+#include "manage/http/rates.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/binding_keys.hpp"
 #include "manage/protocol/url_encoding.hpp"
@@ -39,7 +39,7 @@ bool is_visible(const ApiRequest& request, const JsonMap& object) {
     return caller.sees_all_clients || text_of(object, "user") == caller.user;
   if (const JsonValue* user = find_at(object, "channel_details.user"))
     return caller.sees_all_clients || *user == JsonValue(caller.user);
-  if (request.route->operation == "list_vhosts")
+  if (request.route->operation->name == "list_vhosts")
     return caller.sees_all_clients || caller.vhosts->contains(std::string(text_of(object, "name")));
   if (caller.sees_all_clients && path.starts_with("/api/vhost-limits")) return true;
   return !object.contains("vhost") || caller.vhosts->contains(std::string(vhost));
@@ -80,22 +80,35 @@ bool is_less(const JsonValue* a, const JsonValue* b) {
   return number_in(a) < number_in(b);
 }
 
-JsonMap api_object(std::span<const ApiField> fields, const JsonMap& row) {
-  if (fields.empty()) return row;
-  JsonMap object(std::min(fields.size(), row.size()) * 5 / 4);  // with room for rates
-  for (const ApiField& field : fields)
-    if (const JsonValue* column = row.if_contains(field.column)) {
-      JsonValue value = field.convert == nullptr ? *column : field.convert(*column);
-      if (!field.is_optional || !value.is_null()) set_at(object, field.name, std::move(value));
-    }
+JsonValue parsed_value(const JsonValue& text) {
+  const auto* json = text.if_string();
+  if (json == nullptr) return {};
+  Result<JsonValue, std::string> value = read_json(*json);
+  return value ? std::move(*value) : JsonValue();
+}
+
+JsonValue parsed_json(const JsonValue& text) {
+  JsonValue value = parsed_value(text);
+  return value.if_object() == nullptr ? JsonValue(JsonMap{}) : value;
+}
+
+JsonMap api_object(ColumnSpecs columns, const JsonMap& row) {
+  if (std::empty(columns)) return row;
+  JsonMap object(std::min(columns.size(), row.size()) * 5 / 4);  // with room for rates
+  for (const ColumnSpec& column : columns) {
+    const JsonValue* cell = column.field.empty() ? nullptr : row.if_contains(column.name);
+    if (cell == nullptr) continue;
+    JsonValue value = column.convert == nullptr ? *cell : column.convert(*cell);
+    if (!column.omits_null || !value.is_null()) set_at(object, column.field, std::move(value));
+  }
   return object;
 }
 
-std::vector<std::string> columns_of(std::span<const ApiField> fields) {
-  std::vector<std::string> columns;
-  for (const ApiField& field : fields)
-    if (std::ranges::find(columns, field.column) == columns.end()) columns.emplace_back(field.column);
-  return columns;
+std::vector<std::string> columns_of(ColumnSpecs columns) {
+  std::vector<std::string> names;
+  for (const ColumnSpec& column : columns)
+    if (!column.field.empty() && std::ranges::find(names, column.name) == names.end()) names.emplace_back(column.name);
+  return names;
 }
 
 const JsonValue* find_at(const JsonMap& object, std::string_view path) {
@@ -110,7 +123,7 @@ JsonList api_objects(const ApiRequest& request, const JsonList& rows) {
   JsonList objects;
   const CounterDetails details(request);
   for (const JsonValue& row : rows) {
-    JsonMap object = api_object(request.route->fields, *row.if_object());
+    JsonMap object = api_object(request.route->operation->columns, *row.if_object());
     if (!is_visible(request, object) || !matches_path(request, object)) continue;
     details.add(object, rows.size() <= kRatedObjectsMax);
     objects.emplace_back(std::move(object));

@@ -1,7 +1,6 @@
 // Converts the rows of listings to objects of the HTTP API, and selects among them (management.md 1.4).
 #pragma once
 
-#include <span>
 #include <string_view>
 
 #include "manage/http/api_request.hpp"
@@ -13,13 +12,17 @@ namespace warren::manage {
 // The value at "a.b"; null if it is absent.
 const JsonValue* find_at(const JsonMap& object, std::string_view path);
 
+// Convert cells that have JSON text: an object, or any value.
+JsonValue parsed_json(const JsonValue& text);
+JsonValue parsed_value(const JsonValue& text);
+
 // Whether one value comes before the other. Null is an absent value, which counts as zero.
 bool is_less(const JsonValue* a, const JsonValue* b);
-// The row with the names of the API. Without fields, the row as it is.
-JsonMap api_object(std::span<const ApiField> fields, const JsonMap& row);
-// The columns that the fields need, each once.
-std::vector<std::string> columns_of(std::span<const ApiField> fields);
-// The rows that the caller may see and that have the values in the path, with the names of the route's fields.
+// The row with the names of the API. Without columns, the row as it is.
+JsonMap api_object(ColumnSpecs columns, const JsonMap& row);
+// The columns that have fields, each once.
+std::vector<std::string> columns_of(ColumnSpecs columns);
+// The rows that the caller may see and that have the values in the path, with the names of their fields.
 JsonList api_objects(const ApiRequest& request, const JsonList& rows);
 
 // Sorts by the parameter `sort`; by default the order stays.

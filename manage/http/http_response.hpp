@@ -17,6 +17,7 @@ struct HttpResponse {
   bool asks_for_login = false;  // a browser asks the user for name and password
   std::string file_name = {};   // under which a browser saves the body; empty: it shows the body
   bool is_immutable = false;    // browsers may keep it for ever
+  std::string unanswered = {};  // "a@h, b@h": nodes whose rows are missing from the body
 };
 
 // {"error":...,"reason":...}, the format of RabbitMQ's management plugin.

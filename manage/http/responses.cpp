@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "manage/http/api_rows.hpp"
+#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/url_encoding.hpp"
@@ -27,6 +28,30 @@ std::string_view without_code(std::string_view text) {
 // Replaces values of equal names.
 void add_to(JsonMap& map, const JsonMap& more) {
   for (const auto& [name, value] : more) map[name] = value;
+}
+
+// The consumers of `row` for which is_wanted(cells) is true.
+template <class IsWanted>
+JsonList consumer_details(const JsonMap& row, IsWanted&& is_wanted) {
+  JsonList objects;
+  for (const JsonValue& consumer : list_of(row, kConsumerDetails))
+    if (is_wanted(*consumer.if_object())) objects.emplace_back(api_object(kConsumerColumns, *consumer.if_object()));
+  return objects;
+}
+
+HttpResponse respond_with(const ApiRequest& request, const AdminResult& result, JsonMap details) {
+  if (!result) return failure_response(result.error());
+  JsonList objects = api_objects(request, *result->if_array());
+  if (objects.empty()) return not_found();
+  for (auto& [name, value] : details) (*objects.front().if_object())[name] = std::move(value);
+  select_columns(objects, request.query);
+  return json_response(objects.front());
+}
+
+const JsonMap& row_in(const AdminResult& result) {
+  static const JsonMap kNone;
+  const JsonList* const rows = result ? result->if_array() : nullptr;
+  return rows == nullptr || rows->empty() ? kNone : *rows->front().if_object();
 }
 
 }  // namespace
@@ -91,6 +116,28 @@ HttpResponse respond_object(const ApiRequest& request, const AdminResult& result
   if (objects.empty()) return not_found();
   select_columns(objects, request.query);
   return json_response(objects.front());
+}
+
+HttpResponse respond_queue(const ApiRequest& request, const AdminResult& result) {
+  const auto all = [](const JsonMap&) { return true; };
+  return respond_with(request, result,
+                      {{kConsumerDetails, consumer_details(row_in(result), all)},
+                       {"incoming", JsonList{}},
+                       {"deliveries", JsonList{}}});
+}
+
+HttpResponse respond_channel(const ApiRequest& request, const AdminResult& result) {
+  const auto of_channel = [&request](const JsonMap& consumer) {
+    return text_of(consumer, "channel_name") == text_of(request.path, "name");
+  };
+  return respond_with(request, result,
+                      {{kConsumerDetails, consumer_details(row_in(result), of_channel)},
+                       {"publishes", JsonList{}},
+                       {"deliveries", JsonList{}}});
+}
+
+HttpResponse respond_exchange(const ApiRequest& request, const AdminResult& result) {
+  return respond_with(request, result, {{"incoming", JsonList{}}, {"outgoing", JsonList{}}});
 }
 
 HttpResponse respond_row(const ApiRequest&, const AdminResult& result) {

@@ -43,5 +43,10 @@ HttpResponse respond_binding(const ApiRequest& request, const AdminResult& resul
 HttpResponse respond_health(const ApiRequest& request, const AdminResult& result);
 // The only object that the path names, or status 404.
 HttpResponse respond_object(const ApiRequest& request, const AdminResult& result);
+// An object with `consumer_details`, and without the counters of `rates_mode = detailed`, which Warren does not have:
+// the named lists are empty.
+HttpResponse respond_queue(const ApiRequest& request, const AdminResult& result);
+HttpResponse respond_channel(const ApiRequest& request, const AdminResult& result);
+HttpResponse respond_exchange(const ApiRequest& request, const AdminResult& result);
 
 }  // namespace warren::manage

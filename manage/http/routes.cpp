@@ -1,309 +1,256 @@
 #include "manage/http/routes.hpp"
 
-#include "manage/http/api_fields.hpp"
-#include "manage/http/counts/rates.hpp"
-#include "manage/http/existing.hpp"
-#include "manage/http/http_format.hpp"
-#include "manage/http/lists/binding_list.hpp"
-#include "manage/http/lists/queue_list.hpp"
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "manage/http/access.hpp"
+#include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
-#include "manage/http/steps/admin_steps.hpp"
-#include "manage/http/steps/api_steps.hpp"
-#include "manage/http/steps/client_steps.hpp"
-#include "manage/http/steps/health_steps.hpp"
+#include "manage/listings/count_cells.hpp"
+#include "manage/operations/table.hpp"
+#include "manage/protocol/url_encoding.hpp"
+#include "manage/web/assets.hpp"
 
 namespace warren::manage {
 namespace {
 
-constexpr RequiredTag kAllUsers = RequiredTag::management;
-constexpr RequiredTag kMonitors = RequiredTag::monitoring;
-constexpr RequiredTag kPolicymakers = RequiredTag::policymaker;
-constexpr RequiredTag kAdministrators = RequiredTag::administrator;
+// ---- paths ----
 
-constexpr Route kRoutes[] = {
-    {"POST", kOperationsPath, {}, respond_operation, {}, {}, run_named_operation, kAdministrators},
+// Removes and returns the text up to the next slash.
+std::string_view take_segment(std::string_view& path) {
+  const std::size_t end = path.find('/');
+  const std::string_view segment = path.substr(0, end);
+  path = end == std::string_view::npos ? std::string_view() : path.substr(end + 1);
+  return segment;
+}
 
-    {"GET", "/api/overview", {}, respond_with_details, {}, {}, overview_step},
-    {"GET", "/api/whoami", {}, {}, {}, {}, whoami_step},
-    {"GET", "/api/extensions", {}, {}, {}, {}, extensions_step},
-    {"GET", "/api/cluster-name", {}, {}, {}, {}, cluster_name_step},
-    {"PUT", "/api/cluster-name", "set_cluster_name"},
-    {"GET", "/api/cluster", "cluster_report"},
-    {"GET", "/api/doctor", "doctor"},
-    {"GET", "/api/nodes", {}, respond_plain_list, {}, {}, nodes_step, kMonitors},
-    {"GET", "/api/nodes/{name}", {}, respond_object, {}, {}, nodes_step, kMonitors},
-    {"GET", "/api/nodes/{name}/memory", {}, {}, {}, {}, node_memory_step, kMonitors},
-    {"GET", "/api/nodes/{name}/memory/relative", {}, {}, {}, {}, node_memory_step, kMonitors},
-    {"GET", "/api/auth/attempts/{node}", {}, respond_plain_list, kAuthAttemptFields, {}, node_attempts_step, kMonitors},
-    {"GET", "/api/auth/attempts/{node}/source", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},
+std::optional<std::vector<std::string>> decode_path(std::string_view path) {
+  std::vector<std::string> segments;
+  while (!path.empty()) {
+    std::optional<std::string> segment = decode_percent(take_segment(path));
+    if (!segment) return std::nullopt;
+    segments.push_back(*std::move(segment));
+  }
+  return segments;
+}
 
-    {"DELETE", "/api/reset", {}, {}, {}, {}, reset_step, RequiredTag::administrator},
-    {"DELETE", "/api/reset/{node}", {}, {}, {}, {}, reset_step, RequiredTag::administrator},
+// Returns the arguments in the path, or none if it does not have this pattern.
+std::optional<JsonMap> match_path(std::string_view pattern, const std::vector<std::string>& segments) {
+  JsonMap arguments;
+  for (const std::string& segment : segments) {
+    if (pattern.empty()) return std::nullopt;
+    const std::string_view wanted = take_segment(pattern);
+    if (wanted.starts_with('{'))
+      arguments[wanted.substr(1, wanted.size() - 2)] = segment;
+    else if (wanted != segment)
+      return std::nullopt;
+  }
+  if (!pattern.empty()) return std::nullopt;
+  return arguments;
+}
 
-    {"GET", "/api/vhosts", "list_vhosts", respond_list, kVhostFields},
-    {"GET", "/api/vhosts/{name}", "list_vhosts", respond_object, kVhostFields, {}, {}, kAdministrators},
-    {"PUT", "/api/vhosts/{name}", {}, respond_put, {}, vhost_exists, put_vhost_step, kAdministrators},
-    {"DELETE", "/api/vhosts/{name}", "delete_vhost"},
-    {"POST", "/api/vhosts/{vhost}/start/{node}", {}, {}, {}, {}, start_vhost_step, kAdministrators},
-    {"GET", "/api/vhosts/{vhost}/permissions", "list_permissions", respond_plain_list, kPermissionFields},
-    {"GET", "/api/vhosts/{vhost}/topic-permissions", "list_topic_permissions", respond_plain_list,
-     kTopicPermissionFields},
+// The path without the names in its braces, and the order of the methods in the header Allow. '{' follows all letters.
+std::string sort_key_of(const Route& route) {
+  std::string key;
+  for (std::string_view rest = route.path; !rest.empty();) {
+    const std::string_view segment = take_segment(rest);
+    key.append(segment.starts_with('{') ? "{" : segment).append("/");
+  }
+  return key + (route.method == "GET" ? " 1" : route.method == "DELETE" ? " 3" : " 2");
+}
 
-    {"GET", "/api/users", {}, respond_plain_list, kUserFields, {}, users_step, kAdministrators},
-    {"GET",
-     "/api/users/without-permissions",
-     {},
-     respond_plain_list,
-     kUserFields,
-     {},
-     users_without_permissions_step,
-     kAdministrators},
-    {"POST", "/api/users/bulk-delete", {}, {}, {}, {}, delete_users_step, kAdministrators},
-    {"GET", "/api/users/{name}", {}, respond_object, kUserFields, {}, users_step, kAdministrators},
-    {"PUT", "/api/users/{username}", {}, respond_put, {}, user_exists, put_user_step, kAdministrators},
-    {"DELETE", "/api/users/{username}", "delete_user"},
-    {"GET", "/api/users/{username}/permissions", "list_user_permissions", respond_plain_list, kPermissionFields},
-    {"GET", "/api/users/{username}/topic-permissions", "list_user_topic_permissions", respond_plain_list,
-     kTopicPermissionFields},
+// ---- pages beside the API, for browsers; they need no login ----
 
-    {"GET", "/api/permissions", "list_permissions", respond_plain_list, kPermissionFields},
-    {"GET", "/api/permissions/{vhost}/{user}", "list_permissions", respond_object, kPermissionFields},
-    {"PUT", "/api/permissions/{vhost}/{username}", "set_permissions", respond_permission, {}, permission_exists},
-    {"DELETE", "/api/permissions/{vhost}/{username}", "clear_permissions"},
-    {"GET", "/api/topic-permissions", "list_topic_permissions", respond_plain_list, kTopicPermissionFields},
-    {"GET", "/api/topic-permissions/{vhost}/{user}", "list_topic_permissions", respond_plain_list,
-     kTopicPermissionFields},
-    {"PUT",
-     "/api/topic-permissions/{vhost}/{username}",
-     "set_topic_permissions",
-     respond_permission,
-     {},
-     topic_permission_exists},
-    {"DELETE", "/api/topic-permissions/{vhost}/{username}", "clear_topic_permissions"},
-    {"GET", "/api/topic-permissions/{vhost}/{user}/{exchange}", "list_topic_permissions", respond_plain_list,
-     kTopicPermissionFields},
-    {"DELETE", "/api/topic-permissions/{vhost}/{username}/{exchange}", "clear_topic_permissions"},
-
-    {"GET", "/api/policies", "list_policies", respond_plain_list, kPolicyFields},
-    {"GET", "/api/policies/{vhost}", "list_policies", respond_plain_list, kPolicyFields},
-    {"GET", "/api/policies/{vhost}/{name}", "list_policies", respond_object, kPolicyFields},
-    {"PUT", "/api/policies/{vhost}/{name}", "set_policy", respond_put, {}, user_policy_exists},
-    {"DELETE", "/api/policies/{vhost}/{name}", "clear_policy"},
-    {"GET", "/api/operator-policies", "list_operator_policies", respond_plain_list, kPolicyFields},
-    {"GET", "/api/operator-policies/{vhost}", "list_operator_policies", respond_plain_list, kPolicyFields},
-    {"GET", "/api/operator-policies/{vhost}/{name}", "list_operator_policies", respond_object, kPolicyFields},
-    {"PUT", "/api/operator-policies/{vhost}/{name}", "set_operator_policy", respond_put, {}, operator_policy_exists},
-    {"DELETE", "/api/operator-policies/{vhost}/{name}", "clear_operator_policy"},
-
-    {"GET", "/api/exchanges", "list_exchanges", respond_list, kExchangeFields},
-    {"GET", "/api/exchanges/{vhost}", "list_exchanges", respond_list, kExchangeFields},
-    {"GET", "/api/exchanges/{vhost}/{name}", "list_exchanges", respond_exchange, kExchangeFields},
-    {"PUT", "/api/exchanges/{vhost}/{exchange}", "declare_exchange", respond_put, {}, exchange_exists},
-    {"DELETE", "/api/exchanges/{vhost}/{exchange}", "delete_exchange"},
-    {"POST", "/api/exchanges/{vhost}/{exchange}/publish", "publish_message", respond_row},
-    {"POST", "/api/exchanges/{vhost}/{exchange}/explain", "explain_route"},
-    {"GET",
-     "/api/exchanges/{vhost}/{source}/bindings/source",
-     {},
-     respond_plain_list,
-     kBindingFields,
-     {},
-     bindings_step},
-    {"GET",
-     "/api/exchanges/{vhost}/{destination}/bindings/destination",
-     {},
-     respond_plain_list,
-     kBindingFields,
-     {},
-     bindings_step},
-
-    {"GET", "/api/queues", {}, respond_text, kQueueFields, {}, queues_step},
-    {"GET", "/api/queues/detailed", {}, respond_text, kQueueFields, {}, queues_step},
-    {"GET", "/api/queues/{vhost}", {}, respond_text, kQueueFields, {}, queues_step},
-    {"GET", "/api/queues/{vhost}/{name}", {}, respond_queue, kQueueFields, {}, queue_step},
-    {"PUT", "/api/queues/{vhost}/{queue}", "declare_queue", respond_put, {}, queue_exists},
-    {"DELETE", "/api/queues/{vhost}/{queue}", "delete_queue"},
-    {"DELETE", "/api/queues/{vhost}/{queue}/contents", "purge_queue"},
-    {"POST", "/api/queues/{vhost}/{queue}/actions", {}, respond_done, {}, {}, queue_action_step},
-    {"POST", "/api/queues/{vhost}/{queue}/get", "get_messages"},
-    {.method = "POST", .path = "/api/queues/{vhost}/{queue}/browse", .operation = "browse_queue", .is_strict = true},
-    {.method = "POST", .path = "/api/queues/{vhost}/{queue}/redrive", .operation = "redrive", .is_strict = true},
-    {.method = "POST", .path = "/api/queues/{vhost}/{queue}/move", .operation = "move_messages", .is_strict = true},
-    {.method = "POST", .path = "/api/queues/{vhost}/{queue}/purge", .operation = "purge_messages", .is_strict = true},
-    {"GET", "/api/message-jobs/{vhost}", "list_message_jobs"},
-    {"GET", "/api/message-jobs/{vhost}/{queue}", "list_message_jobs"},
-    {"DELETE", "/api/message-jobs/{vhost}/{queue}", "cancel_message_job", respond_done},
-    {"GET", "/api/queues/{vhost}/{destination}/bindings", {}, respond_plain_list, kBindingFields, {}, bindings_step},
-
-    {"GET", "/api/bindings", {}, respond_text, kBindingFields, {}, all_bindings_step},
-    {"GET", "/api/bindings/{vhost}", {}, respond_text, kBindingFields, {}, all_bindings_step},
-    {"GET",
-     "/api/bindings/{vhost}/e/{source}/q/{destination}",
-     {},
-     respond_plain_list,
-     kBindingFields,
-     {},
-     bindings_step},
-    {"GET",
-     "/api/bindings/{vhost}/e/{source}/e/{destination}",
-     {},
-     respond_plain_list,
-     kBindingFields,
-     {},
-     bindings_step},
-    {"POST", "/api/bindings/{vhost}/e/{source}/q/{queue}", "declare_binding", respond_binding},
-    {"POST", "/api/bindings/{vhost}/e/{source}/e/{exchange}", "declare_binding", respond_binding},
-    {"GET",
-     "/api/bindings/{vhost}/e/{source}/q/{destination}/{properties_key}",
-     {},
-     respond_object,
-     kBindingFields,
-     {},
-     bindings_step},
-    {"GET",
-     "/api/bindings/{vhost}/e/{source}/e/{destination}/{properties_key}",
-     {},
-     respond_object,
-     kBindingFields,
-     {},
-     bindings_step},
-    {"DELETE", "/api/bindings/{vhost}/e/{source}/q/{queue}/{properties_key}", "delete_binding"},
-    {"DELETE", "/api/bindings/{vhost}/e/{source}/e/{exchange}/{properties_key}", "delete_binding"},
-
-    {"GET", "/api/connections", "list_connections", respond_list, kConnectionFields, {}, {}, kAllUsers},
-    {"GET", "/api/connections/{name}", {}, respond_whole_object, kConnectionFields, {}, connection_step},
-    {"DELETE", "/api/connections/{name}", "close_connection", {}, {}, {}, {}, kAllUsers},
-    {"GET",
-     "/api/connections/username/{user}",
-     "list_connections",
-     respond_plain_list,
-     kConnectionFields,
-     {},
-     {},
-     kAllUsers},
-    {"DELETE", "/api/connections/username/{user}", {}, {}, {}, {}, close_user_step},
-    {"GET",
-     "/api/connections/{connection_details.name}/channels",
-     "list_channels",
-     respond_plain_list,
-     kChannelFields,
-     {},
-     {},
-     kAllUsers},
-    {"GET", "/api/vhosts/{vhost}/connections", "list_connections", respond_list, kConnectionFields, {}, {}, kAllUsers},
-    {"GET", "/api/channels", "list_channels", respond_list, kChannelFields, {}, {}, kAllUsers},
-    {"GET", "/api/channels/{name}", {}, respond_channel, kChannelFields, {}, channel_step},
-    {"GET", "/api/vhosts/{vhost}/channels", "list_channels", respond_list, kChannelFields, {}, {}, kAllUsers},
-    {"GET", "/api/consumers", "list_consumers", respond_plain_list, kConsumerFields},
-    {"GET", "/api/consumers/{vhost}", "list_consumers", respond_plain_list, kConsumerFields},
-
-    {"GET", "/api/definitions", "export_definitions", respond_definitions},
-    {"GET", "/api/all-configuration", "export_definitions", respond_definitions},
-    {"GET", "/api/definitions/{vhost}", "export_definitions", respond_definitions},
-    {"POST", "/api/definitions", {}, respond_import, {}, {}, import_step, kAdministrators, true},
-    {"POST", "/api/all-configuration", {}, respond_import, {}, {}, import_step, kAdministrators, true},
-    {"POST", "/api/definitions/{vhost}", {}, respond_import, {}, {}, import_step, kAdministrators, true},
-    {"GET", "/api/parameters", "list_parameters", respond_plain_list, kParameterFields, {}, {}, kPolicymakers},
-    {"GET",
-     "/api/parameters/{component}",
-     "list_parameters",
-     respond_plain_list,
-     kParameterFields,
-     {},
-     {},
-     kPolicymakers},
-    {"GET",
-     "/api/parameters/{component}/{vhost}",
-     "list_parameters",
-     respond_plain_list,
-     kParameterFields,
-     {},
-     {},
-     kPolicymakers},
-    {"GET",
-     "/api/parameters/{component}/{vhost}/{name}",
-     "list_parameters",
-     respond_object,
-     kParameterFields,
-     {},
-     {},
-     kPolicymakers},
-    {"PUT",
-     "/api/parameters/{component}/{vhost}/{name}",
-     "set_parameter",
-     respond_put,
-     {},
-     parameter_exists,
-     {},
-     kPolicymakers},
-    {"DELETE", "/api/parameters/{component}/{vhost}/{name}", "clear_parameter", {}, {}, {}, {}, kPolicymakers},
-    {"GET",
-     "/api/global-parameters",
-     "list_global_parameters",
-     respond_plain_list,
-     kGlobalParameterFields,
-     {},
-     {},
-     kPolicymakers},
-    {"GET",
-     "/api/global-parameters/{name}",
-     "list_global_parameters",
-     respond_object,
-     kGlobalParameterFields,
-     {},
-     {},
-     kPolicymakers},
-    {"PUT",
-     "/api/global-parameters/{name}",
-     "set_global_parameter",
-     respond_put,
-     {},
-     global_parameter_exists,
-     {},
-     kPolicymakers},
-    {"DELETE", "/api/global-parameters/{name}", "clear_global_parameter", {}, {}, {}, {}, kPolicymakers},
-    {"GET", "/api/user-limits", {}, respond_plain_list, kUserLimitFields, {}, user_limits_step},
-    {"GET", "/api/user-limits/{user}", {}, respond_plain_list, kUserLimitFields, {}, user_limits_step},
-    {"PUT", "/api/user-limits/{user}/{name}", {}, {}, {}, {}, user_limit_step, kAdministrators},
-    {"DELETE", "/api/user-limits/{user}/{name}", {}, {}, {}, {}, user_limit_step, kAdministrators},
-    {"GET", "/api/vhost-limits", {}, respond_plain_list, kVhostLimitFields, {}, vhost_limits_step},
-    {"GET", "/api/vhost-limits/{vhost}", {}, respond_plain_list, kVhostLimitFields, {}, vhost_limits_step},
-    {"PUT", "/api/vhost-limits/{vhost}/{name}", {}, {}, {}, {}, vhost_limit_step, kAdministrators},
-    {"DELETE", "/api/vhost-limits/{vhost}/{name}", {}, {}, {}, {}, vhost_limit_step, kAdministrators},
-    {"GET", "/api/auth/hash_password/{password}", {}, {}, {}, {}, hash_password_step, kAdministrators},
-    {"POST", "/api/rebalance/queues", {}, respond_done, {}, {}, rebalance_step, kAdministrators},
-    {"GET", "/api/feature-flags", "list_feature_flags", respond_plain_list, kFeatureFlagFields},
-    {"PUT", "/api/feature-flags/{name}/enable", "enable_feature_flag"},
-    {"GET", "/api/deprecated-features", "list_deprecated_features", respond_plain_list, kDeprecatedFeatureFields},
-    {"GET", "/api/deprecated-features/used", {}, respond_plain_list, kDeprecatedFeatureFields, {}, used_features_step},
-    {"GET", "/api/shovels", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},
-    {"GET", "/api/shovels/{vhost}", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},
-    {"GET", "/api/federation-links", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},
-    {"GET", "/api/federation-links/{vhost}", {}, respond_plain_list, {}, {}, empty_list_step, kMonitors},
-
-    {"GET", "/api/health/checks/alarms", "check_alarms", respond_health},
-    {"GET", "/api/health/checks/local-alarms", "check_local_alarms", respond_health},
-    {"GET", "/api/health/checks/port-listener/{port}", "check_port_listener", respond_health},
-    {"GET", "/api/health/checks/protocol-listener/{protocol}", "check_protocol_listener", respond_health},
-    {"GET", "/api/health/checks/certificate-expiration/{within}/{unit}", "check_certificate_expiration",
-     respond_health},
-    {"GET", "/api/health/checks/virtual-hosts", "check_virtual_hosts", respond_health},
-    {"GET", "/api/health/checks/node-is-mirror-sync-critical", "check_if_node_is_mirror_sync_critical", respond_health},
-    {"GET", "/api/health/checks/node-is-quorum-critical", {}, respond_health, {}, {}, quorum_critical_step},
-    {"GET", "/api/health/checks/metadata-store/initialized", "check_if_metadata_store_is_initialized", respond_health},
-    {"GET", "/api/health/checks/metadata-store/initialized/with-data",
-     "check_if_metadata_store_is_initialized_with_data", respond_health},
-    {"GET", "/api/health/checks/is-in-service", {}, respond_health, {}, {}, in_service_step},
-    {"GET", "/api/health/checks/below-node-connection-limit", {}, respond_health, {}, {}, connection_limit_step},
-    {"GET", "/api/health/checks/ready-to-serve-clients", {}, respond_health, {}, {}, ready_for_clients_step},
-    {"GET", "/api/health/checks/reached-target-cluster-size", {}, respond_health, {}, {}, cluster_size_step},
-    {"GET", "/api/healthchecks/node", {}, respond_health, {}, {}, node_health_step},
-    {"GET", "/api/healthchecks/node/{member}", {}, respond_health, {}, {}, node_health_step},
-    {"GET", "/api/aliveness-test/{vhost}", "check_aliveness", respond_health},
+struct Redirect {
+  std::string_view from;
+  std::string_view to;
 };
+constexpr Redirect kRedirects[] = {{"/api", "/api/index.html"}, {"/cli", "/cli/index.html"}};
+
+constexpr std::string_view kToolsText =
+    "<p>The program <code>warrenctl --url http://USER:PASSWORD@HOST:PORT</code> administers this node over HTTP. "
+    "<code>rabbitmqadmin</code> works too; it is not served here.</p>";
+
+HttpResponse page(std::string_view title, std::string_view content) {
+  HttpResponse response;
+  response.content_type = "text/html; charset=utf-8";
+  response.body = fmt::format(
+      "<!DOCTYPE html>\n<html lang=\"en\"><head><title>{0}</title></head><body><h1>{0}</h1>\n{1}\n"
+      "</body></html>\n",
+      title, content);
+  return response;
+}
+
+// A table of all routes.
+std::string reference(std::span<const Route> routes) {
+  std::string text = "<table><tr><th>Method</th><th>Path</th><th>Tag of the user</th></tr>\n";
+  for (const Route& route : routes)
+    text += fmt::format("<tr><td>{}</td><td>{}</td><td>{}</td></tr>\n", route.method, route.path,
+                        tag_name(required_tag(route)));
+  return text + "</table>";
+}
+
+// Returns the response to GET for a path outside the API; none: there is no such page.
+std::optional<HttpResponse> find_page(std::span<const Route> routes, std::string_view path) {
+  // The port for metrics has other routes, which the web interface cannot use.
+  if (routes.data() == manage::routes().data())
+    for (const WebAsset& asset : web_assets())
+      if (asset.path == path)
+        return HttpResponse{
+            .body = std::string(asset.content), .content_type = asset.content_type, .is_immutable = asset.is_immutable};
+  // Behind a path prefix. Relative links need the slash.
+  if (path.empty()) return HttpResponse{.status = 301, .location = "/"};
+  if (path == "/api/index.html") return page("HTTP API", reference(routes));
+  if (path == "/cli/index.html") return page("Command-line tools", kToolsText);
+  if (path.ends_with('/')) path.remove_suffix(1);
+  for (const Redirect& redirect : kRedirects)
+    if (path == redirect.from) return HttpResponse{.status = 301, .location = std::string(redirect.to)};
+  return std::nullopt;
+}
+
+// ---- listings ----
+
+using ObjectKey = std::pair<std::string, std::string>;
+
+ObjectKey key_of(const JsonMap& cells) {
+  return {std::string(text_of(cells, "vhost")), std::string(text_of(cells, "name"))};
+}
+
+bool is_key(std::string_view column) { return column == "vhost" || column == "name"; }
+
+// An object that no shard has counted gets the counters of `zero`.
+RequestStep add_counts(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
+  std::map<ObjectKey, JsonValue> sums;
+  JsonMap zero;
+  for (const Row& row : rows) {
+    if (!row.cells.contains("name")) {
+      zero = row.cells;
+      continue;
+    }
+    add_cells(sums[key_of(row.cells)], row.cells);
+  }
+  RequestStep listed =
+      first_step({std::string(text_of(arguments, "operation")), map_of(arguments, "arguments")}, context);
+  auto* result = std::get_if<AdminResult>(&listed);
+  JsonList* objects = result == nullptr || !*result ? nullptr : (*result)->if_array();
+  if (objects == nullptr) return listed;
+  for (JsonValue& value : *objects) {
+    JsonMap& object = *value.if_object();
+    const auto found = sums.find(key_of(object));
+    const JsonMap& counts = found == sums.end() ? zero : *found->second.if_object();
+    for (const auto& [name, counter] : counts)
+      if (!is_key(name)) object[name] = counter;
+  }
+  return listed;
+}
+
+bool has_object_counts(std::string_view operation) {
+  return operation == "list_vhosts" || operation == "list_exchanges";
+}
+
+// Lists vhosts or exchanges with the counters of all shards. Every shard counts what its own clients do.
+RequestStep object_counts_step(AdminRequest operation, const SampleRanges& samples) {
+  ShardQueryStep step;
+  step.query.kind = operation.operation == "list_vhosts" ? QueryKind::vhost_counts : QueryKind::exchange_counts;
+  step.query.samples = samples;
+  step.next_step = add_counts;
+  step.arguments = {{"operation", std::move(operation.operation)}, {"arguments", std::move(operation.arguments)}};
+  return step;
+}
+
+// Adds what a command would say with its columns and with --global.
+void add_listing_arguments(const ApiRequest& request, JsonMap& arguments) {
+  const Operation& operation = *request.route->operation;
+  const bool selects_columns =
+      std::ranges::find(operation.arguments, "columns", &Argument::name) != operation.arguments.end();
+  JsonList columns;
+  for (const ColumnSpec& column : operation.columns)
+    if (!column.field.empty() && (column.is_in_command || !selects_columns)) columns.emplace_back(column.name);
+  if (!columns.empty()) arguments["columns"] = std::move(columns);
+  const bool has_global = std::ranges::find(operation.options, "global", &Option::name) != operation.options.end();
+  if (has_global && (!request.path.contains("vhost") || !selects_columns)) arguments["global"] = true;
+}
 
 }  // namespace
 
-std::span<const Route> routes() { return kRoutes; }
+std::vector<Route> routes_of(std::span<const Operation> operations) {
+  std::multimap<std::string, Route> by_key;
+  for (const Operation& operation : operations)
+    for (const Route& route : operation.routes)
+      by_key.emplace(sort_key_of(route), route)->second.operation = &operation;
+  std::vector<Route> sorted;
+  for (const auto& [key, route] : by_key) sorted.push_back(route);
+  return sorted;
+}
+
+std::span<const Route> routes() {
+  static const std::vector<Route> kAll = routes_of(operations());
+  return kAll;
+}
+
+VhostId vhost_in_path(const JsonMap& path, const broker::Catalog& catalog) {
+  return catalog.find_vhost(text_of(path, "vhost"))->id;
+}
+
+RequiredTag required_tag(const Route& route) {
+  return route.tag == RequiredTag::none ? route.operation->required_tag : route.tag;
+}
+
+Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::string_view method,
+                                            std::string_view target) {
+  std::string_view rest = target;
+  const std::size_t end = target.find('?');
+  const auto segments = decode_path(rest.substr(0, end));
+  if (!segments) return bad_request("invalid percent-encoding in the path");
+  const std::string_view query = end == std::string_view::npos ? std::string_view() : target.substr(end + 1);
+  std::string allow;
+  for (const Route& route : routes) {
+    std::optional<JsonMap> arguments = match_path(route.path, *segments);
+    if (!arguments) continue;
+    const std::string_view wanted = method == "HEAD" ? "GET" : method;
+    if (route.method == wanted)
+      return ApiRequest{.route = &route,
+                        .path = *std::move(arguments),
+                        .query = parse_query(query),
+                        .query_text = std::string(query)};
+    allow += fmt::format("{}{}", allow.empty() ? "" : ", ", route.method == "GET" ? "HEAD, GET" : route.method);
+  }
+  if (allow.empty()) {
+    std::optional<HttpResponse> page =
+        method == "GET" || method == "HEAD" ? find_page(routes, rest.substr(0, end)) : std::nullopt;
+    return page ? *std::move(page) : not_found();
+  }
+  return HttpResponse{.status = method == "OPTIONS" ? 200u : 405u, .allow = allow + ", OPTIONS"};
+}
+
+RequestStep first_step(const ApiRequest& request, const AdminContext& context) {
+  const Route& route = *request.route;
+  const Result<SampleRanges, std::string> samples = sample_ranges(request);
+  if (!samples) return refuse(samples.error(), kUsage, "bad_request");
+  if (route.list != nullptr) return route.list(request, context);
+  Result<JsonMap, AdminError> arguments = arguments_of(request);
+  if (!arguments) return AdminResult(std::move(arguments.error()));
+  add_listing_arguments(request, *arguments);
+  if (has_object_counts(route.operation->name))
+    return object_counts_step({std::string(route.operation->name), *std::move(arguments)}, *samples);
+  RequestStep step = first_step(*route.operation, *std::move(arguments), context);
+  if (auto* rows = std::get_if<ShardQueryStep>(&step)) rows->query.samples = *samples;
+  return step;
+}
+
+HttpResponse respond(const ApiRequest& request, const AdminResult& result, const std::vector<std::string>& unanswered) {
+  const Route& route = *request.route;
+  // warrenctl reads only the body.
+  if (route.respond == respond_operation && !unanswered.empty())
+    return respond_operation(request, mark_incomplete(result, unanswered));
+  HttpResponse response = route.respond == nullptr ? respond_value(request, result) : route.respond(request, result);
+  response.unanswered = fmt::format("{}", fmt::join(unanswered, ", "));
+  return response;
+}
 
 }  // namespace warren::manage

@@ -1,10 +1,11 @@
-// The routes of the HTTP API. Each maps a method and a path to an operation and describes its response, so a new one is
-// a row of routes(). Arguments, their check and the required tag come from the operation.
+// The routes of the HTTP API. Each is part of the row of its operation, which also has its arguments, the required tag
+// and the fields of its objects.
 #pragma once
 
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/http/api_request.hpp"
@@ -14,34 +15,30 @@
 
 namespace warren::manage {
 
-// A value in the API's objects, and the column of the operation that has it.
-struct ApiField {
-  std::string_view name;  // "a.b": b within the object a
-  std::string_view column;
-  JsonValue (*convert)(const JsonValue&) = nullptr;  // null: the value as it is
-  bool is_optional = false;                          // left out if the value is null
-};
-
 struct Route {
   std::string_view method;
-  std::string_view path;            // a segment such as {name} is the argument of that name
-  std::string_view operation = {};  // empty: see `run`
+  // A segment such as {name} is the argument of that name, or selects the rows with that value in that field.
+  std::string_view path;
   HttpResponse (*respond)(const ApiRequest&, const AdminResult&) = nullptr;  // null: respond_value
-  std::span<const ApiField> fields = {};                                     // of lists
-  // Whether the object of a PUT exists: then the status is 204 instead of 201.
+  // Whether the object of a PUT exists: then the status is 204 instead of 201. Requires: the vhost in the path exists.
   bool (*exists)(const JsonMap& path, const broker::Catalog&) = nullptr;
-  // Instead of an operation, for what only the HTTP API has.
-  RequestStep (*run)(const ApiRequest&, const AdminContext&) = nullptr;
-  RequiredTag tag = RequiredTag::none;  // none: that of the operation; management with `run`
-  bool takes_text = false;              // the body is not read as JSON
+  // For listings that may be long (lists/): finds only the rows that path and page select, in place of the handler.
+  RequestStep (*list)(const ApiRequest&, const AdminContext&) = nullptr;
+  std::string_view preset = {};         // arguments that the route fixes, in the format of a query
+  std::string_view body_argument = {};  // gets the body as text; empty: the body is a JSON object of arguments
+  RequiredTag tag = RequiredTag::none;  // none: that of the operation
   bool is_strict = false;  // unknown names in body and query are errors, so that a mistyped filter selects nothing
-
-  // For the log: the operation, or method and path.
-  std::string name() const {
-    return operation.empty() ? std::string(method).append(" ").append(path) : std::string(operation);
-  }
+  const Operation* operation = nullptr;  // set by routes_of()
 };
+
+// The routes of the operations, in the order of their paths. A fixed segment comes before a {name}, and so wins over
+// it. Requires: the operations outlive the result.
+std::vector<Route> routes_of(std::span<const Operation> operations);
+// The routes of all operations.
 std::span<const Route> routes();
+
+// The id of the vhost in the path, for Route::exists.
+VhostId vhost_in_path(const JsonMap& path, const broker::Catalog& catalog);
 
 // The tag that a user needs for the route.
 RequiredTag required_tag(const Route& route);
@@ -51,8 +48,10 @@ RequiredTag required_tag(const Route& route);
 Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::string_view method,
                                             std::string_view target);
 
-// The first step of the request. Lists ask for the columns of the route's fields. Requires: authorize() permits it.
+// The first step of the request. Lists ask for the columns that have fields. Requires: authorize() permits it.
 RequestStep first_step(const ApiRequest& request, const AdminContext& context);
-HttpResponse respond(const ApiRequest& request, const AdminResult& result);
+// `unanswered`: the nodes whose rows are missing from the result.
+HttpResponse respond(const ApiRequest& request, const AdminResult& result,
+                     const std::vector<std::string>& unanswered = {});
 
 }  // namespace warren::manage

@@ -20,18 +20,18 @@ struct ListedExchange {
 };
 
 const Column<ListedExchange> kExchangeCells[] = {
-    {"name", [](const ListedExchange& facts) { return facts.exchange.definition.name; }},
-    {"type", [](const ListedExchange& facts) { return facts.exchange.definition.type; }},
-    {"durable", [](const ListedExchange& facts) { return facts.exchange.definition.durable; }},
-    {"auto_delete", [](const ListedExchange& facts) { return facts.exchange.definition.auto_delete; }},
-    {"internal", [](const ListedExchange& facts) { return facts.exchange.definition.internal; }},
-    {"arguments", [](const ListedExchange& facts) { return value_of(facts.exchange.definition.arguments); }},
+    {"name", [](const ListedExchange& listing) { return listing.exchange.definition.name; }},
+    {"type", [](const ListedExchange& listing) { return listing.exchange.definition.type; }},
+    {"durable", [](const ListedExchange& listing) { return listing.exchange.definition.durable; }},
+    {"auto_delete", [](const ListedExchange& listing) { return listing.exchange.definition.auto_delete; }},
+    {"internal", [](const ListedExchange& listing) { return listing.exchange.definition.internal; }},
+    {"arguments", [](const ListedExchange& listing) { return value_of(listing.exchange.definition.arguments); }},
     {"policy",
-     [](const ListedExchange& facts) { return policy_name(facts.exchange.policy, broker::PolicyKind::user); }},
-    {"vhost", [](const ListedExchange& facts) { return facts.vhost; }},
+     [](const ListedExchange& listing) { return policy_name(listing.exchange.policy, broker::PolicyKind::user); }},
+    {"vhost", [](const ListedExchange& listing) { return listing.vhost; }},
 };
 
-struct BindingFacts {
+struct BindingListing {
   std::string_view source;
   std::string_view destination;
   bool to_queue = true;
@@ -42,24 +42,24 @@ struct BindingFacts {
   auto sort_key() const { return std::tie(source, destination, key); }
 };
 
-const Column<BindingFacts> kBindingCells[] = {
-    {"source_name", [](const BindingFacts& facts) { return facts.source; }},
-    {"source_kind", [](const BindingFacts&) { return "exchange"; }},
-    {"destination_name", [](const BindingFacts& facts) { return facts.destination; }},
-    {"destination_kind", [](const BindingFacts& facts) { return facts.to_queue ? "queue" : "exchange"; }},
-    {"routing_key", [](const BindingFacts& facts) { return facts.key; }},
+const Column<BindingListing> kBindingCells[] = {
+    {"source_name", [](const BindingListing& listing) { return listing.source; }},
+    {"source_kind", [](const BindingListing&) { return "exchange"; }},
+    {"destination_name", [](const BindingListing& listing) { return listing.destination; }},
+    {"destination_kind", [](const BindingListing& listing) { return listing.to_queue ? "queue" : "exchange"; }},
+    {"routing_key", [](const BindingListing& listing) { return listing.key; }},
     {"arguments",
-     [](const BindingFacts& facts) {
-       return facts.arguments == nullptr ? JsonValue(JsonMap{}) : value_of(*facts.arguments);
+     [](const BindingListing& listing) {
+       return listing.arguments == nullptr ? JsonValue(JsonMap{}) : value_of(*listing.arguments);
      }},
-    {"vhost", [](const BindingFacts& facts) { return facts.vhost; }},
+    {"vhost", [](const BindingListing& listing) { return listing.vhost; }},
     {"properties_key",
-     [](const BindingFacts& facts) {
-       return properties_key(facts.key, facts.arguments == nullptr ? amqp::Table{} : *facts.arguments);
+     [](const BindingListing& listing) {
+       return properties_key(listing.key, listing.arguments == nullptr ? amqp::Table{} : *listing.arguments);
      }},
 };
 
-BindingFacts facts_of(const broker::Binding& binding, std::string_view vhost) {
+BindingListing listing_of(const broker::Binding& binding, std::string_view vhost) {
   const bool to_queue = binding.queue != nullptr;
   return {binding.source->definition.name,
           to_queue ? binding.queue->definition.name : binding.exchange->definition.name,
@@ -69,12 +69,12 @@ BindingFacts facts_of(const broker::Binding& binding, std::string_view vhost) {
           vhost};
 }
 
-JsonList sorted_rows(std::vector<BindingFacts> bindings, const ColumnNames& columns) {
-  std::ranges::stable_sort(bindings,
-                           [](const BindingFacts& a, const BindingFacts& b) { return a.sort_key() < b.sort_key(); });
+JsonList sorted_rows(std::vector<BindingListing> bindings, const ColumnNames& columns) {
+  std::ranges::stable_sort(
+      bindings, [](const BindingListing& a, const BindingListing& b) { return a.sort_key() < b.sort_key(); });
   JsonList rows;
-  for (const BindingFacts& binding : bindings)
-    rows.emplace_back(select_columns(std::span<const Column<BindingFacts>>(kBindingCells), columns, binding));
+  for (const BindingListing& binding : bindings)
+    rows.emplace_back(select_columns(std::span<const Column<BindingListing>>(kBindingCells), columns, binding));
   return rows;
 }
 
@@ -234,33 +234,34 @@ JsonList exchange_rows(const Catalog& catalog, std::string_view vhost, const Col
 JsonList binding_rows(const Catalog& catalog, std::string_view vhost, const ColumnNames& columns) {
   const broker::VhostDefinition* found = catalog.find_vhost(vhost);
   if (found == nullptr) return {};
-  std::vector<BindingFacts> bindings;
+  std::vector<BindingListing> bindings;
   catalog.for_each_queue(found->id, [&](const broker::QueueDefinition& queue) {
     bindings.push_back({"", queue.name, true, queue.name, nullptr, vhost});
   });
   catalog.for_each_binding(found->id,
-                           [&](const broker::Binding& binding) { bindings.push_back(facts_of(binding, vhost)); });
+                           [&](const broker::Binding& binding) { bindings.push_back(listing_of(binding, vhost)); });
   return sorted_rows(std::move(bindings), columns);
 }
 
 JsonList binding_rows_to(const Catalog& catalog, const broker::QueueDefinition& queue, const ColumnNames& columns) {
   const std::string_view vhost = vhost_name(catalog, queue.vhost);
-  std::vector<BindingFacts> bindings{{"", queue.name, true, queue.name, nullptr, vhost}};
-  for (const broker::Binding& binding : catalog.bindings_of(queue.ref.id)) bindings.push_back(facts_of(binding, vhost));
+  std::vector<BindingListing> bindings{{"", queue.name, true, queue.name, nullptr, vhost}};
+  for (const broker::Binding& binding : catalog.bindings_of(queue.ref.id))
+    bindings.push_back(listing_of(binding, vhost));
   return sorted_rows(std::move(bindings), columns);
 }
 
 JsonList binding_rows_to(const Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns) {
-  std::vector<BindingFacts> bindings;
+  std::vector<BindingListing> bindings;
   for (const broker::Binding& binding : exchange.incoming)
-    bindings.push_back(facts_of(binding, vhost_name(catalog, exchange.definition.vhost)));
+    bindings.push_back(listing_of(binding, vhost_name(catalog, exchange.definition.vhost)));
   return sorted_rows(std::move(bindings), columns);
 }
 
 JsonList binding_rows_from(const Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns) {
-  std::vector<BindingFacts> bindings;
+  std::vector<BindingListing> bindings;
   for (const broker::Binding& binding : exchange.outgoing)
-    bindings.push_back(facts_of(binding, vhost_name(catalog, exchange.definition.vhost)));
+    bindings.push_back(listing_of(binding, vhost_name(catalog, exchange.definition.vhost)));
   return sorted_rows(std::move(bindings), columns);
 }
 

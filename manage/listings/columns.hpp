@@ -15,26 +15,26 @@
 namespace warren::manage {
 
 // Computes the value of one column.
-template <class Facts>
+template <class Listing>
 struct Column {
-  // `Get`: a lambda without captures that takes the facts and returns something that a JsonValue can hold.
+  // `Get`: a lambda without captures that takes the listing and returns something that a JsonValue can hold.
   template <class Get>
   constexpr Column(std::string_view column, Get)
-      : name(column), value([](const Facts& facts) { return JsonValue(Get{}(facts)); }) {}
-  constexpr Column(std::string_view column, JsonValue (*get)(const Facts&)) : name(column), value(get) {}
+      : name(column), value([](const Listing& listing) { return JsonValue(Get{}(listing)); }) {}
+  constexpr Column(std::string_view column, JsonValue (*get)(const Listing&)) : name(column), value(get) {}
 
   std::string_view name;
-  JsonValue (*value)(const Facts&);
+  JsonValue (*value)(const Listing&);
 };
 
 // The requested cells in their order. Unknown names give empty cells.
-template <class Facts>
-JsonMap select_columns(std::span<const Column<Facts>> columns, const std::vector<std::string>& wanted,
-                       const Facts& facts) {
+template <class Listing>
+JsonMap select_columns(std::span<const Column<Listing>> columns, const std::vector<std::string>& wanted,
+                       const Listing& listing) {
   JsonMap cells(wanted.size());
   for (const std::string& name : wanted) {
-    const auto found = std::ranges::find(columns, std::string_view(name), &Column<Facts>::name);
-    cells[name] = found == columns.end() ? JsonValue() : found->value(facts);
+    const auto found = std::ranges::find(columns, std::string_view(name), &Column<Listing>::name);
+    cells[name] = found == columns.end() ? JsonValue() : found->value(listing);
   }
   return cells;
 }

@@ -9,6 +9,7 @@
 #include "base/limits.hpp"
 #include "manage/listings/columns.hpp"
 #include "manage/service/amqp_values.hpp"
+#include "manage/service/arguments.hpp"
 
 namespace warren::manage {
 namespace {
@@ -54,13 +55,10 @@ JsonMap property_cells(const Properties& properties) {
 
 }  // namespace
 
-Result<Properties, std::string> read_properties(std::string_view text) {
-  const Result<JsonValue, std::string> value = read_json(text);
-  const JsonMap* map = value ? value->if_object() : nullptr;
-  if (map == nullptr) return std::string("properties must be a JSON object");
+Result<Properties, std::string> read_properties(const JsonMap& map) {
   Properties properties;
   for (const TextProperty& wanted : kTexts) {
-    const JsonValue* found = map->if_contains(wanted.name);
+    const JsonValue* found = map.if_contains(wanted.name);
     if (found == nullptr) continue;
     const auto* string = found->if_string();
     if (string == nullptr || string->size() > warren::limits::kShortStringBytesMax)
@@ -68,13 +66,14 @@ Result<Properties, std::string> read_properties(std::string_view text) {
     properties.*wanted.value = std::string(*string);
   }
   for (const std::string& error :
-       {read_number(*map, "delivery_mode", properties.delivery_mode),
-        read_number(*map, "priority", properties.priority), read_number(*map, "timestamp", properties.timestamp)})
+       {read_number(map, "delivery_mode", properties.delivery_mode), read_number(map, "priority", properties.priority),
+        read_number(map, "timestamp", properties.timestamp)})
     if (!error.empty()) return error;
-  if (const JsonValue* headers = map->if_contains("headers")) {
-    if (headers->if_object() == nullptr) return std::string("headers must be an object");
+  if (const JsonValue* headers = map.if_contains("headers")) {
+    const Result<JsonValue, AdminError> object = typed_value({"headers", ValueType::object}, *headers);
+    if (!object) return std::string("headers must be an object");
     properties.has_headers = true;
-    properties.headers = amqp_table(*headers->if_object());
+    properties.headers = amqp_table(object->get_object());
     if (!amqp::is_encodable(properties.headers))
       return std::string("the headers are nested too deep, or a name is too long");
   }

@@ -13,8 +13,8 @@
 
 namespace warren::manage {
 
-// `text`: a JSON object such as {"delivery_mode":2,"headers":{}}. Unknown names are ignored.
-Result<amqp::Properties, std::string> read_properties(std::string_view text);
+// Reads an object such as {"delivery_mode":2,"headers":{}}. Unknown names are ignored.
+Result<amqp::Properties, std::string> read_properties(const JsonMap& map);
 
 // The message of a basic.get-ok. Without `as_base64` only payloads that are no text are encoded. `truncate`: bytes of
 // the payload to show; negative: all.

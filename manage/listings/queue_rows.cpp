@@ -16,27 +16,25 @@
 namespace warren::manage {
 namespace {
 
-using Facts = QueueListing;
-
 // Null if the queue's node is down.
 template <auto Member>
-JsonValue count(const Facts& facts) {
-  return facts.stats == nullptr ? JsonValue() : JsonValue(facts.stats->*Member);
+JsonValue count(const QueueListing& listing) {
+  return listing.stats == nullptr ? JsonValue() : JsonValue(listing.stats->*Member);
 }
 
 template <std::uint64_t (*Get)(const broker::QueueDepth&)>
-JsonValue depth(const Facts& facts) {
-  if (facts.stats == nullptr) return {};
-  const broker::QueueDepth now{facts.stats->ready, facts.stats->unacked};
-  if (facts.traffic == nullptr) return Get(now);
-  std::vector<broker::QueueDepth> values = values_at(&facts.traffic->depth, facts.samples.lengths);
+JsonValue depth(const QueueListing& listing) {
+  if (listing.stats == nullptr) return {};
+  const broker::QueueDepth now{listing.stats->ready, listing.stats->unacked};
+  if (listing.traffic == nullptr) return Get(now);
+  std::vector<broker::QueueDepth> values = values_at(&listing.traffic->depth, listing.samples.lengths);
   values.front() = now;
   return counter_cell(values, Get);
 }
 
 // Null while the first message is paged out, too.
-JsonValue head_timestamp(const Facts& facts) {
-  const broker::Message* const message = facts.queue == nullptr ? nullptr : facts.queue->next_message();
+JsonValue head_timestamp(const QueueListing& listing) {
+  const broker::Message* const message = listing.queue == nullptr ? nullptr : listing.queue->next_message();
   amqp::PropertiesView properties;
   if (message == nullptr || !amqp::scan_properties(message->properties(), properties) ||
       !properties.has(amqp::Property::timestamp))
@@ -44,20 +42,20 @@ JsonValue head_timestamp(const Facts& facts) {
   return properties.timestamp;
 }
 
-// The columns that need facts.breakdown.
+// The columns that need listing.breakdown.
 template <std::uint64_t broker::MessageBreakdown::*member>
-JsonValue breakdown(const Facts& facts) {
-  return facts.queue == nullptr ? JsonValue() : JsonValue(facts.breakdown.*member);
+JsonValue breakdown(const QueueListing& listing) {
+  return listing.queue == nullptr ? JsonValue() : JsonValue(listing.breakdown.*member);
 }
 
-JsonValue message_bytes(const Facts& facts) {
-  if (facts.queue == nullptr || facts.stats == nullptr) return {};
-  return facts.stats->ready_body_bytes + facts.breakdown.unacked_body_bytes;
+JsonValue message_bytes(const QueueListing& listing) {
+  if (listing.queue == nullptr || listing.stats == nullptr) return {};
+  return listing.stats->ready_body_bytes + listing.breakdown.unacked_body_bytes;
 }
 
-JsonValue messages_in_memory(const Facts& facts) {
-  if (facts.queue == nullptr) return {};
-  return facts.breakdown.ready_in_memory + facts.breakdown.unacked_in_memory;
+JsonValue messages_in_memory(const QueueListing& listing) {
+  if (listing.queue == nullptr) return {};
+  return listing.breakdown.ready_in_memory + listing.breakdown.unacked_in_memory;
 }
 
 constexpr std::string_view kOfBreakdown[] = {"message_bytes",      "message_bytes_unacknowledged",
@@ -65,88 +63,90 @@ constexpr std::string_view kOfBreakdown[] = {"message_bytes",      "message_byte
                                              "messages_ram",       "messages_persistent"};
 
 // RabbitMQ shows the share of time in which the queue can deliver at once. This is its value at this moment.
-JsonValue consumer_capacity(const Facts& facts) {
-  return facts.queue == nullptr ? JsonValue() : JsonValue(facts.queue->can_deliver() ? 1.0 : 0.0);
+JsonValue consumer_capacity(const QueueListing& listing) {
+  return listing.queue == nullptr ? JsonValue() : JsonValue(listing.queue->can_deliver() ? 1.0 : 0.0);
 }
 
-JsonValue active_consumer(const Facts& facts) {
-  const broker::QueueConsumer* const active = facts.queue == nullptr ? nullptr : facts.queue->active_consumer();
+JsonValue active_consumer(const QueueListing& listing) {
+  const broker::QueueConsumer* const active = listing.queue == nullptr ? nullptr : listing.queue->active_consumer();
   return active == nullptr ? JsonValue() : JsonValue(consumer_key(active->session, active->channel.number, active->id));
 }
 
 template <broker::MessageCounter counter>
-JsonValue counter_of(const Facts& facts) {
-  if (facts.stats == nullptr) return {};
-  return facts.traffic == nullptr ? 0 : facts.traffic->counts.now.*counter;
+JsonValue counter_of(const QueueListing& listing) {
+  if (listing.stats == nullptr) return {};
+  return listing.traffic == nullptr ? 0 : listing.traffic->counts.now.*counter;
 }
 
-JsonValue message_stats(const Facts& facts) {
+JsonValue message_stats(const QueueListing& listing) {
   using Counts = std::vector<broker::MessageCounts>;
-  return queue_counts(facts.traffic == nullptr ? Counts(1)
-                                               : values_at(&facts.traffic->counts, facts.samples.msg_rates));
+  return queue_counts(listing.traffic == nullptr ? Counts(1)
+                                                 : values_at(&listing.traffic->counts, listing.samples.msg_rates));
 }
 
-JsonValue pid_on(const Facts& facts, NodeId node) {
-  return JsonValue(opaque_pid(node_name(facts.catalog, node), facts.definition.ref.id.value, 0));
+JsonValue pid_on(const QueueListing& listing, NodeId node) {
+  return JsonValue(opaque_pid(node_name(listing.catalog, node), listing.definition.ref.id.value, 0));
 }
 
-JsonValue pid(const Facts& facts) { return pid_on(facts, facts.definition.owner); }
+JsonValue pid(const QueueListing& listing) { return pid_on(listing, listing.definition.owner); }
 
 // The mirrors, the oldest first; an empty string if the queue is not mirrored.
-JsonValue mirrors(const Facts& facts) {
-  if (!facts.catalog.has_mirror_policy(facts.definition.ref.id)) return "";
+JsonValue mirrors(const QueueListing& listing) {
+  if (!listing.catalog.has_mirror_policy(listing.definition.ref.id)) return "";
   JsonList pids;
-  for (const NodeId node : facts.definition.mirrors) pids.push_back(pid_on(facts, node));
+  for (const NodeId node : listing.definition.mirrors) pids.push_back(pid_on(listing, node));
   return pids;
 }
 
 // The in-sync mirrors, the newest first (clustering.md 4.12).
-JsonValue in_sync_mirrors(const Facts& facts) {
-  if (!facts.catalog.has_mirror_policy(facts.definition.ref.id)) return "";
+JsonValue in_sync_mirrors(const QueueListing& listing) {
+  if (!listing.catalog.has_mirror_policy(listing.definition.ref.id)) return "";
   JsonList pids;
-  for (const NodeId node : std::views::reverse(facts.definition.in_sync)) pids.push_back(pid_on(facts, node));
+  for (const NodeId node : std::views::reverse(listing.definition.in_sync)) pids.push_back(pid_on(listing, node));
   return pids;
 }
 
 // Null if the queue is not mirrored.
 template <std::vector<NodeId> broker::QueueDefinition::*nodes>
-JsonValue node_names(const Facts& facts) {
-  if (!facts.catalog.has_mirror_policy(facts.definition.ref.id)) return {};
+JsonValue node_names(const QueueListing& listing) {
+  if (!listing.catalog.has_mirror_policy(listing.definition.ref.id)) return {};
   JsonList names;
-  for (const NodeId node : facts.definition.*nodes) names.emplace_back(node_name(facts.catalog, node));
+  for (const NodeId node : listing.definition.*nodes) names.emplace_back(node_name(listing.catalog, node));
   return names;
 }
 
 // The connection of an exclusive queue, with the same opaque pid as in list_connections.
-JsonValue owner_pid(const Facts& facts) {
-  const SessionRef& owner = facts.definition.exclusive_owner;
-  if (!facts.definition.exclusive()) return {};
-  return JsonValue(session_pid(node_name(facts.catalog, owner.node), owner.id));
+JsonValue owner_pid(const QueueListing& listing) {
+  const SessionRef& owner = listing.definition.exclusive_owner;
+  if (!listing.definition.exclusive()) return {};
+  return JsonValue(session_pid(node_name(listing.catalog, owner.node), owner.id));
 }
 
-JsonValue state(const Facts& facts) {
-  if (facts.stats == nullptr) return facts.unreachable ? "unreachable" : "down";
-  return facts.synced_messages ? JsonValue(fmt::format("{{syncing, {}}}", *facts.synced_messages))
-                               : JsonValue("running");
+JsonValue state(const QueueListing& listing) {
+  if (listing.stats == nullptr) return listing.unreachable ? "unreachable" : "down";
+  return listing.synced_messages ? JsonValue(fmt::format("{{syncing, {}}}", *listing.synced_messages))
+                                 : JsonValue("running");
 }
 
-broker::PolicyList::EffectivePolicyPtr effective_policy(const Facts& facts) {
-  return facts.catalog.policy_of(facts.definition.ref.id);
+broker::PolicyList::EffectivePolicyPtr effective_policy(const QueueListing& listing) {
+  return listing.catalog.policy_of(listing.definition.ref.id);
 }
-JsonValue nothing(const Facts&) { return ""; }
+JsonValue nothing(const QueueListing&) { return ""; }
 
-const Column<Facts> kColumns[] = {
-    {"name", [](const Facts& facts) { return facts.definition.name; }},
-    {"durable", [](const Facts& facts) { return facts.definition.durable; }},
-    {"auto_delete", [](const Facts& facts) { return facts.definition.auto_delete; }},
-    {"arguments", [](const Facts& facts) { return value_of(facts.definition.arguments); }},
-    {"policy", [](const Facts& facts) { return policy_name(effective_policy(facts), broker::PolicyKind::user); }},
+const Column<QueueListing> kColumns[] = {
+    {"name", [](const QueueListing& listing) { return listing.definition.name; }},
+    {"durable", [](const QueueListing& listing) { return listing.definition.durable; }},
+    {"auto_delete", [](const QueueListing& listing) { return listing.definition.auto_delete; }},
+    {"arguments", [](const QueueListing& listing) { return value_of(listing.definition.arguments); }},
+    {"policy",
+     [](const QueueListing& listing) { return policy_name(effective_policy(listing), broker::PolicyKind::user); }},
     {"operator_policy",
-     [](const Facts& facts) { return policy_name(effective_policy(facts), broker::PolicyKind::operators); }},
-    {"effective_policy_definition", [](const Facts& facts) { return policy_settings(effective_policy(facts)); }},
+     [](const QueueListing& listing) { return policy_name(effective_policy(listing), broker::PolicyKind::operators); }},
+    {"effective_policy_definition",
+     [](const QueueListing& listing) { return policy_settings(effective_policy(listing)); }},
     {"pid", pid},
     {"owner_pid", owner_pid},
-    {"exclusive", [](const Facts& facts) { return facts.definition.exclusive(); }},
+    {"exclusive", [](const QueueListing& listing) { return listing.definition.exclusive(); }},
     {"messages_ready", depth<ready_of>},
     {"messages_unacknowledged", depth<unacked_of>},
     {"messages", depth<messages_of>},
@@ -167,7 +167,8 @@ const Column<Facts> kColumns[] = {
     {kActiveConsumer, active_consumer},
     {"memory", count<&broker::QueueStats::footprint_bytes>},
     {"state", state},
-    {"type", [](const Facts& facts) { return JsonValue(broker::queue_type_of(facts.definition.arguments).name); }},
+    {"type",
+     [](const QueueListing& listing) { return JsonValue(broker::queue_type_of(listing.definition.arguments).name); }},
     // Only quorum queues have these.
     {"leader", nothing},
     {"members", nothing},
@@ -176,8 +177,8 @@ const Column<Facts> kColumns[] = {
     {"synchronised_slave_pids", in_sync_mirrors},
     {"slave_nodes", node_names<&broker::QueueDefinition::mirrors>},
     {"synchronised_slave_nodes", node_names<&broker::QueueDefinition::in_sync>},
-    {"vhost", [](const Facts& facts) { return vhost_name(facts.catalog, facts.definition.vhost); }},
-    {"node", [](const Facts& facts) { return node_name(facts.catalog, facts.definition.owner); }},
+    {"vhost", [](const QueueListing& listing) { return vhost_name(listing.catalog, listing.definition.vhost); }},
+    {"node", [](const QueueListing& listing) { return node_name(listing.catalog, listing.definition.owner); }},
 };
 
 }  // namespace

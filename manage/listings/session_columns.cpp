@@ -36,30 +36,30 @@ Address address_in(std::string_view name, bool of_peer) {
   return {end.substr(0, colon), port};
 }
 
-template <class Facts>
-const SessionState& session_state(const Facts& facts) {
-  return facts.session.session_state();
+template <class Listing>
+const SessionState& session_state(const Listing& listing) {
+  return listing.session.session_state();
 }
 
-template <class Facts>
-JsonValue node(const Facts& facts) {
-  return JsonValue(node_name(facts.catalog, session_state(facts).self.node));
+template <class Listing>
+JsonValue node(const Listing& listing) {
+  return JsonValue(node_name(listing.catalog, session_state(listing).self.node));
 }
 
-template <class Facts>
-JsonValue connection_pid(const Facts& facts) {
-  const SessionRef& self = session_state(facts).self;
-  return JsonValue(session_pid(node_name(facts.catalog, self.node), self.id));
+template <class Listing>
+JsonValue connection_pid(const Listing& listing) {
+  const SessionRef& self = session_state(listing).self;
+  return JsonValue(session_pid(node_name(listing.catalog, self.node), self.id));
 }
 
-template <class Facts>
-JsonValue user(const Facts& facts) {
-  return JsonValue(session_state(facts).user);
+template <class Listing>
+JsonValue user(const Listing& listing) {
+  return JsonValue(session_state(listing).user);
 }
 
-template <class Facts>
-JsonValue vhost(const Facts& facts) {
-  return JsonValue(session_state(facts).vhost_name);
+template <class Listing>
+JsonValue vhost(const Listing& listing) {
+  return JsonValue(session_state(listing).vhost_name);
 }
 
 JsonValue state(const SessionListing& listing) {
@@ -133,30 +133,30 @@ const Column<SessionListing> kConnectionRows[] = {
 // ---- channels ----
 
 // For rows of channels and consumers.
-template <class Facts>
-JsonValue channel_pid(const Facts& facts) {
-  return JsonValue(opaque_pid(node_name(facts.catalog, session_state(facts).self.node),
-                              session_state(facts).self.id.value, facts.channel.ref.number));
+template <class Listing>
+JsonValue channel_pid(const Listing& listing) {
+  return JsonValue(opaque_pid(node_name(listing.catalog, session_state(listing).self.node),
+                              session_state(listing).self.id.value, listing.channel.ref.number));
 }
 
-template <class Facts>
-JsonValue connection_name(const Facts& facts) {
-  return JsonValue(session_state(facts).client.name);
+template <class Listing>
+JsonValue connection_name(const Listing& listing) {
+  return JsonValue(session_state(listing).client.name);
 }
 
-template <class Facts>
-JsonValue channel_name(const Facts& facts) {
-  return JsonValue(fmt::format("{} ({})", session_state(facts).client.name, facts.channel.ref.number));
+template <class Listing>
+JsonValue channel_name(const Listing& listing) {
+  return JsonValue(fmt::format("{} ({})", session_state(listing).client.name, listing.channel.ref.number));
 }
 
-template <class Facts>
-JsonValue peer_host(const Facts& facts) {
-  return JsonValue(address_in(session_state(facts).client.name, true).host);
+template <class Listing>
+JsonValue peer_host(const Listing& listing) {
+  return JsonValue(address_in(session_state(listing).client.name, true).host);
 }
 
-template <class Facts>
-JsonValue peer_port(const Facts& facts) {
-  return address_in(session_state(facts).client.name, true).port;
+template <class Listing>
+JsonValue peer_port(const Listing& listing) {
+  return address_in(session_state(listing).client.name, true).port;
 }
 
 const Column<ChannelListing> kChannelRows[] = {

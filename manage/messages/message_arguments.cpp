@@ -21,11 +21,6 @@ bool parse_whole(std::string_view text, Number& number) {
   return error == std::errc() && end == text.data() + text.size();
 }
 
-template <class Number>
-bool parse_positive(std::string_view text, Number& number) {
-  return parse_whole(text, number) && number != 0;
-}
-
 // Reads an age, and returns the time that long ago.
 bool parse_age(std::string_view text, WallSeconds now_s, std::uint64_t& time_s) {
   constexpr std::string_view kUnits = "smhd";
@@ -43,12 +38,13 @@ bool parse_age(std::string_view text, WallSeconds now_s, std::uint64_t& time_s) 
 bool parse_cursor(std::string_view text, MessageQuery& query) {
   const std::size_t dot = text.find('.');
   return dot != text.npos && parse_whole(text.substr(0, dot), query.after_level) &&
-         parse_positive(text.substr(dot + 1), query.after_position);
+         parse_whole(text.substr(dot + 1), query.after_position) && query.after_position != 0;
 }
 
-bool parse_conditions(std::string_view text, std::vector<broker::HeaderCondition>& conditions) {
-  const Result<amqp::Table, AdminError> headers = read_headers(text);
-  if (!headers || headers->empty() || headers->size() > broker::MessageFilter::kHeadersMax) return false;
+bool parse_conditions(const JsonMap& arguments, std::vector<broker::HeaderCondition>& conditions) {
+  const Result<amqp::Table, AdminError> headers = read_headers(arguments);
+  if (!headers || to_json(arguments.at("headers")).size() > kFilterBytesMax) return false;
+  if (headers->empty() || headers->size() > broker::MessageFilter::kHeadersMax) return false;
   for (const auto& [name, value] : headers->entries)
     conditions.push_back({name, value.text() != nullptr ? *value.text() : amqp::print(value)});
   return true;
@@ -56,16 +52,20 @@ bool parse_conditions(std::string_view text, std::vector<broker::HeaderCondition
 
 }  // namespace
 
-Result<amqp::Table, AdminError> read_headers(std::string_view text) {
+Result<amqp::Table, AdminError> read_headers(const JsonMap& arguments) {
   amqp::Table headers;
+  const JsonValue* given = arguments.if_contains("headers");
+  const std::string_view text = text_of(arguments, "headers");
   const std::size_t equals = text.find('=');
-  if (text.starts_with('{')) {
+  if (given != nullptr && given->is_object()) {
+    headers = amqp_table(given->get_object());
+  } else if (text.starts_with('{')) {
     const Result<JsonValue, std::string> value = read_json(text);
     if (!value) return invalid_argument("'headers' is not valid JSON: " + value.error());
     headers = amqp_table(*value->if_object());
   } else if (equals != text.npos) {
     headers.set(text.substr(0, equals), text.substr(equals + 1));
-  } else if (!text.empty()) {
+  } else if (given != nullptr && *given != JsonValue("")) {
     return invalid_argument("'headers' must be name=value or a JSON object");
   }
   if (!amqp::is_encodable(headers)) return invalid_argument("the headers are nested too deep, or a name is too long");
@@ -83,18 +83,23 @@ Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, Wa
       error = fmt::format("'{}' must be {}", name, expected);
   };
   constexpr std::string_view kAge = "an age such as 90s, 15m, 2h or 7d";
-  read("headers", "name=value, or a JSON object with 1 to 16 names",
-       [&](auto text) { return parse_conditions(text, filter.headers); });
+  const auto read_number = [&](std::string_view name, std::string_view expected, std::int64_t min, std::int64_t max,
+                               auto& out) {
+    const std::optional<std::int64_t> number = integer_of(arguments, name);
+    if (!number) return;
+    if (*number < min || *number > max) error = fmt::format("'{}' must be {}", name, expected);
+    out = static_cast<std::remove_reference_t<decltype(out)>>(*number);
+  };
+  if (arguments.contains("headers") && !parse_conditions(arguments, filter.headers))
+    error = "'headers' must be name=value, or a JSON object with 1 to 16 names";
   read("routing_key", "a key that is not empty", [&](auto text) { return filter.routing_key = text, true; });
   read("body", "a text of 1 to 16384 bytes", [&](auto text) { return filter.body_text = text, true; });
   read("older_than", kAge, [&](auto text) { return parse_age(text, now_s, filter.before_s); });
   read("newer_than", kAge, [&](auto text) { return parse_age(text, now_s, filter.since_s); });
-  read("count", "a positive number", [&](auto text) { return parse_positive(text, query.count); });
-  read("rate", "a positive number", [&](auto text) { return parse_positive(text, query.rate); });
+  read_number("count", "a positive number", 1, INT64_MAX, query.count);
+  read_number("rate", "a positive number", 1, UINT32_MAX, query.rate);
   read("after", "the cursor of a message", [&](auto text) { return parse_cursor(text, query); });
-  read("truncate", "a number of up to 1048576", [&](auto text) {
-    return parse_whole(text, query.payload_bytes) && query.payload_bytes <= kShownPayloadBytesMax;
-  });
+  read_number("truncate", "a number of up to 1048576", 0, kShownPayloadBytesMax, query.payload_bytes);
   if (!error.empty()) return invalid_argument(std::move(error));
   return query;
 }

@@ -8,8 +8,8 @@
 
 namespace warren::manage {
 
-// Reads "name=value" or a JSON object. An empty text has no headers.
-Result<amqp::Table, AdminError> read_headers(std::string_view text);
+// Reads the argument "headers": an object, or a text with "name=value" or an object. Empty without it.
+Result<amqp::Table, AdminError> read_headers(const JsonMap& arguments);
 
 // Reads the filter and the options count, after, truncate, rate and dry_run. Ages are relative to `now_s`.
 Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, WallSeconds now_s);

@@ -60,22 +60,22 @@ void write_labels(const ChannelListing& channel, std::string& out) {
                        opaque_pid(node_name(channel.catalog, self.node), self.id.value, channel.channel.ref.number));
 }
 
-void write_labels(const QueueTypeFacts& type, std::string& out) {
+void write_labels(const QueueTypeStats& type, std::string& out) {
   out.append(kProtocolLabel).append(1, ',');
   LabelWriter(out).add("queue_type", type.type);
 }
 
-void write_labels(const DeadLetterFacts& dead, std::string& out) {
+void write_labels(const DeadLetterStats& dead, std::string& out) {
   LabelWriter(out).add("queue_type", kClassicQueue).add("dead_letter_strategy", dead.strategy);
 }
 
-void write_labels(const CertificateFacts& certificate, std::string& out) {
+void write_labels(const CertificateStats& certificate, std::string& out) {
   LabelWriter(out).add("protocol", certificate.protocol).add("file", certificate.file);
 }
 
-void write_labels(const VhostFacts& vhost, std::string& out) { LabelWriter(out).add("vhost", vhost.definition.name); }
+void write_labels(const VhostStats& vhost, std::string& out) { LabelWriter(out).add("vhost", vhost.definition.name); }
 
-void write_labels(const ExchangeFacts& exchange, std::string& out) {
+void write_labels(const ExchangeStats& exchange, std::string& out) {
   const broker::ExchangeDefinition& definition = exchange.exchange.definition;
   LabelWriter(out)
       .add("vhost", vhost_name(exchange.catalog, definition.vhost))

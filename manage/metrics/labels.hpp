@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "manage/metrics/facts.hpp"
+#include "manage/metrics/stats.hpp"
 
 namespace warren::manage {
 
@@ -25,14 +25,14 @@ class LabelWriter {
 };
 
 // A node has no labels: Prometheus adds them.
-inline void write_labels(const NodeFacts&, std::string&) {}
+inline void write_labels(const NodeStats&, std::string&) {}
 void write_labels(const QueueListing& queue, std::string& out);
 void write_labels(const SessionListing& connection, std::string& out);
 void write_labels(const ChannelListing& channel, std::string& out);
-void write_labels(const QueueTypeFacts& type, std::string& out);
-void write_labels(const DeadLetterFacts& dead, std::string& out);
-void write_labels(const CertificateFacts& certificate, std::string& out);
-void write_labels(const VhostFacts& vhost, std::string& out);
-void write_labels(const ExchangeFacts& exchange, std::string& out);
+void write_labels(const QueueTypeStats& type, std::string& out);
+void write_labels(const DeadLetterStats& dead, std::string& out);
+void write_labels(const CertificateStats& certificate, std::string& out);
+void write_labels(const VhostStats& vhost, std::string& out);
+void write_labels(const ExchangeStats& exchange, std::string& out);
 
 }  // namespace warren::manage

@@ -24,10 +24,10 @@ constexpr std::string_view kStrategies[] = {"disabled", "at_most_once", "at_leas
 constexpr auto kAtLeastOnce = static_cast<std::size_t>(broker::DeadLetterStrategy::at_least_once);
 
 // The listeners of a protocol share their files.
-std::vector<CertificateFacts> certificate_files(const ProcessStatus& process) {
-  std::vector<CertificateFacts> files;
+std::vector<CertificateStats> certificate_files(const ProcessStatus& process) {
+  std::vector<CertificateStats> files;
   for (const ListenerCertificates& one : process.certificates) {
-    if (std::ranges::count(files, one.listener.protocol, &CertificateFacts::protocol) != 0) continue;
+    if (std::ranges::count(files, one.listener.protocol, &CertificateStats::protocol) != 0) continue;
     const auto add = [&](std::string_view file, const std::vector<CertificateExpiry>& expiries) {
       if (!expiries.empty())
         files.push_back(
@@ -64,7 +64,7 @@ void MetricSamples::select(const Metric& metric) {
   objects.sums.resize(objects.summed.size());
 }
 
-void MetricSamples::add_node(NodeFacts node) {
+void MetricSamples::add_node(NodeStats node) {
   node.endpoint = endpoint_name(request_.registry);
   node.traffic = traffic_;
   for (const MetricSource& source : objects_[MetricSource(InfoLabels()).index()].summed)
@@ -72,12 +72,12 @@ void MetricSamples::add_node(NodeFacts node) {
   for (const MetricSource& source : objects_[MetricSource(SizeHistogram()).index()].summed)
     histograms_.push_back((*std::get_if<SizeHistogram>(&source))(node));
   add(node);
-  for (const CertificateFacts& file : certificate_files(node.process)) add(file);
+  for (const CertificateStats& file : certificate_files(node.process)) add(file);
   const broker::MessageCounts none;
-  add(QueueTypeFacts{traffic_.messages, kClassicQueue});
-  for (const std::string_view type : kOtherQueueTypes) add(QueueTypeFacts{none, type});
+  add(QueueTypeStats{traffic_.messages, kClassicQueue});
+  for (const std::string_view type : kOtherQueueTypes) add(QueueTypeStats{none, type});
   for (std::size_t i = 0; i < std::size(kStrategies); ++i)
-    add(DeadLetterFacts{traffic_.queues.dead[i], i == kAtLeastOnce ? traffic_.queues.dead_confirmed : 0,
+    add(DeadLetterStats{traffic_.queues.dead[i], i == kAtLeastOnce ? traffic_.queues.dead_confirmed : 0,
                         kStrategies[i]});
 }
 

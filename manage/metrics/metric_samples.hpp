@@ -54,43 +54,43 @@ class MetricSamples {
   const ObjectSamples& objects_of(const Selected& selected) const { return objects_[selected.kind]; }
 
   // Whether a metric of such objects is selected.
-  template <class Facts>
+  template <class Object>
   bool wants() const {
-    const ObjectSamples& objects = objects_[kind_of<Facts>()];
+    const ObjectSamples& objects = objects_[kind_of<Object>()];
     return !objects.listed.empty() || !objects.summed.empty();
   }
   // Adds the values of one object.
-  template <class Facts>
-  void add(const Facts& facts) {
-    ObjectSamples& objects = objects_[kind_of<Facts>()];
+  template <class Object>
+  void add(const Object& object) {
+    ObjectSamples& objects = objects_[kind_of<Object>()];
     for (std::size_t i = 0; i < objects.summed.size(); ++i)
-      objects.sums[i] += (*std::get_if<MetricValue<Facts>>(&objects.summed[i]))(facts);
+      objects.sums[i] += (*std::get_if<MetricValue<Object>>(&objects.summed[i]))(object);
     if (objects.listed.empty()) return;
     SamplePage& page = page_with_room(objects);
     for (const MetricSource& source : objects.listed)
-      page.values.push_back((*std::get_if<MetricValue<Facts>>(&source))(facts));
-    write_labels(facts, page.labels);
+      page.values.push_back((*std::get_if<MetricValue<Object>>(&source))(object));
+    write_labels(object, page.labels);
     page.label_ends.push_back(static_cast<std::uint32_t>(page.labels.size()));
   }
   // Adds the counters of one shard.
-  void add_traffic(const TrafficFacts& traffic) { traffic_ += traffic; }
+  void add_traffic(const TrafficCounts& traffic) { traffic_ += traffic; }
   // Adds the values of the node. Call it once, after the counters of all shards. Sets `endpoint` and `traffic`.
-  void add_node(NodeFacts node);
+  void add_node(NodeStats node);
   // The labels of a selected info metric, and the values of a selected histogram.
   const std::string& info_labels(const Selected& info) const { return info_labels_[info.column]; }
   const broker::MessageSizes& histogram(const Selected& selected) const { return histograms_[selected.column]; }
 
  private:
-  template <class Facts>
+  template <class Object>
   static constexpr std::size_t kind_of() {
-    return MetricSource(MetricValue<Facts>()).index();
+    return MetricSource(MetricValue<Object>()).index();
   }
   static SamplePage& page_with_room(ObjectSamples& objects);
   void select(const Metric& metric);
 
   ScrapeRequest request_;
   std::vector<Selected> selected_;
-  TrafficFacts traffic_;
+  TrafficCounts traffic_;
   std::vector<std::string> info_labels_;
   std::vector<broker::MessageSizes> histograms_;
   std::array<ObjectSamples, std::variant_size_v<MetricSource>> objects_;

@@ -15,16 +15,16 @@ using Counts = broker::MessageCounts;
 using Churn = broker::ChurnCounts;
 using broker::DeathReason;
 
-// `Get`: a lambda without captures that takes the facts and returns a number.
-template <class Facts, class Get>
+// `Get`: a lambda without captures that takes the object and returns a number.
+template <class Object, class Get>
 constexpr MetricSource source(Get) {
   static_assert(std::is_empty_v<Get>, "a pointer to a function would be lost");
-  return MetricValue<Facts>([](const Facts& facts) { return static_cast<double>(Get{}(facts)); });
+  return MetricValue<Object>([](const Object& object) { return static_cast<double>(Get{}(object)); });
 }
 
 // ---- info ----
 
-std::string identity_labels(const NodeFacts& node) {
+std::string identity_labels(const NodeStats& node) {
   std::string labels;
   LabelWriter(labels)
       .add("rabbitmq_node", node.process.node)
@@ -34,7 +34,7 @@ std::string identity_labels(const NodeFacts& node) {
   return labels;
 }
 
-std::string build_labels(const NodeFacts& node) {
+std::string build_labels(const NodeStats& node) {
   std::string labels;
   LabelWriter(labels)
       .add("rabbitmq_version", kEmulatedRelease)
@@ -54,48 +54,48 @@ constexpr Metric kInfo[] = {
 // ---- the node ----
 
 template <auto Member>
-double process(const NodeFacts& node) {
+double process(const NodeStats& node) {
   return static_cast<double>(node.process.*Member);
 }
 
 template <auto Member>
-double controller(const NodeFacts& node) {
+double controller(const NodeStats& node) {
   return static_cast<double>(node.controller.*Member);
 }
-double last_index(const NodeFacts& node) { return static_cast<double>(node.controller.last.index); }
-double commit_latency_s(const NodeFacts& node) { return static_cast<double>(node.controller.commit_latency_ms) / 1000; }
+double last_index(const NodeStats& node) { return static_cast<double>(node.controller.last.index); }
+double commit_latency_s(const NodeStats& node) { return static_cast<double>(node.controller.commit_latency_ms) / 1000; }
 
-bool has_alarm(const NodeFacts& node, std::string_view alarm) {
+bool has_alarm(const NodeStats& node, std::string_view alarm) {
   return std::ranges::find(node.process.alarms, alarm) != node.process.alarms.end();
 }
 
 template <auto Member>
-double message(const NodeFacts& node) {
+double message(const NodeStats& node) {
   return static_cast<double>(node.traffic.messages.*Member);
 }
 template <auto Member>
-double socket(const NodeFacts& node) {
+double socket(const NodeStats& node) {
   return static_cast<double>(node.traffic.sockets.*Member);
 }
 template <auto Member>
-double churn(const NodeFacts& node) {
+double churn(const NodeStats& node) {
   return static_cast<double>(node.traffic.churn.*Member);
 }
 template <auto Member>
-double queue_host(const NodeFacts& node) {
+double queue_host(const NodeStats& node) {
   return static_cast<double>(node.traffic.queues.*Member);
 }
-double logins(const NodeFacts& node) {
+double logins(const NodeStats& node) {
   return static_cast<double>(node.traffic.churn.logins_accepted + node.traffic.churn.logins_refused);
 }
 
 template <auto Member>
-double by_type(const QueueTypeFacts& type) {
+double by_type(const QueueTypeStats& type) {
   return static_cast<double>(type.messages.*Member);
 }
-double delivered_by_type(const QueueTypeFacts& type) { return static_cast<double>(type.messages.deliver_get()); }
+double delivered_by_type(const QueueTypeStats& type) { return static_cast<double>(type.messages.deliver_get()); }
 template <broker::DeathReason Reason>
-double dead(const DeadLetterFacts& letters) {
+double dead(const DeadLetterStats& letters) {
   return static_cast<double>(letters.dead[static_cast<std::size_t>(Reason)]);
 }
 
@@ -175,11 +175,11 @@ constexpr Metric kMetrics[] = {
      always, dead<DeathReason::maxlen>},
     {"", "global_messages_dead_lettered_delivery_limit_total", counter,
      "Messages delivered too often; only RabbitMQ has this limit", always,
-     source<DeadLetterFacts>([](const DeadLetterFacts&) { return 0; })},
+     source<DeadLetterStats>([](const DeadLetterStats&) { return 0; })},
     {"", "global_messages_dead_lettered_confirmed_total", counter, "Dead letters that their target queues confirmed",
-     always, source<DeadLetterFacts>([](const DeadLetterFacts& one) { return one.confirmed; })},
+     always, source<DeadLetterStats>([](const DeadLetterStats& one) { return one.confirmed; })},
     {"", "message_size_bytes", histogram, "Sizes of the bodies from publishers", protocol,
-     SizeHistogram([](const NodeFacts& node) -> const broker::MessageSizes& { return node.traffic.sizes; })},
+     SizeHistogram([](const NodeStats& node) -> const broker::MessageSizes& { return node.traffic.sizes; })},
 
     {"auth_attempt_metrics", "auth_attempts_total", counter, "Logins", protocol, logins},
     {"auth_attempt_metrics", "auth_attempts_succeeded_total", counter, "Accepted logins", protocol,
@@ -206,15 +206,15 @@ constexpr Metric kMetrics[] = {
      queue_host<&broker::QueueHostCounts::disk_writes>},
 
     {"", "alarms_memory_used_watermark", untyped, "1: the memory alarm of this node is in effect", none,
-     source<NodeFacts>([](const NodeFacts& node) { return has_alarm(node, "memory"); })},
+     source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "memory"); })},
     {"", "alarms_free_disk_space_watermark", untyped, "1: the disk alarm of this node is in effect", none,
-     source<NodeFacts>([](const NodeFacts& node) { return has_alarm(node, "disk"); })},
+     source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "disk"); })},
     {"", "alarms_file_descriptor_limit", untyped, "1: no file descriptors are left for new clients", none,
-     source<NodeFacts>([](const NodeFacts& node) { return has_alarm(node, "file_descriptor_limit"); })},
+     source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "file_descriptor_limit"); })},
     {"", "unreachable_cluster_peers_count", gauge, "Nodes of the cluster that this node does not reach", none,
-     source<NodeFacts>([](const NodeFacts& node) { return node.unreachable_peers; })},
+     source<NodeStats>([](const NodeStats& node) { return node.unreachable_peers; })},
     {"", "certificate_expiry_timestamp_seconds", gauge, "Time at which the first certificate of a file expires", always,
-     source<CertificateFacts>([](const CertificateFacts& file) { return file.expires_at_s; })},
+     source<CertificateStats>([](const CertificateStats& file) { return file.expires_at_s; })},
 
     {"node_coarse_metrics", "process_open_fds", gauge, "Open file descriptors", none,
      process<&ProcessStatus::descriptors_used>},
@@ -345,11 +345,11 @@ constexpr Metric kMetrics[] = {
 
 constexpr Metric kClusterMetrics[] = {
     {"vhost_status", "vhost_status", gauge, "1: the vhost is available", object,
-     source<VhostFacts>([](const VhostFacts&) { return 1; })},
+     source<VhostStats>([](const VhostStats&) { return 1; })},
     {"exchange_names", "exchange_name", gauge, "Always 1, for the names of the exchanges", object,
-     source<ExchangeFacts>([](const ExchangeFacts&) { return 1; })},
+     source<ExchangeStats>([](const ExchangeStats&) { return 1; })},
     {"exchange_bindings", "exchange_bindings", gauge, "Bindings with this exchange as their source", object,
-     source<ExchangeFacts>([](const ExchangeFacts& one) { return one.exchange.outgoing_count; })},
+     source<ExchangeStats>([](const ExchangeStats& one) { return one.exchange.outgoing_count; })},
 };
 
 }  // namespace

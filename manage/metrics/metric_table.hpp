@@ -7,7 +7,7 @@
 #include <string_view>
 #include <variant>
 
-#include "manage/metrics/facts.hpp"
+#include "manage/metrics/stats.hpp"
 
 namespace warren::manage {
 
@@ -20,16 +20,16 @@ enum class MetricLabels : std::uint8_t {
   protocol,  // the same, with the label `protocol`
 };
 
-template <class Facts>
-using MetricValue = double (*)(const Facts&);
+template <class Object>
+using MetricValue = double (*)(const Object&);
 // Returns the labels of a metric whose value is always 1.
-using InfoLabels = std::string (*)(const NodeFacts&);
-using SizeHistogram = const broker::MessageSizes& (*)(const NodeFacts&);
+using InfoLabels = std::string (*)(const NodeStats&);
+using SizeHistogram = const broker::MessageSizes& (*)(const NodeStats&);
 
-using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeFacts>, MetricValue<QueueListing>,
-                                  MetricValue<SessionListing>, MetricValue<ChannelListing>, MetricValue<QueueTypeFacts>,
-                                  MetricValue<DeadLetterFacts>, MetricValue<VhostFacts>, MetricValue<ExchangeFacts>,
-                                  MetricValue<CertificateFacts>>;
+using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeStats>, MetricValue<QueueListing>,
+                                  MetricValue<SessionListing>, MetricValue<ChannelListing>, MetricValue<QueueTypeStats>,
+                                  MetricValue<DeadLetterStats>, MetricValue<VhostStats>, MetricValue<ExchangeStats>,
+                                  MetricValue<CertificateStats>>;
 
 struct Metric {
   std::string_view family;  // for which /metrics/detailed is asked; empty: that registry does not have it
@@ -40,7 +40,7 @@ struct Metric {
   MetricSource source;
   // The value in the aggregated registry. Null: the sum of all objects. The sum of a counter would decrease when an
   // object is deleted.
-  MetricValue<NodeFacts> total = nullptr;
+  MetricValue<NodeStats> total = nullptr;
 };
 
 // A metric of several families has a row in each.

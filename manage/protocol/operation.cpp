@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "manage/protocol/limits.hpp"
-#include "manage/protocol/operation_lists.hpp"
 
 namespace warren::manage {
 namespace {
@@ -28,25 +27,47 @@ bool accepts_value(const Operation& operation, std::string_view name, const Json
   return operation.takes_vhost && name == "vhost" && value.if_string() != nullptr;
 }
 
+std::optional<std::string> unknown_columns(const std::vector<std::string_view>& columns, const JsonList& wanted) {
+  if (wanted.size() > limits::kColumnsMax) return "too many columns";
+  std::string unknown;
+  for (const JsonValue& column : wanted) {
+    const auto* name = column.if_string();
+    if (name == nullptr || std::ranges::find(columns, std::string_view(*name)) != columns.end()) continue;
+    if (!unknown.empty()) unknown += ',';
+    unknown += *name;
+  }
+  if (unknown.empty()) return std::nullopt;
+  return fmt::format("Info key(s) {} are not supported", unknown);
+}
+
 }  // namespace
 
-const std::vector<Operation>& operations() {
-  static const std::vector<Operation> kAll =
-      join({cluster_operations(), health_operations(), tenant_operations(), policy_operations(),
-            definition_operations(), mirror_operations(), listing_operations(), topology_operations(),
-            inspection_operations(), diagnostic_operations()});
-  return kAll;
+std::vector<std::string_view> command_columns(const Operation& operation) {
+  std::vector<std::string_view> names;
+  for (const ColumnSpec& column : operation.columns)
+    if (column.is_in_command) names.push_back(column.name);
+  return names;
 }
 
-std::vector<Operation> join(std::initializer_list<std::vector<Operation>> parts) {
-  std::vector<Operation> all;
-  for (const std::vector<Operation>& part : parts) all.insert(all.end(), part.begin(), part.end());
-  return all;
+std::vector<std::string_view> default_columns(const Operation& operation) {
+  return std::empty(operation.shown) ? command_columns(operation) : std::vector(operation.shown);
 }
 
-const Operation* find_operation(std::string_view name) {
-  const auto found = std::ranges::find(operations(), name, &Operation::name);
-  return found == operations().end() ? nullptr : &*found;
+std::string option_usage(const Option& option) {
+  std::string text = fmt::format("--{}", option.name);
+  std::ranges::replace(text, '_', '-');
+  return option.value.empty() ? text : fmt::format("{} <{}>", text, option.value);
+}
+
+std::string command_usage(const Operation& operation) {
+  std::string line(operation.name);
+  if (operation.takes_vhost) line += " [--vhost <vhost>]";
+  for (const Option& option : operation.options) line += fmt::format(" [{}]", option_usage(option));
+  for (const Argument& argument : operation.arguments)
+    line += argument.presence == Presence::required   ? fmt::format(" <{}>", argument.name)
+            : argument.presence == Presence::optional ? fmt::format(" [<{}>]", argument.name)
+                                                      : fmt::format(" [<{}> ...]", argument.name);
+  return line;
 }
 
 std::optional<AdminError> check_arguments(const Operation& operation, const JsonMap& arguments) {
@@ -56,21 +77,8 @@ std::optional<AdminError> check_arguments(const Operation& operation, const Json
   for (const Argument& argument : operation.arguments)
     if (argument.presence == Presence::required && arguments.if_contains(argument.name) == nullptr)
       return usage("not enough arguments.");
-  if (auto unknown = unknown_columns(operation.columns, list_of(arguments, "columns"))) return usage(*unknown);
+  if (auto unknown = unknown_columns(command_columns(operation), list_of(arguments, "columns"))) return usage(*unknown);
   return std::nullopt;
-}
-
-std::optional<std::string> unknown_columns(const Columns& columns, const JsonList& wanted) {
-  if (wanted.size() > limits::kColumnsMax) return "too many columns";
-  std::string unknown;
-  for (const JsonValue& column : wanted) {
-    const auto* name = column.if_string();
-    if (name == nullptr || std::ranges::find(columns.all, std::string_view(*name)) != columns.all.end()) continue;
-    if (!unknown.empty()) unknown += ',';
-    unknown += *name;
-  }
-  if (unknown.empty()) return std::nullopt;
-  return fmt::format("Info key(s) {} are not supported", unknown);
 }
 
 }  // namespace warren::manage

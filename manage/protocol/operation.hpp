@@ -1,17 +1,19 @@
-// The administrative operations of a node. warrenctl derives its commands, help and columns from them, and a node
-// checks requests against them.
+// The row that describes an administrative operation: its command, routes, permission, columns and handler. The rows
+// are in manage/operations. warrenctl gets a generated copy without handlers and routes, so it links none of them.
 #pragma once
 
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "manage/protocol/request.hpp"
 
 namespace warren::manage {
 
-// The tag that a user needs over HTTP. On the control socket every operation is allowed.
+// The tag that a user needs for a route. On the control socket every operation is allowed.
 enum class RequiredTag : std::uint8_t { none, management, policymaker, monitoring, administrator };
 
 // The state that the broker inside the process must have.
@@ -31,9 +33,22 @@ enum class ResultShape : std::uint8_t {
 
 enum class Presence : std::uint8_t { required, optional, rest };  // rest: a list of all remaining arguments
 
+// The type of a value as the handler gets it. Text is converted to each type, since forms and command lines have no
+// other values; a value that cannot be converted ends the request before the handler.
+enum class ValueType : std::uint8_t {
+  text,     // numbers and booleans become text
+  boolean,  // also every option without a value
+  integer,  // of 64 bits
+  list,     // of texts; "a, b" has two. Also every Presence::rest
+  object,   // an empty list or text is an empty object
+  json,     // any value; a word of the command line must be JSON
+  any,      // any value; a word of the command line that is not JSON stays text
+};
+
 struct Argument {
   std::string_view name;
   Presence presence = Presence::required;
+  ValueType type = ValueType::text;
 };
 
 struct Option {
@@ -41,41 +56,84 @@ struct Option {
   char letter = 0;              // 0: none
   std::string_view value = {};  // name of the option's value; empty: a flag
   std::string_view meaning = {};
+  ValueType type = ValueType::text;
   std::string_view api_name = {};  // in the HTTP API, if it differs
 };
 
-// The columns of a listing (management.md 3.5) that a node can fill.
-struct Columns {
-  std::vector<std::string_view> all = {};
-  std::vector<std::string_view> shown = {};  // if the request names none; empty: all
+// A column of a listing, and the field that shows it in the objects of the HTTP API.
+struct ColumnSpec {
+  using Convert = JsonValue (*)(const JsonValue& cell);
 
-  const std::vector<std::string_view>& defaults() const { return shown.empty() ? all : shown; }
+  constexpr ColumnSpec(const char* both) : name(both), field(both) {}
+  constexpr ColumnSpec(std::string_view column, std::string_view api_field, Convert to_field = nullptr)
+      : name(column), field(api_field), convert(to_field) {}
+
+  std::string_view name;
+  std::string_view field;     // "a.b": b within the object a; empty: the API does not have it
+  Convert convert = nullptr;  // null: the field has the value of the cell
+  bool is_in_command = true;
+  bool omits_null = false;  // the field is left out if its value is null
 };
+using ColumnSpecs = std::initializer_list<ColumnSpec>;
 
+constexpr ColumnSpec command_only(std::string_view name) { return {name, {}}; }
+constexpr ColumnSpec api_only(ColumnSpec column) {
+  column.is_in_command = false;
+  return column;
+}
+constexpr ColumnSpec unless_null(ColumnSpec column) {
+  column.omits_null = true;
+  return column;
+}
+
+// Only nodes need these types: see manage/service/request_step.hpp and manage/http/routes.hpp.
+struct AdminContext;
+struct ShardQueryStep;
+struct NodeCommandStep;
+struct AmqpStep;
+struct TextStep;
+struct Route;
+// An AdminResult ends the request.
+using RequestStep = std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep>;
+
+// Returns the first step of an operation. Requires: the required arguments are present, and all have their declared
+// types; those of a listing include "columns".
+using Handler = RequestStep (*)(const JsonMap& arguments, const AdminContext& context);
+// In place of a handler: warrenctl runs the command itself, or with other operations.
+inline constexpr Handler kRunByTool = nullptr;
+
+// Rows do not own their lists, so they must be constants at namespace scope. They are const and not constexpr, because
+// GCC 12 rejects a constexpr initializer_list of string_views; do not read them before main().
 struct Operation {
   std::string_view name;
   std::string_view meaning;
-  std::vector<Argument> arguments = {};
-  std::vector<Option> options = {};
+  std::initializer_list<Argument> arguments = {};
+  std::initializer_list<Option> options = {};
   bool takes_vhost = false;  // has an argument "vhost", by default "/"
-  RequiredTag required_tag = RequiredTag::administrator;
+  bool is_command = true;    // false: only its routes reach it
   AppState app = AppState::running;
   ResultShape shape = ResultShape::nothing;
   std::string_view banner = {};  // {name} is replaced with that argument, {node} with the node's name
   int timeout_s = 0;             // 0: no timeout
-  Columns columns = {};          // for ResultShape::rows
-  bool by_tool = false;          // warrenctl runs it with other operations, so nodes have no handler
+  ColumnSpecs columns = {};      // for ResultShape::rows
+  std::initializer_list<std::string_view> shown = {};  // the columns if a command names none; empty: all
+  Handler run;
+  RequiredTag required_tag = RequiredTag::administrator;
+  std::initializer_list<Route> routes = {};
 };
 
-// All operations, in the order of the help.
-const std::vector<Operation>& operations();
-const Operation* find_operation(std::string_view name);
+// The columns that the command can print, and those that it prints if none is named.
+std::vector<std::string_view> command_columns(const Operation& operation);
+std::vector<std::string_view> default_columns(const Operation& operation);
 
-// Returns an error if names, types, required arguments or columns are wrong.
+// "--apply-to <kind>"
+std::string option_usage(const Option& option);
+// "clear_policy [--vhost <vhost>] <name>"
+std::string command_usage(const Operation& operation);
+
+// Checks the words of a command line. Returns an error if names, required arguments or columns are wrong, or a value is
+// neither a word, a list of words nor a flag as its name requires.
 std::optional<AdminError> check_arguments(const Operation& operation, const JsonMap& arguments);
-
-// Returns an error text with the columns that do not exist, or none.
-std::optional<std::string> unknown_columns(const Columns& columns, const JsonList& wanted);
 
 // Shared by all messages about a wrong node type.
 inline constexpr std::string_view kBadNodeKind = "The node type must be either disc or ram.";

@@ -1,5 +1,7 @@
 #include "manage/protocol/request.hpp"
 
+#include <fmt/format.h>
+
 #include "manage/protocol/json.hpp"
 #include "manage/protocol/limits.hpp"
 
@@ -29,6 +31,15 @@ Result<AdminRequest, std::string> decode_request(std::string_view line) {
   if (arguments != nullptr && arguments->if_object() == nullptr)
     return std::string("'arguments' must be a JSON object");
   return AdminRequest{std::string(operation), map_of(*map, "arguments"), std::string(text_of(*map, "node"))};
+}
+
+AdminResult mark_incomplete(AdminResult result, const std::vector<std::string>& unanswered) {
+  if (unanswered.empty() || !result || !result->is_array()) return result;
+  JsonMap details;
+  details["nodes"] = JsonList(unanswered.begin(), unanswered.end());
+  details["rows"] = *std::move(result);
+  return AdminError{fmt::format("the listing is incomplete: no answer from {}", fmt::join(unanswered, ", ")),
+                    kTemporary, kIncomplete, std::move(details)};
 }
 
 std::string encode_result(const AdminResult& result) {

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 #include "manage/protocol/exit_codes.hpp"
@@ -40,6 +41,10 @@ inline constexpr const char* kNotForwarded = "not_forwarded";
 inline bool is_for_other_node(const AdminRequest& request, std::string_view self) {
   return !request.node.empty() && request.node != self;
 }
+// Error kind of a listing without the rows of some nodes. Its details have the other "rows", and the "nodes".
+inline constexpr const char* kIncomplete = "incomplete";
+// Turns a list into an error of that kind if nodes did not answer. Other results stay as they are.
+AdminResult mark_incomplete(AdminResult result, const std::vector<std::string>& unanswered);
 std::string encode_result(const AdminResult& result);
 Result<AdminResult, std::string> decode_result(std::string_view line);
 

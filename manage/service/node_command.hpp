@@ -77,11 +77,11 @@ struct ReadLog {
   std::optional<std::uint64_t> offset = {};  // instead: all lines from this position
 };
 // The reply is a list of maps of "name" and "value" for settings and environment, otherwise text.
-enum class ProcessFacts : std::uint8_t { settings, environment, command_line, cipher_suites, tls_versions };
-struct GetProcessFacts {
-  ProcessFacts facts = ProcessFacts::settings;
+enum class ProcessInfo : std::uint8_t { settings, environment, command_line, cipher_suites, tls_versions };
+struct GetProcessInfo {
+  ProcessInfo info = ProcessInfo::settings;
 };
-using ProcessCommand = std::variant<RotateLogs, SetLogLevel, AcceptClients, ReleaseMemory, ReadLog, GetProcessFacts>;
+using ProcessCommand = std::variant<RotateLogs, SetLogLevel, AcceptClients, ReleaseMemory, ReadLog, GetProcessInfo>;
 
 // The replies are ClusterStatus and ProcessStatus.
 struct GetClusterStatus {};
@@ -97,7 +97,7 @@ inline bool is_read_only(const NodeCommand& command) {
   const auto* of_process = std::get_if<ProcessCommand>(&command);
   return std::holds_alternative<GetClusterStatus>(command) || std::holds_alternative<GetProcessStatus>(command) ||
          (of_process != nullptr &&
-          (std::holds_alternative<ReadLog>(*of_process) || std::holds_alternative<GetProcessFacts>(*of_process)));
+          (std::holds_alternative<ReadLog>(*of_process) || std::holds_alternative<GetProcessInfo>(*of_process)));
 }
 
 struct JsonReply {

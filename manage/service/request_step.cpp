@@ -3,30 +3,15 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <map>
 
 #include "amqp/reply_codes.hpp"
 #include "base/limits.hpp"
 #include "base/regex.hpp"
+#include "manage/listings/queue_rows.hpp"
 #include "manage/protocol/limits.hpp"
 
 namespace warren::manage {
 namespace {
-
-// ---- the handlers by operation ----
-
-const std::multimap<std::string_view, const Handler*>& all_handlers() {
-  static const std::multimap<std::string_view, const Handler*> kAll = [] {
-    std::multimap<std::string_view, const Handler*> all;
-    for (const std::span<const Handler> part :
-         {cluster_handlers(), health_handlers(), node_check_handlers(), tenant_handlers(), policy_handlers(),
-          definition_handlers(), mirror_handlers(), listing_handlers(), topology_handlers(), message_handlers(),
-          diagnostic_handlers(), inspection_handlers(), doctor_handlers()})
-      for (const Handler& handler : part) all.emplace(handler.operation, &handler);
-    return all;
-  }();
-  return kAll;
-}
 
 AdminError still_starting(const AdminContext& context) {
   return {
@@ -56,9 +41,9 @@ std::optional<AdminError> check_names(const JsonMap& arguments) {
 
 // Adds the default columns if a listing's arguments name none.
 JsonMap complete(const Operation& operation, JsonMap arguments) {
-  if (operation.columns.all.empty() || !list_of(arguments, "columns").empty()) return arguments;
+  if (std::empty(operation.columns) || !list_of(arguments, "columns").empty()) return arguments;
   JsonList columns;
-  for (const std::string_view column : operation.columns.defaults()) columns.emplace_back(column);
+  for (const std::string_view column : default_columns(operation)) columns.emplace_back(column);
   arguments["columns"] = std::move(columns);
   return arguments;
 }
@@ -100,20 +85,12 @@ struct ResultBuilder {
 
 // ---- steps ----
 
-RequestStep first_step(const AdminRequest& request, const AdminContext& context) {
-  if (is_for_other_node(request, context.node))
-    return AdminResult(not_forwarded(request.node, fmt::format("node {} does not pass requests on now", context.node)));
-  const Operation* operation = find_operation(request.operation);
-  if (operation == nullptr)
-    return AdminResult(
-        AdminError{fmt::format("unknown operation '{}'", request.operation), kUsage, "unknown_operation", {}});
-  if (auto error = check_arguments(*operation, request.arguments)) return AdminResult(std::move(*error));
-  if (auto error = check_names(request.arguments)) return AdminResult(std::move(*error));
-  if (auto error = check_state(operation->app, context)) return AdminResult(std::move(*error));
-  const auto handler = all_handlers().find(operation->name);
-  if (handler == all_handlers().end())
-    return AdminResult(AdminError{"this operation is run by warrenctl, not by a node", kUsage, "not_of_a_node", {}});
-  return handler->second->run(complete(*operation, request.arguments), context);
+RequestStep first_step(const Operation& operation, JsonMap arguments, const AdminContext& context) {
+  if (auto error = check_names(arguments)) return AdminResult(std::move(*error));
+  if (auto error = check_state(operation.app, context)) return AdminResult(std::move(*error));
+  if (operation.run == kRunByTool)
+    return refuse("this operation is run by warrenctl, not by a node", kUsage, "not_of_a_node");
+  return operation.run(complete(operation, std::move(arguments)), context);
 }
 
 RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context) {
@@ -148,25 +125,37 @@ AdminResult next_step(const AmqpStep& finished, const AmqpTaskResult& result) {
   }
 }
 
-std::vector<std::string_view> unbound_operations() {
-  std::vector<std::string_view> unbound;
-  for (const Operation& operation : operations())
-    if (all_handlers().count(operation.name) != (operation.by_tool ? 0 : 1)) unbound.push_back(operation.name);
-  for (const auto& [name, handler] : all_handlers())
-    if (find_operation(name) == nullptr) unbound.push_back(name);
-  return unbound;
-}
-
 // ---- shared by several handlers ----
+
+Rows down_queues(const ShardQuery& query, const AdminContext& context) {
+  const broker::Catalog& catalog = context.catalog;
+  Rows rows;
+  const auto add = [&](const broker::QueueDefinition& queue) {
+    const bool down = !catalog.node_running(queue.owner);
+    const bool unreachable =
+        std::ranges::find(context.condition.unreachable, queue.owner) != context.condition.unreachable.end();
+    const QueueListing listing{catalog, queue, nullptr, {}, !down};
+    if ((down || unreachable) && matches_query(query, listing)) rows.push_back(queue_row(query, listing));
+  };
+  for (const QueueId id : query.only)
+    if (const broker::QueueDefinition* queue = catalog.queue(id)) add(*queue);
+  if (query.only.empty())
+    catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+      if (query.vhost.empty() || vhost.name == query.vhost) catalog.for_each_queue(vhost.id, add);
+    });
+  std::ranges::sort(rows, {}, &Row::sort_key);
+  return rows;
+}
 
 RequestStep propose(broker::Command command, JsonValue when_done) {
   return NodeCommandStep{ChangeCatalog{std::move(command)}, std::move(when_done)};
 }
 
-Result<bool, AdminError> read_flag(std::string_view name, std::string_view text) {
-  if (text == "true" || text == "false") return text == "true";
-  return invalid_argument(fmt::format("not_boolean: '{}' must be true or false", name));
+RequestStep refuse(std::string message, int code, std::string kind) {
+  return AdminResult(AdminError{std::move(message), code, std::move(kind), {}});
 }
+
+RequestStep ignore_rows(const Rows&, const JsonMap&, const AdminContext&) { return AdminResult(JsonValue()); }
 
 std::string text_in(const JsonMap& arguments, std::string_view name) { return std::string(text_of(arguments, name)); }
 
@@ -188,11 +177,19 @@ JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& context,
   return all;
 }
 
+std::string queried_vhost(const JsonMap& arguments) {
+  return flag_of(arguments, "global") ? std::string() : vhost_in(arguments);
+}
+
 std::vector<std::string> columns_in(const JsonMap& arguments) {
   std::vector<std::string> names;
   for (const JsonValue& column : list_of(arguments, "columns"))
     if (const auto* name = column.if_string()) names.emplace_back(*name);
   return names;
+}
+
+const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& context) {
+  return context.catalog.find_user(text_of(arguments, "username"));
 }
 
 std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& context) {

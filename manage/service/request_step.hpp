@@ -6,7 +6,6 @@
 #include <initializer_list>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -66,11 +65,7 @@ struct TextStep {
   std::shared_ptr<TextSource> source;
 };
 
-struct ShardQueryStep;
-// An AdminResult ends the request.
-using RequestStep = std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep>;
-
-// Queries every shard of this node, or of all running nodes. Nodes that do not respond in time are left out.
+// Queries every shard of this node, or of all running nodes. The response names the nodes that did not answer.
 struct ShardQueryStep {
   ShardQuery query;
   bool local_only = false;    // otherwise of all running nodes
@@ -80,38 +75,14 @@ struct ShardQueryStep {
   JsonMap arguments = {};
 };
 
-// The result is an error if the request is invalid, or the broker does not have the state that the operation requires.
-RequestStep first_step(const AdminRequest& request, const AdminContext& context);
+// Calls the handler. The result is an error if the broker does not have the state that the operation requires.
+// Requires: the arguments have their types (arguments.hpp).
+RequestStep first_step(const Operation& operation, JsonMap arguments, const AdminContext& context);
 // The rows are those of all shards, in any order.
 RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context);
 // Ends the request.
 AdminResult next_step(NodeCommandStep finished, NodeReply reply);
 AdminResult next_step(const AmqpStep& finished, const AmqpTaskResult& result);
-
-// ---- handlers of operations ----
-
-struct Handler {
-  std::string_view operation;
-  // Requires: the arguments are valid; those of a listing have "columns".
-  RequestStep (*run)(const JsonMap& arguments, const AdminContext& context);
-};
-std::span<const Handler> cluster_handlers();
-std::span<const Handler> health_handlers();
-std::span<const Handler> node_check_handlers();
-std::span<const Handler> tenant_handlers();
-std::span<const Handler> policy_handlers();
-std::span<const Handler> definition_handlers();
-std::span<const Handler> mirror_handlers();
-std::span<const Handler> listing_handlers();
-std::span<const Handler> topology_handlers();
-std::span<const Handler> message_handlers();
-std::span<const Handler> diagnostic_handlers();
-std::span<const Handler> inspection_handlers();
-std::span<const Handler> doctor_handlers();
-RequestStep rebalance(const JsonMap& arguments, const AdminContext& context);
-
-// Returns the names of operations of a node without exactly one handler, and of handlers without an operation.
-std::vector<std::string_view> unbound_operations();
 
 // ---- shared by several handlers ----
 
@@ -119,21 +90,25 @@ std::vector<std::string_view> unbound_operations();
 // this object, which has the rows as kConsumerDetails.
 ShardQueryStep consumers_step(ShardQuery query, std::optional<JsonMap> object = std::nullopt);
 inline constexpr std::string_view kConsumerDetails = "consumer_details";
-// The logins of AMQP clients at a node.
-RequestStep auth_attempts_step(std::string_view node);
 // Queues whose node is down or unreachable, with the columns of the query.
 Rows down_queues(const ShardQuery& query, const AdminContext& context);
 // Proposes a change of the catalog; `when_done` is the result after its commit.
 RequestStep propose(broker::Command command, JsonValue when_done = {});
-// Accepts "true" and "false". `name`: of the argument, for the error.
-Result<bool, AdminError> read_flag(std::string_view name, std::string_view text);
+// Ends the request with an error.
+RequestStep refuse(std::string message, int code, std::string kind);
+// For ShardQueryStep::next_step: ends the request without a result.
+RequestStep ignore_rows(const Rows& rows, const JsonMap& arguments, const AdminContext& context);
 std::string text_in(const JsonMap& arguments, std::string_view name);
 // The rows of the vhost that the arguments name. With the flag "global", those of all vhosts, with a cell "vhost".
 JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& context,
                         const std::function<JsonList(std::string_view vhost)>& rows_of);
 // "/" by default.
 std::string vhost_in(const JsonMap& arguments);
+// Empty with the flag "global": all.
+std::string queried_vhost(const JsonMap& arguments);
 std::vector<std::string> columns_in(const JsonMap& arguments);
+// Null: the argument "username" names no user.
+const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& context);
 std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& context);
 std::optional<AdminError> unknown_vhost(const JsonMap& arguments, const AdminContext& context);
 // Returns an error for the first of these arguments that is not a valid regular expression.

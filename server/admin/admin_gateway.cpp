@@ -9,6 +9,7 @@
 
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/operations/table.hpp"
 #include "manage/protocol/limits.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
@@ -42,8 +43,6 @@ void collect(std::string text, TextReader rest, ResultHandler answer) {
 AdminGateway::AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
                            boost::asio::io_context& context)
     : context_(context), admin_(admin), node_(std::move(node)), settings_(settings), timer_(context) {
-  for (const std::string_view operation : manage::unbound_operations())
-    log({fmt::format("admin: operation {}: does not have exactly one handler", operation), LogLevel::error});
   admin_.set_run(
       [this](const manage::AdminRequest& request, ResultHandler answer) { run_here(request, std::move(answer)); });
 }
@@ -55,9 +54,9 @@ void AdminGateway::on_request(const manage::AdminRequest& request, ResultHandler
 
 void AdminGateway::run_here(const manage::AdminRequest& request, ResultHandler answer) {
   run(manage::first_step(request, context()), {}, describe_change(request, kToolAuthor),
-      [answer = std::move(answer)](manage::AdminResult found, TextReader rest) {
-        if (!rest) return answer(std::move(found));
-        collect(std::string(*found->if_string()), std::move(rest), answer);
+      [answer = std::move(answer)](HttpResult found) {
+        if (!found.rest) return answer(manage::mark_incomplete(std::move(found.result), found.unanswered));
+        collect(std::string(*found.result->if_string()), std::move(found.rest), answer);
       });
 }
 
@@ -71,13 +70,11 @@ void AdminGateway::on_request(const HttpCaller& caller, const std::shared_ptr<ma
   request->now_s = read_clocks().wall_s;
   request->refusal = manage::authorize(*request, *admin_.catalog().find_user(name), admin_.catalog());
   if (request->refusal) return answer({HttpAuth::refused});
-  run(manage::first_step(*request, context(name)), name, describe_change({request->route->name(), request->path}, name),
-      [answer](manage::AdminResult found, TextReader rest) {
-        answer({HttpAuth::authenticated, std::move(found), std::move(rest)});
-      });
+  run(manage::first_step(*request, context(name)), name,
+      describe_change({std::string(request->route->operation->name), request->path}, name), answer);
 }
 
-void AdminGateway::run(manage::RequestStep step, std::string user, std::string change, AnswerHandler answer) {
+void AdminGateway::run(manage::RequestStep step, std::string user, std::string change, HttpResultHandler answer) {
   if (!std::holds_alternative<manage::AdminResult>(step) && pending_.size() >= manage::limits::kPendingRequestsMax)
     step = manage::AdminResult(
         manage::AdminError{"too many requests are in progress; try again", manage::kTemporary, "busy", {}});
@@ -99,9 +96,10 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   if (found == pending_.end()) return;
   if (auto* result = std::get_if<manage::AdminResult>(&step)) {
     if (*result && found->second.changes_something) log(std::move(found->second.change));
-    const AnswerHandler answer = std::move(found->second.answer);
+    const PendingRequest request = std::move(found->second);
     pending_.erase(found);
-    return answer(std::move(*result), nullptr);
+    return request.answer(
+        {.result = std::move(*result), .unanswered = {request.unanswered.begin(), request.unanswered.end()}});
   }
   if (auto* source = std::get_if<manage::TextStep>(&step)) {
     const auto text = std::make_shared<LongText>(LongText{std::move(source->source), found->second.user});
@@ -110,22 +108,12 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
       if (is_last) return run_step(id, manage::AdminResult(manage::JsonValue(*part)));
       const auto request = pending_.find(id);
       if (request == pending_.end()) return;
-      const AnswerHandler answer = std::move(request->second.answer);
+      const HttpResultHandler answer = std::move(request->second.answer);
       pending_.erase(request);
-      answer(manage::JsonValue(*part), reader_of(text));
+      answer({.result = manage::JsonValue(*part), .rest = reader_of(text)});
     });
   }
-  if (auto* rows = std::get_if<manage::ShardQueryStep>(&step)) {
-    const manage::ShardQuery query = rows->query;
-    const bool local_only = rows->local_only;
-    found->second.changes_something |= query.kind == manage::QueryKind::job_start && !query.messages.is_dry_run;
-    const auto on_rows = [this, id, step = std::move(*rows)](manage::Rows found) {
-      const auto request = pending_.find(id);
-      const std::string user = request == pending_.end() ? std::string() : request->second.user;
-      run_step(id, manage::next_step(step, std::move(found), context(user)));
-    };
-    return local_only ? admin_.run_local(query, on_rows) : admin_.run(query, on_rows);
-  }
+  if (auto* rows = std::get_if<manage::ShardQueryStep>(&step)) return run_query(id, std::move(*rows));
   if (auto* client = std::get_if<manage::AmqpStep>(&step)) {
     found->second.changes_something = client->changes_definitions;
     manage::AmqpTask task = std::move(client->task);
@@ -143,11 +131,27 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   });
 }
 
+void AdminGateway::run_query(RequestId id, manage::ShardQueryStep step) {
+  const manage::ShardQuery query = step.query;
+  const bool local_only = step.local_only;
+  pending_.at(id).changes_something |= query.kind == manage::QueryKind::job_start && !query.messages.is_dry_run;
+  const auto on_rows = [this, id, step = std::move(step)](manage::Rows rows,
+                                                          const std::vector<std::string>& unanswered = {}) {
+    const auto request = pending_.find(id);
+    if (request == pending_.end()) return;
+    request->second.unanswered.insert(unanswered.begin(), unanswered.end());
+    run_step(id, manage::next_step(step, std::move(rows), context(request->second.user)));
+  };
+  local_only ? admin_.run_local(query, on_rows) : admin_.run(query, on_rows);
+}
+
 void AdminGateway::produce_part(const std::shared_ptr<LongText>& text, manage::Rows rows, PartHandler on_part) {
   manage::TextProgress progress = text->source->step(std::move(rows), context(text->user), text->part);
   if (auto* error = std::get_if<manage::AdminError>(&progress)) return on_part(std::move(*error), true);
   if (const auto* wanted = std::get_if<manage::TextQuery>(&progress)) {
-    const auto on_rows = [this, text, on_part = std::move(on_part)](manage::Rows found) {
+    // A long list shows the queues of a node that does not answer as unreachable.
+    const auto on_rows = [this, text, on_part = std::move(on_part)](manage::Rows found,
+                                                                    const std::vector<std::string>& = {}) {
       produce_part(text, std::move(found), on_part);
     };
     return wanted->local_only ? admin_.run_local(wanted->query, on_rows) : admin_.run(wanted->query, on_rows);

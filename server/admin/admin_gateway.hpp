@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -33,23 +34,23 @@ class AdminGateway {
 
  private:
   using RequestId = std::uint64_t;
-  // The rest of a long text is not part of the result.
-  using AnswerHandler = std::function<void(manage::AdminResult, TextReader rest)>;
   struct PendingRequest {
-    AnswerHandler answer;
+    HttpResultHandler answer;
     std::chrono::steady_clock::time_point deadline;
     std::string user;    // over HTTP; empty: an operator
     std::string change;  // for the log, in case of success
     bool changes_something = false;
+    std::set<std::string> unanswered = {};  // nodes whose rows are missing
   };
 
   // `user`: see AdminContext.
   manage::AdminContext context(std::string_view user = {}) const;
   void run_here(const manage::AdminRequest& request, ResultHandler answer);
   // `change`: for the log, if the request changes something.
-  void run(manage::RequestStep step, std::string user, std::string change, AnswerHandler answer);
+  void run(manage::RequestStep step, std::string user, std::string change, HttpResultHandler answer);
   // Answers the request if the step is its result. Ignores requests that were answered already.
   void run_step(RequestId id, manage::RequestStep step);
+  void run_query(RequestId id, manage::ShardQueryStep step);
   void start_timer();
 
   struct LongText {

@@ -6,14 +6,11 @@
 #include <boost/asio/post.hpp>
 #include <chrono>
 #include <filesystem>
-#include <set>
 #include <variant>
 
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/membership/restored_member.hpp"
-#include "manage/doctor/rules.hpp"
 #include "manage/listings/cluster_status.hpp"
-#include "manage/listings/node_cells.hpp"
 #include "manage/service/errors.hpp"
 #include "persist/disk/backup.hpp"
 #include "server/admin/task_connection.hpp"
@@ -29,15 +26,6 @@ namespace warren::server {
 using manage::admin_error;
 
 namespace {
-
-constexpr int kRowsTimeout_ms = 5000;
-
-std::set<NodeId> owners_of(const std::vector<QueueId>& queues, const broker::Catalog& catalog) {
-  std::set<NodeId> owners;
-  for (const QueueId id : queues)
-    if (const broker::QueueDefinition* queue = catalog.queue(id)) owners.insert(queue->owner);
-  return owners;
-}
 
 cluster::NodeIdentity with_port(cluster::NodeIdentity identity, std::uint16_t port) {
   identity.cluster_port = port;
@@ -75,8 +63,8 @@ manage::NodeCondition NodeAdmin::condition() const {
 // ---- commands ----
 
 void NodeAdmin::run(manage::NodeCommand request, std::string user, ReplyHandler answer) {
-  user_ = std::move(user);
-  std::visit([&](auto& any) { on(any, answer); }, request);
+  Requester from{std::move(user), std::move(answer)};
+  std::visit([&](auto& any) { on(any, from); }, request);
 }
 
 void NodeAdmin::run(manage::AmqpTask task, std::string user, std::string vhost,
@@ -94,21 +82,23 @@ void NodeAdmin::forward(const manage::AdminRequest& request, ResultHandler answe
                      std::move(answer));
 }
 
-std::uint64_t NodeAdmin::hold(ReplyHandler answer) {
-  pending_replies_[++last_id_] = std::move(answer);
+std::uint64_t NodeAdmin::hold(Requester from) {
+  pending_replies_[++last_id_] = std::move(from);
   return last_id_;
 }
 
 void NodeAdmin::reply(std::uint64_t request, manage::NodeReply reply) {
   const auto found = pending_replies_.find(request);
   if (found == pending_replies_.end()) return;
-  const ReplyHandler answer = std::move(found->second);
+  const ReplyHandler answer = std::move(found->second.answer);
   pending_replies_.erase(found);
   answer(std::move(reply));
 }
 
 void NodeAdmin::propose(std::uint64_t request, broker::Command command) {
-  threads_.front()->run_input(shard::AdminProposal{request, user_, std::move(command)});
+  const auto held = pending_replies_.find(request);
+  std::string user = held == pending_replies_.end() ? std::string() : held->second.user;
+  threads_.front()->run_input(shard::AdminProposal{request, std::move(user), std::move(command)});
 }
 
 void NodeAdmin::on_replies(std::vector<cluster::AdminReply>& replies) {
@@ -117,68 +107,70 @@ void NodeAdmin::on_replies(std::vector<cluster::AdminReply>& replies) {
           admin_reply.error ? manage::NodeReply(*std::move(admin_reply.error)) : manage::NodeReply(Done{}));
 }
 
-void NodeAdmin::on(manage::ChangeCatalog& request, ReplyHandler& answer) {
-  propose(hold(std::move(answer)), std::move(request.command));
+void NodeAdmin::on(manage::ChangeCatalog& request, Requester& from) {
+  propose(hold(std::move(from)), std::move(request.command));
 }
 
-void NodeAdmin::on(manage::ImportDefinitions& request, ReplyHandler& answer) {
+void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
   manage::ImportPlacement placement{identity_.self, static_cast<ShardIndex>(threads_.size()),
                                     settings_.session.queue_master_locator};
   continue_import(std::make_shared<Import>(Import{
-      manage::ImportRun(std::move(request.commands), std::move(placement), random_identity()), std::move(answer)}));
+      manage::ImportRun(std::move(request.commands), std::move(placement), random_identity()), std::move(from)}));
 }
 
-void NodeAdmin::on(manage::ImportFile& request, ReplyHandler& answer) {
+void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
   const manage::ImportContext context{catalog(), request.salt, request.vhost};
-  continue_reading(std::make_shared<manage::ImportReader>(std::move(request.json), context), std::move(answer));
+  continue_reading(std::make_shared<manage::ImportReader>(std::move(request.json), context), std::move(from));
 }
 
-void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, ReplyHandler answer) {
+void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from) {
   if (reader->step())
-    return boost::asio::post(threads_.front()->context(), [this, reader, answer = std::move(answer)]() mutable {
-      continue_reading(std::move(reader), std::move(answer));
+    return boost::asio::post(threads_.front()->context(), [this, reader, from = std::move(from)]() mutable {
+      continue_reading(std::move(reader), std::move(from));
     });
   auto commands = reader->take_result();
-  if (!commands) return answer(manage::AdminError{commands.error(), manage::kDataError, "invalid_definitions", {}});
+  if (!commands)
+    return from.answer(manage::AdminError{commands.error(), manage::kDataError, "invalid_definitions", {}});
   manage::ImportDefinitions import{*std::move(commands)};
-  on(import, answer);
+  on(import, from);
 }
 
 void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {
   for (broker::Command& command : import->run.take(catalog()))
-    propose(hold([this, import](const manage::NodeReply& reply) {
-              const auto* error = std::get_if<broker::ClientError>(&reply);
-              import->run.on_reply(error == nullptr ? std::nullopt : std::optional(*error));
-              continue_import(import);
-            }),
+    propose(hold({import->from.user,
+                  [this, import](const manage::NodeReply& reply) {
+                    const auto* error = std::get_if<broker::ClientError>(&reply);
+                    import->run.on_reply(error == nullptr ? std::nullopt : std::optional(*error));
+                    continue_import(import);
+                  }}),
             std::move(command));
-  if (!import->run.is_finished() || !import->answer) return;
-  const ReplyHandler answer = std::exchange(import->answer, nullptr);
+  if (!import->run.is_finished() || !import->from.answer) return;
+  const ReplyHandler answer = std::exchange(import->from.answer, nullptr);
   const std::string& error = import->run.error();
   if (error.empty()) return answer(Done{});
   answer(manage::AdminError{error, manage::kUnavailable, "import_failed", {}});
 }
 
-void NodeAdmin::on(manage::StopProcess&, ReplyHandler& answer) {
-  answer(Done{});
+void NodeAdmin::on(manage::StopProcess&, Requester& from) {
+  from.answer(Done{});
   process_.stop();
 }
 
-void NodeAdmin::on(manage::ForceBoot&, ReplyHandler& answer) {
-  if (app_running() && view().controller().is_majority_reachable()) return answer(manage::app_must_stop());
+void NodeAdmin::on(manage::ForceBoot&, Requester& from) {
+  if (app_running() && view().controller().is_majority_reachable()) return from.answer(manage::app_must_stop());
   threads_.front()->run_input(shard::ForceRecovery{});
-  answer(Done{});
+  from.answer(Done{});
 }
 
-void NodeAdmin::on(manage::SetMaintenance& request, ReplyHandler& answer) {
-  if (!view().controller().serves()) return answer(manage::app_must_run());
-  propose(hold(std::move(answer)), broker::SetDraining{identity_.self, request.on, identity_.incarnation});
+void NodeAdmin::on(manage::SetMaintenance& request, Requester& from) {
+  if (!view().controller().serves()) return from.answer(manage::app_must_run());
+  propose(hold(std::move(from)), broker::SetDraining{identity_.self, request.on, identity_.incarnation});
 }
 
-void NodeAdmin::on(manage::SetSetting& request, ReplyHandler& answer) {
+void NodeAdmin::on(manage::SetSetting& request, Requester& from) {
   const Result<Done, std::string> set = process_.apply_setting(request);
-  if (set) return answer(Done{});
-  answer(manage::AdminError{set.error(), manage::kDataError, "bad_argument", {}});
+  if (set) return from.answer(Done{});
+  from.answer(manage::AdminError{set.error(), manage::kDataError, "bad_argument", {}});
 }
 
 manage::ClusterStatus NodeAdmin::cluster_status() const {
@@ -302,12 +294,13 @@ void NodeAdmin::apply_effects(cluster::FormationServiceEffects effects) {
   for (const LogLine& line : effects.log) log(line);
   for (const auto& reply : effects.replies) peer_driver_.peers().reply(reply.rpc_id, reply.response);
   for (auto& proposal : effects.proposals)
-    propose(hold([this, rpc_id = proposal.rpc_id](const manage::NodeReply& reply) {
-              const auto* error = std::get_if<broker::ClientError>(&reply);
-              cluster::FormationServiceEffects more;
-              formation_service_.on_proposal_result(rpc_id, error == nullptr ? std::string() : error->text, more);
-              apply_effects(std::move(more));
-            }),
+    propose(hold({{},
+                  [this, rpc_id = proposal.rpc_id](const manage::NodeReply& reply) {
+                    const auto* error = std::get_if<broker::ClientError>(&reply);
+                    cluster::FormationServiceEffects more;
+                    formation_service_.on_proposal_result(rpc_id, error == nullptr ? std::string() : error->text, more);
+                    apply_effects(std::move(more));
+                  }}),
             std::move(proposal.command));
 }
 
@@ -315,75 +308,6 @@ bool NodeAdmin::on_rpc(std::uint64_t rpc_id, const std::string& request) {
   cluster::FormationServiceEffects effects;
   if (formation_service_.on_request(rpc_id, request, view(), effects)) return apply_effects(std::move(effects)), true;
   return forwarder_.on_rpc(rpc_id, request) || on_query(rpc_id, request);
-}
-
-// ---- rows ----
-
-void NodeAdmin::run(const manage::ShardQuery& query, RowsHandler found) {
-  const std::uint64_t number = ++last_id_;
-  PendingListing& gathering = pending_listings_[number];
-  gathering.on_done = std::move(found);
-  std::vector<const broker::NodeDefinition*> others;
-  const std::set<NodeId> owners = owners_of(query.only, catalog());
-  catalog().for_each_node([&](const broker::NodeDefinition& node) {
-    const bool has_rows = node.running || query.kind == manage::QueryKind::problems;
-    if (node.id != identity_.self && has_rows && (query.only.empty() || owners.contains(node.id)) &&
-        !view().controller().detector().is_unreachable(node.id))
-      others.push_back(&node);
-  });
-  gathering.pending = 1 + others.size();
-  const std::string line = cluster::encode(cluster::QueryRequest{manage::encode_query(query)});
-  const int timeout_ms = kRowsTimeout_ms + static_cast<int>(query.timeout_ms);
-  for (const broker::NodeDefinition* node : others)
-    peer_driver_.peers().call(
-        node->host, node->cluster_port, line, timeout_ms, [this, number](bool ok, std::string text) {
-          cluster::RpcMessage message;
-          const auto* answer =
-              ok && cluster::decode(text, message) ? std::get_if<cluster::QueryResponse>(&message) : nullptr;
-          if (answer == nullptr) return on_rows(number, {});
-          Result<manage::Rows, std::string> rows = manage::decode_rows(answer->rows);
-          on_rows(number, rows ? *std::move(rows) : manage::Rows{});
-        });
-  run_local(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
-}
-
-void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
-  if (query.kind == manage::QueryKind::process) return found({{identity_.name, node_cells(process_.process_status())}});
-  const std::uint64_t number = ++last_id_;
-  pending_listings_[number] = {std::move(found), {}, threads_.size()};
-  if (query.kind == manage::QueryKind::problems) {
-    manage::ProblemList problems;
-    manage::find_node_problems(process_status(), catalog(), problems);
-    problems.append_rows(pending_listings_[number].rows);
-  }
-  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(shard::RunQuery{number, query});
-}
-
-void NodeAdmin::on_query_results(std::vector<shard::QueryResult> results) {
-  for (shard::QueryResult& one : results) on_rows(one.query_id, std::move(one.rows));
-}
-
-void NodeAdmin::on_rows(std::uint64_t number, manage::Rows rows) {
-  const auto at = pending_listings_.find(number);
-  if (at == pending_listings_.end()) return;
-  std::ranges::move(rows, std::back_inserter(at->second.rows));
-  if (--at->second.pending > 0) return;
-  PendingListing done = std::move(at->second);
-  pending_listings_.erase(at);
-  std::ranges::stable_sort(done.rows, {}, &manage::Row::sort_key);
-  done.on_done(std::move(done.rows));
-}
-
-bool NodeAdmin::on_query(std::uint64_t rpc_id, const std::string& request) {
-  cluster::RpcMessage message;
-  const auto* rows = cluster::decode(request, message) ? std::get_if<cluster::QueryRequest>(&message) : nullptr;
-  if (rows == nullptr) return false;
-  const std::optional<manage::ShardQuery> wanted = manage::decode_query(rows->line);
-  if (!wanted) return peer_driver_.peers().reply(rpc_id, {}), true;
-  run_local(*wanted, [this, rpc_id](const manage::Rows& found) {
-    peer_driver_.peers().reply(rpc_id, cluster::encode(cluster::QueryResponse{manage::encode_rows(found)}));
-  });
-  return true;
 }
 
 }  // namespace warren::server

@@ -44,16 +44,19 @@ class NodeAdmin {
  public:
   using ReplyHandler = std::function<void(manage::NodeReply)>;
   using RowsHandler = std::function<void(manage::Rows)>;
+  // `unanswered`: the names of running nodes that are unreachable, or did not answer in time.
+  using ClusterRowsHandler = std::function<void(manage::Rows, std::vector<std::string> unanswered)>;
 
   NodeAdmin(const Settings& settings, std::string run_dir, const cluster::NodeIdentity& identity,
             const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver, ProcessControl process);
 
+  // `user` is the author of the changes in their events; empty: an operator.
   void run(manage::NodeCommand request, std::string user, ReplyHandler answer);
   // As a client of this node, with the rights of the user.
   void run(manage::AmqpTask task, std::string user, std::string vhost,
            std::function<void(manage::AmqpTaskResult)> done);
-  // Collects rows from every shard of every running node. Leaves out nodes that do not answer in time.
-  void run(const manage::ShardQuery& query, RowsHandler found);
+  // Collects rows from every shard of every running node.
+  void run(const manage::ShardQuery& query, ClusterRowsHandler found);
   // Collects rows from this node only.
   void run_local(const manage::ShardQuery& query, RowsHandler found);
   // Runs the request on the node that it names.
@@ -74,46 +77,53 @@ class NodeAdmin {
 
  private:
   struct PendingListing {
-    RowsHandler on_done;
+    ClusterRowsHandler on_done;
     manage::Rows rows;
     std::size_t pending = 0;
+    std::vector<std::string> unanswered = {};
+  };
+  // The sender of a command.
+  struct Requester {
+    std::string user;     // the author of its proposals; empty: an operator, or this node
+    ReplyHandler answer;  // null: answered
   };
 
   template <class Command>
   requires std::constructible_from<cluster::MembershipCommand, Command>
-  void on(Command& command, ReplyHandler& answer) {
-    step(cluster::OperatorRequest{hold(std::move(answer)), std::move(command)});
+  void on(Command& command, Requester& from) {
+    step(cluster::OperatorRequest{hold(std::move(from)), std::move(command)});
   }
-  void on(manage::ChangeCatalog& request, ReplyHandler& answer);
-  void on(manage::ImportDefinitions& request, ReplyHandler& answer);
-  void on(manage::ImportFile& request, ReplyHandler& answer);
-  void on(manage::StopProcess& request, ReplyHandler& answer);
-  void on(manage::ForceBoot& request, ReplyHandler& answer);
-  void on(manage::SetMaintenance& request, ReplyHandler& answer);
-  void on(manage::SetSetting& request, ReplyHandler& answer);
-  void on(manage::ProcessCommand& request, ReplyHandler& answer) {
-    process_.run(std::move(request), std::move(answer));
+  void on(manage::ChangeCatalog& request, Requester& from);
+  void on(manage::ImportDefinitions& request, Requester& from);
+  void on(manage::ImportFile& request, Requester& from);
+  void on(manage::StopProcess& request, Requester& from);
+  void on(manage::ForceBoot& request, Requester& from);
+  void on(manage::SetMaintenance& request, Requester& from);
+  void on(manage::SetSetting& request, Requester& from);
+  void on(manage::ProcessCommand& request, Requester& from) {
+    process_.run(std::move(request), std::move(from.answer));
   }
-  void on(manage::WriteBackup& request, ReplyHandler& answer) {
-    process_.write_backup(std::move(request.folder), std::move(answer));
+  void on(manage::WriteBackup& request, Requester& from) {
+    process_.write_backup(std::move(request.folder), std::move(from.answer));
   }
-  void on(manage::GetClusterStatus&, ReplyHandler& answer) { answer(cluster_status()); }
-  void on(manage::GetProcessStatus&, ReplyHandler& answer) { answer(process_status()); }
+  void on(manage::GetClusterStatus&, Requester& from) { from.answer(cluster_status()); }
+  void on(manage::GetProcessStatus&, Requester& from) { from.answer(process_status()); }
   manage::ProcessStatus process_status() const;
 
   const shard::Shard& shard() const;
   cluster::MembershipView view() const { return {identity_, catalog(), *shard().controller()}; }
   // Returns the number under which reply() finds the handler.
-  std::uint64_t hold(ReplyHandler answer);
+  std::uint64_t hold(Requester from);
   void reply(std::uint64_t request, manage::NodeReply reply);
+  // The author is the user of the held request.
   void propose(std::uint64_t request, broker::Command command);
 
   struct Import {
     manage::ImportRun run;
-    ReplyHandler answer;  // null: answered
+    Requester from;
   };
   // Reads the next part of a file, and at its end starts the import. Other work of this thread runs in between.
-  void continue_reading(std::shared_ptr<manage::ImportReader> reader, ReplyHandler answer);
+  void continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from);
   // Proposes the next commands, or answers the request after the last reply.
   void continue_import(const std::shared_ptr<Import>& import);
 
@@ -128,6 +138,7 @@ class NodeAdmin {
   void apply_effects(cluster::FormationServiceEffects effects);
   bool on_query(std::uint64_t rpc_id, const std::string& request);
   void on_rows(std::uint64_t number, manage::Rows rows);
+  void on_unanswered(std::uint64_t number, const std::string& node);
 
   const Settings& settings_;
   const std::string run_dir_;
@@ -137,9 +148,8 @@ class NodeAdmin {
   ProcessControl process_;
   RequestForwarder forwarder_;
   std::uint64_t last_id_ = 0;
-  std::map<std::uint64_t, ReplyHandler> pending_replies_;
+  std::map<std::uint64_t, Requester> pending_replies_;
   std::map<std::uint64_t, PendingListing> pending_listings_;
-  std::string user_;  // of the current request
   cluster::MembershipOperations operations_;
   cluster::MembershipCheck membership_check_;
   cluster::FormationService formation_service_;

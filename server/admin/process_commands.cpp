@@ -153,17 +153,17 @@ manage::NodeReply ProcessCommands::on(const manage::AcceptClients& command) {
   return Done{};
 }
 
-manage::NodeReply ProcessCommands::on(const manage::GetProcessFacts& command) {
-  switch (command.facts) {
-    case manage::ProcessFacts::settings: {
+manage::NodeReply ProcessCommands::on(const manage::GetProcessInfo& command) {
+  switch (command.info) {
+    case manage::ProcessInfo::settings: {
       Settings settings = settings_;
       settings.log = log_.settings();
       return manage::JsonReply{settings_rows(settings)};
     }
-    case manage::ProcessFacts::environment: return manage::JsonReply{environment_rows()};
-    case manage::ProcessFacts::command_line: return manage::JsonReply{command_line()};
-    case manage::ProcessFacts::cipher_suites: return manage::JsonReply{cipher_suites()};
-    case manage::ProcessFacts::tls_versions: return manage::JsonReply{JsonValue("tlsv1.3\ntlsv1.2")};
+    case manage::ProcessInfo::environment: return manage::JsonReply{environment_rows()};
+    case manage::ProcessInfo::command_line: return manage::JsonReply{command_line()};
+    case manage::ProcessInfo::cipher_suites: return manage::JsonReply{cipher_suites()};
+    case manage::ProcessInfo::tls_versions: return manage::JsonReply{JsonValue("tlsv1.3\ntlsv1.2")};
   }
   return Done{};
 }

@@ -25,7 +25,7 @@ class ProcessCommands {
   manage::NodeReply on(const manage::ReadLog& command);
   manage::NodeReply on(const manage::ReleaseMemory& command);
   manage::NodeReply on(const manage::AcceptClients& command);
-  manage::NodeReply on(const manage::GetProcessFacts& command);
+  manage::NodeReply on(const manage::GetProcessInfo& command);
 
   const Settings& settings_;
   LogWriter& log_;

@@ -12,6 +12,7 @@
 
 #include "manage/doctor/rules.hpp"
 #include "manage/local/run_directory.hpp"
+#include "manage/operations/table.hpp"
 #include "manage/protocol/exit_codes.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"

@@ -207,7 +207,8 @@ void HttpConnection::on_result(const HttpResult& found) {
     case HttpAuth::not_local: return send_response(manage::not_authorised("User can only log in via localhost"));
     case HttpAuth::throttled: return refuse_throttled();
     case HttpAuth::refused: return send_response(*call_->refusal);
-    case HttpAuth::authenticated: return send_response(manage::respond(*call_, found.result), found.rest);
+    case HttpAuth::authenticated:
+      return send_response(manage::respond(*call_, found.result, found.unanswered), found.rest);
   }
 }
 

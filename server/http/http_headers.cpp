@@ -86,6 +86,7 @@ ResponseHeader response_header(const manage::HttpResponse& response, const Reque
     header.set(http::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
   if (!response.allow.empty()) header.set(http::field::allow, response.allow);
   if (!response.location.empty()) header.set(http::field::location, response.location);
+  if (!response.unanswered.empty()) header.set("x-unanswered-nodes", response.unanswered);
   if (!response.file_name.empty())
     header.set(http::field::content_disposition, fmt::format("attachment; filename=\"{}\"", response.file_name));
   if (!settings.content_security_policy.empty())

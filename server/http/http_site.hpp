@@ -6,6 +6,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "manage/http/routes.hpp"
 #include "server/http/http_auth.hpp"
@@ -28,6 +29,7 @@ struct HttpResult {
   HttpAuth login = HttpAuth::authenticated;
   manage::AdminResult result = manage::JsonValue();  // used only if the client is authenticated
   TextReader rest = nullptr;                         // follows the text in `result`; null: nothing
+  std::vector<std::string> unanswered = {};          // nodes whose rows are missing from the result
 };
 // Callable from any thread. Only the first call has an effect.
 using HttpResultHandler = std::function<void(HttpResult)>;

@@ -27,7 +27,7 @@ void MetricsScraper::step(const std::shared_ptr<Scrape>& scrape) const {
     scrape->sampler = {};
     return continue_on_shard(scrape);
   }
-  scrape->samples.add_node(shard::node_facts(shard, std::move(scrape->process), cluster_name_));
+  scrape->samples.add_node(shard::node_stats(shard, std::move(scrape->process), cluster_name_));
   scrape->done(std::move(scrape->samples));
 }
 

@@ -20,14 +20,18 @@ manage::HttpResponse respond_metrics(const manage::ApiRequest&, const manage::Ad
 }
 
 // All work for the gateway is the check of the login.
-manage::RequestStep finish_login(const manage::ApiRequest&, const manage::AdminContext&) {
+manage::RequestStep finish_login(const manage::JsonMap&, const manage::AdminContext&) {
   return manage::AdminResult(manage::JsonValue());
 }
 
-constexpr manage::Route route(std::string_view path) {
-  return {"GET", path, {}, respond_metrics, {}, {}, finish_login, manage::RequiredTag::monitoring};
-}
-constexpr manage::Route kRoutes[] = {route(""), route("/"), route("/{registry}")};
+const manage::Operation kScrape{
+    .name = "scrape_metrics",
+    .meaning = "Shows the metrics of the node for Prometheus",
+    .is_command = false,
+    .app = manage::AppState::any,
+    .run = finish_login,
+    .required_tag = manage::RequiredTag::monitoring,
+    .routes = {{"GET", "", respond_metrics}, {"GET", "/{registry}", respond_metrics}, {"GET", "/", respond_metrics}}};
 
 // Writes a piece each time that the client has taken the former one.
 TextReader reader_of(manage::MetricSamples samples, std::shared_ptr<const bool> slot) {
@@ -66,6 +70,7 @@ class MetricsResponder {
 
 HttpSite metrics_site(const HttpListenerSettings& http, const MetricsSettings& settings, SampleCollector collect,
                       HttpRequestHandler log_in) {
+  static const std::vector<manage::Route> kRoutes = manage::routes_of({&kScrape, 1});
   HttpSite site;
   site.routes = kRoutes;
   site.settings = http;

@@ -32,7 +32,7 @@ void sample_session(const Shard& shard, SessionId id, manage::MetricSamples& sam
 
 void sample_exchange(const Shard& shard, ExchangeId id, manage::MetricSamples& samples) {
   const broker::Exchange* exchange = shard.catalog().exchange(id);
-  if (exchange != nullptr) samples.add(manage::ExchangeFacts{shard.catalog(), *exchange});
+  if (exchange != nullptr) samples.add(manage::ExchangeStats{shard.catalog(), *exchange});
 }
 
 template <class Id, class Sample>
@@ -53,7 +53,7 @@ std::string cluster_id(const broker::Catalog& catalog, const std::string& cluste
   return text;
 }
 
-manage::TrafficFacts traffic_of(const Shard& shard) {
+manage::TrafficCounts traffic_of(const Shard& shard) {
   const broker::ClientCounts& clients = shard.sessions().counts();
   return {clients.messages().front(), clients.all_sockets().now, clients.all_churn().now, clients.sizes,
           shard.queues().statistics().counts().now};
@@ -67,7 +67,7 @@ bool MetricSampler::sample_some(const Shard& shard, manage::MetricSamples& sampl
     find_objects(shard, samples);
     if (shard.controller() != nullptr) {
       shard.catalog().for_each_vhost([&](const broker::VhostDefinition& vhost) {
-        if (samples.request().wants_vhost(vhost.name)) samples.add(manage::VhostFacts{vhost});
+        if (samples.request().wants_vhost(vhost.name)) samples.add(manage::VhostStats{vhost});
       });
       find_exchanges(shard.catalog(), samples);
     }
@@ -99,7 +99,7 @@ void MetricSampler::find_objects(const Shard& shard, const manage::MetricSamples
 }
 
 void MetricSampler::find_exchanges(const broker::Catalog& catalog, const manage::MetricSamples& samples) {
-  if (!samples.wants<manage::ExchangeFacts>()) return;
+  if (!samples.wants<manage::ExchangeStats>()) return;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     if (samples.request().wants_vhost(vhost.name))
       catalog.for_each_exchange(
@@ -107,16 +107,16 @@ void MetricSampler::find_exchanges(const broker::Catalog& catalog, const manage:
   });
 }
 
-manage::NodeFacts node_facts(const Shard& shard, manage::ProcessStatus process, std::string cluster_name) {
-  manage::NodeFacts facts;
-  facts.process = std::move(process);
-  facts.process.alarms = cluster::alarm_names(shard.own_alarms());
-  facts.cluster_name = shard.catalog().cluster_name();
-  if (facts.cluster_name.empty()) facts.cluster_name = std::move(cluster_name);
-  facts.cluster_id = cluster_id(shard.catalog(), facts.cluster_name);
-  facts.unreachable_peers = shard.catalog().unreachable().size();
-  if (const cluster::Controller* controller = shard.controller()) facts.controller = controller->status();
-  return facts;
+manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string cluster_name) {
+  manage::NodeStats object;
+  object.process = std::move(process);
+  object.process.alarms = cluster::alarm_names(shard.own_alarms());
+  object.cluster_name = shard.catalog().cluster_name();
+  if (object.cluster_name.empty()) object.cluster_name = std::move(cluster_name);
+  object.cluster_id = cluster_id(shard.catalog(), object.cluster_name);
+  object.unreachable_peers = shard.catalog().unreachable().size();
+  if (const cluster::Controller* controller = shard.controller()) object.controller = controller->status();
+  return object;
 }
 
 }  // namespace warren::shard

@@ -33,6 +33,6 @@ class MetricSampler {
 
 // The node's own values, from the controller shard. `process`: all of it but the alarms. `cluster_name`: of a cluster
 // whose name was not set.
-manage::NodeFacts node_facts(const Shard& shard, manage::ProcessStatus process, std::string cluster_name);
+manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string cluster_name);
 
 }  // namespace warren::shard

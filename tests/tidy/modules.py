@@ -16,6 +16,8 @@ MAY_INCLUDE = {
     "manage/messages": {"manage/messages", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},
     "manage/local": {"manage/local", "base"},
     "manage/http": {"manage", "broker", "base"},
+    "manage/operations": {"manage", "broker", "cluster", "amqp", "base"},
+    "manage/reference": {"manage", "base"},
     "base": {"base"},
     "amqp": {"amqp", "base"},
     "mirror": {"mirror", "broker", "amqp", "base"},

@@ -16,12 +16,12 @@ std::string limit_text(const Invocation& invocation) {
   return invocation.operation->name == "set_disk_free_limit" ? limit + " bytes" : limit;
 }
 
-std::string placeholder_value(std::string_view name, const Invocation& invocation, const BannerFacts& facts) {
+std::string placeholder_value(std::string_view name, const Invocation& invocation, const BannerValues& values) {
   constexpr std::int64_t kMillisecondsPerSecond = 1000;
-  if (name == "node") return facts.node;
-  if (name == "pid") return facts.pid ? fmt::format("{}", *facts.pid) : "(not known)";
-  if (name == "timeout") return fmt::format("{}", facts.timeout_ms);
-  if (name == "timeout_s") return fmt::format("{}", facts.timeout_ms / kMillisecondsPerSecond);
+  if (name == "node") return values.node;
+  if (name == "pid") return values.pid ? fmt::format("{}", *values.pid) : "(not known)";
+  if (name == "timeout") return fmt::format("{}", values.timeout_ms);
+  if (name == "timeout_s") return fmt::format("{}", values.timeout_ms / kMillisecondsPerSecond);
   if (name == "limit_in_words") return limit_text(invocation);
   const manage::JsonValue* value = invocation.arguments.if_contains(name);
   if (value != nullptr) return cell(*value);
@@ -31,7 +31,7 @@ std::string placeholder_value(std::string_view name, const Invocation& invocatio
 
 }  // namespace
 
-std::string banner(const Invocation& invocation, const BannerFacts& facts) {
+std::string banner(const Invocation& invocation, const BannerValues& values) {
   std::string out;
   std::string_view left = invocation.operation->banner;
   for (;;) {
@@ -40,7 +40,7 @@ std::string banner(const Invocation& invocation, const BannerFacts& facts) {
     if (open == std::string_view::npos) return out;
     left.remove_prefix(open + 1);
     const std::size_t close = left.find('}');
-    out += placeholder_value(left.substr(0, close), invocation, facts);
+    out += placeholder_value(left.substr(0, close), invocation, values);
     left.remove_prefix(close + 1);
   }
 }

@@ -9,7 +9,7 @@
 
 namespace warren::ctl {
 
-struct BannerFacts {
+struct BannerValues {
   std::string node;
   std::optional<std::int64_t> pid;
   std::int64_t timeout_ms = 0;
@@ -17,6 +17,6 @@ struct BannerFacts {
 
 // Returns the operation's banner with its placeholders replaced: {node}, {pid}, {timeout} in milliseconds, {timeout_s},
 // and arguments.
-std::string banner(const Invocation& invocation, const BannerFacts& facts);
+std::string banner(const Invocation& invocation, const BannerValues& values);
 
 }  // namespace warren::ctl

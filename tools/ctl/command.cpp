@@ -7,7 +7,6 @@
 #include "manage/protocol/json.hpp"
 #include "tools/ctl/banner.hpp"
 #include "tools/ctl/print/cells.hpp"
-#include "tools/ctl/print/failures.hpp"
 #include "tools/ctl/print/rows.hpp"
 #include "tools/ctl/print/sections.hpp"
 
@@ -21,6 +20,41 @@ using manage::JsonValue;
 using manage::ResultShape;
 
 constexpr std::int64_t kMillisecondsPerSecond = 1000;
+constexpr std::size_t kQueuesShownMax = 20;
+
+std::string field(const JsonMap& map, std::string_view name) {
+  const JsonValue* value = map.if_contains(name);
+  return value == nullptr ? std::string() : cell(*value);
+}
+
+// Lists the queues that would be lost, and the option that confirms the loss.
+std::string lost_queues_text(const manage::JsonList& queues) {
+  std::string text;
+  for (const JsonValue& queue : queues) {
+    const JsonMap* map = queue.if_object();
+    if (map == nullptr) continue;
+    if (&queue - queues.data() == static_cast<std::ptrdiff_t>(kQueuesShownMax)) {
+      text += fmt::format("  and {} more\n", queues.size() - kQueuesShownMax);
+      break;
+    }
+    text += fmt::format("  queue '{}' in vhost '{}'", field(*map, "name"), field(*map, "vhost"));
+    if (map->if_contains("messages") != nullptr) text += fmt::format(" with {} messages", field(*map, "messages"));
+    text += '\n';
+  }
+  return text + "Nothing was changed. Use --accept-loss to confirm the loss.\n";
+}
+
+// Returns whether the message is on the same line as "Error:", as rabbitmqctl prints it.
+bool on_one_line(const manage::AdminError& failure) {
+  return failure.code == manage::kUsage || failure.code == manage::kTemporary || failure.kind == "with_itself" ||
+         failure.kind == "not_authenticated";
+}
+
+std::string error_text(const manage::AdminError& failure) {
+  std::string text = fmt::format("Error:{}{}\n", on_one_line(failure) ? ' ' : '\n', failure.message);
+  const auto* queues = failure.kind == "would_lose" ? failure.details.if_array() : nullptr;
+  return queues == nullptr ? text : text + lost_queues_text(*queues);
+}
 
 }  // namespace
 
@@ -59,6 +93,7 @@ int CommandRun::request_and_print() {
   if (is_timed_out()) return print_timeout();
   auto answer = client_.send_request({std::string(invocation_.operation->name), invocation_.arguments}, timeout_ms());
   if (!answer) return print_error(answer.error());
+  accept_incomplete(*answer);
   if (!*answer) {
     AdminError& failure = answer->error();
     if (is("delete_queue") && failure.kind == "not_found")
@@ -68,6 +103,12 @@ int CommandRun::request_and_print() {
   print(**answer);
   const JsonMap* report = invocation_.operation->shape == ResultShape::report ? (*answer)->if_object() : nullptr;
   return report != nullptr && manage::flag_of(*report, "failed") ? manage::kUnavailable : manage::kOk;
+}
+
+void CommandRun::accept_incomplete(manage::AdminResult& result) {
+  if (result || result.error().kind != manage::kIncomplete || !result.error().details.is_object()) return;
+  environment_.err(fmt::format("Warning: {}\n", result.error().message));
+  result = JsonValue(manage::list_of(result.error().details.get_object(), "rows"));
 }
 
 void CommandRun::print_banner() {

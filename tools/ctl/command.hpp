@@ -39,6 +39,8 @@ class CommandRun {
   int await_spare_majority();
   int report();
 
+  // Replaces the error of a listing that some nodes did not answer with the other rows, and prints a warning.
+  void accept_incomplete(manage::AdminResult& result);
   void print_banner();
   // Prints a progress line, unless --quiet is set.
   void print_progress(std::string_view line);

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "tools/ctl/command.hpp"
+#include "tools/ctl/commands.hpp"
 #include "tools/ctl/print/cells.hpp"
 #include "tools/ctl/print/sizes.hpp"
 
@@ -128,7 +129,7 @@ int CommandRun::report() {
                                          "list_operator_policies",
                                          "list_permissions"};
   for (const std::string_view name : kParts) {
-    Invocation part{manage::find_operation(name), {}, invocation_.common};
+    Invocation part{find_command(environment_.program, name), {}, invocation_.common};
     if (has_option(*part.operation, "global")) part.arguments["global"] = true;
     const int code = CommandRun(part, client_, environment_).run();
     if (code != manage::kOk && name == "status") return code;

@@ -190,6 +190,7 @@ int CommandRun::run_job() {
     if (polls != 0) client_.pause_ms(kPollInterval_ms);
     auto answer = client_.send_request({"list_message_jobs", queue}, remaining_ms());
     if (!answer) return print_error(answer.error());
+    accept_incomplete(*answer);
     if (!*answer) return print_error(answer->error());
     const manage::JsonList& jobs = (*answer)->as_array();
     const auto found =

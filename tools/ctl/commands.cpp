@@ -1,19 +1,24 @@
 #include "tools/ctl/commands.hpp"
 
 #include <algorithm>
+#include <vector>
 
-#include "manage/protocol/operation_lists.hpp"
 #include "tools/ctl/plugins.hpp"
 
 namespace warren::ctl {
 
-const std::vector<manage::Operation>& commands_of(std::string_view program) {
-  static const std::vector<manage::Operation> kWithPlugins = manage::join({plugin_commands(), manage::operations()});
-  return program == kPluginTool ? kWithPlugins : manage::operations();
+std::span<const manage::Operation> commands_of(std::string_view program) {
+  if (program != kPluginTool) return node_commands();
+  static const std::vector<manage::Operation> kWithPlugins = [] {
+    std::vector<manage::Operation> all(plugin_commands().begin(), plugin_commands().end());
+    all.insert(all.end(), node_commands().begin(), node_commands().end());
+    return all;
+  }();
+  return kWithPlugins;
 }
 
 const manage::Operation* find_command(std::string_view program, std::string_view name) {
-  const std::vector<manage::Operation>& all = commands_of(program);
+  const std::span<const manage::Operation> all = commands_of(program);
   const auto found = std::ranges::find(all, name, &manage::Operation::name);
   return found == all.end() ? nullptr : &*found;
 }

@@ -36,8 +36,8 @@ std::string options_with_value() {
 
 // The kind of names that the first argument takes; empty: unknown.
 std::string_view first_argument(const Operation& operation) {
-  if (operation.arguments.empty()) return {};
-  const std::string_view name = operation.arguments.front().name;
+  if (std::empty(operation.arguments)) return {};
+  const std::string_view name = operation.arguments.begin()->name;
   if (name == "queue") return "queues";
   if (name == "exchange" || name == "source") return "exchanges";
   if (name == "username" && operation.name != "add_user") return "users";
@@ -50,16 +50,15 @@ std::string command_case(const Operation& operation) {
   std::string words;
   if (operation.takes_vhost) words += " --vhost";
   for (const Option& option : operation.options) (words += ' ') += option_word(option.name);
-  const manage::Columns& columns = operation.columns;
-  const bool selects = !operation.arguments.empty() && operation.arguments.back().name == "columns";
-  for (const std::string_view column : selects ? columns.all : std::vector<std::string_view>())
+  const bool selects = !std::empty(operation.arguments) && std::rbegin(operation.arguments)->name == "columns";
+  for (const std::string_view column : selects ? command_columns(operation) : std::vector<std::string_view>())
     (words += ' ') += column;
   const std::string_view kind = first_argument(operation);
   if (words.empty() && kind.empty()) return {};
   return fmt::format("    {}) words+='{}'; kind={} ;;\n", operation.name, words, kind);
 }
 
-std::string names_of(const std::vector<Operation>& operations) {
+std::string names_of(std::span<const Operation> operations) {
   std::string names;
   for (const Operation& operation : operations) (names += names.empty() ? "" : " ") += operation.name;
   return names;
@@ -122,11 +121,11 @@ std::string bash_completion() {
   std::string shared;
   for (const std::string_view name : kShownOptions) (shared += shared.empty() ? "" : " ") += option_word(name);
   std::string cases;
-  for (const Operation& operation : manage::operations()) cases += command_case(operation);
+  for (const Operation& operation : node_commands()) cases += command_case(operation);
   std::string script(kScript);
   replace(script, "{options}", options_with_value());
   replace(script, "{shared}", shared);
-  replace(script, "{commands}", names_of(manage::operations()));
+  replace(script, "{commands}", names_of(node_commands()));
   replace(script, "{plugin_tool}", kPluginTool);
   replace(script, "{plugins}", names_of(plugin_commands()));
   replace(script, "{cases}", cases);

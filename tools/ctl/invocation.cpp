@@ -51,9 +51,8 @@ class CommandLineParser {
   }
 
   std::optional<UsageError> fill_arguments(const PasswordReader& read_password) {
-    const std::vector<Argument>& arguments = invocation_.operation->arguments;
     std::size_t next = 0;
-    for (const Argument& argument : arguments) {
+    for (const Argument& argument : invocation_.operation->arguments) {
       if (argument.presence == Presence::rest) {
         fill_rest(argument.name, next);
         next = positional_.size();

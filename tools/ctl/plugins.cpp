@@ -156,44 +156,45 @@ class PluginCommand {
 
 bool has_folder(const char* path) { return ::access(path, F_OK) == 0; }
 
+const std::initializer_list<Option> kWhen = {{.name = "online", .meaning = "accepted for old scripts"},
+                                             {.name = "offline", .meaning = "accepted for old scripts"},
+                                             {.name = "all", .meaning = "all plugins of the list"}};
+
+const Operation kPluginCommands[] = {
+    {.name = "list",
+     .meaning = "Lists the plugins whose features Warren has",
+     .arguments = {{"pattern", Presence::optional}},
+     .options = {{.name = "explicitly_enabled", .letter = 'E', .meaning = "only those that were enabled"},
+                 {.name = "enabled", .letter = 'e', .meaning = "also those that are built in (default)"},
+                 {.name = "minimal", .letter = 'm', .meaning = "only names"},
+                 {.name = "verbose", .letter = 'v', .meaning = "accepted for old scripts"}},
+     .run = manage::kRunByTool},
+    {.name = "enable",
+     .meaning = "Enables plugins; fails for those whose features Warren does not have",
+     .arguments = {{"plugins", Presence::rest}},
+     .options = kWhen,
+     .run = manage::kRunByTool},
+    {.name = "disable",
+     .meaning = "Removes plugins from the enabled ones; their features stay available",
+     .arguments = {{"plugins", Presence::rest}},
+     .options = kWhen,
+     .run = manage::kRunByTool},
+    {.name = "set",
+     .meaning = "Enables these plugins and no others",
+     .arguments = {{"plugins", Presence::rest}},
+     .options = kWhen,
+     .run = manage::kRunByTool},
+    {.name = "is_enabled",
+     .meaning = "Fails unless Warren has the features of all these plugins",
+     .arguments = {{"plugins", Presence::rest}},
+     .options = kWhen,
+     .run = manage::kRunByTool},
+    {.name = "directories", .meaning = "Shows where the enabled plugins are recorded", .run = manage::kRunByTool},
+};
+
 }  // namespace
 
-std::vector<Operation> plugin_commands() {
-  const std::vector<Option> when{{.name = "online", .meaning = "accepted for old scripts"},
-                                 {.name = "offline", .meaning = "accepted for old scripts"},
-                                 {.name = "all", .meaning = "all plugins of the list"}};
-  return {
-      {.name = "list",
-       .meaning = "Lists the plugins whose features Warren has",
-       .arguments = {{"pattern", Presence::optional}},
-       .options = {{.name = "explicitly_enabled", .letter = 'E', .meaning = "only those that were enabled"},
-                   {.name = "enabled", .letter = 'e', .meaning = "also those that are built in (default)"},
-                   {.name = "minimal", .letter = 'm', .meaning = "only names"},
-                   {.name = "verbose", .letter = 'v', .meaning = "accepted for old scripts"}},
-       .by_tool = true},
-      {.name = "enable",
-       .meaning = "Enables plugins; fails for those whose features Warren does not have",
-       .arguments = {{"plugins", Presence::rest}},
-       .options = when,
-       .by_tool = true},
-      {.name = "disable",
-       .meaning = "Removes plugins from the enabled ones; their features stay available",
-       .arguments = {{"plugins", Presence::rest}},
-       .options = when,
-       .by_tool = true},
-      {.name = "set",
-       .meaning = "Enables these plugins and no others",
-       .arguments = {{"plugins", Presence::rest}},
-       .options = when,
-       .by_tool = true},
-      {.name = "is_enabled",
-       .meaning = "Fails unless Warren has the features of all these plugins",
-       .arguments = {{"plugins", Presence::rest}},
-       .options = when,
-       .by_tool = true},
-      {.name = "directories", .meaning = "Shows where the enabled plugins are recorded", .by_tool = true},
-  };
-}
+std::span<const Operation> plugin_commands() { return kPluginCommands; }
 
 std::string plugins_file(manage::GetEnv environment) {
   if (const char* named = environment("RABBITMQ_ENABLED_PLUGINS_FILE"); named != nullptr && *named != 0) return named;

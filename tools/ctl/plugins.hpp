@@ -2,6 +2,7 @@
 // only records that an operator wants it, as tools that configure machines expect.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,7 +15,7 @@ namespace warren::ctl {
 
 inline constexpr std::string_view kPluginTool = "rabbitmq-plugins";
 
-std::vector<manage::Operation> plugin_commands();
+std::span<const manage::Operation> plugin_commands();
 
 // The file with the enabled plugins: RABBITMQ_ENABLED_PLUGINS_FILE, else enabled_plugins in /etc/rabbitmq or
 // /etc/warren if that folder exists, else .warren_plugins in the home directory.

@@ -14,21 +14,9 @@ namespace {
 
 using manage::Operation;
 using manage::Option;
-using manage::Presence;
-
-std::string dashed(std::string_view name) {
-  std::string text(name);
-  std::ranges::replace(text, '_', '-');
-  return text;
-}
-
-std::string form(const Option& option) {
-  return option.value.empty() ? "--" + dashed(option.name)
-                              : fmt::format("--{} <{}>", dashed(option.name), option.value);
-}
 
 std::string option_help(const Option& option) {
-  std::string text = "    " + form(option);
+  std::string text = "    " + option_usage(option);
   if (option.letter != 0) text += fmt::format(", -{}", option.letter);
   return fmt::format("{:<38}  {}\n", text, option.meaning);
 }
@@ -43,10 +31,10 @@ std::string roff(std::string_view text) {
   return escaped;
 }
 
-std::string roff_options(const std::vector<Option>& options) {
+std::string roff_options(std::span<const Option> options) {
   std::string text;
   for (const Option& option : options)
-    text += fmt::format(".TP\n.B {}{}\n{}\n", roff(form(option)),
+    text += fmt::format(".TP\n.B {}{}\n{}\n", roff(option_usage(option)),
                         option.letter == 0 ? "" : fmt::format(", \\-{}", option.letter), roff(option.meaning));
   return text;
 }
@@ -69,23 +57,16 @@ std::size_t distance(std::string_view a, std::string_view b) {
 
 std::string columns_of(const Operation& operation) {
   std::string text = "\nColumns\n\n   ";
-  for (const std::string_view column : operation.columns.all) (text += ' ') += column;
+  for (const std::string_view column : command_columns(operation)) (text += ' ') += column;
   text += "\n\nShown when none is named\n\n   ";
-  for (const std::string_view column : operation.columns.defaults()) (text += ' ') += column;
+  for (const std::string_view column : default_columns(operation)) (text += ' ') += column;
   return text + '\n';
 }
 
 }  // namespace
 
 std::string usage_line(std::string_view program, const Operation& operation) {
-  std::string line = fmt::format("{} [--node <node>] [--longnames] [--quiet] {}", program, operation.name);
-  if (operation.takes_vhost) line += " [--vhost <vhost>]";
-  for (const Option& option : operation.options) line += fmt::format(" [{}]", form(option));
-  for (const manage::Argument& argument : operation.arguments)
-    line += argument.presence == Presence::required   ? fmt::format(" <{}>", argument.name)
-            : argument.presence == Presence::optional ? fmt::format(" [<{}>]", argument.name)
-                                                      : fmt::format(" [<{}> ...]", argument.name);
-  return line;
+  return fmt::format("{} [--node <node>] [--longnames] [--quiet] {}", program, command_usage(operation));
 }
 
 std::string usage(std::string_view program, const Operation& operation) {
@@ -94,7 +75,7 @@ std::string usage(std::string_view program, const Operation& operation) {
   if (operation.takes_vhost) text += option_help(Option{"vhost", 'p', "vhost", "the virtual host; default: '/'"});
   for (const Option& option : operation.options) text += option_help(option);
   for (const Option& option : common_options()) text += option_help(option);
-  if (!operation.columns.all.empty()) text += columns_of(operation);
+  if (!std::empty(operation.columns)) text += columns_of(operation);
   return text;
 }
 
@@ -118,8 +99,8 @@ std::string manual_page(std::string_view program, std::string_view version) {
   for (const Operation& operation : commands_of(program)) {
     text += fmt::format(".SS {}\n{}\n.PP\n{}.\n{}", operation.name, roff(usage_line(program, operation)),
                         roff(operation.meaning), roff_options(operation.options));
-    if (!operation.columns.all.empty())
-      text += fmt::format(".PP\nColumns: {}.\n", fmt::join(operation.columns.all, ", "));
+    if (!std::empty(operation.columns))
+      text += fmt::format(".PP\nColumns: {}.\n", fmt::join(command_columns(operation), ", "));
   }
   return text + ".SH SEE ALSO\n.BR warren (8)\n";
 }

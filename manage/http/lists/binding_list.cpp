@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "manage/http/api_fields.hpp"
 #include "manage/http/api_rows.hpp"
+#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/parts.hpp"
@@ -20,12 +20,6 @@ namespace {
 // About a millisecond of work each.
 constexpr std::size_t kQueueNamesPerStep = 5000;
 constexpr std::size_t kBindingsPerStep = 200;
-
-ColumnNames binding_columns() {
-  ColumnNames columns;
-  for (const ApiField& field : kBindingFields) columns.emplace_back(field.column);
-  return columns;
-}
 
 void append_rows(JsonList rows, JsonList& to) {
   for (JsonValue& row : rows) to.push_back(std::move(row));
@@ -96,7 +90,7 @@ class BindingList final : public TextSource {
   }
 
   const ApiRequest request_;
-  const ColumnNames columns_ = binding_columns();
+  const ColumnNames columns_ = columns_of(kBindingColumns);
   std::vector<std::string> vhosts_;
   std::size_t vhost_ = 0;       // being written
   std::optional<Parts> parts_;  // of its queues
@@ -115,7 +109,7 @@ RequestStep bindings_step(const ApiRequest& request, const AdminContext& context
     const std::string_view text = text_of(request.path, name);
     return context.catalog.find_exchange(vhost->id, text == kDefaultExchangeName ? std::string_view() : text);
   };
-  const ColumnNames columns = binding_columns();
+  const ColumnNames columns = columns_of(kBindingColumns);
   const std::string_view path = request.route->path;
   if (!request.path.contains("destination")) {
     const broker::Exchange* source = exchange_in("source");
@@ -137,7 +131,7 @@ RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& con
   if (parameter(request.query, "sort").empty()) return TextStep{std::make_shared<BindingList>(request, context)};
   JsonList rows;
   context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    append_rows(binding_rows(context.catalog, vhost.name, binding_columns()), rows);
+    append_rows(binding_rows(context.catalog, vhost.name, columns_of(kBindingColumns)), rows);
   });
   JsonList objects = api_objects(request, rows);
   sort_objects(objects, request.query);

@@ -7,9 +7,10 @@
 #include <tuple>
 #include <utility>
 
-#include "manage/http/api_fields.hpp"
-#include "manage/http/counts/rates.hpp"
+#include "manage/http/lists/list_columns.hpp"
+#include "manage/http/rates.hpp"
 #include "manage/listings/queue_rows.hpp"
+#include "manage/service/arguments.hpp"
 
 namespace warren::manage {
 namespace {
@@ -33,9 +34,9 @@ bool overlaps(std::string_view a, std::string_view b) {
 template <class IsWanted>
 std::vector<std::string> columns_with(IsWanted&& is_wanted) {
   std::vector<std::string> columns;
-  for (const ApiField& field : kQueueFields)
-    if (is_wanted(field) && std::ranges::find(columns, field.column) == columns.end())
-      columns.emplace_back(field.column);
+  for (const ColumnSpec& column : kQueueColumns)
+    if (!column.field.empty() && is_wanted(column) && std::ranges::find(columns, column.name) == columns.end())
+      columns.emplace_back(column.name);
   return columns;
 }
 
@@ -43,13 +44,14 @@ std::vector<std::string> response_columns(const QueryParameters& query) {
   const std::string wanted = parameter(query, "columns");
   const bool without_stats = parameter(query, "disable_stats") == "true";
   const bool with_totals = parameter(query, "enable_queue_totals") == "true";
-  return columns_with([&](const ApiField& field) {
+  return columns_with([&](const ColumnSpec& column) {
     const bool is_total =
-        field.name == "messages" || field.name == "messages_ready" || field.name == "messages_unacknowledged";
-    if (without_stats && needs_stats(field.column) && field.name != "state" && !(with_totals && is_total)) return false;
+        column.field == "messages" || column.field == "messages_ready" || column.field == "messages_unacknowledged";
+    if (without_stats && needs_stats(column.name) && column.field != "state" && !(with_totals && is_total))
+      return false;
     if (wanted.empty()) return true;
-    const JsonList names = list_from(JsonValue(wanted));
-    return std::ranges::any_of(names, [&](const JsonValue& name) { return overlaps(*name.if_string(), field.name); });
+    const JsonList names = split_list(wanted);
+    return std::ranges::any_of(names, [&](const JsonValue& name) { return overlaps(*name.if_string(), column.field); });
   });
 }
 
@@ -76,7 +78,7 @@ ShardQuery query_for(const ApiRequest& request, std::vector<std::string> columns
 
 // The sort key of the row is the queue's id.
 RequestStep with_consumers(const Row& row) {
-  ShardQuery query{QueryKind::consumers, {}, columns_of(kConsumerFields)};
+  ShardQuery query{QueryKind::consumers, {}, columns_of(kConsumerColumns)};
   query.queue = QueueId(std::strtoull(row.sort_key.c_str(), nullptr, 10));
   return consumers_step(std::move(query), row.cells);
 }
@@ -100,8 +102,6 @@ bool QueueList::Order::operator()(const Entry& a, const Entry& b) const {
 
 Result<std::shared_ptr<QueueList>, AdminError> QueueList::create(const ApiRequest& request,
                                                                  const AdminContext& context) {
-  if (const Result<SampleRanges, std::string> ranges = sample_ranges(request); !ranges)
-    return AdminError{ranges.error(), kUsage, "bad_request", {}};
   std::optional<Page> page;
   NameFilter filter;
   if (request.query.contains("page")) {
@@ -121,7 +121,7 @@ QueueList::QueueList(ApiRequest request, std::optional<Page> page, NameFilter fi
       filter_(std::move(filter)),
       sort_(parameter(request_.query, "sort")),
       sort_columns_(
-          columns_with([this](const ApiField& field) { return !sort_.empty() && overlaps(field.name, sort_); })),
+          columns_with([this](const ColumnSpec& column) { return !sort_.empty() && overlaps(column.field, sort_); })),
       columns_(response_columns(request_.query)),
       vhosts_(visible_vhosts(request_, context.catalog)),
       entries_(Order{parameter(request_.query, "sort_reverse") == "true"}) {}
@@ -207,7 +207,7 @@ void QueueList::add_keys(const Rows& rows, const AdminContext& context) {
     const broker::QueueDefinition* queue = context.catalog.queue(queried_[i]);
     if (row == found.end() && queue == nullptr) continue;
     JsonMap object =
-        api_object(kQueueFields, row == found.end() ? catalog_cells(query, *queue, context.catalog) : *row->second);
+        api_object(kQueueColumns, row == found.end() ? catalog_cells(query, *queue, context.catalog) : *row->second);
     details.add(object);
     if (const JsonValue* key = find_at(object, sort_)) unsorted_[i].key = *key;
   }
@@ -298,8 +298,6 @@ RequestStep queue_step(const ApiRequest& request, const AdminContext& context) {
   const broker::QueueDefinition* queue =
       vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(request.path, "name"));
   if (queue == nullptr) return AdminResult(JsonList{});
-  if (const Result<SampleRanges, std::string> ranges = sample_ranges(request); !ranges)
-    return AdminResult(AdminError{ranges.error(), kUsage, "bad_request", {}});
   ShardQuery query = query_for(request, response_columns(request.query));
   query.only = {queue->ref.id};
   ShardQueryStep step{std::move(query)};

@@ -19,7 +19,7 @@ namespace warren::manage {
 // The queues that the request selects, as JSON: a list, or a page with its numbers.
 class QueueList final : public TextSource {
  public:
-  // The error is that of invalid parameters.
+  // The error is that of an invalid page or filter. Requires: sample_ranges() accepts the request.
   static Result<std::shared_ptr<QueueList>, AdminError> create(const ApiRequest& request, const AdminContext& context);
 
   TextProgress step(Rows rows, const AdminContext& context, std::string& text) override;

@@ -2,18 +2,15 @@
 
 #include <doctest/doctest.h>
 
-#include "manage/http/routes.hpp"
+#include "tests/manage/service/ask.hpp"
 
 namespace warren::manage {
 namespace {
 
-AdminRequest translated(std::string_view method, std::string_view target, std::string_view body) {
-  auto request = find_route(routes(), method, target);
-  REQUIRE(request.ok());
-  request->body = *parse_body(body);
-  auto found = operation_request(*request);
-  REQUIRE(found.ok());
-  return *found;
+// The arguments as JSON, or the error.
+std::string arguments_text(std::string_view method, std::string_view target, std::string_view body = "") {
+  const auto arguments = arguments_of(testing::api_request(method, target, body));
+  return arguments ? to_json(*arguments) : arguments.error().message;
 }
 
 }  // namespace
@@ -31,29 +28,23 @@ TEST_CASE("a body is an object, or nothing") {
   }
 }
 
-TEST_CASE("values get the types of the operation's arguments") {
-  const AdminRequest policy =
-      translated("PUT", "/api/policies/%2F/p",
-                 R"({"pattern":"a","definition":{"max-length":5},"priority":7,"apply-to":"queues","x":1})");
-  CHECK(policy.operation == "set_policy");
-  CHECK(
-      to_json(policy.arguments) ==
-      R"({"name":"p","pattern":"a","definition":"{\"max-length\":5}","priority":"7","apply_to":"queues","vhost":"/"})");
-  const AdminRequest queue = translated("PUT", "/api/queues/%2F/q", R"({"auto_delete":"true","durable":false})");
-  CHECK(to_json(queue.arguments) == R"({"queue":"q","durable":"false","auto_delete":true,"vhost":"/"})");
-  CHECK(flag_of(translated("DELETE", "/api/queues/%2F/q?if-unused=true", "").arguments, "if_unused"));
+TEST_CASE("the values of a body keep their JSON types, and unknown names are ignored") {
+  CHECK(arguments_text("PUT", "/api/policies/%2F/p",
+                       R"({"pattern":"a","definition":{"n":5},"priority":7,"apply-to":"queues","x":1})") ==
+        R"({"name":"p","pattern":"a","definition":{"n":5},"priority":7,"apply_to":"queues","vhost":"/"})");
+  CHECK(arguments_text("PUT", "/api/global-parameters/p", R"({"value":"123"})") == R"({"name":"p","value":"123"})");
 }
 
-TEST_CASE("lists are arrays or texts with commas") {
-  CHECK(to_json(list_from("a,,b")) == R"(["a","b"])");
-  CHECK(to_json(list_from(JsonList{"a", 1})) == R"(["a","1"])");
-  CHECK(list_from("").empty());
+TEST_CASE("neither body nor query overrides the path or the preset of a route") {
+  CHECK(arguments_text("DELETE", "/api/queues/%2F/q?if-unused=true&vhost=x", R"({"vhost":"y"})") ==
+        R"({"queue":"q","if_unused":true,"vhost":"/"})");
+  CHECK(arguments_text("DELETE", "/api/user-limits/u/n", R"({"value":5})") ==
+        R"({"username":"u","name":"n","value":-1})");
 }
 
 TEST_CASE("missing arguments are named") {
-  auto request = find_route(routes(), "PUT", "/api/permissions/%2F/guest");
-  request->body = *parse_body(R"({"configure":""})");
-  CHECK(operation_request(*request).error().message == "[{key_missing,write},{key_missing,read}]");
+  CHECK(arguments_text("PUT", "/api/permissions/%2F/guest", R"({"configure":"","read":null})") ==
+        "[{key_missing,write},{key_missing,read}]");
 }
 
 }  // namespace warren::manage

@@ -66,7 +66,7 @@ TEST_CASE("rows get the names of the API, and users see what their vhosts and co
   const JsonList rows{JsonMap{{"name", "1"}, {"user", "bob"}, {"vhost", "/"}},
                       JsonMap{{"name", "2"}, {"user", "eve"}, {"vhost", "/"}}};
   CHECK(api_objects(*request, rows).size() == 2);
-  request->caller = {"bob", {}, false, std::set<std::string>{"/"}};
+  request->caller = {"bob", false, std::set<std::string>{"/"}};
   CHECK(names(api_objects(*request, rows)) == "1");
   auto bindings = find_route(routes(), "GET", "/api/bindings/%2F/e/amq.default/q/q");
   const JsonList found = api_objects(

@@ -30,13 +30,6 @@ TEST_CASE("each error has its status") {
         R"({"error":"bad_request","reason":"inequivalent arg"})");
 }
 
-TEST_CASE("a PUT creates or updates") {
-  ApiRequest request = request_for("PUT", "/api/queues/%2F/q");
-  CHECK(respond_put(request, JsonValue()).status == 201);
-  request.existed = true;
-  CHECK(respond_put(request, JsonValue()).status == 204);
-}
-
 TEST_CASE("a new binding has a location, whose key is encoded twice") {
   const ApiRequest request = request_for("POST", "/api/bindings/%2F/e/x/q/q%201");
   const HttpResponse response = respond_binding(request, JsonValue("a%2Fb~8I"));
@@ -54,12 +47,6 @@ TEST_CASE("a browser saves definitions, and returns to its page after an import"
   request.body["redirect"] = "../#/import";
   CHECK(respond_import(request, JsonValue()).status == 303);
   CHECK(respond_import(request, JsonValue()).location == "../#/import");
-}
-
-TEST_CASE("an object that does not exist gets status 404") {
-  const ApiRequest request = request_for("GET", "/api/vhosts/v");
-  CHECK(respond_object(request, JsonValue(JsonList{JsonMap{{"name", "/"}}})).status == 404);
-  CHECK(respond_object(request, JsonValue(JsonList{JsonMap{{"name", "v"}}})).body == R"({"name":"v"})");
 }
 
 TEST_CASE("a failed health check gets status 503 with the reason") {

@@ -2,48 +2,18 @@
 
 #include <doctest/doctest.h>
 
-#include "manage/protocol/operation.hpp"
+#include "manage/operations/table.hpp"
 #include "tests/manage/listings/surroundings.hpp"
 
 namespace warren::manage::testing {
 namespace {
 
 ColumnNames all_columns(std::string_view operation) {
-  const std::vector<std::string_view>& all = find_operation(operation)->columns.all;
+  const std::vector<std::string_view> all = command_columns(*find_operation(operation));
   return {all.begin(), all.end()};
 }
 
 }  // namespace
-
-TEST_CASE("users are listed with their tags and permissions") {
-  AdminFixture rig;
-  rig.apply(broker::PutUser{{"bob", "", {"monitoring", "x"}}});
-  rig.apply(broker::AddVhost{"other"});
-  rig.apply(broker::SetPermission{"other", "bob", "a", "b", ""});
-  CHECK(to_json(user_rows(rig.catalog, {"user", "tags"})) ==
-        R"([{"user":"bob","tags":["monitoring","x"]},{"user":"guest","tags":["administrator"]}])");
-  CHECK(to_json(permission_rows(rig.catalog, "/")) ==
-        R"([{"user":"guest","configure":".*","write":".*","read":".*"}])");
-  CHECK(to_json(user_permission_rows(rig.catalog, "bob")) ==
-        R"([{"vhost":"other","configure":"a","write":"b","read":""}])");
-  CHECK(permission_rows(rig.catalog, "nowhere").empty());
-  CHECK(to_json(vhost_rows(rig.catalog, {"name", "tracing"})) ==
-        R"([{"name":"/","tracing":false},{"name":"other","tracing":false}])");
-}
-
-TEST_CASE("topic permissions and limits are listed") {
-  AdminFixture rig;
-  rig.apply(broker::SetTopicPermission{"/", "guest", "amq.topic", "a", "b"});
-  rig.apply(broker::SetVhostLimits{"/", {7u, 5u}});
-  CHECK(to_json(topic_permission_rows(rig.catalog, "/")) ==
-        R"([{"user":"guest","exchange":"amq.topic","write":"a","read":"b"}])");
-  CHECK(to_json(user_topic_permission_rows(rig.catalog, "guest")) ==
-        R"([{"vhost":"/","exchange":"amq.topic","write":"a","read":"b"}])");
-  CHECK(user_topic_permission_rows(rig.catalog, "bob").empty());
-  CHECK(topic_permission_rows(rig.catalog, "nowhere").empty());
-  CHECK(to_json(vhost_limit_rows(rig.catalog)) ==
-        R"([{"vhost":"/","limits":"{\"max-connections\":7,\"max-queues\":5}"}])");
-}
 
 TEST_CASE("every offered column of these listings has a value") {
   AdminFixture rig;

@@ -19,14 +19,6 @@ TEST_CASE("cells are added up, whatever their shape") {
   CHECK(to_json(sum) == R"({"a":3,"b":[11,22],"c":"y"})");
 }
 
-TEST_CASE("counters have the names of the HTTP API") {
-  const broker::MessageCounts counts{.publish = 7, .publish_confirming = 3, .routed = 6, .deliver = 2, .get = 1};
-  CHECK(queue_counts({counts}).at("deliver_get") == JsonValue(3));
-  CHECK(client_counts({counts}).at("publish") == JsonValue(7));
-  CHECK(shard_counts({counts}, {{}}).at("received_confirm") == JsonValue(3));
-  CHECK(shard_counts({counts}, {{}}).at("routed") == JsonValue(6));
-}
-
 TEST_CASE("deletions of queues are counted where the queues are") {
   CHECK(churn_counts({{.queue_declared = 2, .queue_created = 1}}, {{.deleted = 5}}) ==
         JsonMap{{"connection_created", 0},

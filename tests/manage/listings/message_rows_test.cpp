@@ -14,24 +14,26 @@ AmqpReply reply_with(std::string body, const amqp::Properties& properties = {}) 
           std::move(body)};
 }
 
+auto properties_in(std::string_view json) { return read_properties(read_json(json)->as_object()); }
+
 }  // namespace
 
 TEST_CASE("all properties survive the way from JSON to JSON") {
   const std::string text =
       R"({"content_type":"a","content_encoding":"b","correlation_id":"c","reply_to":"d","expiration":"5","message_id":"e",)"
       R"("type":"f","user_id":"g","app_id":"h","cluster_id":"i","delivery_mode":2,"priority":3,"timestamp":4,"headers":{"n":{"m":1}}})";
-  const auto properties = read_properties(text);
+  const auto properties = properties_in(text);
   REQUIRE(properties.ok());
   CHECK(to_json(*message_cells(reply_with("x", *properties), false, -1).if_contains("properties")) == text);
 }
 
 TEST_CASE("properties of a wrong type are rejected with their name") {
-  CHECK(read_properties(R"({"priority":"x"})").error() == "not_int: priority");
-  CHECK(read_properties(R"({"priority":256})").error() == "not_int: priority");
-  CHECK(read_properties(R"({"expiration":1})").error() == "not_string: expiration");
-  CHECK_FALSE(read_properties(R"({"headers":[]})").ok());
-  CHECK_FALSE(read_properties("[]").ok());
-  CHECK(read_properties(R"({"unknown":1})").ok());
+  CHECK(properties_in(R"({"priority":"x"})").error() == "not_int: priority");
+  CHECK(properties_in(R"({"priority":256})").error() == "not_int: priority");
+  CHECK(properties_in(R"({"expiration":1})").error() == "not_string: expiration");
+  CHECK_FALSE(properties_in(R"({"headers":[1]})").ok());
+  CHECK(properties_in(R"({"headers":[]})").ok());
+  CHECK(properties_in(R"({"unknown":1})").ok());
 }
 
 TEST_CASE("a payload that is no text is encoded, and a long one is cut") {

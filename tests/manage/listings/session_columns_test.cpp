@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "manage/listings/session_rows.hpp"
-#include "manage/protocol/operation.hpp"
+#include "manage/operations/table.hpp"
 #include "manage/service/shard_query.hpp"
 #include "tests/manage/listings/surroundings.hpp"
 
@@ -20,11 +20,11 @@ std::string single_row(const AdminFixture& rig, const ShardQuery& question) {
 }  // namespace
 
 TEST_CASE("every offered column of connections, channels and consumers has a value") {
-  CHECK(names_of(connection_columns()) == find_operation("list_connections")->columns.all);
-  CHECK(names_of(channel_columns()) == find_operation("list_channels")->columns.all);
+  CHECK(names_of(connection_columns()) == command_columns(*find_operation("list_connections")));
+  CHECK(names_of(channel_columns()) == command_columns(*find_operation("list_channels")));
   std::vector<std::string_view> names = names_of(consumer_columns());
   std::erase(names, kSingleActiveQueue);  // only joins consumers with their queues
-  CHECK(std::ranges::is_permutation(names, find_operation("list_consumers")->columns.all));
+  CHECK(std::ranges::is_permutation(names, command_columns(*find_operation("list_consumers"))));
 }
 
 TEST_CASE("a connection row has both addresses and the negotiated settings") {

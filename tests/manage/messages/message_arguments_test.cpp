@@ -18,15 +18,17 @@ TEST_CASE("the options of a search become a filter") {
 }
 
 TEST_CASE("an invalid or empty option is an error, so that it cannot select all messages") {
-  for (const auto& [name, value] : {std::pair{"headers", "x"},
+  for (const auto& [name, value] : {std::pair<const char*, JsonValue>{"headers", "x"},
+                                    {"headers", 7},
+                                    {"headers", JsonMap{}},
                                     {"headers", "{"},
                                     {"body", ""},
                                     {"routing_key", ""},
                                     {"older_than", "1w"},
-                                    {"count", "0"},
-                                    {"rate", "-1"},
+                                    {"count", 0},
+                                    {"rate", -1},
                                     {"after", "256.1"},
-                                    {"truncate", "2000000"}})
+                                    {"truncate", 2000000}})
     CHECK_FALSE(read_message_query({{name, value}}, 1000).ok());
 }
 

@@ -5,8 +5,8 @@
 namespace warren::manage::testing {
 namespace {
 
-NodeFacts example_node() {
-  NodeFacts node;
+NodeStats example_node() {
+  NodeStats node;
   node.process.node = "a@h";
   node.process.version = "1.2";
   node.process.alarms = {"disk"};
@@ -69,7 +69,7 @@ TEST_CASE("a series names its object") {
   CHECK(has_line(text, "rabbitmq_queues 1"));
   MetricSamples detailed({MetricRegistry::detailed, {"queue_coarse_metrics", "vhost_status"}});
   detailed.add(QueueListing{rig.catalog, rig.queue("a"), &stats});
-  detailed.add(VhostFacts{*rig.catalog.find_vhost("/")});
+  detailed.add(VhostStats{*rig.catalog.find_vhost("/")});
   detailed.add_node(example_node());
   const std::string families = written(std::move(detailed));
   CHECK(has_line(families, R"(rabbitmq_detailed_queue_messages{vhost="/",queue="a"} 5)"));

@@ -6,10 +6,10 @@ namespace warren::manage::testing {
 
 namespace {
 
-template <class Facts>
-std::string labels_of(const Facts& facts) {
+template <class Object>
+std::string labels_of(const Object& object) {
   std::string text;
-  write_labels(facts, text);
+  write_labels(object, text);
   return text;
 }
 
@@ -32,8 +32,8 @@ TEST_CASE("objects have RabbitMQ's labels") {
     CHECK(labels_of(ChannelListing{rig.catalog, rig.session, channel}) == R"(channel="<a@h.1.1.0>")");
   });
   const broker::VhostDefinition& vhost = *rig.catalog.find_vhost("/");
-  CHECK(labels_of(VhostFacts{vhost}) == R"(vhost="/")");
-  CHECK(labels_of(ExchangeFacts{rig.catalog, *rig.catalog.find_exchange(vhost.id, "amq.topic")}) ==
+  CHECK(labels_of(VhostStats{vhost}) == R"(vhost="/")");
+  CHECK(labels_of(ExchangeStats{rig.catalog, *rig.catalog.find_exchange(vhost.id, "amq.topic")}) ==
         R"(vhost="/",exchange="amq.topic",type="topic")");
 }
 

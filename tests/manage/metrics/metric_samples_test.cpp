@@ -51,7 +51,7 @@ TEST_CASE("the detailed registry has the requested families only") {
   const MetricSamples queues({MetricRegistry::detailed, {"queue_coarse_metrics", "unknown"}});
   CHECK(queues.wants<QueueListing>());
   CHECK_FALSE(queues.wants<SessionListing>());
-  CHECK(MetricSamples({MetricRegistry::detailed, {"exchange_names"}}).wants<ExchangeFacts>());
+  CHECK(MetricSamples({MetricRegistry::detailed, {"exchange_names"}}).wants<ExchangeStats>());
 }
 
 TEST_CASE("a metric of two families is selected once") {

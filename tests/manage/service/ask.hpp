@@ -1,7 +1,8 @@
 // Returns the first step of a request, with the catalog of listings/surroundings.hpp.
 #pragma once
 
-#include "manage/service/request_step.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/operations/table.hpp"
 #include "tests/manage/listings/surroundings.hpp"
 
 namespace warren::manage::testing {
@@ -38,6 +39,15 @@ inline JsonValue value(const AdminFixture& rig, std::string_view operation, cons
   REQUIRE(answer != nullptr);
   REQUIRE(answer->ok());
   return **answer;
+}
+
+// A request of the HTTP API by an administrator.
+inline ApiRequest api_request(std::string_view method, std::string_view target, std::string_view body = "") {
+  auto request = find_route(routes(), method, target);
+  REQUIRE_MESSAGE(request.ok(), target);
+  request->body = *parse_body(body);
+  request->caller = {"guest", true};
+  return *std::move(request);
 }
 
 // The node command of the step.

@@ -59,8 +59,8 @@ TEST_CASE("log levels change until the process ends, and unknown ones are reject
   CHECK(log.settings().categories.empty());
   CHECK(std::holds_alternative<manage::AdminError>(commands.run(manage::SetLogLevel{"", "loud"})));
   CHECK(std::holds_alternative<Done>(commands.run(manage::RotateLogs{})));
-  const auto facts = commands.run(manage::GetProcessFacts{manage::ProcessFacts::settings});
-  CHECK(manage::to_json(std::get<manage::JsonReply>(facts).value).find(R"("log.default.level","value":"warning")") !=
+  const auto info = commands.run(manage::GetProcessInfo{manage::ProcessInfo::settings});
+  CHECK(manage::to_json(std::get<manage::JsonReply>(info).value).find(R"("log.default.level","value":"warning")") !=
         std::string::npos);
 }
 

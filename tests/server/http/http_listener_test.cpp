@@ -142,7 +142,7 @@ TEST_CASE("a text whose rest is missing does not look complete") {
 
 TEST_CASE("a path names an operation, and a result without a value has no body") {
   RunningListener listener([](const HttpCaller&, const ApiRequestPtr& request, const auto& answer) {
-    CHECK(request->route->operation == "delete_vhost");
+    CHECK(request->route->operation->name == "delete_vhost");
     CHECK(manage::text_of(request->path, "name") == "a/b");
     answer({HttpAuth::authenticated, manage::JsonValue()});
   });

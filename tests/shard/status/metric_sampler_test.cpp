@@ -15,7 +15,7 @@ std::string scrape(const Shard& shard, manage::ScrapeRequest request, int& steps
   manage::MetricSamples samples(std::move(request));
   manage::ProcessStatus process;
   process.node = "n1";
-  samples.add_node(node_facts(shard, process, "cluster"));
+  samples.add_node(node_stats(shard, process, "cluster"));
   MetricSampler sampler;
   for (steps = 1; sampler.sample_some(shard, samples); ++steps) {}
   manage::Exposition exposition(std::move(samples));

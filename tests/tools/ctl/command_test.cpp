@@ -92,6 +92,14 @@ TEST_CASE("an error of the node goes to standard error, and the exit code is the
   CHECK(printed.err == "Error:\nUser \"x\" does not exist\n");
 }
 
+TEST_CASE("a listing that a node did not answer has the other rows, and a warning with its name") {
+  FakeNode node = node_returning(manage::mark_incomplete(JsonValue(kQueues), {"b@h"}).error());
+  const ToolOutput printed = run_line(node, "list_queues -s");
+  CHECK(printed.code == 0);
+  CHECK(printed.out == "orders\t3\nmail\t0\n");
+  CHECK(printed.err == "Warning: the listing is incomplete: no answer from b@h\n");
+}
+
 TEST_CASE("an unreachable node is reported with diagnostics") {
   FakeNode node;
   const ToolOutput printed = run_line(node, "-n b@h list_users");

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "tools/ctl/commands.hpp"
+
 #include "tests/tools/ctl/fake_client.hpp"
 
 namespace warren::ctl::testing {
@@ -9,7 +11,7 @@ namespace {
 
 Result<Invocation, UsageError> read(std::string_view line, std::optional<std::string> password = std::nullopt) {
   const std::vector<std::string> words = split(line);
-  const manage::Operation* operation = manage::find_operation(command_of(words));
+  const manage::Operation* operation = find_command("warrenctl", command_of(words));
   REQUIRE(operation != nullptr);
   return read_invocation("warrenctl", *operation, words, [&] { return password; });
 }

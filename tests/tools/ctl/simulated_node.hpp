@@ -7,7 +7,7 @@
 
 #include "manage/listings/queue_rows.hpp"
 #include "manage/listings/session_rows.hpp"
-#include "manage/service/request_step.hpp"
+#include "manage/operations/table.hpp"
 #include "tests/manage/listings/surroundings.hpp"
 #include "tests/tools/ctl/fake_client.hpp"
 

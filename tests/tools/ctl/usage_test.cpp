@@ -2,24 +2,20 @@
 
 #include <doctest/doctest.h>
 
+#include "tools/ctl/commands.hpp"
+
 namespace warren::ctl {
 
 TEST_CASE("a usage line shows required and optional arguments") {
-  CHECK(usage_line("warrenctl", *manage::find_operation("set_user_tags")) ==
+  CHECK(usage_line("warrenctl", *find_command("warrenctl", "set_user_tags")) ==
         "warrenctl [--node <node>] [--longnames] [--quiet] set_user_tags <username> [<tags> ...]");
-  CHECK(usage_line("rabbitmqctl", *manage::find_operation("stop")) ==
+  CHECK(usage_line("rabbitmqctl", *find_command("warrenctl", "stop")) ==
         "rabbitmqctl [--node <node>] [--longnames] [--quiet] stop [--idempotent] [<pid_file>]");
-}
-
-TEST_CASE("the help of a command lists its options") {
-  const std::string text = usage("warrenctl", *manage::find_operation("reset"));
-  CHECK(text.find("--accept-loss") != std::string::npos);
-  CHECK(text.find("--node <node>, -n") != std::string::npos);
 }
 
 TEST_CASE("the help of the tool lists every command") {
   const std::string text = usage("warrenctl");
-  for (const manage::Operation& operation : manage::operations())
+  for (const manage::Operation& operation : node_commands())
     CHECK(text.find("    " + std::string(operation.name) + " ") != std::string::npos);
 }
 

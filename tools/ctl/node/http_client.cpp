@@ -114,6 +114,14 @@ Result<NodeUrl, std::string> read_url(const std::string& text) {
   return url;
 }
 
+std::string try_connection(const std::string& host, std::uint16_t port, std::int64_t timeout_ms) {
+  NodeUrl url;
+  url.host = host;
+  url.port = port;
+  const error_code error = Exchange(url, timeout_ms).error();
+  return error ? error.message() : std::string();
+}
+
 HttpNodeClient::HttpNodeClient(NodeUrl url) : url_(std::move(url)), name_(fmt::format("{}:{}", url_.host, url_.port)) {}
 
 Result<manage::AdminResult, ConnectError> HttpNodeClient::send_request(const manage::AdminRequest& request,

@@ -1,4 +1,4 @@
-#include "tools/ctl/node/try_connection.hpp"
+#include "tools/ctl/node/http_client.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,35 @@
+// The columns of the listings whose rows the long lists of the HTTP API read too. Their values are in manage/listings.
+#pragma once
+
+#include "manage/protocol/operation.hpp"
+
+namespace warren::manage {
+
+// clang-format off
+inline const ColumnSpecs kQueueColumns = {
+    "name", "durable", "auto_delete", "arguments", "policy", "operator_policy", "effective_policy_definition",
+    command_only("pid"), command_only("owner_pid"), "exclusive",
+    "messages_ready", "messages_unacknowledged", "messages",
+    "messages_ready_ram", "messages_unacknowledged_ram", "messages_ram", "messages_persistent",
+    "message_bytes", "message_bytes_ready", "message_bytes_unacknowledged", "head_message_timestamp",
+    command_only("disk_reads"), command_only("disk_writes"), "message_stats",
+    "consumers", "consumer_utilisation", "consumer_capacity", "memory", "state", "type",
+    command_only("leader"), command_only("members"), command_only("online"),
+    command_only("slave_pids"), command_only("synchronised_slave_pids"),
+    unless_null("slave_nodes"), unless_null("synchronised_slave_nodes"), "vhost", "node"};
+
+inline const ColumnSpecs kBindingColumns = {
+    {"source_name", "source"}, command_only("source_kind"),
+    {"destination_name", "destination"}, {"destination_kind", "destination_type"},
+    "routing_key", "arguments", "vhost", "properties_key"};
+
+inline const ColumnSpecs kConsumerColumns = {
+    {"queue_name", "queue.name"}, command_only("channel_pid"), "consumer_tag", "ack_required", "prefetch_count",
+    "active", "activity_status", "exclusive", "consumer_timeout", "arguments", {"vhost", "queue.vhost"},
+    {"channel_name", "channel_details.name"}, {"channel_number", "channel_details.number"},
+    {"peer_host", "channel_details.peer_host"}, {"peer_port", "channel_details.peer_port"},
+    {"connection_name", "channel_details.connection_name"}, {"user", "channel_details.user"},
+    {"node", "channel_details.node"}};
+// clang-format on
+
+}  // namespace warren::manage

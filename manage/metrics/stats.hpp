@@ -1,0 +1,63 @@
+// The objects that have metrics. Queues, connections and channels are described as for listings.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/counts/counts.hpp"
+#include "cluster/raft/raft.hpp"
+#include "manage/listings/queue_rows.hpp"
+#include "manage/listings/session_rows.hpp"
+#include "manage/protocol/status.hpp"
+
+namespace warren::manage {
+
+// The counters of all clients and queues that are or were here.
+struct TrafficCounts {
+  broker::MessageCounts messages;
+  broker::SocketCounts sockets;
+  broker::ChurnCounts churn;
+  broker::MessageSizes sizes;
+  broker::QueueHostCounts queues;
+
+  TrafficCounts& operator+=(const TrafficCounts& more);
+};
+
+struct NodeStats {
+  ProcessStatus process;
+  std::string cluster_name;
+  std::string cluster_id;
+  raft::Status controller;
+  std::size_t unreachable_peers = 0;
+  TrafficCounts traffic;
+  std::string_view endpoint = {};  // "aggregated", "per-object" or "detailed": the registry that is asked
+};
+// Messages to clients, by the type of their queue.
+struct QueueTypeStats {
+  const broker::MessageCounts& messages;
+  std::string_view type;
+};
+struct DeadLetterStats {
+  const std::array<std::uint64_t, 3>& dead;  // by DeathReason
+  std::uint64_t confirmed = 0;
+  std::string_view strategy;
+};
+// A file with certificates that a listener presents or trusts.
+struct CertificateStats {
+  std::string_view protocol;
+  std::string_view file;
+  std::int64_t expires_at_s = 0;  // Unix time at which the first of them expires
+};
+struct VhostStats {
+  const broker::VhostDefinition& definition;
+};
+struct ExchangeStats {
+  const broker::Catalog& catalog;
+  const broker::Exchange& exchange;
+};
+
+}  // namespace warren::manage

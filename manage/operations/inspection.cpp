@@ -1,0 +1,252 @@
+// Operations that browse, move and purge messages. This node checks them, and the queue's owner runs them
+// (shard/messages).
+#include <fmt/core.h>
+
+#include <optional>
+#include <utility>
+
+#include "broker/session/checks/permissions.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/listings/feature_rows.hpp"
+#include "manage/messages/message_arguments.hpp"
+#include "manage/messages/route_explanation.hpp"
+#include "manage/operations/table.hpp"
+#include "manage/protocol/url_encoding.hpp"
+
+namespace warren::manage {
+namespace {
+
+using broker::session::Permission;
+
+constexpr std::uint64_t kBrowsedByDefault = 20;
+constexpr std::uint64_t kBrowsedMax = 1000;
+constexpr std::uint32_t kBrowseTimeout_ms = 60'000;
+
+AdminError missing_object(std::string_view kind, std::string_view name, const JsonMap& arguments) {
+  return {fmt::format("no {} '{}' in vhost '{}'", kind, name, vhost_in(arguments)), kUnavailable, "not_found", {}};
+}
+
+// Requires: the vhost exists.
+VhostId vhost_id_in(const JsonMap& arguments, const AdminContext& context) {
+  return context.catalog.find_vhost(vhost_in(arguments))->id;
+}
+
+std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& context, Permission right,
+                                           std::string_view name) {
+  if (broker::session::UserPermissions().is_allowed(context.catalog, vhost_id_in(arguments, context), context.user,
+                                                    right, name))
+    return std::nullopt;
+  return AdminError{
+      fmt::format("access to '{}' refused for user '{}'", name, context.user), kUnavailable, "access_refused", {}};
+}
+
+RequestStep owners_row(const Rows& rows, const JsonMap&, const AdminContext&) {
+  if (rows.empty())
+    return AdminResult(AdminError{"the owner of the queue did not respond; try again", kTemporary, "timed_out", {}});
+  const JsonMap& cells = rows.front().cells;
+  if (cells.contains(kQueryError))
+    return AdminResult(AdminError{text_in(cells, kQueryError), kUnavailable, "refused", {}});
+  return AdminResult(JsonValue(cells));
+}
+
+// Returns a query to the owner of the queue. The user needs the rights of a consumer.
+Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view name = text_of(arguments, "queue");
+  if (auto error = unknown_vhost(arguments, context)) return *std::move(error);
+  if (auto error = check_permission(arguments, context, Permission::read, name)) return *std::move(error);
+  if (auto error = check_supported(kMessageInspection, context.cluster_status())) return *std::move(error);
+  const broker::QueueDefinition* queue = context.catalog.find_queue(vhost_id_in(arguments, context), name);
+  if (queue == nullptr) return missing_object("queue", name, arguments);
+  if (queue->exclusive() && !context.user.empty())
+    return AdminError{fmt::format("queue '{}' is exclusive to its connection", name), kUnavailable, "refused", {}};
+  if (!context.catalog.node_reachable(queue->owner))
+    return AdminError{fmt::format("the node of queue '{}' is down", name), kTemporary, "node_down", {}};
+  Result<MessageQuery, AdminError> messages = read_message_query(arguments, context.now_s);
+  if (!messages) return std::move(messages.error());
+  return ShardQueryStep{.query = {.kind = kind,
+                                  .vhost = {},
+                                  .columns = {},
+                                  .queue = queue->ref.id,
+                                  .only = {queue->ref.id},
+                                  .messages = *std::move(messages)},
+                        .next_step = owners_row};
+}
+
+RequestStep browse_queue(const JsonMap& arguments, const AdminContext& context) {
+  auto step = owner_query(QueryKind::browsing, arguments, context);
+  if (!step) return AdminResult(std::move(step.error()));
+  std::uint64_t& count = step->query.messages.count;
+  if (count > kBrowsedMax) return AdminResult(invalid_argument(fmt::format("'count' must be at most {}", kBrowsedMax)));
+  if (count == 0) count = kBrowsedByDefault;
+  step->query.timeout_ms = kBrowseTimeout_ms;
+  return *std::move(step);
+}
+
+std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& arguments, const AdminContext& context) {
+  MessageQuery& job = query.messages;
+  if (job.action == JobAction::purge) {
+    if (!job.filter.empty() || job.count != 0) return std::nullopt;
+    return invalid_argument("give a filter or a count; purge_queue removes all messages");
+  }
+  // A client reaches any queue by its name through the default exchange.
+  if (auto error = check_permission(arguments, context, Permission::write, kDefaultExchangeName)) return error;
+  if (job.action == JobAction::redrive) return std::nullopt;
+  const std::string_view name = text_of(arguments, "destination");
+  const broker::QueueDefinition* destination = context.catalog.find_queue(vhost_id_in(arguments, context), name);
+  if (destination == nullptr) return missing_object("queue", name, arguments);
+  if (destination->ref.id == query.queue) return invalid_argument("the destination must be another queue");
+  job.destination = destination->ref.id;
+  return std::nullopt;
+}
+
+template <JobAction action>
+RequestStep start_job(const JsonMap& arguments, const AdminContext& context) {
+  auto step = owner_query(QueryKind::job_start, arguments, context);
+  if (!step) return AdminResult(std::move(step.error()));
+  step->query.messages.action = action;
+  step->query.user = context.user;
+  if (auto error = complete_job(step->query, arguments, context)) return AdminResult(*std::move(error));
+  return *std::move(step);
+}
+
+RequestStep cancel_message_job(const JsonMap& arguments, const AdminContext& context) {
+  auto step = owner_query(QueryKind::job_cancel, arguments, context);
+  return step ? RequestStep(*std::move(step)) : AdminResult(std::move(step.error()));
+}
+
+RequestStep list_message_jobs(const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = unknown_vhost(arguments, context)) return AdminResult(*std::move(error));
+  return ShardQueryStep{
+      {.kind = QueryKind::jobs, .vhost = vhost_in(arguments), .columns = {}, .name = text_in(arguments, "queue")}};
+}
+
+RequestStep explain(const JsonMap& arguments, const AdminContext& context) {
+  if (auto error = unknown_vhost(arguments, context)) return AdminResult(*std::move(error));
+  const std::string_view name = text_of(arguments, "exchange");
+  const broker::Exchange* exchange =
+      context.catalog.find_exchange(vhost_id_in(arguments, context), name == kDefaultExchangeName ? "" : name);
+  if (exchange == nullptr) return AdminResult(missing_object("exchange", name, arguments));
+  Result<amqp::Table, AdminError> headers = read_headers(arguments);
+  if (!headers) return AdminResult(std::move(headers.error()));
+  const broker::NodeDefinition* self = context.catalog.find_node(context.node);
+  return AdminResult(
+      JsonValue(explain_route(context.catalog, *exchange,
+                              {text_of(arguments, "routing_key"), *std::move(headers), text_of(arguments, "queue"),
+                               self == nullptr ? NodeId() : self->id, context.salt})));
+}
+
+constexpr Option kHasHeaders{.name = "headers",
+                             .value = "name=value|json",
+                             .meaning = "only messages with these headers, or properties such as message_id",
+                             .type = ValueType::any};
+constexpr Option kHasKey{.name = "routing_key", .value = "key", .meaning = "only messages with this routing key"};
+constexpr Option kHasText{.name = "body", .value = "text", .meaning = "only messages whose body contains this text"};
+constexpr Option kOlderThan{
+    .name = "older_than", .value = "age", .meaning = "by x-death or timestamp; such as 90s, 15m, 2h or 7d"};
+constexpr Option kNewerThan{.name = "newer_than", .value = "age", .meaning = "the opposite of --older-than"};
+
+const std::initializer_list<Option> kJobOptions = {
+    kHasHeaders,
+    kHasKey,
+    kHasText,
+    kOlderThan,
+    kNewerThan,
+    {.name = "count", .value = "number", .meaning = "at most this many messages", .type = ValueType::integer},
+    {.name = "rate", .value = "number", .meaning = "at most this many messages per second", .type = ValueType::integer},
+    {.name = "dry_run", .meaning = "only count the messages"},
+    {.name = "no_wait", .meaning = "do not wait for the end; see list_message_jobs"}};
+
+const Operation kInspectionOperations[] = {
+    {.name = "browse_queue",
+     .meaning = "Shows ready messages of a queue, and changes nothing",
+     .arguments = {{"queue"}},
+     .options = {kHasHeaders,
+                 kHasKey,
+                 kHasText,
+                 kOlderThan,
+                 kNewerThan,
+                 {.name = "count",
+                  .value = "number",
+                  .meaning = "at most this many messages (20)",
+                  .type = ValueType::integer},
+                 {.name = "after", .value = "cursor", .meaning = "continue behind the message with this cursor"},
+                 {.name = "truncate",
+                  .value = "bytes",
+                  .meaning = "show only the first bytes of each payload (4096)",
+                  .type = ValueType::integer}},
+     .takes_vhost = true,
+     .shape = ResultShape::tables,
+     .banner = "Browsing queue '{queue}' in vhost '{vhost}' ...",
+     .run = browse_queue,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/browse", .is_strict = true}}},
+    {.name = "explain_route",
+     .meaning = "Shows which bindings match a message and why other bindings do not, and publishes nothing",
+     .arguments = {{"exchange"}, {"routing_key", Presence::optional}},
+     .options = {{.name = "headers",
+                  .value = "name=value|json",
+                  .meaning = "the headers of the message",
+                  .type = ValueType::any},
+                 {.name = "queue", .value = "queue", .meaning = "leave out bindings to other queues"}},
+     .takes_vhost = true,
+     .shape = ResultShape::report,
+     .banner = "Routing through exchange '{exchange}' in vhost '{vhost}' ...",
+     .run = explain,
+     .required_tag = RequiredTag::management,
+     .routes = {{"POST", "/api/exchanges/{vhost}/{exchange}/explain"}}},
+    {.name = "redrive",
+     .meaning = "Moves dead letters back to the queues in which they died",
+     .arguments = {{"queue"}},
+     .options = kJobOptions,
+     .takes_vhost = true,
+     .shape = ResultShape::job,
+     .banner = "Redriving dead letters of queue '{queue}' in vhost '{vhost}' ...",
+     .run = start_job<JobAction::redrive>,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/redrive", .is_strict = true}}},
+    {.name = "move_messages",
+     .meaning = "Moves ready messages to another queue",
+     .arguments = {{"queue"}, {"destination"}},
+     .options = kJobOptions,
+     .takes_vhost = true,
+     .shape = ResultShape::job,
+     .banner = "Moving messages from queue '{queue}' to '{destination}' in vhost '{vhost}' ...",
+     .run = start_job<JobAction::move>,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/move", .is_strict = true}}},
+    {.name = "purge_messages",
+     .meaning = "Removes the ready messages that match a filter",
+     .arguments = {{"queue"}},
+     .options = kJobOptions,
+     .takes_vhost = true,
+     .shape = ResultShape::job,
+     .banner = "Purging messages of queue '{queue}' in vhost '{vhost}' ...",
+     .run = start_job<JobAction::purge>,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/purge", .is_strict = true}}},
+    {.name = "list_message_jobs",
+     .meaning = "Shows the progress of redrive, move_messages and purge_messages",
+     .arguments = {{"queue", Presence::optional}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing message jobs in vhost '{vhost}' ...",
+     .columns = {"queue", "id", "user", "action", "dry_run", "state", "total", "scanned", "done", "skipped", "message"},
+     .run = list_message_jobs,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/message-jobs/{vhost}"}, {"GET", "/api/message-jobs/{vhost}/{queue}"}}},
+    {.name = "cancel_message_job",
+     .meaning = "Stops the redrive, move_messages or purge_messages of a queue",
+     .arguments = {{"queue"}},
+     .takes_vhost = true,
+     .banner = "Cancelling the job of queue '{queue}' in vhost '{vhost}' ...",
+     .run = cancel_message_job,
+     .required_tag = RequiredTag::management,
+     .routes = {{"DELETE", "/api/message-jobs/{vhost}/{queue}", respond_done}}},
+};
+
+}  // namespace
+
+std::span<const Operation> inspection_operations() { return kInspectionOperations; }
+
+}  // namespace warren::manage

@@ -1,0 +1,193 @@
+// Operations on user and operator policies. Errors are returned before a proposal is made; the catalog checks again.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "base/regex.hpp"
+#include "broker/catalog/policies/erlang_terms.hpp"
+#include "broker/catalog/policies/policy_checks.hpp"
+#include "manage/http/api_rows.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/listings/policy_rows.hpp"
+#include "manage/operations/table.hpp"
+#include "manage/service/amqp_values.hpp"
+#include "manage/service/arguments.hpp"
+
+namespace warren::manage {
+namespace {
+
+using broker::PolicyKind;
+
+AdminError not_valid(const std::string& what) { return admin_error(broker::validation_failed(what)); }
+
+Result<amqp::Table, AdminError> read_definition(const JsonValue& value) {
+  if (const auto* map = value.if_object()) return amqp_table(*map);
+  const std::string term = broker::erlang_term(amqp_value(value));
+  return not_valid(value.if_array() == nullptr ? "parse error while reading policy: " + term
+                                               : "definition must be a dictionary: " + term);
+}
+
+// Missing options are empty.
+std::optional<AdminError> read_options(const JsonMap& arguments, broker::PolicyDefinition& policy) {
+  if (const JsonValue* given = arguments.if_contains("priority"); given != nullptr && *given != JsonValue("")) {
+    const auto priority = typed_value({"priority", ValueType::integer}, *given);
+    if (!priority || !std::in_range<decltype(policy.priority)>(priority->get_int64()))
+      return not_valid("priority should be a number, actually was " + broker::erlang_term(amqp_value(*given)));
+    policy.priority = static_cast<decltype(policy.priority)>(priority->get_int64());
+  }
+  const std::string_view apply_to = text_of(arguments, "apply_to");
+  if (!apply_to.empty() && !broker::parse_apply_to(apply_to, policy.apply_to))
+    return not_valid(
+        "apply-to should be one of [all,exchanges,queues,classic_queues,quorum_queues,streams], actually was " +
+        broker::erlang_binary_term(apply_to));
+  return {};
+}
+
+// ---- the operations ----
+
+template <PolicyKind kKind>
+RequestStep set_policy(const JsonMap& arguments, const AdminContext& context) {
+  std::string vhost = vhost_in(arguments);
+  if (context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
+  broker::PolicyDefinition policy;
+  policy.kind = kKind;
+  policy.name = text_of(arguments, "name");
+  policy.pattern = text_of(arguments, "pattern");
+  if (auto failure = read_options(arguments, policy)) return AdminResult(std::move(*failure));
+  auto definition = read_definition(arguments.at("definition"));
+  if (!definition) return AdminResult(std::move(definition.error()));
+  policy.definition = std::move(*definition);
+  if (const auto error = broker::check_new_policy(policy)) return AdminResult(admin_error(*error));
+  return propose(broker::SetPolicy{std::move(vhost), std::move(policy)});
+}
+
+template <PolicyKind kKind>
+bool policy_exists(const JsonMap& path, const broker::Catalog& catalog) {
+  return catalog.find_policy(vhost_in_path(path, catalog), kKind, text_of(path, "name")) != nullptr;
+}
+
+template <PolicyKind kKind>
+RequestStep clear_policy(const JsonMap& arguments, const AdminContext& context) {
+  std::string vhost = vhost_in(arguments);
+  const broker::VhostDefinition* found = context.catalog.find_vhost(vhost);
+  if (found == nullptr) return AdminResult(no_such_vhost(vhost));
+  const std::string name(text_of(arguments, "name"));
+  if (context.catalog.find_policy(found->id, kKind, name) == nullptr)
+    return AdminResult(AdminError{"Parameter does not exist", kUnavailable, "no_such_policy", {}});
+  return propose(broker::ClearPolicy{std::move(vhost), kKind, name});
+}
+
+template <PolicyKind kKind>
+RequestStep list_policies(const JsonMap& arguments, const AdminContext& context) {
+  return AdminResult(rows_of_vhosts(
+      arguments, context, [&context](std::string_view vhost) { return policy_rows(context.catalog, vhost, kKind); }));
+}
+
+RequestStep list_matching_policies(const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view type = text_of(arguments, "object_type");
+  if (!type.empty() && type != "queue" && type != "exchange")
+    return AdminResult(invalid_argument(fmt::format("the object type must be queue or exchange, not '{}'", type)));
+  JsonList rows;
+  for (JsonValue& row : policy_rows(context.catalog, vhost_in(arguments), PolicyKind::user)) {
+    const JsonMap& policy = *row.if_object();
+    broker::ApplyTo apply_to{};
+    const auto pattern = Regex::parse(text_of(policy, "pattern"));
+    const bool applies = broker::parse_apply_to(text_of(policy, "apply-to"), apply_to) &&
+                         (type == "exchange" ? applies_to_exchanges(apply_to) : applies_to_queues(apply_to));
+    if (applies && pattern && pattern->matches(text_of(arguments, "name"))) rows.push_back(std::move(row));
+  }
+  std::ranges::stable_sort(rows, std::greater(),
+                           [](const JsonValue& row) { return integer_of(*row.if_object(), "priority").value_or(0); });
+  return AdminResult(std::move(rows));
+}
+
+const std::initializer_list<Option> kPolicyOptions = {
+    {.name = "priority",
+     .value = "priority",
+     .meaning = "the matching policy with the highest priority applies (0)",
+     .type = ValueType::any},
+    {.name = "apply_to",
+     .value = "kind",
+     .meaning = "all, queues, exchanges, classic_queues, quorum_queues or streams (all)"}};
+
+const ColumnSpecs kPolicyColumns = {"vhost",   "name", "pattern", "apply-to", {"definition", "definition", parsed_json},
+                                    "priority"};
+
+const Operation kPolicyOperations[] = {
+    {.name = "set_policy",
+     .meaning = "Sets a policy for queues and exchanges whose names match a pattern; its definition is JSON",
+     .arguments = {{"name"}, {"pattern"}, {"definition", Presence::required, ValueType::json}},
+     .options = kPolicyOptions,
+     .takes_vhost = true,
+     .banner = "Setting policy \"{name}\" for pattern \"{pattern}\" to \"{definition}\" for vhost \"{vhost}\" ...",
+     .run = set_policy<PolicyKind::user>,
+     .required_tag = RequiredTag::policymaker,
+     .routes = {{"PUT", "/api/policies/{vhost}/{name}", respond_put, policy_exists<PolicyKind::user>}}},
+    {.name = "clear_policy",
+     .meaning = "Deletes a policy",
+     .arguments = {{"name"}},
+     .takes_vhost = true,
+     .banner = "Clearing policy \"{name}\" on vhost \"{vhost}\" ...",
+     .run = clear_policy<PolicyKind::user>,
+     .required_tag = RequiredTag::policymaker,
+     .routes = {{"DELETE", "/api/policies/{vhost}/{name}"}}},
+    {.name = "list_policies",
+     .meaning = "Lists the policies of a virtual host",
+     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing policies for vhost \"{vhost}\" ...",
+     .columns = kPolicyColumns,
+     .run = list_policies<PolicyKind::user>,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/policies", respond_plain_list},
+                {"GET", "/api/policies/{vhost}", respond_plain_list},
+                {"GET", "/api/policies/{vhost}/{name}", respond_object}}},
+    {.name = "list_policies_that_match",
+     .meaning = "Lists the policies whose pattern matches a name; the first one is effective",
+     .arguments = {{"name"}},
+     .options = {{.name = "object_type", .value = "type", .meaning = "queue or exchange (queue)"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing policies that match \"{name}\" in vhost \"{vhost}\" ...",
+     .columns = kPolicyColumns,
+     .run = list_matching_policies},
+    {.name = "set_operator_policy",
+     .meaning = "Sets limits that policies and arguments cannot exceed, for names that match a pattern",
+     .arguments = {{"name"}, {"pattern"}, {"definition", Presence::required, ValueType::json}},
+     .options = kPolicyOptions,
+     .takes_vhost = true,
+     .banner = "Setting operator policy override \"{name}\" for pattern \"{pattern}\" to \"{definition}\" for vhost "
+               "\"{vhost}\" ...",
+     .run = set_policy<PolicyKind::operators>,
+     .routes = {{"PUT", "/api/operator-policies/{vhost}/{name}", respond_put, policy_exists<PolicyKind::operators>}}},
+    {.name = "clear_operator_policy",
+     .meaning = "Deletes an operator policy",
+     .arguments = {{"name"}},
+     .takes_vhost = true,
+     .banner = "Clearing operator policy \"{name}\" on vhost \"{vhost}\" ...",
+     .run = clear_policy<PolicyKind::operators>,
+     .routes = {{"DELETE", "/api/operator-policies/{vhost}/{name}"}}},
+    {.name = "list_operator_policies",
+     .meaning = "Lists the operator policies of a virtual host",
+     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing operator policy overrides for vhost \"{vhost}\" ...",
+     .columns = kPolicyColumns,
+     .run = list_policies<PolicyKind::operators>,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/operator-policies", respond_plain_list},
+                {"GET", "/api/operator-policies/{vhost}", respond_plain_list},
+                {"GET", "/api/operator-policies/{vhost}/{name}", respond_object}}},
+};
+
+}  // namespace
+
+std::span<const Operation> policy_operations() { return kPolicyOperations; }
+
+}  // namespace warren::manage

@@ -1,0 +1,21 @@
+// The texts that are generated from the table of operations. Nodes do not link this code.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace warren::manage {
+
+struct ReferencePage {
+  std::string_view path;  // from the top of the sources
+  std::string text;
+};
+
+// The references of the commands and of the HTTP API, in Markdown.
+std::vector<ReferencePage> reference_pages();
+
+// C++ that defines ctl::node_commands(): the rows of the commands, without handlers and routes.
+std::string command_table_source();
+
+}  // namespace warren::manage

@@ -1,0 +1,31 @@
+// Gives the values of a request the types that the row of its operation declares.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "manage/protocol/operation.hpp"
+
+namespace warren::manage {
+
+// An argument or option.
+struct Parameter {
+  std::string_view name;
+  ValueType type = ValueType::text;
+  bool is_required = false;
+  std::string_view api_name = {};  // in the HTTP API, if it differs
+};
+
+// The arguments, the options and the vhost of the operation.
+std::vector<Parameter> parameters_of(const Operation& operation);
+
+// Converts a value of an HTTP request. The error names the parameter.
+Result<JsonValue, AdminError> typed_value(const Parameter& parameter, const JsonValue& value);
+
+// Converts the words of a command line. Requires: check_arguments() accepts them.
+Result<JsonMap, AdminError> typed_words(const Operation& operation, const JsonMap& words);
+
+// The parts of a text such as "a, b", without empty ones.
+JsonList split_list(std::string_view text);
+
+}  // namespace warren::manage

@@ -1,0 +1,102 @@
+// Collects the rows of a query from the shards of this node, and from other nodes.
+#include <algorithm>
+#include <set>
+
+#include "manage/doctor/rules.hpp"
+#include "manage/listings/node_cells.hpp"
+#include "server/admin/node_admin.hpp"
+#include "server/shard_thread.hpp"
+
+namespace warren::server {
+namespace {
+
+constexpr int kRowsTimeout_ms = 5000;
+
+std::set<NodeId> owners_of(const std::vector<QueueId>& queues, const broker::Catalog& catalog) {
+  std::set<NodeId> owners;
+  for (const QueueId id : queues)
+    if (const broker::QueueDefinition* queue = catalog.queue(id)) owners.insert(queue->owner);
+  return owners;
+}
+
+}  // namespace
+
+void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
+  const std::uint64_t number = ++last_id_;
+  PendingListing& gathering = pending_listings_[number];
+  gathering.on_done = std::move(found);
+  std::vector<const broker::NodeDefinition*> others;
+  const std::set<NodeId> owners = owners_of(query.only, catalog());
+  catalog().for_each_node([&](const broker::NodeDefinition& node) {
+    const bool has_rows = node.running || query.kind == manage::QueryKind::problems;
+    if (node.id == identity_.self || !has_rows || (!query.only.empty() && !owners.contains(node.id))) return;
+    if (view().controller().detector().is_unreachable(node.id))
+      gathering.unanswered.push_back(node.name);
+    else
+      others.push_back(&node);
+  });
+  gathering.pending = 1 + others.size();
+  const std::string line = cluster::encode(cluster::QueryRequest{manage::encode_query(query)});
+  const int timeout_ms = kRowsTimeout_ms + static_cast<int>(query.timeout_ms);
+  for (const broker::NodeDefinition* node : others)
+    peer_driver_.peers().call(
+        node->host, node->cluster_port, line, timeout_ms, [this, number, name = node->name](bool ok, std::string text) {
+          cluster::RpcMessage message;
+          const auto* answer =
+              ok && cluster::decode(text, message) ? std::get_if<cluster::QueryResponse>(&message) : nullptr;
+          if (answer == nullptr) return on_unanswered(number, name);
+          Result<manage::Rows, std::string> rows = manage::decode_rows(answer->rows);
+          rows ? on_rows(number, *std::move(rows)) : on_unanswered(number, name);
+        });
+  run_local(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
+}
+
+void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
+  if (query.kind == manage::QueryKind::process) return found({{identity_.name, node_cells(process_.process_status())}});
+  const std::uint64_t number = ++last_id_;
+  auto on_done = [found = std::move(found)](manage::Rows rows, const std::vector<std::string>&) {
+    found(std::move(rows));
+  };
+  pending_listings_[number] = {std::move(on_done), {}, threads_.size()};
+  if (query.kind == manage::QueryKind::problems) {
+    manage::ProblemList problems;
+    manage::find_node_problems(process_status(), catalog(), problems);
+    problems.append_rows(pending_listings_[number].rows);
+  }
+  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(shard::RunQuery{number, query});
+}
+
+void NodeAdmin::on_query_results(std::vector<shard::QueryResult> results) {
+  for (shard::QueryResult& one : results) on_rows(one.query_id, std::move(one.rows));
+}
+
+void NodeAdmin::on_rows(std::uint64_t number, manage::Rows rows) {
+  const auto at = pending_listings_.find(number);
+  if (at == pending_listings_.end()) return;
+  std::ranges::move(rows, std::back_inserter(at->second.rows));
+  if (--at->second.pending > 0) return;
+  PendingListing done = std::move(at->second);
+  pending_listings_.erase(at);
+  std::ranges::stable_sort(done.rows, {}, &manage::Row::sort_key);
+  done.on_done(std::move(done.rows), std::move(done.unanswered));
+}
+
+void NodeAdmin::on_unanswered(std::uint64_t number, const std::string& node) {
+  const auto at = pending_listings_.find(number);
+  if (at != pending_listings_.end()) at->second.unanswered.push_back(node);
+  on_rows(number, {});
+}
+
+bool NodeAdmin::on_query(std::uint64_t rpc_id, const std::string& request) {
+  cluster::RpcMessage message;
+  const auto* rows = cluster::decode(request, message) ? std::get_if<cluster::QueryRequest>(&message) : nullptr;
+  if (rows == nullptr) return false;
+  const std::optional<manage::ShardQuery> wanted = manage::decode_query(rows->line);
+  if (!wanted) return peer_driver_.peers().reply(rpc_id, {}), true;
+  run_local(*wanted, [this, rpc_id](const manage::Rows& found) {
+    peer_driver_.peers().reply(rpc_id, cluster::encode(cluster::QueryResponse{manage::encode_rows(found)}));
+  });
+  return true;
+}
+
+}  // namespace warren::server
