@@ -97,6 +97,22 @@ void ClusterChecks::observe(Member& member) {
             member.identity.name, catalog.revision().value);
 }
 
+void ClusterChecks::observe_copy(Member& member, ShardIndex index) {
+  // A difference lasts, and snapshots take time.
+  constexpr std::uint64_t kCompareEach = 8;
+  ShardThread& thread = member.threads[index];
+  const broker::Catalog& copy = thread.shard->catalog();
+  const bool is_current = thread.posted.empty() && copy.revision() == member.shard->catalog().revision();
+  if (!is_current || copy.revision().value % kCompareEach != 0) return;
+  if (std::exchange(thread.seen_revision, copy.revision()) == copy.revision()) return;
+  const std::string original = broker::catalog_snapshot(member.shard->catalog());
+  const std::string copied = broker::catalog_snapshot(copy);
+  if (copied == original) return;
+  sim_.log("{}", difference(original, copied));
+  sim_.fail("equal catalogs at equal revisions", "shards 0 and {} of {} differ at revision {}", index,
+            member.identity.name, copy.revision().value);
+}
+
 void ClusterChecks::on_vote(const raft::MessageHeader& by, NodeId candidate) {
   const auto [found, first] = votes_.emplace(std::tuple{by.generation, by.term, by.from, by.member_id}, candidate);
   if (found->second != candidate)

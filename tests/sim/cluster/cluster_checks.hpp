@@ -75,8 +75,11 @@ class ClusterChecks {
   // The member has recovered after a power loss. Catalog revisions that only it had seen, and that its disk lost, may
   // come again with other contents.
   void on_state_lost(const Member& member);
-  // Call after every step. Checks that a term has one leader, and that equal revisions have equal catalogs.
+  // Call after a step of the controller shard. Checks that a term has one leader, and that equal revisions have equal
+  // catalogs.
   void observe(Member& member);
+  // Call after a step of another shard. Checks that its catalog equals that of the controller shard.
+  void observe_copy(Member& member, ShardIndex index);
   // Checks that a node votes once per term under one member id.
   void on_vote(const raft::MessageHeader& by, NodeId candidate);
   // A node has reported a definition as committed. `disc_seen_at`: the last time at which a disc node was alive.

@@ -55,8 +55,10 @@ void ClusterClient::forget_channel() {
   consuming_ = false;
 }
 
-void ClusterClient::on_bytes(std::string_view bytes, const Member& server, Micros disc_seen_at) {
+void ClusterClient::on_bytes(std::string_view bytes, const Member& server, const broker::Catalog& catalog,
+                             Micros disc_seen_at) {
   server_ = &server;
+  catalog_ = &catalog;
   disc_seen_at_ = disc_seen_at;
   wire_->feed(bytes);
   server_ = nullptr;
@@ -305,7 +307,7 @@ std::optional<std::size_t> ClusterClient::read(std::string_view body, std::optio
 // A node in a minority delivers from its queues until it learns that the other nodes have replaced it as their owner.
 bool ClusterClient::is_replaced_owner(std::size_t queue) const {
   const Entity& entity = checks_.entities()[queue];
-  const broker::Catalog& catalog = server_->shard->catalog();
+  const broker::Catalog& catalog = *catalog_;
   const broker::VhostDefinition* vhost = catalog.find_vhost("/");
   const broker::QueueDefinition* definition = vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, entity.name);
   return definition != nullptr && definition->ref.epoch < entity.epoch;
@@ -339,7 +341,7 @@ void ClusterClient::on_message(std::size_t number, std::uint64_t tag, bool redel
   ++checks_.counts["messages got"];
   // Messages with expiry keep neither their order nor their flags.
   const bool lasts = !checks_.entities()[publish.queue].dead_letters;
-  if (mirrors_ != nullptr && lasts && !draining_) mirrors_->got(number, *server_, redelivered);
+  if (mirrors_ != nullptr && lasts && !draining_) mirrors_->got(number, *server_, *catalog_, redelivered);
   if (mirrors_ != nullptr && lasts && draining_) mirrors_->drained(number, redelivered);
   if (draining_) {
     publish.seen = true;

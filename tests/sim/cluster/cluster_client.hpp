@@ -30,8 +30,8 @@ class ClusterClient : WireListener {
   MemberIndex at() const { return at_; }
   void connect(MemberIndex at, SessionId session);
   void on_disconnect();
-  // Receives data from its node. `disc_seen_at`: see ClusterChecks::on_committed().
-  void on_bytes(std::string_view bytes, const Member& server, Micros disc_seen_at);
+  // Receives data from its node. `catalog`: of its session's shard. `disc_seen_at`: see ClusterChecks::on_committed().
+  void on_bytes(std::string_view bytes, const Member& server, const broker::Catalog& catalog, Micros disc_seen_at);
   // Returns the data to send.
   std::string take_output();
 
@@ -91,7 +91,8 @@ class ClusterClient : WireListener {
   SimContext& sim_;
   ClusterChecks& checks_;
   MirrorChecks* mirrors_;
-  const Member* server_ = nullptr;  // during on_bytes()
+  const Member* server_ = nullptr;            // during on_bytes()
+  const broker::Catalog* catalog_ = nullptr;  // likewise
   Micros disc_seen_at_ = 0;
   std::uint32_t number_;
   Rng rng_;

@@ -146,9 +146,11 @@ bool World::has_converged(std::string* why) const {
       return missing("has another generation");
     if (voter == nullptr || !voter->voter) return missing("has no vote");
     if (!node.running || node.incarnation != member.identity.incarnation) return missing("does not count as running");
-    if (broker::catalog_snapshot(member.shard->catalog()) != bytes) return missing("has another catalog");
+    for (const ShardThread& thread : member.threads) {
+      if (broker::catalog_snapshot(thread.shard->catalog()) != bytes) return missing("has another catalog");
+      if (thread.shard->is_replaying()) return missing("has divergent messages to replay");
+    }
     if (!member.shard->serving()) return missing("does not serve");
-    if (member.shard->is_replaying()) return missing("has divergent messages to replay");
     if (member.controller()->rejection_reason()) return missing("rejects definitions");
   });
   return well;
@@ -257,13 +259,8 @@ void World::drain_queues() {
     if (entity.of_client && ClusterChecks::exists_in(leader()->shard->catalog(), entity)) queues.push_back(number);
   }
   // Disconnect all clients, so that their unacked messages are requeued.
-  for (const auto& client : clients_) {
-    if (!client->connected()) continue;
-    Member& server = *members_[client->at()];
-    const SessionId session = client->session();
-    client->on_disconnect();
-    feed(server, shard::ClientDisconnected{session});
-  }
+  for (const auto& client : clients_)
+    if (client->connected()) disconnect(*client);
   for (const auto& client : clients_) client->drain({});
   wait_for_dead_letters();
   clients_.front()->drain(queues);

@@ -36,9 +36,9 @@ void World::wait_for_dead_letters() {
       if (!entity.dead_letters) return false;
       const broker::QueueDefinition* queue = first->shard->catalog().find_queue(vhost->id, entity.name);
       const Member* owner = queue == nullptr ? nullptr : running(queue->owner);
-      if (owner == nullptr || !owner->shard->queues().has(queue->ref.id)) return false;
+      if (owner == nullptr || !owner->host_of(*queue).has(queue->ref.id)) return false;
       waits_for = entity.name;
-      const broker::QueueStats source = owner->shard->queues().queue(queue->ref.id).stats();
+      const broker::QueueStats source = owner->host_of(*queue).queue(queue->ref.id).stats();
       return source.ready != 0 || source.unconfirmed_dead != 0;
     });
   };

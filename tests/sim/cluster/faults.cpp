@@ -8,6 +8,7 @@ namespace warren::sim::multi_node {
 namespace {
 
 constexpr std::uint64_t kWatermarkBytes = 1 << 30;
+constexpr ShardIndex kNodeShardsMax = 3;
 constexpr Micros kDownMax = 1500 * kMilli;
 
 broker::NodeKind random_kind(Rng& rng) {
@@ -27,6 +28,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
       trigger_rng_(~seed),
       mirror_rng_(~seed),
       burst_rng_(seed),
+      thread_rng_(Rng(~seed).next()),
       mix_(mix),
       with_story_(with_story),
       sim_(with_story),
@@ -44,6 +46,8 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
   storage_plan_.enabled = true;
   storage_plan_.segment_bytes = 64 << 10;
   storage_plan_.disk.latency_max = 1 + random(30 * kMilli);
+  shards_max_ = thread_rng_.one_in(4) ? 1 : kNodeShardsMax;
+  post_delay_max_ = thread_rng_.one_in(4) ? 10 * kMilli : kMilli / 5;
   plan_triggered_faults();
   if (mix_ == Mix::mirrors) plan_mirror_faults();
   const bool two = scenario_ == Scenario::split;
@@ -100,6 +104,7 @@ void World::form_by_operator() {
 
 void World::start(Member& member) {
   if (member.up() || !member.member) return;
+  choose_shards(member);
   std::optional<shard::RecoveredNode> recovered = member.storage->start(clock(member));
   if (!recovered) return sim_.fail("a disk without faults can be recovered", "{}", member.identity.name);
   if (with_story_) sim_.log("{} finds on its disk:\n{}", member.identity.name, describe(*recovered));
@@ -121,9 +126,6 @@ void World::start(Member& member) {
   settings.storage.enabled = true;
   settings.catalog_image = recovered->catalog_image;
   settings.raft_state = recovered->raft_state;
-  settings.queues = std::move(recovered->shards.front().queues);
-  settings.wal = std::move(recovered->shards.front().wal);
-  settings.bodies = std::move(recovered->shards.front().bodies);
   std::vector<std::string> warnings;
   const cluster::StoredRaftState agreement = cluster::read_raft_state(settings.raft_state, warnings);
   member.last_acked = agreement.hard_state && agreement.hard_state->boot_id == member.identity.boot_id
@@ -131,18 +133,18 @@ void World::start(Member& member) {
                           : raft::LogId{};
   if (!warnings.empty()) sim_.fail("the Raft state can be decoded", "{}", warnings.front());
   const raft::Index applied = agreement.applied ? agreement.applied->log_id.index : 0;
-  sim_.log("{} starts as node {}, incarnation {}; last applied {}, {} entries in its log", member.identity.name,
-           member.identity.self.value, member.identity.incarnation, applied, agreement.entries.size());
-  member.shard = std::make_unique<shard::Shard>(std::move(settings));
+  sim_.log("{} starts with {} shards as node {}, incarnation {}; last applied {}, {} entries in its log",
+           member.identity.name, member.shards, member.identity.self.value, member.identity.incarnation, applied,
+           agreement.entries.size());
+  start_shards(member, settings, *std::move(recovered));
   if (std::exchange(member.lost_power, false)) checks_.on_state_lost(member);
-  member.armed_ms = kNever;
   member.seen_revision = {};
   member.started_at = member.thawed_at = sim_.now;
   member.frozen_until = 0;
   member.leaving = member.serving = false;
   member.watched = {};
   member.rejects_since = -1;
-  feed(member, shard::ResourceUsage{0, 1ull << 40});
+  feed_all_shards(member, shard::ResourceUsage{0, 1ull << 40});
 }
 
 void World::crash(Member& member, CrashKind kind, Micros down_for) {
@@ -171,8 +173,9 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
   for (const auto& other : members_)
     if (!power && other->index != member.index && network_.linked(member.index, other->index))
       schedule(network_.random_delay(), other->index, ProcessEnded{member.identity.self, member.identity.incarnation});
-  member.shard.reset();
-  member.inputs = {};
+  member.shard = nullptr;
+  member.threads.clear();
+  member.session_shards.clear();
   member.peers.clear();
   member.disk_events.remove_shard_events();
   if (mix_ == Mix::mirrors) member.storage->disk().set(storage_plan_.disk);
@@ -191,13 +194,14 @@ void World::stop(Member& member) {
   ++checks_.counts["nodes were stopped"];
   sim_.log("{}: stop requested", member.identity.name);
   member.leaving = true;
-  feed(member, shard::Shutdown{});
+  feed_all_shards(member, shard::Shutdown{});
   schedule(20 * kMilli, member.index, CheckShutdown{});
 }
 
 void World::on_event(Member& member, CheckShutdown& event) {
   if (!member.up() || !member.leaving) return;
-  if (!member.shard->can_stop(clock(member).instant_ms)) return schedule(20 * kMilli, member.index, event);
+  const auto can_stop = [&](const ShardThread& thread) { return thread.shard->can_stop(clock(member).instant_ms); };
+  if (!std::ranges::all_of(member.threads, can_stop)) return schedule(20 * kMilli, member.index, event);
   member.leaving = false;
   crash(member, CrashKind::process, random(kDownMax));
 }

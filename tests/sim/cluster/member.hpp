@@ -1,10 +1,13 @@
-// One node of a simulated cluster: its shard, its disk, and the state of its driver.
+// One node of a simulated cluster: its shards, its disk, and the state of its driver.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
+#include <variant>
+#include <vector>
 
 #include "cluster/raft/types.hpp"
 #include "shard/shard.hpp"
@@ -16,21 +19,39 @@ namespace warren::sim::multi_node {
 // Index in World::members_. It never changes, while the node id is valid for one membership.
 using MemberIndex = std::size_t;
 
+// One thread of a node gives another one an input, a batch to send to another node, or a session.
+using Posted = std::variant<shard::ShardInput, shard::SendToPeer, shard::MoveSession>;
+
+// A shard and the state of its thread.
+struct ShardThread {
+  ShardThread() = default;
+  ShardThread(ShardThread&&) = default;
+
+  std::unique_ptr<shard::Shard> shard;
+  Storage::Inputs inputs;     // from the disk and from sockets, to process at once
+  std::deque<Posted> posted;  // by other threads; one PostDue is scheduled for each
+  Instant armed_ms = kNever;
+  std::uint64_t ticks_at_once = 0;
+  Micros ticked_at = -1;
+  Revision seen_revision;  // at the last ClusterChecks::observe_copy()
+};
+
 struct Member {
   MemberIndex index = 0;
   cluster::NodeIdentity identity;
   EventQueue disk_events;
   std::unique_ptr<Storage> storage;
-  std::unique_ptr<shard::Shard> shard;  // null: it is not running
-  Storage::Inputs inputs;               // from the disk, to process at once
-  bool member = false;                  // has a node id: it bootstrapped the cluster or joined it
-  bool leaving = false;                 // it is stopping in order
-  bool retiring = false;                // it stays down until it is removed
-  bool lost_power = false;              // and has not started since
-  bool serving = false;                 // accepts clients
-  bool busy = false;                    // its steps do little, and the next one comes late
+  ShardIndex shards = 0;                           // of the present or last process
+  std::vector<ShardThread> threads;                // one per shard; empty: it is not running
+  shard::Shard* shard = nullptr;                   // the controller shard; null: it is not running
+  std::map<SessionId, ShardIndex> session_shards;  // without the sessions that are moving
+  bool member = false;                             // has a node id: it bootstrapped the cluster or joined it
+  bool leaving = false;                            // it is stopping in order
+  bool retiring = false;                           // it stays down until it is removed
+  bool lost_power = false;                         // and has not started since
+  bool serving = false;                            // accepts clients
+  bool busy = false;                               // its steps do little, and the next one comes late
   Instant clock_offset_ms = 0;
-  Instant armed_ms = kNever;
   Micros frozen_until = 0;
   Micros thawed_at = 0;
   Micros started_at = 0;
@@ -48,14 +69,19 @@ struct Member {
   };
   Watched watched;
   Micros rejects_since = -1;  // since when it rejects definitions; negative: it accepts them
-  std::uint64_t ticks_at_once = 0;
-  Micros ticked_at = -1;
-  raft::LogId last_acked;  // of a ram node, from its file: a candidate needs a log up to here to get its vote
+  raft::LogId last_acked;     // of a ram node, from its file: a candidate needs a log up to here to get its vote
 
   bool up() const { return shard != nullptr; }
   bool frozen(Micros now) const { return frozen_until > now; }
   bool disc() const { return identity.kind == broker::NodeKind::disc; }
   const cluster::Controller* controller() const { return shard == nullptr ? nullptr : shard->controller(); }
+  // The shard that has the queue or its mirror, if this node has one. Requires: up().
+  ShardIndex shard_of(const broker::QueueDefinition& queue) const {
+    return static_cast<ShardIndex>(queue.declared_on % shards);
+  }
+  const shard::QueueHost& host_of(const broker::QueueDefinition& queue) const {
+    return threads[shard_of(queue)].shard->queues();
+  }
   bool leads() const {
     const cluster::Controller* own = controller();
     return own != nullptr && own->status().role == raft::Role::leader;

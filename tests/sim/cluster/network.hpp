@@ -18,9 +18,14 @@ using Direction = std::pair<MemberIndex, MemberIndex>;
 
 // One direction of a batch stream, as its sender has it (server/peers/batch_stream).
 struct BatchStream {
+  struct Frame {
+    ShardIndex to = 0;
+    std::string bytes;
+  };
+
   std::uint64_t generation = 0;
   std::uint64_t peer_incarnation = 0;  // of the process that agreed to the stream; 0: none yet
-  std::deque<std::string> frames;      // not received yet
+  std::deque<Frame> frames;            // not received yet
   bool moving = false;                 // the next delivery is scheduled
 
   void drop() {

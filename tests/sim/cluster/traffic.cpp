@@ -54,7 +54,7 @@ void World::send_batch(Member& from, shard::SendToPeer& post) {
     if (member->identity.self != post.node || !knows(from, *member)) continue;
     std::string bytes;
     shard::encode(post.batch, bytes);
-    network_.stream(from.index, member->index).frames.push_back(std::move(bytes));
+    network_.stream(from.index, member->index).frames.push_back({post.to, std::move(bytes)});
     return schedule_batch(from, member->index, network_.batch_delay(from.index, member->index));
   }
 }
@@ -76,16 +76,17 @@ void World::on_event(Member& member, BatchDue& event) {
   if (!open || reset_pending) return schedule_batch(from, member.index, kConnectAgain);
   resume_streams(from, member);
   if (stream.frames.empty()) return;
-  const std::string bytes = std::move(stream.frames.front());
+  const auto [to, bytes] = std::move(stream.frames.front());
   stream.frames.pop_front();
   if (!stream.frames.empty()) schedule_batch(from, member.index, network_.batch_delay(event.from, member.index));
   shard::ShardBatch batch;
   if (!shard::decode(bytes, batch)) return sim_.fail("messages between nodes can be decoded", "cannot decode a batch");
   ++checks_.counts["batches between nodes"];
-  sim_.log("batch {} -> {}: {} for queues, {} for sessions, catalog revision {}", from.identity.name,
-           member.identity.name, batch.queue_commands.size(), batch.session_events.size(),
+  const auto index = static_cast<ShardIndex>(to % member.shards);
+  sim_.log("batch {}/{} -> {}/{}: {} for queues, {} for sessions, catalog revision {}", from.identity.name, batch.from,
+           member.identity.name, index, batch.queue_commands.size(), batch.session_events.size(),
            batch.catalog_revision.value);
-  feed(member, shard::PeerBatchReceived{from.identity.self, std::move(batch)});
+  feed_from_controller_thread(member, index, shard::PeerBatchReceived{from.identity.self, std::move(batch)});
 }
 
 void World::resume_streams(Member& a, Member& b) {
@@ -100,8 +101,8 @@ void World::resume_streams(Member& a, Member& b) {
   const auto [first, second] = network_.resume_streams(a, b);
   if (first) sim_.log("{} has lost its batch stream with {}", a.identity.name, b.identity.name);
   if (second) sim_.log("{} has lost its batch stream with {}", b.identity.name, a.identity.name);
-  if (first) feed(a, shard::PeerReset{b.identity.self, b_ended});
-  if (second) feed(b, shard::PeerReset{a.identity.self, a_ended});
+  if (first) feed_all_shards(a, shard::PeerReset{b.identity.self, b_ended});
+  if (second) feed_all_shards(b, shard::PeerReset{a.identity.self, a_ended});
   if (!news) return;
   feed(a, shard::PeerConnected{b.identity.self, b.identity.incarnation});
   feed(b, shard::PeerConnected{a.identity.self, a.identity.incarnation});
@@ -125,7 +126,7 @@ void World::on_event(Member& member, StreamReset& event) {
   pending_resets_.erase({member.index, event.with});
   if (!member.up() || member.identity.incarnation != event.process) return;
   sim_.log("{} resets its batch stream with {}", member.identity.name, event.node.value);
-  feed(member, shard::PeerReset{event.node, false});
+  feed_all_shards(member, shard::PeerReset{event.node, false});
 }
 
 void World::on_event(Member& member, ProcessEnded& event) {

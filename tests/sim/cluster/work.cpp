@@ -5,11 +5,6 @@
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
-namespace {
-
-constexpr std::uint64_t kSessionShift = 48;
-
-}  // namespace
 
 void World::on_event(Member&, OperatorTurn&) {
   if (faults_off_) return;
@@ -57,6 +52,7 @@ void World::define(Member& at) {
     });
     if (nodes.empty()) return;
     queue.owner = nodes[rng_.below(nodes.size())];
+    queue.declared_on = static_cast<ShardIndex>(thread_rng_.below(at.shards));
     entity.owner = queue.owner;
     entity.transient = !queue.durable;
     command = broker::DeclareQueue{std::move(queue)};
@@ -172,20 +168,13 @@ void World::on_event(Member&, ClientTurn& event) {
       return;
     // A removed node that does not know of its removal still serves clients, but has no peers.
     if (faults_off_ && leader() != nullptr && !is_in_catalog(server)) return;
-    const SessionId session(std::uint64_t{0} << kSessionShift | ++server.sessions_given);
-    client.connect(server.index, session);
-    feed(server, shard::ClientConnected{session, {fmt::format("client {}", event.client), true, "127.0.0.1"}});
+    open_session(server, event.client);
   }
   Member& server = *members_[client.at()];
   if (!client.connected() || server.frozen(sim_.now)) return;
   client.act(server);
-  if (!faults_off_ && rng_.one_in(60)) {
-    const SessionId session = client.session();
-    client.on_disconnect();
-    return feed(server, shard::ClientDisconnected{session});
-  }
-  const std::string output = client.take_output();
-  if (!output.empty()) feed(server, shard::ClientBytes{client.session(), output});
+  if (!faults_off_ && rng_.one_in(60)) return disconnect(client);
+  send_client_output(client);
 }
 
 }  // namespace warren::sim::multi_node

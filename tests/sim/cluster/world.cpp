@@ -28,6 +28,7 @@ void append_output(std::string& to, const broker::session::Output& output) {
 Outcome World::run() {
   form_cluster();
   run_until(sim_.now + 3 * kSecond + random(6 * kSecond));
+  run_until(quiet_until_);  // a triggered fault runs its course
   if (!sim_.failed() && mirror_rng_.one_in(6)) isolate_one_node();
   if (!sim_.failed()) check_end();
   Outcome outcome;
@@ -60,7 +61,7 @@ bool World::run_next_event(Micros end) {
   auto first = schedule_.extract(schedule_.begin());
   ScheduledEvent& next_event = first.mapped();
   Member& member = *members_[next_event.index];
-  const bool of_process = !std::holds_alternative<Restart>(next_event.event) && next_event.event.index() < 7;
+  const bool of_process = !std::holds_alternative<Restart>(next_event.event) && next_event.event.index() < 8;
   if (of_process && member.up() && member.frozen(sim_.now)) {
     schedule_.emplace(member.frozen_until, std::move(next_event));
     return true;
@@ -72,8 +73,9 @@ bool World::run_next_event(Micros end) {
 void World::run_disk_event(Member& member) {
   const Event event = member.disk_events.take();
   if (!member.up()) return;
-  member.storage->on_event(event.kind, 0, member.inputs);
-  while (member.up() && !member.inputs.empty()) step(member, member.inputs.pop_front());
+  const auto index = static_cast<ShardIndex>(event.subject);
+  member.storage->on_event(event.kind, index, member.threads[index].inputs);
+  feed_pending(member, index);
 }
 
 void World::note_disc_nodes() {
@@ -86,45 +88,54 @@ Now World::clock(const Member& member) const {
           static_cast<std::int32_t>(sim_.now / kMilli % (kSecond / kMilli))};
 }
 
-void World::arm(Member& member, Instant at_ms) {
-  if (at_ms >= member.armed_ms) return;
-  member.armed_ms = at_ms;
+void World::arm(Member& member, ShardIndex index, Instant at_ms) {
+  ShardThread& thread = member.threads[index];
+  if (at_ms >= thread.armed_ms) return;
+  thread.armed_ms = at_ms;
   const Micros at = (at_ms - member.clock_offset_ms) * kMilli;
   const Micros late = member.busy ? static_cast<Micros>(burst_rng_.below(kBusyFor)) : 0;
-  schedule(std::max<Micros>(0, at - sim_.now) + late, member.index, Wake{});
+  schedule(std::max<Micros>(0, at - sim_.now) + late, member.index, Wake{index});
 }
 
-void World::on_event(Member& member, Wake&) {
-  if (!member.up() || member.armed_ms > clock(member).instant_ms) return;
-  member.armed_ms = kNever;
-  member.ticks_at_once = member.ticked_at == sim_.now ? member.ticks_at_once + 1 : 0;
-  member.ticked_at = sim_.now;
-  if (member.ticks_at_once > kTicksAtOnceMax)
+void World::on_event(Member& member, Wake& event) {
+  if (event.shard >= member.threads.size()) return;
+  ShardThread& thread = member.threads[event.shard];
+  if (thread.armed_ms > clock(member).instant_ms) return;
+  thread.armed_ms = kNever;
+  thread.ticks_at_once = thread.ticked_at == sim_.now ? thread.ticks_at_once + 1 : 0;
+  thread.ticked_at = sim_.now;
+  if (thread.ticks_at_once > kTicksAtOnceMax)
     sim_.fail("wake-ups end", "{} schedules wake-ups without end", member.identity.name);
-  feed(member, shard::Tick{});
+  feed(member, event.shard, shard::Tick{});
 }
 
 // ---- steps ----
 
-void World::feed(Member& member, shard::ShardInput input) {
-  step(member, std::move(input));
-  while (member.up() && !member.inputs.empty()) step(member, member.inputs.pop_front());
+void World::feed(Member& member, ShardIndex index, shard::ShardInput input) {
+  step(member, index, std::move(input));
+  feed_pending(member, index);
 }
 
-void World::step(Member& member, shard::ShardInput input) {
+void World::feed_pending(Member& member, ShardIndex index) {
+  while (member.up() && !member.threads[index].inputs.empty())
+    step(member, index, member.threads[index].inputs.pop_front());
+}
+
+void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   if (!member.up() || sim_.failed()) return;
   effects_.clear();
-  member.shard->step(std::move(input), clock(member), effects_);
-  if (trigger_each_ != 0) on_member_changed(member);
-  apply_effects(member, effects_);
-  checks_.observe(member);
+  member.threads[index].shard->step(std::move(input), clock(member), effects_);
+  const bool has_controller = index == shard::kControllerShard;
+  if (has_controller && trigger_each_ != 0) on_member_changed(member);
+  apply_effects(member, index, effects_);
+  has_controller ? checks_.observe(member) : checks_.observe_copy(member, index);
   if (mix_ != Mix::mirrors) return;
-  mirrors_.observe(member);
+  mirrors_.observe(member, index);
   inject_mirror_faults();
 }
 
-void World::apply_effects(Member& member, shard::ShardEffects& effects) {
-  member.storage->apply_effects(0, effects, member.inputs);
+void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects& effects) {
+  member.storage->apply_effects(index, effects, member.threads[index].inputs);
   for (const LogLine& line : effects.log) {
     sim_.log("{} logs: {}", member.identity.name, line.text);
     if (mix_ == Mix::mirrors) mirrors_.on_log_line(line.text);
@@ -140,32 +151,29 @@ void World::apply_effects(Member& member, shard::ShardEffects& effects) {
   }
   for (const NodeId node : effects.peer_resets) reset_stream(member, node);
   for (auto& [to, bytes] : effects.control_messages) send_control(member, to, std::move(bytes));
-  for (shard::SendToPeer& post : effects.peer_batches) send_batch(member, post);
+  post_effects(member, index, effects);
   if (effects.serving) member.serving = *effects.serving;
   if (effects.serving && mix_ == Mix::membership)
     defer(member, 0, [this, &member, on = *effects.serving] { step_membership(member, cluster::ServingChanged{on}); });
   for (cluster::RpcReply& reply : effects.rpc_replies)
     respond_to_rpc(member, reply.rpc_id, true, std::move(reply.response));
-  deliver_to_clients(member, effects);
+  deliver_to_clients(member, index, effects);
   for (const cluster::AdminReply& reply : effects.admin_replies) on_reply(member, reply);
-  arm(member, effects.wake_at_ms);
+  arm(member, index, effects.wake_at_ms);
 }
 
-void World::deliver_to_clients(Member& member, shard::ShardEffects& effects) {
-  const auto client_of = [&](SessionId session) -> ClusterClient* {
-    for (const auto& client : clients_)
-      if (client->connected() && client->at() == member.index && client->session() == session) return client.get();
-    return nullptr;
-  };
+void World::deliver_to_clients(Member& member, ShardIndex index, shard::ShardEffects& effects) {
+  ShardThread& thread = member.threads[index];
   for (shard::WriteSocket& write : effects.writes) {
     std::string bytes;
     append_output(bytes, write.output);
-    member.inputs.push_back(shard::ClientBytesSent{write.session, write.output.size(), std::move(write.output)});
-    if (ClusterClient* client = client_of(write.session)) client->on_bytes(bytes, member, disc_seen_at_);
+    thread.inputs.push_back(shard::ClientBytesSent{write.session, write.output.size(), std::move(write.output)});
+    if (ClusterClient* client = client_of(member, write.session))
+      client->on_bytes(bytes, member, thread.shard->catalog(), disc_seen_at_);
   }
   for (const shard::CloseSocket& close : effects.closes) {
-    if (ClusterClient* client = client_of(close.session)) client->on_disconnect();
-    member.inputs.push_back(shard::ClientDisconnected{close.session});
+    if (ClusterClient* client = client_of(member, close.session)) client->on_disconnect();
+    thread.inputs.push_back(shard::ClientDisconnected{close.session});
   }
 }
 

@@ -1,5 +1,5 @@
-// A simulated cluster: two to seven nodes of one shard each (disc, ram and witness) with their disks, the network
-// between them, operators that change definitions, and clients. First with random faults, then without.
+// A simulated cluster: two to seven nodes of one to three shards each (disc, ram and witness) with their disks, the
+// network between them, operators that change definitions, and clients. First with random faults, then without.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +50,13 @@ class World {
   struct BatchDue {
     MemberIndex from = 0;
   };
-  struct Wake {};
+  struct PostDue {  // a thread takes the oldest of what was posted to it
+    ShardIndex shard = 0;
+    std::uint64_t process = 0;
+  };
+  struct Wake {
+    ShardIndex shard = 0;
+  };
   struct Restart {};        // the node restarts
   struct CheckShutdown {};  // checks whether a stopping node may end
   struct StreamReset {      // this node has reset its batch stream with another one
@@ -91,8 +97,8 @@ class World {
     NodeId node;
   };
   using WorldEvent =
-      std::variant<Control, BatchDue, Wake, Restart, CheckShutdown, StreamReset, ProcessEnded, Fault, OperatorTurn,
-                   ClientTurn, ProcessCrash, HealNetwork, CheckTimeouts, NodeCrash, Burst, Deferred>;
+      std::variant<Control, BatchDue, PostDue, Wake, Restart, CheckShutdown, StreamReset, ProcessEnded, Fault,
+                   OperatorTurn, ClientTurn, ProcessCrash, HealNetwork, CheckTimeouts, NodeCrash, Burst, Deferred>;
   struct ScheduledEvent {
     MemberIndex index = 0;
     WorldEvent event;
@@ -113,16 +119,19 @@ class World {
   void run_until(Micros end);
   bool run_next_event(Micros end);
   void run_disk_event(Member& member);
-  void feed(Member& member, shard::ShardInput input);
-  void step(Member& member, shard::ShardInput input);
-  void apply_effects(Member& member, shard::ShardEffects& effects);
-  void deliver_to_clients(Member& member, shard::ShardEffects& effects);
+  void feed(Member& member, shard::ShardInput input) { feed(member, shard::kControllerShard, std::move(input)); }
+  void feed(Member& member, ShardIndex index, shard::ShardInput input);
+  void feed_pending(Member& member, ShardIndex index);
+  void step(Member& member, ShardIndex index, shard::ShardInput input);
+  void apply_effects(Member& member, ShardIndex index, shard::ShardEffects& effects);
+  void deliver_to_clients(Member& member, ShardIndex index, shard::ShardEffects& effects);
   void on_reply(Member& member, const cluster::AdminReply& reply);
-  void arm(Member& member, Instant at_ms);
+  void arm(Member& member, ShardIndex index, Instant at_ms);
   void note_disc_nodes();
 
   void on_event(Member& member, Control& event);
   void on_event(Member& member, BatchDue& event);
+  void on_event(Member& member, PostDue& event);
   void on_event(Member& member, Wake& event);
   void on_event(Member& member, Restart& event);
   void on_event(Member& member, CheckShutdown& event);
@@ -137,6 +146,22 @@ class World {
   void on_event(Member& member, CheckTimeouts& event);
   void on_event(Member& member, NodeCrash& event);
   void on_event(Member& member, Deferred& event);
+
+  // threads.cpp: the shards of one node
+  void choose_shards(Member& member);
+  void start_shards(Member& member, const shard::ShardSettings& common, shard::RecoveredNode recovered);
+  void post(Member& member, ShardIndex to, Posted posted);
+  void post_effects(Member& member, ShardIndex from, shard::ShardEffects& effects);
+  void feed_from_controller_thread(Member& member, ShardIndex to, shard::ShardInput input);
+  template <class Input>
+  void feed_all_shards(Member& member, const Input& input) {
+    for (ShardIndex to = 0; member.up() && to < member.shards; ++to) feed_from_controller_thread(member, to, input);
+  }
+  void open_session(Member& server, std::size_t client);
+  void adopt_session(Member& server, shard::MoveSession move);
+  ClusterClient* client_of(const Member& server, SessionId session);
+  void send_client_output(ClusterClient& client);
+  void disconnect(ClusterClient& client);
 
   // traffic.cpp: messages between nodes
   void send_control(Member& from, NodeId to, std::string bytes);
@@ -210,6 +235,7 @@ class World {
   void crash_process(Member& member, CrashKind kind, Micros within, Micros down_for);
   void isolate(Member& member);
   void split_vote(Member& voter, const Member& candidate);
+  void delay_third_voter(Member& leader);
   bool split_during_change(Member& member);
   void on_message_sent(Member& from, Member& to, std::string_view bytes);
   void on_member_changed(Member& member);
@@ -287,6 +313,7 @@ class World {
   Rng trigger_rng_;  // for triggered faults (triggers/)
   Rng mirror_rng_;   // for faults of mirrored queues (mirrors/)
   Rng burst_rng_;
+  Rng thread_rng_;  // for shards and their threads
   Mix mix_;
   bool with_story_;
   SimContext sim_;
@@ -313,6 +340,8 @@ class World {
   std::size_t names_ = 0;
   std::size_t trials_open_ = 0;
   std::uint64_t trials_refused_ = 0;
+  ShardIndex shards_max_ = 1;  // of a node
+  Micros post_delay_max_ = 1;  // between the threads of a node
   Micros disc_seen_at_ = 0;
   Micros fault_every_ = 0;
   std::uint64_t trigger_each_ = 0;  // one trigger in N causes a fault; 0: none

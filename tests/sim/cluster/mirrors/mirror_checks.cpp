@@ -72,13 +72,14 @@ const Member* MirrorChecks::running(NodeId id) const {
   return nullptr;
 }
 
-void MirrorChecks::observe(const Member& member) {
+void MirrorChecks::observe(const Member& member, ShardIndex index) {
   const cluster::Controller* controller = member.controller();
   if (controller == nullptr || controller->status().applied == 0 || sim_.failed()) return;
-  const broker::Catalog& catalog = member.shard->catalog();
+  const broker::Catalog& catalog = member.threads[index].shard->catalog();
   const cluster::LogGeneration& generation = controller->generation();
   const bool younger = std::ranges::find(generation.ancestors, generation_) != generation.ancestors.end();
-  const bool news = generation_ == 0 || younger || (generation.id == generation_ && catalog.revision() > revision_);
+  const bool news = index == shard::kControllerShard &&
+                    (generation_ == 0 || younger || (generation.id == generation_ && catalog.revision() > revision_));
   if (news) generation_ = generation.id, revision_ = catalog.revision();
   for (std::size_t number = 0; number < checks_.entities().size(); ++number) {
     const Entity& entity = checks_.entities()[number];
@@ -86,9 +87,10 @@ void MirrorChecks::observe(const Member& member) {
     const broker::QueueDefinition* queue = find(catalog, entity);
     if (queue == nullptr) continue;
     if (news) on_queue_changed(number, *queue, catalog);
+    if (member.shard_of(*queue) != index) continue;
     check_mirror(number, member, *queue);
-    if (!member.shard->queues().has(queue->ref.id) || queue->owner != member.identity.self) continue;
-    observe_mirrors(number, member.shard->queues(), queue->ref);
+    if (!member.host_of(*queue).has(queue->ref.id) || queue->owner != member.identity.self) continue;
+    observe_mirrors(number, member.host_of(*queue), queue->ref);
     const Process self{member.identity.self, member.identity.incarnation};
     const auto [owner, first] = owners_.emplace(Ownership{generation.id, number, queue->ref.epoch}, self);
     // Message positions contain the epoch, so it must be unique over all generations.
@@ -119,9 +121,9 @@ void MirrorChecks::observe_mirrors(std::size_t entity, const shard::QueueHost& h
 bool MirrorChecks::is_at_owner(const broker::QueueDefinition& definition, QueueRef ref,
                                const broker::PositionSet& some) const {
   const Member* owner = running(definition.owner);
-  if (owner == nullptr || some.empty() || !owner->shard->queues().has(ref.id)) return false;
-  if (owner->shard->queues().queue(ref.id).messages().ref() != ref) return false;
-  const broker::PositionSet live = owner->shard->queues().queue(ref.id).messages().positions();
+  if (owner == nullptr || some.empty() || !owner->host_of(definition).has(ref.id)) return false;
+  if (owner->host_of(definition).queue(ref.id).messages().ref() != ref) return false;
+  const broker::PositionSet live = owner->host_of(definition).queue(ref.id).messages().positions();
   return std::ranges::any_of(live.ranges(),
                              [&](const auto& range) { return some.intersects(range.first, range.last); });
 }
@@ -130,8 +132,8 @@ bool MirrorChecks::is_at_owner(const broker::QueueDefinition& definition, QueueR
 void MirrorChecks::check_mirror(std::size_t entity, const Member& member, const broker::QueueDefinition& definition) {
   const QueueId id = definition.ref.id;
   const auto before = stale_mirrors_.extract({member.index, entity});
-  if (member.shard->queues().mirrors().find(id) == nullptr) return;
-  const mirror::Mirror& copy = *member.shard->queues().mirrors().find(id);
+  if (member.host_of(definition).mirrors().find(id) == nullptr) return;
+  const mirror::Mirror& copy = *member.host_of(definition).mirrors().find(id);
   const bool stale = copy.chunks() != nullptr && has_stale_chunks(copy);
   if (!stale && before.empty()) return;
   StaleMirror now{member.identity.incarnation, copy.ref(), definition.mirrors_version, all_of(copy)};
@@ -158,8 +160,7 @@ std::size_t MirrorChecks::messages_at(std::size_t entity, NodeId node) const {
   const Member* member = running(node);
   if (member == nullptr) return 0;
   const broker::QueueDefinition* queue = find(member->shard->catalog(), checks_.entities()[entity]);
-  const shard::QueueHost& host = member->shard->queues();
-  const mirror::Mirror* copy = queue == nullptr ? nullptr : host.mirrors().find(queue->ref.id);
+  const mirror::Mirror* copy = queue == nullptr ? nullptr : member->host_of(*queue).mirrors().find(queue->ref.id);
   return copy == nullptr ? 0 : copy->message_count();
 }
 
@@ -241,12 +242,12 @@ void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   triggers_.push_back({Trigger::Kind::confirmed, checks_.publishes()[publish].queue, {}, publish});
 }
 
-void MirrorChecks::got(std::size_t number, const Member& server, bool redelivered) {
+void MirrorChecks::got(std::size_t number, const Member& server, const broker::Catalog& catalog, bool redelivered) {
   const Publish& publish = checks_.publishes()[number];
-  const broker::QueueDefinition* queue = find(server.shard->catalog(), checks_.entities()[publish.queue]);
+  const broker::QueueDefinition* queue = find(catalog, checks_.entities()[publish.queue]);
   if (queue == nullptr) return;
   const Ownership ownership{server.controller()->generation().id, publish.queue, queue->ref.epoch};
-  const broker::NodeDefinition* owner = server.shard->catalog().node(queue->owner);
+  const broker::NodeDefinition* owner = catalog.node(queue->owner);
   const Got got{ownership, {queue->owner, owner == nullptr ? 0 : owner->incarnation}, sim_.now, redelivered};
   const auto [before, first] = got_in_.emplace(number, got);
   // The last delivery of one epoch and the first of the next may arrive at the same time, on connections without a
@@ -348,19 +349,19 @@ bool MirrorChecks::equal(const broker::QueueDefinition& queue, const std::string
   const Member* owner = running(queue.owner);
   // The owner was removed without knowing it, or has another node id now.
   if (owner == nullptr) return *why = fmt::format("{} has no owner", name), !queue.in_sync.empty() ? false : true;
-  if (!owner->shard->queues().has(id)) return *why = fmt::format("{} is not at its owner", name), false;
-  const broker::PositionSet has = owner->shard->queues().queue(id).messages().positions();
+  if (!owner->host_of(queue).has(id)) return *why = fmt::format("{} is not at its owner", name), false;
+  const broker::PositionSet has = owner->host_of(queue).queue(id).messages().positions();
   for (const NodeId node : queue.mirrors) {
     const Member* mirror = running(node);
     if (mirror == nullptr) return *why = fmt::format("{} has a mirror that does not run", name), false;
     if (!contains(queue.in_sync, node))
       return *why = fmt::format("{} is not in sync at {}{}", name, node.value,
-                                to_text(owner->shard->queues().replicator(id), node)),
+                                to_text(owner->host_of(queue).replicator(id), node)),
              false;
-    const mirror::Mirror* copy = mirror->shard->queues().mirrors().find(id);
+    const mirror::Mirror* copy = mirror->host_of(queue).mirrors().find(id);
     if (copy == nullptr) return *why = fmt::format("{} has no mirror of {}", node.value, name), false;
     const broker::PositionSet copied = copy->positions();
-    const Position other = find_difference(owner->shard->queues().queue(id).messages(), *copy);
+    const Position other = find_difference(owner->host_of(queue).queue(id).messages(), *copy);
     if (other != 0) return *why = fmt::format("{} has another message at {:x} of {}", node.value, other, name), false;
     if (copied.ranges() == has.ranges()) continue;
     *why = fmt::format("{} has{} at node {} and{} at node {}", name, to_text(has), queue.owner.value, to_text(copied),
@@ -378,7 +379,7 @@ void MirrorChecks::note_contents(const broker::Catalog& catalog) {
     const broker::QueueDefinition* queue = entity.of_client && lasts ? find(catalog, entity) : nullptr;
     const Member* owner = queue == nullptr ? nullptr : running(queue->owner);
     if (owner != nullptr && !queue->in_sync.empty())
-      contents_[number] = owner->shard->queues().queue(queue->ref.id).messages().positions();
+      contents_[number] = owner->host_of(*queue).queue(queue->ref.id).messages().positions();
   }
 }
 
@@ -387,9 +388,9 @@ void MirrorChecks::check_contents(const broker::Catalog& catalog) {
     const Entity& entity = checks_.entities()[number];
     const broker::QueueDefinition* queue = find(catalog, entity);
     const Member* owner = queue == nullptr ? nullptr : running(queue->owner);
-    if (owner == nullptr || !owner->shard->queues().has(queue->ref.id))
+    if (owner == nullptr || !owner->host_of(*queue).has(queue->ref.id))
       return sim_.fail("a mirror takes over", "{} has no owner that runs", entity.name);
-    const broker::PositionSet now = owner->shard->queues().queue(queue->ref.id).messages().positions();
+    const broker::PositionSet now = owner->host_of(*queue).queue(queue->ref.id).messages().positions();
     const bool more = replayed_late_.contains(entity.name);
     if (more ? !before.without(now).empty() : now.ranges() != before.ranges())
       return sim_.fail("a mirror takes over", "{} had{} and has{}", entity.name, to_text(before), to_text(now));

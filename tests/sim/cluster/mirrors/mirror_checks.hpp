@@ -38,13 +38,14 @@ class MirrorChecks {
   // ---- during the run ----
 
   // Call after every step. Checks that an epoch has one owner, and records which processes have the confirmed messages.
-  void observe(const Member& member);
+  void observe(const Member& member, ShardIndex index);
   // The process is about to end. `power`: it loses everything that is not durable.
   void on_crash(const Member& member, bool power);
   // The message is about to be sent.
   void published(std::size_t publish, const Member& server);
   void confirmed(std::size_t publish, const Member& server);
-  void got(std::size_t publish, const Member& server, bool redelivered);
+  // `catalog`: of the session's shard.
+  void got(std::size_t publish, const Member& server, const broker::Catalog& catalog, bool redelivered);
   // Returns the triggers since the last call.
   std::vector<Trigger> take_triggers() { return std::exchange(triggers_, {}); }
   // Returns the owner and the in-sync set, as committed last.

@@ -93,8 +93,7 @@ void World::on_event(Member&, Burst& event) {
   Member& server = *members_[client.at()];
   if (!client.connected() || server.frozen(sim_.now)) return;
   client.publish_burst(server, event.entity, kBurstMessages);
-  const std::string output = client.take_output();
-  if (!output.empty()) feed(server, shard::ClientBytes{client.session(), output});
+  send_client_output(client);
 }
 
 // As `warrenctl` does it: the owner first completes what is in progress.
@@ -102,7 +101,7 @@ void World::transfer_by_owner(Member& owner, QueueId queue, NodeId to) {
   manage::ShardQuery question;
   question.kind = manage::QueryKind::transfers;
   question.transfers.push_back({queue, to});
-  feed(owner, shard::RunQuery{++requests_, std::move(question)});
+  feed_all_shards(owner, shard::RunQuery{++requests_, std::move(question)});
 }
 
 // Drains a random node, or revives all drained nodes.

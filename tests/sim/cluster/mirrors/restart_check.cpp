@@ -33,22 +33,26 @@ broker::PositionSet positions_of(const broker::RecoveredQueue& recovered) {
 void RestartCheck::crashes(const Member& member, CrashKind kind) {
   std::erase_if(positions_, [&](const auto& one) { return one.first.first == member.index; });
   if (kind == CrashKind::power || member.storage->failed()) return;
-  const shard::QueueHost& host = member.shard->queues();
-  host.for_each([&](QueueId id) {
-    positions_[{member.index, id}] =
-        host.has(id) ? host.queue(id).messages().positions() : positions_of(*host.mirrors().find(id));
-  });
+  for (const ShardThread& thread : member.threads) {
+    const shard::QueueHost& host = thread.shard->queues();
+    host.for_each([&](QueueId id) {
+      positions_[{member.index, id}] =
+          host.has(id) ? host.queue(id).messages().positions() : positions_of(*host.mirrors().find(id));
+    });
+  }
 }
 
 void RestartCheck::starts(const Member& member, const shard::RecoveredNode& recovered) {
-  for (const broker::RecoveredQueue& queue : recovered.shards.front().queues) {
-    const auto before = positions_.find({member.index, queue.meta.queue});
-    if (before == positions_.end()) continue;
-    const broker::PositionSet back = positions_of(queue).without(before->second);
-    if (!back.empty())
-      sim_.fail("removed messages stay removed", "{} finds {} messages of queue {} that it had dropped, from {:x} on",
-                member.identity.name, back.count(), queue.meta.queue.value, std::uint64_t{back.ranges().front().first});
-  }
+  for (const auto& of_shard : recovered.shards)
+    for (const broker::RecoveredQueue& queue : of_shard.queues) {
+      const auto before = positions_.find({member.index, queue.meta.queue});
+      if (before == positions_.end()) continue;
+      const broker::PositionSet back = positions_of(queue).without(before->second);
+      if (!back.empty())
+        sim_.fail("removed messages stay removed", "{} finds {} messages of queue {} that it had dropped, from {:x} on",
+                  member.identity.name, back.count(), queue.meta.queue.value,
+                  std::uint64_t{back.ranges().front().first});
+    }
 }
 
 }  // namespace warren::sim::multi_node

@@ -13,7 +13,7 @@ constexpr Micros kSlowDisk = 500 * kMilli;
 constexpr Micros kScenarioFaultEach = 600 * kMilli;
 constexpr Micros kScenarioPatience = 1500 * kMilli;
 constexpr Micros kLastBack = 250 * kMilli;
-constexpr Micros kLongAway = 2 * kSecond;
+constexpr Micros kHoldersAway = 2 * kSecond;
 constexpr Micros kScenarioMissed = 700 * kMilli;
 // Too short for the node to count as down.
 constexpr Micros kLateJoin = 350 * kMilli;
@@ -114,7 +114,7 @@ void World::leave_joiner_alone() {
   release_target();
   for (const NodeId node : mirrors_.holders(target.entity))
     if (node != target.node)
-      crash_later(node, CrashKind::process, 0, kScenarioMissed + static_cast<Micros>(mirror_rng_.below(kLongAway)));
+      crash_later(node, CrashKind::process, 0, kScenarioMissed + static_cast<Micros>(mirror_rng_.below(kHoldersAway)));
 }
 
 void World::release_target() {

@@ -20,7 +20,7 @@ enum class Scenario : std::uint8_t {
   late_joiner,
   // The proposal to add a mirror to the in-sync set is delayed, and the mirror restarts meanwhile.
   stale_join,
-  // Two disc nodes, and only their link fails: both force a recovery, and meet again.
+  // Two disc nodes, and only their link fails: both force a recovery, and meet again. Also in the mix of definitions.
   split,
 };
 

@@ -12,6 +12,15 @@ constexpr Micros kWriting = 30 * kMilli;
 constexpr Micros kQuickReturn = 40 * kMilli;
 // Long enough for the other nodes to continue without it.
 constexpr Micros kLongAway = 3 * kSecond;
+// A follower learns within this time that an entry is committed.
+constexpr Micros kCommitKnown = 250 * kMilli;
+
+// Whether the node forces a recovery if it is cut off from the other one of two voters.
+bool may_recover_alone(const Member& member) {
+  const cluster::Controller* controller = member.controller();
+  return member.disc() && controller != nullptr && controller->view().has_registered() &&
+         controller->status().configuration == controller->applied_configuration();
+}
 
 }  // namespace
 
@@ -25,6 +34,11 @@ void World::plan_triggered_faults() {
     group_.ram_delay_ms = static_cast<Instant>(trigger_rng_.below(200));
   }
   if (trigger_rng_.one_in(5)) storage_plan_.disk.latency_max = 1 + trigger_random(400 * kMilli);
+  if (trigger_each_ == 0 || !trigger_rng_.one_in(8)) return;
+  // After a split one node joins again, and is promoted while the catalog already lists its process. The leader's disk
+  // is slower than the network, so the node has that entry before the leader has stored it.
+  scenario_ = Scenario::split;
+  storage_plan_.disk.latency_max = 4 * kWriting;
 }
 
 bool World::triggers_fault(std::uint64_t rarer) {
@@ -72,6 +86,20 @@ void World::split_vote(Member& voter, const Member& candidate) {
   schedule(kSecond + trigger_random(kLongAway), 0, HealNetwork{});
 }
 
+// The leader of two voters promotes a learner as soon as it has caught up, mostly before the other voter has applied
+// the entry that added it. That voter would not recover alone, so the learner is delayed.
+void World::delay_third_voter(Member& leader) {
+  const raft::Configuration& configuration = leader.controller()->status().configuration;
+  if (faults_off_ || configuration.voter_count() != 2 || !trigger_rng_.one_in(2)) return;
+  for (const raft::Member& one : configuration.members()) {
+    const Member* learner = one.voter ? nullptr : running(one.id);
+    if (learner == nullptr) continue;
+    network_.slow_down_one_way(learner->index, leader.index, kCommitKnown);
+    defer(leader, kSecond,
+          [this, from = learner->index, to = leader.index] { network_.slow_down_one_way(from, to, 0); });
+  }
+}
+
 // Two disc nodes may each force a recovery, so a change from or to two voters is the moment at which two logs could
 // continue. One node is cut off until it has had time to recover, while operators use all nodes.
 bool World::split_during_change(Member& member) {
@@ -81,16 +109,17 @@ bool World::split_during_change(Member& member) {
   const bool leads = status.role == raft::Role::leader;
   const bool is_critical = leads ? std::min(before, after) == 2 && before != after
                                  : before == 1 && after == 2 && member.controller()->view().has_registered();
-  if (!is_critical || faults_off_ || sim_.now < quiet_until_ || (leads && !trigger_rng_.one_in(8))) return false;
-  Member* alone = &member;
-  for (const raft::Member& voter : member.seen_configuration.members()) {
-    Member* other = running(voter.id);
-    if (!voter.voter || other == nullptr || other == &member) continue;
-    if (leads && after > before) alone = other;
-    // The leader may not have stored the entry that it has sent.
-    if (!leads) crash_process(*other, CrashKind::power, 0, trigger_random(kQuickReturn));
-  }
-  ++checks_.counts["splits during a change of voters"];
+  if (!is_critical || faults_off_ || sim_.now < quiet_until_) return false;
+  Member* partner = nullptr;
+  for (const raft::Member& voter : member.seen_configuration.members())
+    if (voter.voter && voter.id != member.identity.self) partner = running(voter.id);
+  const bool adds_third = after > 2;
+  if (adds_third && (partner == nullptr || !may_recover_alone(*partner))) return false;
+  if (leads && !trigger_rng_.one_in(adds_third ? 3 : 8)) return false;
+  Member* alone = adds_third ? partner : &member;
+  // The leader may not have stored the entry that it has sent.
+  if (!leads && partner != nullptr) crash_process(*partner, CrashKind::power, 0, trigger_random(kQuickReturn));
+  ++checks_.counts[fmt::format("splits during a change to {} voters", after)];
   sim_.log("{} is isolated during a change from {} to {} voters", alone->identity.name, before, after);
   quiet_until_ = sim_.now + kLongAway;
   for (const auto& other : members_) {
@@ -144,7 +173,10 @@ void World::on_member_changed(Member& member) {
     return;
   }
   if (split_during_change(member)) return;
-  if (leads && status.configuration != member.seen_configuration && triggers_fault(1)) return isolate(member);
+  if (leads && status.configuration != member.seen_configuration) {
+    if (triggers_fault(1)) return isolate(member);
+    delay_third_voter(member);
+  }
   if (leads && status.commit > before.commit && triggers_fault(8)) {
     isolate(member);
     return crash_process(member, random_kind_of_crash(), 400 * kMilli, trigger_random(kLongAway));
