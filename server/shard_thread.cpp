@@ -1,5 +1,6 @@
 #include "server/shard_thread.hpp"
 
+#include <sysexits.h>
 #include <unistd.h>
 
 #include <boost/asio/post.hpp>
@@ -188,6 +189,12 @@ std::span<char> ShardThread::body_space(SessionId id) const {
 }
 
 void ShardThread::apply_effects(shard::ShardEffects& effects) {
+  // An orderly stop would need the controller. Recovery handles this exit like a crash.
+  if (!effects.fatal_error.empty()) {
+    log({effects.fatal_error, LogLevel::error});
+    flush_log();
+    ::_exit(EX_UNAVAILABLE);
+  }
   // First, because what a client is sent must be in the WAL.
   for (ByteBuffer& write : effects.wal_writes) disk_.append(std::move(write), effects.wal_needs_sync);
   disk_.apply_effects(effects);

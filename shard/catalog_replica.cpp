@@ -32,20 +32,15 @@ void CatalogReplica::restore(const ShardSettings& settings, ControllerHost* cont
     if (controller != nullptr) controller->write_changes(applied);
   };
   const cluster::NodeIdentity& identity = settings.identity;
-  if (settings.catalog_image != nullptr && !settings.catalog_image->empty()) {
-    const broker::RestoreReport restored = settings.catalog_image->restore(catalog_);
-    if (controller != nullptr) {
-      for (const std::string& warning : restored.warnings) log.push_back({warning, LogLevel::warning});
-      controller->write(restored.writes);
-    }
-  } else if (identity.bootstraps) {
+  const bool is_stored = settings.catalog_image != nullptr && !settings.catalog_image->empty();
+  const broker::RestoreReport restored =
+      is_stored ? settings.catalog_image->restore(catalog_) : broker::RestoreReport{};
+  if (controller != nullptr) controller->on_catalog_restored(restored, log);
+  if (!is_stored && identity.bootstraps)
     for (const broker::Command& command : settings.initial_commands) apply(command);
-  }
   if (identity.bootstraps && catalog_.node_count() == 0)
     apply(broker::AddNode{identity.name, identity.kind, identity.host, identity.cluster_port});
-  if (controller == nullptr) return;
-  controller->keep_former_definitions();
-  controller->replies().start(catalog_.revision());
+  if (controller != nullptr) controller->replies().start(catalog_.revision());
 }
 
 // Applies a command that every shard gets.
@@ -182,7 +177,7 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
     actions.push_back(ChangeOwners{std::move(moves), true});
   if (queues_run_) {
     actions.push_back(ReconcileQueues{});
-    actions.push_back(ApplyPolicies{});
+    actions.push_back(ApplyPolicies{.to_all = true});
     if (was_marked_down(former)) resync_after_isolation(actions);
   } else if (is_registered()) {
     queues_run_ = true;
@@ -247,16 +242,14 @@ CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, Contro
 CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, ControllerHost& host, Instant now) {
   CatalogActions actions;
   cluster::Controller& controller = host.controller();
-  host.advance_applied(item.log_id);
-  if (!controller.begin_apply(item, now)) return actions;
   cluster::LogCommand& logged = item.command;
   broker::Command command;
   if (!broker::decode(logged.command, command)) {
-    controller.on_applied(
-        item, false,
-        broker::ClientError{amqp::ReplyCode::not_implemented, "the command needs a newer version on every node"}, now);
-    return {WriteLog{{"controller: skipped a log entry written by a newer version", LogLevel::warning}}};
+    host.halt("the committed command", item.log_id.index);
+    return actions;
   }
+  host.advance_applied(item.log_id);
+  if (!controller.begin_apply(item, now)) return actions;
   if (mutant("ignore_node_down") && std::holds_alternative<broker::NodeDown>(command) && self_ == NodeId(2))
     return actions;
   Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);

@@ -36,7 +36,9 @@ struct ReconcileQueues {
 struct DropQueue {
   QueueId queue;
 };
-struct ApplyPolicies {};
+struct ApplyPolicies {
+  bool to_all = false;  // also to queues whose policy is the same: a ram node's manifest lacks most arguments
+};
 // Other nodes take over the queues of this one.
 struct TransferQueues {};
 // A snapshot has replaced the catalog, which was like this before.

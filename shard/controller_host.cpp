@@ -1,5 +1,7 @@
 #include "shard/controller_host.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <memory>
 
@@ -95,7 +97,7 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
   if (snapshot.last.index <= applied_.index) return;
   cluster::ControllerSnapshot content;
   broker::CatalogImage image;
-  if (snapshot.bytes && (!decode(*snapshot.bytes, content) || !image.read_snapshot(content.catalog))) return;
+  if (snapshot.bytes && !read_snapshot(snapshot, content, image)) return;
   if (snapshot.bytes) write_all_definitions(image, snapshot.last.index);
   wal_tracker_.write_definition(cluster::applied_write(
       {snapshot.last, snapshot.configuration, content.applied_proposals, content.removed_nodes}));
@@ -121,14 +123,30 @@ void ControllerHost::on_batch_applied(Instant now) {
   controller_->on_batch_applied(applied_.index, now);
 }
 
-void ControllerHost::on_snapshot_committed(const raft::Snapshot& snapshot, const broker::CatalogImage& image) {
-  if (!keeps_definitions() && stores_definitions() && !mutant("omit_snapshot_of_ram_node"))
-    write_all_definitions(image, snapshot.last.index);
-  applied_ = snapshot.last;
+bool ControllerHost::read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content,
+                                   broker::CatalogImage& image) {
+  if (!snapshot.bytes || !decode(*snapshot.bytes, content) || !image.read_snapshot(content.catalog))
+    halt("the snapshot", snapshot.last.index);
+  else if (const std::optional<std::string> record = image.find_undecodable())
+    halt(*record + " in the snapshot", snapshot.last.index);
+  return fatal_error_.empty();
 }
 
-void ControllerHost::on_snapshot_applied() {
+void ControllerHost::halt(std::string_view what, raft::Index index) {
+  if (!fatal_error_.empty()) return;
+  fatal_error_ = fmt::format(
+      "controller: cannot decode {} at log index {}, probably because a newer version of Warren wrote it. This node "
+      "stops, because its definitions would differ from those of the other nodes. Upgrade it, then start it again",
+      what, index);
+}
+
+void ControllerHost::on_snapshot_applied(const raft::Snapshot& snapshot, cluster::ControllerSnapshot content,
+                                         Instant now) {
+  applied_ = snapshot.last;
   if (applied_.index >= pending_snapshot_index_) pending_snapshot_.reset();
+  write_manifest();
+  replies_.on_applied(kControllerShard, catalog_.revision());
+  controller_->on_snapshot_installed(snapshot, std::move(content), now);
 }
 
 raft::SnapshotBytes ControllerHost::snapshot() const {
@@ -149,46 +167,60 @@ void ControllerHost::take_due_snapshot(Instant now) {
 
 // ---- definitions ----
 
+void ControllerHost::on_catalog_restored(const broker::RestoreReport& report, LogLines& log) {
+  // A manifest lacks the predeclared exchanges on purpose, and the leader's snapshot replaces it.
+  if (!keeps_definitions()) return void(manifest_.emplace(settings_.identity.self, catalog_));
+  for (const std::string& warning : report.warnings) log.push_back({warning, LogLevel::warning});
+  write(report.writes);
+}
+
+void ControllerHost::on_catalog_ready() {
+  catalog_ready_ = true;
+  write_manifest();
+}
+
+std::vector<broker::DefinitionWrite> ControllerHost::select_writes(std::vector<broker::DefinitionWrite> writes) {
+  if (!stores_definitions()) return {};
+  if (keeps_definitions()) return writes;
+  return manifest_->filter(writes, catalog_);
+}
+
+void ControllerHost::write(std::vector<broker::DefinitionWrite> writes) {
+  for (const broker::DefinitionWrite& write : select_writes(std::move(writes))) wal_tracker_.write_definition(write);
+}
+
 void ControllerHost::write_unlogged_changes(const broker::CatalogChanges& applied) {
   unlogged_after_ = applied_.index;
   if (!stores_definitions()) return;
   std::vector<broker::DefinitionWrite> writes;
   broker::definition_writes(catalog_, applied, writes);
-  for (broker::DefinitionWrite& write : writes) wal_tracker_.write_transient_definition(std::move(write));
+  for (broker::DefinitionWrite& write : select_writes(std::move(writes)))
+    wal_tracker_.write_transient_definition(std::move(write));
 }
 
 void ControllerHost::write_changes(const broker::CatalogChanges& applied) {
   if (!stores_definitions()) return;
   std::vector<broker::DefinitionWrite> writes;
   broker::definition_writes(catalog_, applied, writes);
-  write(writes);
+  write(std::move(writes));
 }
 
-void ControllerHost::on_catalog_ready() {
-  catalog_ready_ = true;
-  if (settings_.storage.enabled && !keeps_definitions() && !mutant("omit_snapshot_of_ram_node"))
-    write_all_definitions(std::exchange(former_definitions_, {}), catalog_);
+void ControllerHost::write_manifest() {
+  if (keeps_definitions() || !stores_definitions() || mutant("omit_snapshot_of_ram_node")) return;
+  for (const broker::DefinitionWrite& write : manifest_->replace(catalog_)) wal_tracker_.write_definition(write);
 }
 
-// If a second snapshot comes before the first one is applied, the disk has the definitions of the first.
+// Replaces the definitions of a disc node. If a second snapshot comes before the first one is applied, the disk has the
+// definitions of the first.
 void ControllerHost::write_all_definitions(const broker::CatalogImage& image, raft::Index index) {
+  if (!pending_snapshot_) pending_snapshot_ = broker::all_definition_writes(catalog_);
+  for (const broker::DefinitionWrite& stored : *pending_snapshot_)
+    wal_tracker_.write_definition({stored.key, {}, true});
   broker::Catalog next_catalog;
   (void)image.restore(next_catalog);
-  write_all_definitions(pending_snapshot_ ? std::move(*pending_snapshot_) : broker::all_definition_writes(catalog_),
-                        next_catalog);
   pending_snapshot_ = broker::all_definition_writes(next_catalog);
   pending_snapshot_index_ = index;
-}
-
-// Replaces the stored definitions.
-void ControllerHost::write_all_definitions(std::vector<broker::DefinitionWrite> stored,
-                                           const broker::Catalog& next_catalog) {
-  for (broker::DefinitionWrite& write : stored) {
-    write.value.clear();
-    write.erased = true;
-    wal_tracker_.write_definition(write);
-  }
-  write(broker::all_definition_writes(next_catalog));
+  write(*pending_snapshot_);
 }
 
 // ---- the end of a step ----

@@ -4,16 +4,19 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/ring.hpp"
+#include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/codec/definition_writes.hpp"
 #include "cluster/controller/controller.hpp"
 #include "cluster/membership/membership_service.hpp"
 #include "shard/held_replies.hpp"
 #include "shard/shard_io.hpp"
 #include "shard/shard_settings.hpp"
+#include "shard/storage/queue_manifest.hpp"
 #include "shard/storage/wal_tracker.hpp"
 
 namespace warren::shard {
@@ -65,11 +68,15 @@ class ControllerHost {
   void write_changes(const broker::CatalogChanges& applied);
   // Stores those of a command without a log entry. Nothing waits for their sync.
   void write_unlogged_changes(const broker::CatalogChanges& applied);
-  // The catalog will be replaced with this snapshot.
-  void on_snapshot_committed(const raft::Snapshot& snapshot, const broker::CatalogImage& image);
-  void on_snapshot_applied();
-  // The snapshot cannot be applied. The catalog stays as it is.
-  void skip_snapshot(const raft::Snapshot& snapshot) { applied_ = snapshot.last; }
+  // Decodes a snapshot. If this version cannot, halts and returns false.
+  bool read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content, broker::CatalogImage& image);
+  // The catalog was replaced with this snapshot.
+  void on_snapshot_applied(const raft::Snapshot& snapshot, cluster::ControllerSnapshot content, Instant now);
+  // This version cannot decode `what`, which the cluster has committed at that index. The node must stop: its catalog
+  // would differ from that of its peers.
+  void halt(std::string_view what, raft::Index index);
+  // Why the node must stop; empty: it may continue.
+  const std::string& fatal_error() const { return fatal_error_; }
   // The catalog's list of nodes, or the state of one of them, has changed.
   void on_nodes_changed() { nodes_changed_ = true; }
   bool take_nodes_changed() { return std::exchange(nodes_changed_, false); }
@@ -78,20 +85,12 @@ class ControllerHost {
 
   // ---- definitions ----
 
-  // A ram node that starts receives old log entries first. Until it has caught up, its disk keeps the former
-  // definitions, because they name the queues whose messages are on the disk.
-  void keep_former_definitions() {
-    if (!stores_definitions()) former_definitions_ = broker::all_definition_writes(catalog_);
-  }
-  void write(const std::vector<broker::DefinitionWrite>& writes) {
-    for (const broker::DefinitionWrite& write : writes) wal_tracker_.write_definition(write);
-  }
-  // The catalog is up to date. Writes the current definitions if the disk has older ones.
+  // The catalog was restored from the disk: logs and stores the repairs.
+  void on_catalog_restored(const broker::RestoreReport& report, LogLines& log);
+  // The catalog is up to date for the first time.
   void on_catalog_ready();
   // The generation of the catalog has changed.
-  void write_counters() {
-    if (stores_definitions()) wal_tracker_.write_definition(broker::counters_write(catalog_));
-  }
+  void write_counters() { write({broker::counters_write(catalog_)}); }
   raft::SnapshotBytes snapshot() const;
   // Gives Raft a snapshot if it wants one, or if a new node needs changes that the log lacks. Requires: all committed
   // items are applied.
@@ -100,6 +99,9 @@ class ControllerHost {
   // ---- the end of a step ----
 
   void collect_effects(Instant now, ShardEffects& effects);
+  // Replaces all effects of the step. As in a crash, nothing is written or sent: it might acknowledge what this node
+  // does not understand.
+  void report_fatal_error(ShardEffects& effects) const { effects.fatal_error = fatal_error_; }
 
  private:
   // A write of Raft state that is not durable yet.
@@ -109,13 +111,18 @@ class ControllerHost {
   };
 
   bool keeps_definitions() const { return settings_.identity.kind == broker::NodeKind::disc; }
+  // A ram node that starts receives old log entries first. Until it has caught up, its disk keeps the former manifest,
+  // which has the queues of the messages on the disk.
   bool stores_definitions() const { return settings_.storage.enabled && (keeps_definitions() || catalog_ready_); }
   void erase_raft_state(const cluster::LogGeneration& generation);
   void persist(const raft::Persist& persist, Instant now);
   void persist_snapshot(const raft::Snapshot& snapshot);
   void persist_applied(raft::LogId id);
   void write_all_definitions(const broker::CatalogImage& image, raft::Index index);
-  void write_all_definitions(std::vector<broker::DefinitionWrite> stored, const broker::Catalog& next_catalog);
+  // Returns those of a disc node's writes that this node makes.
+  std::vector<broker::DefinitionWrite> select_writes(std::vector<broker::DefinitionWrite> writes);
+  void write(std::vector<broker::DefinitionWrite> writes);
+  void write_manifest();
 
   const ShardSettings& settings_;
   const broker::Catalog& catalog_;
@@ -123,8 +130,8 @@ class ControllerHost {
   std::optional<cluster::Controller> controller_;
   std::optional<cluster::MembershipService> membership_service_;
   Ring<PendingPersist> pending_persists_;
-  WriteNumber unsynced_write_ = 0;  // writes up to it may have counted before they were durable
-  std::vector<broker::DefinitionWrite> former_definitions_;  // on disk, while stores_definitions() is false
+  WriteNumber unsynced_write_ = 0;         // writes up to it may have counted before they were durable
+  std::optional<QueueManifest> manifest_;  // of a node that is no disc node
   // The definitions on disk and their log index, if a received snapshot is stored but not applied yet.
   std::optional<std::vector<broker::DefinitionWrite>> pending_snapshot_;
   raft::Index pending_snapshot_index_ = 0;
@@ -134,6 +141,7 @@ class ControllerHost {
   bool catalog_ready_ = false;
   bool peers_changed_ = false;
   bool nodes_changed_ = false;
+  std::string fatal_error_;
   HeldReplies replies_;
   std::vector<std::pair<NodeId, std::string>> control_messages_;
   std::vector<cluster::AdminReply> admin_replies_;

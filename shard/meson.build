@@ -37,6 +37,7 @@ shard_sources = files(
   'status/metric_sampler.cpp',
   'status/shard_queries.cpp',
   'storage/log_entries.cpp',
+  'storage/queue_manifest.cpp',
   'storage/recovered_queues.cpp',
   'storage/recovery.cpp',
   'storage/run_store_job.cpp',

@@ -145,6 +145,7 @@ void Shard::on(ChunkReply& input) {
 // ---- the end of a step ----
 
 void Shard::collect_effects(ShardEffects& effects) {
+  if (must_halt()) return controller_->report_fatal_error(effects);
   sessions_.collect_effects(effects);
   if (auto changed = sessions_.totals().count(catalog(), sessions_.connections()))
     controller_ ? share_connections() : shard_sender_.send_connections(kControllerShard, *std::move(changed));

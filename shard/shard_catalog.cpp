@@ -22,10 +22,12 @@ std::vector<NodeId> running_but_unreachable(const broker::Catalog& catalog, cons
 // ---- effects of the controller ----
 
 bool Shard::apply_controller_effects() {
-  if (!controller_ || !controller_->controller().has_effects()) return false;
+  if (!controller_ || !controller_->controller().has_effects() || must_halt()) return false;
   cluster::Controller& controller = controller_->controller();
   cluster::ControllerEffects effects = controller_->take_effects(now_.instant_ms);
-  for (cluster::CommittedItem& item : effects.committed) std::visit([this](auto& any) { apply(any); }, item);
+  for (cluster::CommittedItem& item : effects.committed)
+    if (!must_halt()) std::visit([this](auto& any) { apply(any); }, item);
+  if (must_halt()) return false;
   if (!effects.committed.empty()) {
     controller_->on_batch_applied(now_.instant_ms);
     if (!mutant("strand_early_batches")) pending_.held_batches.release(catalog(), accept_batches());
@@ -58,16 +60,10 @@ bool Shard::apply_controller_effects() {
 void Shard::apply(const cluster::CommittedSnapshot& item) {
   cluster::ControllerSnapshot content;
   auto image = std::make_shared<broker::CatalogImage>();
-  if (!item.snapshot.bytes || !decode(*item.snapshot.bytes, content) || !image->read_snapshot(content.catalog)) {
-    controller_->skip_snapshot(item.snapshot);
-    return pending_.warn("controller: cannot decode the leader's snapshot; keeping the current catalog");
-  }
-  controller_->on_snapshot_committed(item.snapshot, *image);
+  if (!controller_->read_snapshot(item.snapshot, content, *image)) return;
   replace_catalog(*image);
-  controller_->on_snapshot_applied();
+  controller_->on_snapshot_applied(item.snapshot, std::move(content), now_.instant_ms);
   shard_sender_.broadcast(std::shared_ptr<const broker::CatalogImage>(std::move(image)));
-  controller_->replies().on_applied(settings_.shard, catalog().revision());
-  controller_->controller().on_snapshot_installed(item.snapshot, std::move(content), now_.instant_ms);
 }
 
 void Shard::replace_catalog(const broker::CatalogImage& image) {

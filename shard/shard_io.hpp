@@ -251,6 +251,7 @@ struct ShardEffects {
   std::optional<bool> serving;         // accept clients or not; from the controller shard
   std::optional<bool> refuse_clients;  // send RefuseClients to all other shards; from the controller shard
   LogLines log;
+  std::string fatal_error;  // not empty: the driver must end the process at once; there are no other effects
   Instant wake_at_ms = kNever;
 
   void clear() {
@@ -273,6 +274,7 @@ struct ShardEffects {
     moves.clear();
     shard_batches.clear();
     log.clear();
+    fatal_error.clear();
     wake_at_ms = kNever;
   }
 };

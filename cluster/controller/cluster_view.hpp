@@ -46,6 +46,8 @@ struct ClusterView {
   const broker::NodeDefinition* self() const { return catalog.node(identity.self); }
   // The catalog knows this process, not only a former one of this node.
   bool has_registered() const { return self() != nullptr && self()->incarnation == identity.incarnation; }
+  // Whether the catalog has all kinds of definitions. That of a restarted ram node has only nodes and queues at first.
+  bool has_definitions() const { return identity.kind == broker::NodeKind::disc || has_registered(); }
   std::string name_of(NodeId node) const;
 
   bool is_leader() const { return raft.role == raft::Role::leader; }

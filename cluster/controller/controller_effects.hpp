@@ -23,7 +23,7 @@ namespace warren::cluster {
 // Controller::on_applied.
 struct CommittedCommand {
   raft::LogId log_id;
-  LogCommand command;
+  LogCommand command;  // empty if the entry is undecodable, so that decoding its catalog command fails too
 };
 // A committed entry without a catalog command. The shard confirms it with Controller::on_noop.
 struct CommittedNoop {

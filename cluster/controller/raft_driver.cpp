@@ -50,9 +50,11 @@ raft::InitialState start_of(const NodeIdentity& identity, const raft::RaftSettin
 }
 
 CommittedItem committed_item(const raft::Entry& entry) {
-  const bool commands = entry.type == kDefinitions || entry.type == kTopology;
-  LogCommand logged;
-  if (commands && decode(entry.command, logged)) return CommittedCommand{entry.id, std::move(logged)};
+  if (entry.type == kDefinitions || entry.type == kTopology) {
+    CommittedCommand item{entry.id, {}};
+    if (!decode(entry.command, item.command)) item.command = {};
+    return item;
+  }
   CommittedNoop noop{entry.id};
   if (entry.type == raft::EntryType::configuration) raft::decode(entry.command, noop.configuration.emplace());
   return noop;

@@ -48,7 +48,9 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
       now >= isolated_since_ + kRecoverAfter_ms || (other_voters_ended(view) && !view.is_shutting_down);
 }
 
-void ForcedRecovery::step(const BeginRecovery&, const ClusterView&, Instant, StepEffects& effects) {
+void ForcedRecovery::step(const BeginRecovery&, const ClusterView& view, Instant, StepEffects& effects) {
+  // The other nodes would follow the new generation, and lose their definitions.
+  if (!view.has_definitions()) return;
   if (std::exchange(is_pending_, true)) return;
   effects.output.log_lines.push_back({"raft: forced recovery: continuing as the only member, in a new generation",
                                       LogLevel::warning, LogCategory::raft});

@@ -158,6 +158,12 @@ void NodeAdmin::on(manage::StopProcess&, Requester& from) {
 
 void NodeAdmin::on(manage::ForceBoot&, Requester& from) {
   if (app_running() && view().controller().is_majority_reachable()) return from.answer(manage::app_must_stop());
+  if (!view().controller().view().has_definitions())
+    return from.answer(manage::AdminError{
+        "this node is no disc node and has not received the definitions since its start: run force_boot on a disc node",
+        manage::kUnavailable,
+        "no_definitions",
+        {}});
   threads_.front()->run_input(shard::ForceRecovery{});
   from.answer(Done{});
 }

@@ -64,10 +64,10 @@ void QueueHost::create(const broker::QueueDefinition& definition, std::optional<
   queues_.insert(definition.ref.id, std::move(hosted));
 }
 
-void QueueHost::apply_policies(const Now& now, HostEffects effects) {
+void QueueHost::apply_policies(bool to_all, const Now& now, HostEffects effects) {
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     broker::PolicyList::EffectivePolicyPtr policy = catalog_.policy_of(id);
-    if (policy == hosted->policy) return;
+    if (policy == hosted->policy && !to_all) return;
     const broker::QueueDefinition* definition = catalog_.queue(id);
     if (definition == nullptr) return;
     const broker::QueueSettings settings = settings_of(*definition, policy);

@@ -83,7 +83,7 @@ class QueueHost {
   // Erases recovered contents of a queue that this node neither owns nor mirrors any more.
   void drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects);
   // Policies were set or cleared: applies the new settings of the queues concerned. end_batch must follow.
-  void apply_policies(const Now& now, HostEffects effects);
+  void apply_policies(bool to_all, const Now& now, HostEffects effects);
   // The queue was deleted: cancels its consumers and drops its contents.
   void on_deleted(QueueId id, HostEffects effects);
 

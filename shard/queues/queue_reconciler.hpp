@@ -30,7 +30,9 @@ class QueueReconciler {
   }
   void execute(const ReconcileQueues& action, const Now& now, HostEffects effects);
   void execute(const DropQueue& action, const Now& now, HostEffects effects);
-  void execute(const ApplyPolicies&, const Now& now, HostEffects effects) { queues_.apply_policies(now, effects); }
+  void execute(const ApplyPolicies& action, const Now& now, HostEffects effects) {
+    queues_.apply_policies(action.to_all, now, effects);
+  }
   void execute(const TransferQueues&, const Now& now, HostEffects effects) { queues_.transfer_all(now, effects); }
   void execute(const CompareGenerations& action, const Now& now, HostEffects effects);
   void execute(const ReviewMissingQueue& action, const Now& now, HostEffects effects);

@@ -9,6 +9,23 @@
 
 namespace warren::shard {
 
+std::optional<std::string> find_undecodable(const cluster::RaftStateRecords& records) {
+  std::vector<std::string> warnings;
+  (void)cluster::read_raft_state(records, warnings);
+  if (!warnings.empty()) return "the Raft state";
+  for (const auto& [key, value] : records) {
+    if (!cluster::is_entry_key(key)) continue;
+    raft::Entry entry;
+    if (!raft::decode(value, entry)) return "a Raft log entry";
+    if (entry.type != cluster::kDefinitions && entry.type != cluster::kTopology) continue;
+    cluster::LogCommand logged;
+    broker::Command command;
+    if (!decode(entry.command, logged) || !broker::decode(logged.command, command))
+      return "Raft log entry " + std::to_string(entry.id.index);
+  }
+  return std::nullopt;
+}
+
 void apply_log_entries(const cluster::RaftStateRecords& records, broker::Catalog& catalog) {
   std::vector<std::string> warnings;  // reported when the node starts
   const cluster::StoredRaftState stored = cluster::read_raft_state(records, warnings);
@@ -26,7 +43,9 @@ void apply_log_entries(const cluster::RaftStateRecords& records, broker::Catalog
 bool has_other_members(const cluster::RaftStateRecords& records) {
   std::vector<std::string> warnings;
   const cluster::StoredRaftState stored = cluster::read_raft_state(records, warnings);
-  return stored.applied && stored.applied->configuration.members().size() > 1;
+  // A ram node stores no configuration, and a disc node has none between two generations. Both depend on other members.
+  if (!stored.applied) return !records.empty();
+  return stored.applied->configuration.members().size() > 1;
 }
 
 }  // namespace warren::shard

@@ -19,7 +19,7 @@ class RecoveredQueues {
   void add(broker::QueueMeta meta);
   // Must be called after the last chunk is added.
   void sort_chunks();
-  // Applies a record of a queue. Returns false for an undecodable message, which is skipped.
+  // Applies a record of a queue. Returns false for an undecodable message.
   bool apply(const broker::WalRecord& record);
 
   template <class Visit>

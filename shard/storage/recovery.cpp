@@ -27,6 +27,14 @@ using persist::StoreTable;
 // Marks a body that queues of several shards refer to.
 constexpr std::uint32_t kSharedByShards = ~std::uint32_t{0};
 
+// The record has passed its checksum, so it is not damaged. Skipping it would lose what it says.
+IoError undecodable_error(std::string_view what) {
+  return {persist::IoErrorKind::foreign,
+          fmt::format("recovery: cannot decode {}, probably because a newer version of Warren wrote it. Nothing was "
+                      "skipped: start the version that ran last with this data folder, or a later one",
+                      what)};
+}
+
 // One pass over the disk.
 class Recovery {
  public:
@@ -83,13 +91,13 @@ class Recovery {
 };
 
 persist::IoResult Recovery::scan(StoreTable table, const ReadRecord& read, std::string_view what) {
+  bool is_decoded = true;
   const auto lost = store_.scan(table, {}, [&](std::string_view key, std::string_view value) {
-    if (read(key, value)) return true;
-    undamaged_ = false;
-    log_.push_back(fmt::format("recovery: skipped an undecodable {} record", what));
-    return true;
+    is_decoded = is_decoded && read(key, value);
+    return is_decoded;
   });
   if (!lost) return lost.error();
+  if (!is_decoded) return undecodable_error(fmt::format("a {} record in the store", what));
   undamaged_ &= *lost == 0;
   if (*lost != 0) log_.push_back(fmt::format("recovery: {} records are corrupt in {} places", what, *lost));
   return Done{};
@@ -141,9 +149,9 @@ persist::IoResult Recovery::read_shard_wal(std::uint32_t shard) {
       folder_, shard, start,
       [&](persist::BatchLocation, std::string_view payload) { read_wal_batch(shard, payload, valid); });
   if (!report) return std::move(report.error());
-  if (!valid) log_.push_back(fmt::format("recovery: shard {}: skipped undecodable WAL records", shard));
+  if (!valid) return undecodable_error(fmt::format("a record in the WAL of shard {}", shard));
   for (const persist::WalCorruption& damage : report->damage) log_.push_back(damage.text);
-  undamaged_ &= valid && report->damage.empty();
+  undamaged_ &= report->damage.empty();
   tails_[shard] = std::move(report->tail);
   return Done{};
 }
@@ -192,6 +200,8 @@ persist::IoResult Recovery::read() {
   if (!wals) return std::move(wals.error());
   for (const std::uint32_t shard : *wals)
     if (persist::IoResult outcome = read_shard_wal(shard); !outcome) return outcome;
+  if (const std::optional<std::string> record = catalog_image_->find_undecodable()) return undecodable_error(*record);
+  if (const std::optional<std::string> record = find_undecodable(raft_state_)) return undecodable_error(*record);
   // Comes before anything is restored, so that the ids of queues with leftovers are not given again. With a Raft log
   // the log decides the ids, because all nodes must give the same ones.
   if (raft_state_.empty()) contents_.for_each_id([this](QueueId queue) { catalog_image_->reserve(queue); });

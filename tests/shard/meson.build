@@ -40,6 +40,7 @@ shard_tests = files(
   'status/metric_sampler_test.cpp',
   'status/shard_queries_test.cpp',
   'storage/log_entries_test.cpp',
+  'storage/queue_manifest_test.cpp',
   'storage/recovered_queues_test.cpp',
   'storage/recovery_test.cpp',
   'storage/run_store_job_test.cpp',

@@ -2,12 +2,85 @@
 #include <doctest/doctest.h>
 
 #include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "broker/catalog/codec/command_codec.hpp"
 #include "tests/shard/disk_node.hpp"
 
 namespace warren::shard_catalog_test {
 
 using namespace warren::shard;
 using namespace warren::shard::testing;
+
+namespace {
+
+// A ram node that has joined a cluster. The test plays its leader.
+struct Follower {
+  static constexpr NodeId kLeader{1};
+  static constexpr NodeId kSelf{2};
+
+  Follower() {
+    ShardSettings settings;
+    settings.identity.self = kSelf;
+    settings.identity.kind = broker::NodeKind::ram;
+    settings.identity.bootstraps = false;
+    shard = std::make_unique<Shard>(std::move(settings));
+  }
+
+  ShardEffects receive(raft::MessageBody body) {
+    const raft::RaftMessage message{{.from = kLeader, .generation = 1, .term = 1, .incarnation = 1, .member_id = 1},
+                                    std::move(body)};
+    const cluster::ControlMessage control = cluster::EncodedRaftMessage{raft::encode(message)};
+    ShardEffects effects;
+    shard->step(ControlReceived{kLeader, encode(control)}, {1000, 1'700'000'000}, effects);
+    return effects;
+  }
+  // The snapshot ends at index 5.
+  ShardEffects install(const std::string& catalog) {
+    const std::string bytes = encode(cluster::ControllerSnapshot{{}, catalog});
+    const raft::Configuration members({{kLeader, cluster::kDiscMember, true, 1}});
+    return receive(raft::InstallSnapshot{{1, 5}, raft::encode(members), bytes.size(), 0, bytes});
+  }
+  static raft::Entry entry(raft::Index index, std::string command) {
+    cluster::LogCommand logged;
+    logged.proposer = kLeader;
+    logged.incarnation = 1;
+    logged.seq = index;
+    logged.command = std::move(command);
+    return {{1, index}, cluster::kDefinitions, encode(logged)};
+  }
+
+  std::unique_ptr<Shard> shard;
+};
+
+}  // namespace
+
+TEST_CASE("a node stops at a committed command that it cannot decode, and applies no later one") {
+  Follower node;
+  CHECK(node.install(broker::catalog_snapshot(broker::Catalog())).fatal_error == "");
+  std::vector<raft::Entry> entries{Follower::entry(6, broker::encode(broker::AddVhost{"before"})),
+                                   Follower::entry(7, "\xff"),
+                                   Follower::entry(8, broker::encode(broker::AddVhost{"after"}))};
+  SUBCASE("of an unknown type") {}
+  SUBCASE("in an unknown envelope") { entries[1].command = "\xff"; }
+  const ShardEffects effects = node.receive(raft::AppendEntries{{1, 5}, 8, entries});
+  CHECK(effects.fatal_error.find("the committed command at log index 7") != std::string::npos);
+  CHECK(effects.control_messages.empty());
+  CHECK(node.receive(raft::AppendEntries{{1, 8}, 8, {}}).fatal_error == effects.fatal_error);
+  CHECK(node.shard->catalog().find_vhost("before") != nullptr);
+  CHECK(node.shard->catalog().find_vhost("after") == nullptr);
+}
+
+TEST_CASE("a node stops at a snapshot that it cannot decode completely, and does not acknowledge it") {
+  std::string catalog = broker::catalog_snapshot(broker::Catalog());
+  SUBCASE("of an unknown version") { catalog.front() = 99; }
+  SUBCASE("with a record of an unknown kind") {
+    ++catalog[4];  // the lowest byte of the number of records
+    catalog += std::string("\0\0\0\1\x3f\0\0\0\0", 9);
+  }
+  const ShardEffects effects = Follower().install(catalog);
+  CHECK(effects.fatal_error.find("the snapshot at log index 5") != std::string::npos);
+  CHECK(effects.control_messages.empty());
+}
 
 TEST_CASE("a durable definition is applied on all shards when it is durable") {
   DiskNode node(2);

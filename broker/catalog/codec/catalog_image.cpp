@@ -6,6 +6,7 @@
 
 #include "broker/catalog/codec/definition_records.hpp"
 #include "broker/catalog/codec/warnings.hpp"
+#include "broker/exchange/types.hpp"
 
 namespace warren::broker {
 namespace {
@@ -25,6 +26,17 @@ class DefinitionReader {
     reach(*known);
     if (!read(*known, value))
       add_warning(warnings_, "recovery: stored record of " + describe(*known) + " skipped: corrupt");
+  }
+
+  // Describes the record if this version does not understand it.
+  std::optional<std::string> check(std::string_view key, std::string_view value) {
+    const std::optional<DefinitionKey> known = decode_key(key);
+    if (!known) return "a definition of an unknown kind";
+    definitions_ = {};
+    const bool is_valid = read(*known, value) && std::ranges::all_of(definitions_.exchanges, [](const auto& exchange) {
+                            return find_exchange_type(exchange.type) != nullptr;
+                          });
+    return is_valid ? std::nullopt : std::optional("the record of " + describe(*known));
   }
 
   Definitions finish(bool empty) {
@@ -193,6 +205,14 @@ void CatalogImage::apply(const DefinitionWrite& write) {
 }
 
 void CatalogImage::reserve(QueueId queue) { reserved_ = std::max(reserved_, queue); }
+
+std::optional<std::string> CatalogImage::find_undecodable() const {
+  std::vector<std::string> warnings;
+  DefinitionReader reader(warnings);
+  for (const auto& [key, value] : records_)
+    if (std::optional<std::string> record = reader.check(key, value)) return record;
+  return std::nullopt;
+}
 
 RestoreReport CatalogImage::restore(Catalog& catalog) const {
   RestoreReport report;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,10 @@ class CatalogImage {
   void reserve(QueueId queue);
 
   bool empty() const { return records_.empty(); }
+
+  // Describes the first record that this version does not understand, such as "the record of queue 7". Records have
+  // passed a checksum, so a newer version wrote it, and the image must not be used.
+  std::optional<std::string> find_undecodable() const;
 
   // Skips corrupt records, and records that depend on them, with a warning. Requires: the catalog is empty.
   RestoreReport restore(Catalog& catalog) const;

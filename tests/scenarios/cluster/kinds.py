@@ -1,6 +1,8 @@
 """Disc nodes, ram nodes and witnesses."""
 
-from clients import accepted, confirming
+import json
+
+from clients import accepted, await_definition_change, confirming
 from nodes import same, wait_for
 
 NOT_CLUSTERED = "{:not_clustered, 'Non-clustered nodes can only be disc nodes.'}"
@@ -62,6 +64,77 @@ def ram_node_keeps_messages(cluster):
     cluster.await_running(a, b, c)
     same(c.queues(), ["declared meanwhile", "q"], "the queues that the ram node lists")
     same(a.channel().drain("q"), [str(number).encode() for number in range(20)], "the messages")
+
+
+def check_disk_lacks(node, words):
+    files = [path for path in (node.folder / "data").rglob("*") if path.is_file()]
+    contents = {str(path.relative_to(node.folder)): path.read_bytes() for path in files}
+    same([(name, word) for name, data in contents.items() for word in words if word.encode() in data], [], f"what {node.name} stores")
+    return b"".join(contents.values())
+
+
+def define_secrets(node, word):
+    """Defines an object of each kind with this word in its name. Returns the texts that only disc nodes may store."""
+    node.ctl("add_user", f"{word}-user", "password")
+    node.ctl("set_permissions", f"{word}-user", f"{word}-permission", ".*", ".*")
+    node.ctl("add_vhost", f"{word}-vhost")
+    node.ctl("set_policy", f"{word}-policy", "^unmatched$", '{"max-length": 1}')
+    node.ctl("set_global_parameter", f"{word}-parameter", "1")
+    channel = node.channel()
+    channel.call("exchange.declare", exchange=f"{word}-exchange", type="fanout", durable=True)
+    channel.call("queue.declare", queue=f"{word}-queue", durable=True)
+    channel.call("queue.bind", queue=f"{word}-queue", exchange=f"{word}-exchange", routing_key=f"{word}-key")
+    users = json.loads(node.ctl("export_definitions", "-"))["users"]
+    return [word, "guest", "administrator", "amq.direct", *(user["password_hash"] for user in users)]
+
+
+def ram_node_stores_no_definitions(cluster):
+    """the disk of a ram node names its own queues, and no user, password hash, exchange, policy or queue of another node"""
+    a, b = cluster.standalone("ab")
+    secrets = define_secrets(a, "beforejoin") + define_secrets(b, "formerlife")
+    b.join(a, "--ram", "--accept-loss")
+    cluster.await_running(a, b)
+    secrets += define_secrets(a, "whilerunning")
+    channel = confirming(b.channel())
+    channel.call("queue.declare", queue="own-queue", durable=True, arguments={"x-dead-letter-exchange": "beforejoin-exchange"})
+    for body in (b"first", b"second"):
+        channel.publish_confirmed("own-queue", body, delivery_mode=2)
+    assert b"own-queue" in check_disk_lacks(b, secrets)
+    # The disc node continues alone, so the ram node gets a snapshot of another generation with all definitions.
+    b.kill()
+    await_definition_change(a)
+    secrets += define_secrets(a, "whiledown")
+    b.start()
+    cluster.await_running(a, b)
+    channel = b.channel()
+    same(channel.get("own-queue", no_ack=False).body, b"first", "the first message")
+    channel.send("basic.reject", delivery_tag=1, requeue=False)
+    wait_for(lambda: a.channel().ready("beforejoin-queue") == 1, what="the queue has its dead-letter exchange again")
+    b.stop()
+    check_disk_lacks(b, secrets)
+    a.stop()
+    b.launch().await_operators()
+    b.ctl("force_boot", exit_code=69, output="run force_boot on a disc node")
+    same(b.serves(), False, "whether the ram node serves without definitions")
+    a.start()
+    same(b.await_serving().channel().drain("own-queue"), [b"second"], "the messages")
+    b.stop()
+    check_disk_lacks(b, secrets)
+    stored = check_disk_lacks(a, ["formerlife"])
+    same([word for word in ("guest", "whiledown-user", secrets[-1]) if word.encode() not in stored], [], "what the disc node lacks")
+
+
+def former_disc_node_and_witness_store_no_definitions(cluster):
+    """a node that was changed to ram, and a witness, have no definitions on their disks"""
+    a, b = cluster.form("disc", "disc")
+    w = cluster.node("w").launch("--join", f"localhost:{a.cluster_port}", "--node-type", "witness")
+    cluster.await_running(a, b, w)
+    secrets = define_secrets(a, "classified")
+    change_type(b, "ram")
+    cluster.await_running(a, b, w)
+    for node in (b, w):
+        node.stop()
+        check_disk_lacks(node, secrets)
 
 
 def witness_votes_and_hosts_no_queue(cluster):

@@ -23,7 +23,7 @@ struct HostFixture : shard::testing::QueueHostFixture {
   }
   void apply_and_reconcile(const broker::Command& command) {
     apply(command);
-    host.apply_policies(now, effects);
+    host.apply_policies(false, now, effects);
     end_batch();
   }
 };

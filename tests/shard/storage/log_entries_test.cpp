@@ -55,6 +55,9 @@ TEST_CASE("only a controller with several members may send entries again") {
   CHECK_FALSE(has_other_members({}));
   CHECK_FALSE(has_other_members(records_with({kSelf})));
   CHECK(has_other_members(records_with({kSelf, kOther})));
+  RaftStateRecords of_ram_node;
+  apply_write(of_ram_node, hard_state_write({}));
+  CHECK(has_other_members(of_ram_node));
 }
 
 }  // namespace warren::log_entries_test

@@ -203,22 +203,56 @@ TEST_CASE("data of unknown queues is erased") {
   CHECK(size(node.store, StoreTable::queues) == 0);
 }
 
-TEST_CASE("corrupt and undecodable records are skipped and reported") {
+TEST_CASE("a corrupt record is skipped and reported") {
   DiskNode node(2);
   fill_queues(node);
   persist::StoreBatch batch;
-  for (const auto& [table, key] : {std::pair{StoreTable::meta, std::string("checkpoint")},
-                                   {StoreTable::chunks, "short"},
-                                   {StoreTable::queues, "short"}}) {
-    batch.puts.push_back({table, key, {}});
-    batch.puts.back().value.append("x");
-  }
   batch.puts.push_back({StoreTable::meta, checkpoint_key(9), {}});
   REQUIRE(node.store.commit(batch));
   node.store.damage(StoreTable::meta, checkpoint_key(9));
   node.restart(2);
-  CHECK(node.log.size() == 4);
+  CHECK(node.log.size() == 1);
   CHECK(take_bodies(node, "one") == kOne);
+}
+
+TEST_CASE("recovery refuses an intact record that it cannot decode") {
+  DiskNode node(2);
+  fill_queues(node);
+  const auto put = [&](StoreTable table, const std::string& key, std::string_view value) {
+    persist::StoreBatch batch;
+    batch.puts.push_back({table, key, {}});
+    batch.puts.back().value.append(value);
+    REQUIRE(node.store.commit(batch));
+  };
+  std::string expected;
+  SUBCASE("in the index of chunks") {
+    put(StoreTable::chunks, "short", "x");
+    expected = "a chunk record in the store";
+  }
+  SUBCASE("a definition") {
+    put(StoreTable::catalog, "\x3f", "x");
+    expected = "a definition of an unknown kind";
+  }
+  SUBCASE("a command in the Raft log") {
+    LogCommand logged;
+    logged.command = "\xff";
+    const broker::DefinitionWrite entry = entry_write({{1, 900}, kDefinitions, encode(logged)});
+    put(StoreTable::catalog, entry.key, entry.value);
+    expected = "Raft log entry 900";
+  }
+  SUBCASE("in the WAL") {
+    auto tail = recover(node.folder, node.store, 2, small_storage(), kNow)->shards[0].tail;
+    auto wal = persist::WalWriter::open(node.folder, {}, std::move(tail));
+    ByteBuffer batch;
+    batch.extend(persist::kBatchHeaderBytes);
+    batch.append("\xff");
+    (void)wal->append(std::move(batch));
+    expected = "a record in the WAL of shard 0";
+  }
+  const Result<RecoveredNode, persist::IoError> recovered = recover(node.folder, node.store, 2, small_storage(), kNow);
+  REQUIRE_FALSE(recovered.ok());
+  CHECK(recovered.error().kind == persist::IoErrorKind::foreign);
+  CHECK(recovered.error().message.find(expected) != std::string::npos);
 }
 
 TEST_CASE("a WAL that has lost its end does not undo what the store has") {

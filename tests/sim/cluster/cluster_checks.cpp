@@ -128,6 +128,29 @@ void ClusterChecks::on_state_lost(const Member& member) {
   });
 }
 
+void ClusterChecks::check_disk_of_ram_node(const Member& member, const shard::RecoveredNode& recovered) {
+  const auto fail = [&](std::string_view what) {
+    sim_.fail("ram nodes keep definitions in memory", "{} has {} on its disk", member.identity.name, what);
+  };
+  std::vector<std::string> warnings;
+  const bool has_entry =
+      std::ranges::any_of(recovered.raft_state, [](const auto& record) { return cluster::is_entry_key(record.first); });
+  if (has_entry || cluster::read_raft_state(recovered.raft_state, warnings).applied) fail("a Raft log");
+  broker::Catalog stored;
+  (void)recovered.catalog_image->restore(stored);
+  stored.for_each_user([&](const broker::UserDefinition& user) { fail("user " + user.name); });
+  stored.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    stored.for_each_policy(vhost.id, [&](const broker::PolicyDefinition& policy) { fail("policy " + policy.name); });
+  });
+  const NodeId self = member.identity.self;
+  for (const Entity& entity : entities_) {
+    if (entity.type == EntityType::vhost || !exists_in(stored, entity)) continue;
+    if (entity.type != EntityType::queue) return fail(entity.name);
+    const broker::QueueDefinition* queue = stored.find_queue(stored.find_vhost("/")->id, entity.name);
+    if (queue->owner != self && !queue->mirrored_by(self)) fail(entity.name);
+  }
+}
+
 void ClusterChecks::check_disc_node_alive(const Member& by, Micros disc_seen_at) {
   // A node that was frozen or down could not know.
   const Micros since = std::max({disc_seen_at, by.thawed_at, by.started_at});

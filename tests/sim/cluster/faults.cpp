@@ -109,6 +109,7 @@ void World::start(Member& member) {
   if (!recovered) return sim_.fail("a disk without faults can be recovered", "{}", member.identity.name);
   if (with_story_) sim_.log("{} finds on its disk:\n{}", member.identity.name, describe(*recovered));
   restarts_.starts(member, *recovered);
+  if (!member.disc()) checks_.check_disk_of_ram_node(member, *recovered);
   member.identity.incarnation = ++processes_ + 5000;
   shard::ShardSettings settings;
   settings.identity = member.identity;

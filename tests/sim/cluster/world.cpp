@@ -135,6 +135,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
 }
 
 void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects& effects) {
+  if (!effects.fatal_error.empty()) sim_.fail("nodes decode what is committed", "{}", effects.fatal_error);
   member.storage->apply_effects(index, effects, member.threads[index].inputs);
   for (const LogLine& line : effects.log) {
     sim_.log("{} logs: {}", member.identity.name, line.text);
