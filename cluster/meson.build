@@ -1,8 +1,10 @@
 cluster_sources = files(
   'controller/cluster_view.cpp',
+  'controller/components.cpp',
   'controller/control_messages.cpp',
   'controller/controller.cpp',
   'controller/controller_effects.cpp',
+  'controller/dispatcher.cpp',
   'controller/identity.cpp',
   'controller/log_command.cpp',
   'controller/members/announcements.cpp',

@@ -86,7 +86,7 @@ inline raft::ProposalId id_of(const raft::ProposalResult& result) {
   return std::visit([](const auto& any) { return any.proposal_id; }, result);
 }
 
-// The effects of one step of a component. The controller carries them out before it takes the next step.
+// The effects of one step of a component. The dispatcher carries them out before it takes the next step.
 struct StepEffects {
   // `last` is the number of this node's last proposal.
   explicit StepEffects(ProposalSeq last) : last_proposal(last) {}

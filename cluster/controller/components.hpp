@@ -1,0 +1,43 @@
+// The state of one node's controller: its components, and what they are configured with.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/members/announcements.hpp"
+#include "cluster/controller/members/liveness.hpp"
+#include "cluster/controller/members/membership.hpp"
+#include "cluster/controller/proposals/proposals.hpp"
+#include "cluster/controller/raft_driver.hpp"
+#include "cluster/partition/forced_recovery.hpp"
+#include "cluster/partition/partition_handler.hpp"
+
+namespace warren::cluster {
+
+// A component knows no other one. It reads their state in the view, and the Dispatcher carries out its effects.
+struct Components {
+  // For the requirements see Controller.
+  Components(const NodeIdentity& self, const ControllerSettings& settings, const broker::Catalog& replicated,
+             StoredRaftState stored, const raft::SnapshotBytes& snapshot, std::uint64_t seed, Instant now);
+  // `raft_driver` refers to `identity`.
+  Components(const Components&) = delete;
+
+  // Valid until the next step of a component.
+  ClusterView view() const;
+  // Whether the cluster has other nodes.
+  bool has_peers() const { return membership.has_peers(catalog, identity.self); }
+
+  const NodeIdentity identity;
+  const PartitionHandling handling;
+  const DefinitionLimits definition_limits;
+  const broker::Catalog& catalog;
+  RaftDriver raft_driver;
+  Proposals proposals;
+  Membership membership;
+  Announcements announcements;
+  Liveness liveness;
+  PartitionHandler partitions;
+  ForcedRecovery recovery;
+};
+
+}  // namespace warren::cluster

@@ -1,0 +1,170 @@
+#include "cluster/controller/dispatcher.hpp"
+
+#include <type_traits>
+
+#include "base/check.hpp"
+
+namespace warren::cluster {
+namespace {
+
+constexpr Instant kUpdateEach_ms = 100;
+
+}  // namespace
+
+Dispatcher::Dispatcher(Components& parts, Instant now) : parts_(parts) {
+  if (std::optional<raft::Persist> first = parts_.raft_driver.founding_write())
+    effects_.raft_writes.push_back(*std::move(first));
+  step(parts_.membership, NodesChanged{}, now);
+  step(parts_.liveness, GroupChanged{}, now);
+  tick(now);
+}
+
+// ---- effects ----
+
+void Dispatcher::carry_out(StepEffects& effects, Instant now) {
+  const bool peers_changed = effects.output.peers_changed;
+  std::erase_if(effects.output.control_messages,
+                [this](const auto& message) { return parts_.partitions.ignores(message.first); });
+  effects_.append(std::move(effects.output));
+  WARREN_CHECK(effects.commands.empty() || effects.last_proposal == parts_.proposals.pending().last_seq(),
+               "the components know the numbers of their proposals");
+  for (const OwnCommand& own : effects.commands) parts_.proposals.add(own, parts_.view(), now);
+  for (const ProposalSeq seq : effects.applied) parts_.announcements.on_applied(seq);
+  if (effects.updates_soon) next_update_at_ = now;
+  if (peers_changed) step(parts_.liveness, DetectorInput(parts_.membership.cluster_members(parts_.view())), now);
+  for (raft::Input& input : effects.raft_inputs) step_raft(std::move(input), now);
+  if (!effects.commands.empty()) step(parts_.proposals, SendProposals{}, now);
+  if (effects.reachability) {
+    step(parts_.partitions, *effects.reachability, now);
+    step(parts_.proposals, *effects.reachability, now);
+  }
+  if (effects.ends_pause) step(parts_.announcements, AnnounceAgain{true}, now);
+  if (effects.forces_recovery) step(parts_.recovery, BeginRecovery{}, now);
+  if (effects.commits_log) parts_.raft_driver.commit_log(effects_.committed);
+  if (effects.follows) follow(*effects.follows, now);
+}
+
+void Dispatcher::step_raft(raft::Input input, Instant now) {
+  StepEffects effects(parts_.proposals.pending().last_seq());
+  const RaftReports reports = parts_.raft_driver.step(std::move(input), now, effects);
+  carry_out(effects, now);
+  for (const raft::ProposalResult& result : reports.results) {
+    if (id_of(result) == Membership::kChangeId)
+      step(parts_.membership, result, now);
+    else
+      step(parts_.proposals, result, now);
+  }
+  for (const raft::RaftEvent& event : reports.events) {  // for SnapshotDue see RaftDriver::wants_snapshot
+    if (const auto* role = std::get_if<raft::RoleChanged>(&event)) on(*role, now);
+    if (const auto* rejoin = std::get_if<raft::RejoinRequested>(&event)) step(parts_.membership, *rejoin, now);
+  }
+  if (reports.configuration_changed) step(parts_.membership, GroupChanged{}, now);
+}
+
+void Dispatcher::on(const raft::RoleChanged& event, Instant now) {
+  step(parts_.proposals, event, now);
+  step(parts_.membership, event, now);
+  step(parts_.announcements, AnnounceAgain{}, now);
+  step(parts_.proposals, SendProposals{}, now);
+}
+
+// ---- control messages ----
+
+void Dispatcher::on_control(NodeId from, std::string_view bytes, Instant now) {
+  if (parts_.partitions.ignores(from)) return;
+  ControlMessage message;
+  if (!decode(bytes, message)) {
+    effects_.log_lines.push_back({"peer: ignored an undecodable control message", LogLevel::warning});
+    return;
+  }
+  step(parts_.liveness, DetectorInput(MessageReceived{from}), now);
+  std::visit([&](auto& any) { receive(from, any, now); }, message);
+}
+
+void Dispatcher::receive(NodeId from, EncodedRaftMessage& encoded, Instant now) {
+  raft::RaftMessage message;
+  if (!raft::decode(encoded.message, message) || message.header.from != from) return;
+  if (message.header.generation != parts_.recovery.generation().id)
+    return step(parts_.recovery, OtherGenerationSeen{from}, now);
+  step_raft(raft::Receive{std::move(message)}, now);
+}
+
+void Dispatcher::receive(NodeId from, MembershipRequest& request, Instant now) {
+  if (request.generation != parts_.recovery.generation().id)
+    return step(parts_.recovery, OtherGenerationSeen{from}, now);
+  step(parts_.membership, Received<MembershipRequest>{from, request}, now);
+}
+
+void Dispatcher::receive(NodeId from, Heartbeat& heartbeat, Instant now) {
+  if (heartbeat.status.serves) parts_.proposals.on_serving(from);
+  step(parts_.liveness, Received<Heartbeat>{from, std::move(heartbeat)}, now);
+}
+
+template <class Message>
+void Dispatcher::receive(NodeId from, Message& message, Instant now) {
+  Received<Message> input{from, std::move(message)};
+  if constexpr (std::is_same_v<Message, NodeList>)
+    step(parts_.membership, std::move(input), now);
+  else if constexpr (std::is_same_v<Message, GenerationNotice>)
+    step(parts_.recovery, std::move(input), now);
+  else if constexpr (std::is_same_v<Message, PartitionStatus> || std::is_same_v<Message, FollowWinner>)
+    step(parts_.partitions, std::move(input), now);
+  else if constexpr (!std::is_same_v<Message, KeepAlive>)  // only a sign of life
+    step(parts_.proposals, std::move(input), now);
+}
+
+// ---- time ----
+
+void Dispatcher::tick(Instant now) {
+  if (parts_.raft_driver.is_due(now)) step_raft(raft::Tick{}, now);
+  if (parts_.has_peers()) step(parts_.liveness, DetectorInput(DetectorTick{}), now);
+  if (now < next_update_at_) return;
+  next_update_at_ = now + kUpdateEach_ms;
+  update_partitions(now);
+  step(parts_.liveness, Update{}, now);
+  step(parts_.announcements, Update{}, now);
+  step(parts_.proposals, Update{}, now);
+  step(parts_.recovery, AnnounceGeneration{parts_.membership.peers(parts_.view())}, now);
+  step(parts_.membership, Update{}, now);
+  step(parts_.recovery, Update{}, now);
+}
+
+// Before this node announces anything.
+void Dispatcher::update_partitions(Instant now) {
+  const PartitionSurvey survey = parts_.partitions.survey(parts_.membership.peers(parts_.view()), parts_.view());
+  step(parts_.partitions, CheckPause{survey}, now);
+  step(parts_.partitions, ChooseGeneration{survey}, now);
+  step(parts_.partitions, FollowWinnerWhenDue{survey}, now);
+  step(parts_.partitions, SharePartitionStatus{survey}, now);
+}
+
+// ---- forced recovery ----
+
+void Dispatcher::start_generation(raft::SnapshotBytes snapshot, Instant now) {
+  parts_.recovery.start_generation(parts_.identity, parts_.raft_driver.seed());
+  raft::Persist first = parts_.raft_driver.start_log(parts_.recovery.generation().id, std::move(snapshot), now);
+  on_log_replaced(LogReplaced{}, now);
+  effects_.raft_writes.push_back(std::move(first));
+  step(parts_.liveness, GroupChanged{}, now);
+  tick(now);
+}
+
+void Dispatcher::follow(const FollowGeneration& input, Instant now) {
+  step(parts_.proposals, input, now);
+  step(parts_.recovery, input, now);
+  parts_.raft_driver.drop_log(parts_.recovery.generation().id, parts_.recovery.next_incarnation(parts_.view()), now);
+  on_log_replaced(LogReplaced{true}, now);
+  next_update_at_ = now;
+}
+
+void Dispatcher::on_log_replaced(const LogReplaced& input, Instant now) {
+  effects_.raft_writes.clear();  // they are for the old log
+  effects_.new_generation = parts_.recovery.generation();
+  effects_.peers_changed = true;
+  step(parts_.proposals, input, now);
+  step(parts_.membership, input, now);
+  step(parts_.announcements, input, now);
+  step(parts_.liveness, input, now);
+}
+
+}  // namespace warren::cluster
