@@ -67,7 +67,6 @@ enum class RaftStateTag : std::uint8_t {
   entry = 66,
   generation = 67,
   definitions_seq = 68,  // number of the last definition write that the store contains
-  group = 69,            // a group's id follows, then the rest of its key; keys of group 0 begin without
 };
 
 // Types of control messages between controllers: the first byte.

@@ -50,7 +50,6 @@ cluster_sources = files(
   'raft/configuration.cpp',
   'raft/election.cpp',
   'raft/follower.cpp',
-  'raft/group_host.cpp',
   'raft/leader.cpp',
   'raft/membership.cpp',
   'raft/messages.cpp',

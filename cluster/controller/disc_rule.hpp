@@ -8,8 +8,6 @@
 
 namespace warren::cluster {
 
-inline constexpr raft::GroupId kControllerGroup = 0;
-
 inline constexpr raft::EntryType kDefinitions = raft::EntryType::guarded_command;
 inline constexpr raft::EntryType kTopology = raft::EntryType::command;
 

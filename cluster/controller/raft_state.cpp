@@ -6,14 +6,9 @@
 #include "base/mutants.hpp"
 #include "base/record_tags.hpp"
 #include "base/records.hpp"
-#include "cluster/controller/disc_rule.hpp"
 
 namespace warren::cluster {
 namespace {
-
-std::string key_of(RaftStateTag tag) { return raft::record_key(kControllerGroup, tag); }
-
-std::string entry_key(raft::Index index) { return raft::entry_key(kControllerGroup, index); }
 
 // The stored form of AppliedState.
 struct AppliedRecord {
@@ -107,21 +102,21 @@ bool is_raft_state_key(std::string_view key) {
 
 StoredRaftState read_raft_state(const RaftStateRecords& records, std::vector<std::string>& warnings) {
   StoredRaftState stored;
-  if (const auto found = records.find(key_of(RaftStateTag::hard_state)); found != records.end()) {
+  if (const auto found = records.find(raft::record_key(RaftStateTag::hard_state)); found != records.end()) {
     raft::HardState state;
     if (raft::decode(found->second, state))
       stored.hard_state = state;
     else
       warnings.emplace_back("raft: stored term and vote are corrupt");
   }
-  if (const auto found = records.find(key_of(RaftStateTag::applied)); found != records.end()) {
+  if (const auto found = records.find(raft::record_key(RaftStateTag::applied)); found != records.end()) {
     AppliedState applied;
     if (read(found->second, applied))
       stored.applied = std::move(applied);
     else
       warnings.emplace_back("raft: stored applied index is corrupt");
   }
-  if (const auto found = records.find(key_of(RaftStateTag::generation)); found != records.end()) {
+  if (const auto found = records.find(raft::record_key(RaftStateTag::generation)); found != records.end()) {
     LogGeneration generation;
     if (read_record(found->second, generation))
       stored.generation = std::move(generation);
@@ -129,38 +124,38 @@ StoredRaftState read_raft_state(const RaftStateRecords& records, std::vector<std
       warnings.emplace_back("raft: stored generation is corrupt");
   }
   raft::Index next = stored.applied ? stored.applied->log_id.index + 1 : 1;
-  for (auto at = records.lower_bound(entry_key(next)); at != records.end(); ++at, ++next) {
+  for (auto at = records.lower_bound(raft::entry_key(next)); at != records.end(); ++at, ++next) {
     raft::Entry entry;
-    if (at->first != entry_key(next) || !raft::decode(at->second, entry) || entry.id.index != next) break;
+    if (at->first != raft::entry_key(next) || !raft::decode(at->second, entry) || entry.id.index != next) break;
     stored.entries.push_back(std::move(entry));
   }
   return stored;
 }
 
 broker::DefinitionWrite hard_state_write(const raft::HardState& state) {
-  return {key_of(RaftStateTag::hard_state), raft::encode(state), false};
+  return {raft::record_key(RaftStateTag::hard_state), raft::encode(state), false};
 }
 
 broker::DefinitionWrite entry_write(const raft::Entry& entry) {
-  return {entry_key(entry.id.index), raft::encode(entry), false};
+  return {raft::entry_key(entry.id.index), raft::encode(entry), false};
 }
 
-broker::DefinitionWrite entry_erase(raft::Index index) { return {entry_key(index), {}, true}; }
+broker::DefinitionWrite entry_erase(raft::Index index) { return {raft::entry_key(index), {}, true}; }
 
 broker::DefinitionWrite applied_write(const AppliedState& applied) {
-  return {key_of(RaftStateTag::applied),
+  return {raft::record_key(RaftStateTag::applied),
           write_record(AppliedRecord{applied.log_id, raft::encode(applied.configuration), applied.applied_proposals,
                                      applied.removed_nodes}),
           false};
 }
 
 broker::DefinitionWrite generation_write(const LogGeneration& generation) {
-  return {key_of(RaftStateTag::generation), write_record(generation), false};
+  return {raft::record_key(RaftStateTag::generation), write_record(generation), false};
 }
 
 std::vector<broker::DefinitionWrite> raft_state_erases(raft::Index entries_from, raft::Index entries_to) {
-  std::vector<broker::DefinitionWrite> writes{{key_of(RaftStateTag::hard_state), {}, true},
-                                              {key_of(RaftStateTag::applied), {}, true}};
+  std::vector<broker::DefinitionWrite> writes{{raft::record_key(RaftStateTag::hard_state), {}, true},
+                                              {raft::record_key(RaftStateTag::applied), {}, true}};
   for (raft::Index index = entries_from; index <= entries_to; ++index) writes.push_back(entry_erase(index));
   return writes;
 }

@@ -22,7 +22,6 @@ void Raft::handle(const MessageHeader& header, AppendEntries& append) {
   append_received(append.entries);
   // Paper, 5.3: never commit beyond the last entry that is known to match.
   commit_ = std::max(commit_, std::min(append.commit, matched));
-  leader_idle_ = append.idle;
   send_after_persist(header.from, AppendResponse{true, matched, {}});
 }
 
@@ -42,21 +41,6 @@ void Raft::handle(const MessageHeader&, CommittedEntries& committed) {
   const Index last = committed.prev_log.index + committed.entries.size();
   append_received(committed.entries);
   commit_ = std::max(commit_, last);
-}
-
-void Raft::on(SharedHeartbeat& input) {
-  if (!is_idle_with(input.from)) return;
-  if (role_ == Role::leader) return peers_.find(input.from)->progress.on_shared_heartbeat(input.matches);
-  leader_idle_ = input.matches;
-  if (!input.matches) return;  // only a heartbeat of this group proves that its leader still leads
-  leader_seen_at_ = now_;
-  reset_election_timer();
-}
-
-bool Raft::is_idle_with(NodeId node) const {
-  if (role_ != Role::leader) return leader_ == node && leader_idle_;
-  const Peer* peer = peers_.find(node);
-  return peer != nullptr && peer->progress.is_idle();
 }
 
 void Raft::append_received(std::vector<Entry>& entries) {

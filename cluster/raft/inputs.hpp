@@ -62,14 +62,7 @@ struct SnapshotTaken {
   SnapshotBytes bytes;
 };
 
-// A heartbeat that one node sends to another for all their idle groups (group_host). `matches`: both nodes agree which
-// groups are idle, and in which terms.
-struct SharedHeartbeat {
-  NodeId from;
-  bool matches = false;
-};
-
 using Input = std::variant<Receive, Tick, Propose, Persisted, RequiredMemberAlive, ChangeMembership, TransferLeadership,
-                           SnapshotTaken, SharedHeartbeat>;
+                           SnapshotTaken>;
 
 }  // namespace warren::raft

@@ -60,15 +60,13 @@ void Raft::send_entries(NodeId to, Peer& peer, bool heartbeat) {
   const Index previous = progress.next() - 1;
   const std::optional<Term> term = log().term_at(previous);
   if (!term) return start_snapshot(to, peer);
-  AppendEntries append{{*term, previous}, commit_, {}, false};
+  AppendEntries append{{*term, previous}, commit_, {}};
   if (progress.can_send() && progress.next() <= log().last_index()) {
     append.entries = log().slice(progress.next(), limits::kAppendBytesMax, limits::kAppendEntriesMax);
     progress.on_sent(append.entries.back().id.index);
   } else if (!heartbeat) {
     return;
   }
-  append.idle = settings_.shares_heartbeats && commit_ == log().last_index() && progress.match() == commit_;
-  progress.set_idle(append.idle);
   send(to, std::move(append));
 }
 

@@ -19,7 +19,6 @@ struct MessageHeader {
   Term term = 0;
   std::uint64_t incarnation = 0;  // of the sending process
   MemberId member_id = 0;         // member id that the sender has or requests
-  GroupId group = 0;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -28,7 +27,6 @@ struct MessageHeader {
     visit.number(3, self.term);
     visit.number(4, self.incarnation);
     visit.number(5, self.member_id);
-    visit.number(6, self.group);
   }
 };
 
@@ -67,14 +65,12 @@ struct AppendEntries {
   LogId prev_log;
   Index commit = 0;
   std::vector<Entry> entries;
-  bool idle = false;  // everything is committed: shared heartbeats replace the next ones
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.record(1, self.prev_log);
     visit.number(2, self.commit);
     visit.records(3, self.entries, limits::kAppendEntriesMax);
-    visit.flag(4, self.idle);
   }
 };
 

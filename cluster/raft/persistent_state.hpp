@@ -1,4 +1,4 @@
-// Raft's persistent state, encoded as numbered fields. All groups of a node share one table of records.
+// Raft's persistent state, encoded as numbered fields.
 #pragma once
 
 #include <string>
@@ -39,18 +39,14 @@ struct Snapshot {
   std::size_t size() const { return bytes ? bytes->size() : 0; }
 };
 
-// Keys of a group's records. Entries are sorted by index.
-std::string record_key(GroupId group, RaftStateTag tag);
-std::string entry_key(GroupId group, Index index);
+// Keys of the records. Entries are sorted by index.
+std::string record_key(RaftStateTag tag);
+std::string entry_key(Index index);
 
 std::string encode(const HardState& state);
 bool decode(std::string_view bytes, HardState& state);
 
 std::string encode(const Entry& entry);
 bool decode(std::string_view bytes, Entry& entry);
-
-// Without the snapshot's bytes; decoding does not change them.
-std::string encode(const Snapshot& snapshot);
-bool decode(std::string_view bytes, Snapshot& snapshot);
 
 }  // namespace warren::raft

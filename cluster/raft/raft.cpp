@@ -35,7 +35,7 @@ HardState founding_state(const Configuration& founders, NodeId self, std::uint64
 Snapshot founding_snapshot(Configuration founders) { return {kFoundingLogId, std::move(founders), nullptr}; }
 
 Raft::Raft(InitialState start, Instant now)
-    : header_{start.self, start.generation, 0, start.incarnation, recovered_state(start).member_id, start.group},
+    : header_{start.self, start.generation, 0, start.incarnation, recovered_state(start).member_id},
       settings_(start.settings),
       rng_(start.seed),
       state_(recovered_state(start)),
@@ -83,7 +83,7 @@ Status Raft::status() const {
 void Raft::on(Receive& input) { receive(input.message); }
 
 void Raft::receive(RaftMessage& message) {
-  if (message.header.group != header_.group || message.header.generation != header_.generation) return;
+  if (message.header.generation != header_.generation) return;
   if (!check_term(message)) return;
   std::visit([&](auto& body) { handle(message.header, body); }, message.body);
 }
@@ -122,8 +122,7 @@ void Raft::on(Tick&) {
     if (now_ >= transfer_.ends_at) abort_transfer();
     if (role_ == Role::leader && now_ >= heartbeat_at_) {
       heartbeat_at_ = now_ + settings_.heartbeat_ms;
-      for (auto& [id, peer] : peers_.all())
-        if (!peer.progress.is_idle()) send_entries(id, peer, true);
+      send_to_all(true);
     }
   } else if (now_ >= election_at_) {
     reset_election_timer();
@@ -201,7 +200,6 @@ void Raft::accept_leader(NodeId leader) {
   if (role_ != Role::follower) become_follower(state_.term, leader);
   set_role(Role::follower, leader);
   leader_seen_at_ = now_;
-  leader_idle_ = false;
   reset_election_timer();
 }
 

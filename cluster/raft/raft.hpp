@@ -25,7 +25,6 @@ namespace warren::raft {
 // node starts empty and waits until it is added. A restarted node gets its persisted state.
 struct InitialState {
   NodeId self;
-  GroupId group = 0;
   RaftSettings settings;
   std::uint64_t generation = 0;
   std::uint64_t incarnation = 0;  // unique for every process of this node; not zero
@@ -70,8 +69,6 @@ class Raft {
   const Log& log() const { return log_.entries(); }
   // The snapshot before the log's first entry. It may be neither durable nor applied yet.
   const Snapshot& snapshot() const { return log_.snapshot(); }
-  // Whether shared heartbeats replace those between this leader and that follower, or the other way round.
-  bool is_idle_with(NodeId node) const;
 
  private:
   struct Transfer {  // of leadership
@@ -119,7 +116,6 @@ class Raft {
   void handle(const MessageHeader& header, AppendEntries& append);
   void send_committed(NodeId to, Index known);
   void handle(const MessageHeader& header, CommittedEntries& committed);
-  void on(SharedHeartbeat& input);
   void append_received(std::vector<Entry>& entries);
   void truncate_after(Index index);
 
@@ -162,7 +158,6 @@ class Raft {
   Role role_ = Role::follower;
   NodeId leader_;
   Instant leader_seen_at_ = 0;
-  bool leader_idle_ = false;  // its shared heartbeats count for this group
   Index commit_ = 0;
   Index applied_ = 0;
   bool required_member_alive_ = false;

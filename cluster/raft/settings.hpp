@@ -26,7 +26,6 @@ struct RaftSettings {
   std::size_t trailing_entries =
       1'000;  // kept in memory behind a snapshot, so that a slightly lagging member needs none
   CommitRule rule = {};
-  bool shares_heartbeats = false;  // idle groups send no heartbeats, see SharedHeartbeat
 };
 
 }  // namespace warren::raft

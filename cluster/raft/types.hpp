@@ -14,8 +14,6 @@ using Term = std::uint64_t;
 using Index = std::uint64_t;
 // Names one membership of a node. A node that lost its state in a reboot rejoins under a new member id.
 using MemberId = std::uint64_t;
-// Names one of the groups that share a set of nodes.
-using GroupId = std::uint64_t;
 
 // Term and index of an entry. Comparing the last log ids of two logs shows which is more up to date (paper, 5.4.1).
 struct LogId {

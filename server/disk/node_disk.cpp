@@ -67,7 +67,7 @@ void distrust_backup(const std::string& folder, shard::RecoveredNode& recovered)
     recovered.log.emplace_back("recovery: the data comes from a backup of a single node, and begins a new cluster");
   } else {
     // The node may have voted and acknowledged entries since. Without a hard state it takes a new member id.
-    recovered.raft_state.erase(raft::record_key({}, RaftStateTag::hard_state));
+    recovered.raft_state.erase(raft::record_key(RaftStateTag::hard_state));
     stored->identity.serves = false;  // until NodeAdmin::continue_restore()
     recovered.log.emplace_back(
         "recovery: the data comes from a backup; this member waits for its peers, or for force_boot");

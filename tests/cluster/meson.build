@@ -48,7 +48,6 @@ cluster_tests = files(
   'raft/commit_rule_test.cpp',
   'raft/configuration_test.cpp',
   'raft/group.cpp',
-  'raft/group_host_test.cpp',
   'raft/memory_test.cpp',
   'raft/messages_test.cpp',
   'raft/paper_test.cpp',

@@ -40,14 +40,6 @@ class Progress {
   // response.
   bool on_reject(Index rejected, Index hint);
 
-  // The member has everything, so shared heartbeats replace those of this group.
-  bool is_idle() const { return idle_; }
-  void set_idle(bool idle) { idle_ = idle; }
-  void on_shared_heartbeat(bool matches) {
-    active_ |= matches;
-    idle_ &= matches;
-  }
-
   // Starts to send the snapshot at `index` from its first byte.
   void start_snapshot(Index index);
   Index snapshot_index() const { return snapshot_index_; }
@@ -65,7 +57,6 @@ class Progress {
   std::deque<Index> in_flight_;  // last index of each unacknowledged AppendEntries
   bool paused_ = false;
   bool active_ = false;
-  bool idle_ = false;
   bool has_responded_ = false;  // at least one response has arrived
   std::uint64_t incarnation_ = 0;
   MemberId member_id_ = 0;

@@ -42,28 +42,6 @@ TEST_CASE("the encoding of an entry does not change") {
   CHECK_FALSE(decode(encode({{1, 1}, EntryType::command, std::string(limits::kCommandBytesMax + 1, 'x')}), back));
 }
 
-TEST_CASE("the encoding of a snapshot's metadata does not change") {
-  const Snapshot snapshot{{4, 9}, Configuration({{NodeId(1), kRam, true, 6}}), nullptr};
-  CHECK(hex(encode(snapshot)) ==
-        "010000001a0100000008000000000000000402000000080000000000000009"
-        "0200000027"
-        "0100000022"
-        "010000000400000001"
-        "020000000102"
-        "030000000101"
-        "04000000080000000000000006");
-  Snapshot back;
-  CHECK(decode(encode(snapshot), back));
-  CHECK(back.last == snapshot.last);
-  CHECK(back.configuration == snapshot.configuration);
-}
-
-TEST_CASE("keys of group 0 have no group id, and entries of other groups are sorted by index") {
-  CHECK(record_key(0, RaftStateTag::hard_state) == std::string(1, static_cast<char>(RaftStateTag::hard_state)));
-  CHECK(entry_key(0, 1).size() == 9);
-  CHECK(record_key(5, RaftStateTag::hard_state) != record_key(6, RaftStateTag::hard_state));
-  CHECK(entry_key(5, 255) < entry_key(5, 256));
-  CHECK(entry_key(5, 256) < entry_key(6, 1));
-}
+TEST_CASE("the keys of entries are sorted by index") { CHECK(entry_key(255) < entry_key(256)); }
 
 }  // namespace warren::persistent_state_test

@@ -21,7 +21,7 @@ Peers sample(CommitRule rule = {kDisc}) {
 }
 
 void accept(Peers& peers, std::uint32_t node, MemberId member_id, Index index) {
-  peers.on_response({NodeId(node), 0, 1, 100, member_id, 0}, kGroup, 10);
+  peers.on_response({NodeId(node), 0, 1, 100, member_id}, kGroup, 10);
   peers.find(NodeId(node))->progress.on_match(index);
 }
 
@@ -48,7 +48,7 @@ TEST_CASE("the commit rule looks at voters of the required kind only") {
 
 TEST_CASE("a member with another member id does not count, and is asked once to rejoin") {
   Peers peers = sample();
-  const MessageHeader head{NodeId(2), 0, 1, 100, 77, 0};
+  const MessageHeader head{NodeId(2), 0, 1, 100, 77};
   const std::optional<RejoinRequested> rejoin = peers.on_response(head, kGroup, 10);
   REQUIRE(rejoin);
   CHECK(rejoin->member_id == 77);

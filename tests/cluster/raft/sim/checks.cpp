@@ -16,7 +16,7 @@ void InvariantChecker::on_elected(const Node& node, Term term) {
   if (!first && found->second != node.id)
     report_violation(
         fmt::format("election safety: {} and {} lead in term {}", found->second.value, node.id.value, term));
-  const Log& log = node.member().log();
+  const Log& log = node.raft->log();
   for (const auto& [index, entry] : committed_) {
     if (index <= log.base().index || applied_in_term_.at(index) >= term) continue;
     if (index > log.last_index() || log.at(index) != entry)
@@ -30,7 +30,7 @@ void InvariantChecker::on_applied(const Node& node, const Entry& entry) {
   const auto [found, first] = committed_.emplace(index, entry);
   if (!first && found->second != entry)
     report_violation(fmt::format("state machine safety: {} applies another entry at {}", node.id.value, index));
-  applied_in_term_.emplace(index, node.member().status().term);
+  applied_in_term_.emplace(index, node.raft->status().term);
   const auto [sum, news] = checksums_.emplace(index, node.state_machine.checksum);
   if (!news && sum->second != node.state_machine.checksum)
     report_violation(fmt::format("state machine safety: {} comes to another state at {}", node.id.value, index));
@@ -47,8 +47,8 @@ void InvariantChecker::compare_logs(const std::vector<Node>& nodes) {
   for (const Node& left : nodes) {
     for (const Node& right : nodes) {
       if (!left.running || !right.running || left.id >= right.id) continue;
-      const Log& a = left.member().log();
-      const Log& b = right.member().log();
+      const Log& a = left.raft->log();
+      const Log& b = right.raft->log();
       bool agreed = false;
       for (Index index = std::min(a.last_index(), b.last_index()); index > std::max(a.base().index, b.base().index);
            --index) {
@@ -64,14 +64,14 @@ void InvariantChecker::compare_logs(const std::vector<Node>& nodes) {
 
 void InvariantChecker::on_proposal_committed(ProposalId ticket, Index index, const Node& by,
                                              const std::vector<Node>& nodes) {
-  const Log& log = by.member().log();
+  const Log& log = by.raft->log();
   if (index <= log.base().index && !committed_.contains(index))
     return report_violation("an answer for what was never applied");
   const Entry entry = index > log.base().index ? log.at(index) : committed_.at(index);
   if (must_be_rejected_.contains(ticket))
     report_violation(fmt::format("a definition was accepted at {} without a live disc member", entry.id.index));
   const auto [found, first] = committed_.emplace(entry.id.index, entry);
-  applied_in_term_.emplace(index, by.member().status().term);
+  applied_in_term_.emplace(index, by.raft->status().term);
   if (!first && found->second != entry)
     report_violation(fmt::format("entry {} was accepted and is another", entry.id.index));
   if (entry.type == EntryType::command) return;

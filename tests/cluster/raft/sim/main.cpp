@@ -1,6 +1,5 @@
-// raft-sim [--seed S] [--seeds N] [--mix group|groups] [--mutant NAME]: runs the seeds one after another, prints
-// failures, and exits with 1 if there are any. `groups` simulates many groups over the same nodes. In a build with
-// -Dmutants=true, `--mutant` enables a mutant (base/mutants.hpp).
+// raft-sim [--seed S] [--seeds N] [--mutant NAME]: runs the seeds one after another, prints failures, and exits with 1
+// if there are any. In a build with -Dmutants=true, `--mutant` enables a mutant (base/mutants.hpp).
 #include <fmt/core.h>
 
 #include <cstdlib>
@@ -9,21 +8,15 @@
 #include <string_view>
 
 #include "base/mutants.hpp"
-#include "tests/cluster/raft/sim/groups.hpp"
 #include "tests/cluster/raft/sim/world.hpp"
 
 int main(int count, char** words) {
   std::uint64_t first = 1;
   std::uint64_t seeds = 1000;
-  bool many_groups = false;
   for (int i = 1; i + 1 < count; i += 2) {
     const std::string_view name = words[i];
     if (name == "--mutant") {
       if (!warren::enable_mutant(words[i + 1])) return 64;
-      continue;
-    }
-    if (name == "--mix") {
-      many_groups = std::string_view(words[i + 1]) == "groups";
       continue;
     }
     (name == "--seed" ? first : seeds) = std::strtoull(words[i + 1], nullptr, 10);
@@ -33,7 +26,7 @@ int main(int count, char** words) {
   int failed = 0;
   for (std::uint64_t seed = first; seed < first + seeds && failed < 10; ++seed) {
     using namespace warren::raft::sim;
-    const SimulationResult outcome = many_groups ? GroupsSimulation(seed).run() : Simulation(seed).run();
+    const SimulationResult outcome = Simulation(seed).run();
     for (const auto& [what, times] : outcome.event_counts) counts[what] += times;
     counts["majority lost for good"] += outcome.lost_majority;
     counts["definitions accepted"] += static_cast<long>(outcome.definitions);

@@ -47,10 +47,8 @@ struct Node {
   std::optional<HardState> earlier_state;  // an earlier state, which a reboot may restore
   std::deque<Persist> pending_writes;
   std::optional<Raft> raft;
-  const Raft* hosted = nullptr;  // instead of `raft`, if a GroupHost has it
   ChecksumMachine state_machine;
 
-  const Raft& member() const { return hosted != nullptr ? *hosted : *raft; }
   bool is_leader() const { return running && raft->status().role == Role::leader; }
   // A candidate's last log id must reach this one.
   LogId required_log_id() const;
