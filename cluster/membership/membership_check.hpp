@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/log_line.hpp"
-#include "cluster/majority_watch.hpp"
 #include "cluster/membership/formation_messages.hpp"
+#include "cluster/membership/majority_watch.hpp"
 #include "cluster/membership/membership_io.hpp"
 #include "cluster/membership/membership_view.hpp"
 

@@ -82,10 +82,15 @@ void Raft::handle(const MessageHeader& header, VoteResponse& response) {
   const Role requested_as = response.pre_vote ? Role::pre_candidate : Role::candidate;
   // A member that lost its state has another member id: its vote does not count.
   if (role_ != requested_as || !configuration().is_voter(header.from, header.member_id)) return;
-  votes_.record(header.from, response.granted);
-  const Votes::VoteResult outcome = votes_.result(configuration());
-  if (outcome == Votes::VoteResult::lost) return become_follower(state_.term, {});
-  if (outcome != Votes::VoteResult::won) return;
+  votes_.emplace(header.from, response.granted);
+  std::size_t granted = 0;
+  std::size_t refused = 0;
+  for (const Member& member : configuration().members())
+    if (const auto vote = votes_.find(member.id); member.voter && vote != votes_.end())
+      ++(vote->second ? granted : refused);
+  const std::size_t majority = configuration().majority();
+  if (configuration().voter_count() - refused < majority) return become_follower(state_.term, {});
+  if (granted < majority) return;
   if (response.pre_vote)
     campaign(false);
   else

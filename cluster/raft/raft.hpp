@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -15,7 +16,6 @@
 #include "cluster/raft/parts/outbox.hpp"
 #include "cluster/raft/parts/peers.hpp"
 #include "cluster/raft/parts/pending_proposals.hpp"
-#include "cluster/raft/parts/votes.hpp"
 #include "cluster/raft/persistent_state.hpp"
 #include "cluster/raft/settings.hpp"
 
@@ -164,7 +164,7 @@ class Raft {
   IncomingSnapshot incoming_snapshot_;
 
   // Candidate and leader state.
-  Votes votes_;
+  std::map<NodeId, bool> votes_;  // of the current election: whether the first response of each voter granted it
   Peers peers_;
   PendingProposals pending_proposals_;
   Transfer transfer_;

@@ -17,8 +17,6 @@ using broker::ClientError;
 constexpr Instant kResultWithin_ms = 10'000;
 // A proposal sent to a leader may be lost: it is sent again after this time.
 constexpr Instant kResendAfter_ms = 1000;
-// Longest wait for nodes that have not confirmed an applied change.
-constexpr Instant kApplyWaitAtMost_ms = 150;
 
 ClientError precondition_error(std::string text) { return {amqp::ReplyCode::precondition_failed, std::move(text)}; }
 
@@ -236,7 +234,7 @@ void Proposals::step(const FollowGeneration& input, const ClusterView&, Instant,
 
 void Proposals::step(const LogReplaced& input, const ClusterView&, Instant, StepEffects&) {
   forwarded_.clear();
-  notices_.on_log_replaced();
+  applied_by_peer_.clear();
   for (LocalProposal& own : pending_.all()) {
     own.committed = false;
     own.applied &= !input.is_dropped;
@@ -323,76 +321,6 @@ void Proposals::complete(ProposalSeq seq, std::optional<ClientError> error, Step
         {own.session, broker::ProposalReply{own.channel, std::move(error), own.changed}});
   else if (own.admin_request != 0)
     effects.output.admin_replies.push_back({own.admin_request, std::move(error), own.changed});
-}
-
-// ---- committed commands ----
-
-void Proposals::step(CommandApplied input, const ClusterView& view, Instant now, StepEffects& effects) {
-  const LogCommand& logged = input.item.command;
-  if (input.error) dedup_.record_rejection(logged, *input.error);
-  if (logged.proposer != view.identity.self) return notices_.on_applied(logged.proposer);
-  LocalProposal* own = logged.incarnation == view.identity.incarnation ? pending_.find(logged.seq) : nullptr;
-  if (own == nullptr) return;
-  effects.applied.push_back(logged.seq);
-  // Keep the result of the first time that it was applied.
-  if (!std::exchange(own->applied, true)) {
-    own->index = input.item.log_id.index;
-    own->applied_at = now;
-    own->changed = input.changed;
-    own->error = std::move(input.error);
-  }
-  complete_if_done(logged.seq, view, now, effects);
-}
-
-// Proposals that a snapshot contains never arrive as log entries: completes them here.
-void Proposals::step(SnapshotApplied input, const ClusterView& view, Instant now, StepEffects& effects) {
-  dedup_.restore(std::move(input.proposals));
-  const NodeId self = view.identity.self;
-  std::vector<ProposalSeq> contained;
-  for (const LocalProposal& own : pending_.all())
-    if (!own.applied && dedup_.is_applied(self, view.identity.incarnation, own.seq)) contained.push_back(own.seq);
-  for (const ProposalSeq seq : contained) {
-    LocalProposal* own = pending_.find(seq);
-    effects.applied.push_back(seq);
-    own->applied = true;
-    own->error = dedup_.rejection_of(self, seq);
-    own->changed = !own->error;
-    own->index = view.raft.applied;
-    own->applied_at = now;
-    complete_if_done(seq, view, now, effects);
-  }
-}
-
-void Proposals::step(const BatchApplied& input, const ClusterView&, Instant, StepEffects& effects) {
-  notices_.on_batch_applied(input.last, effects);
-}
-
-void Proposals::step(const Received<AppliedNotice>& notice, const ClusterView& view, Instant now,
-                     StepEffects& effects) {
-  notices_.on_notice(notice.from, notice.message);
-  complete_applied(view, now, effects);
-}
-
-// A client finds a confirmed change on every reachable node, as with RabbitMQ, whose nodes commit together. A
-// starting node serves clients only after all others know it. A slow node delays this by at most kApplyWaitAtMost_ms.
-bool Proposals::is_applied_everywhere(const LocalProposal& own, const ClusterView& view, Instant now) const {
-  if ((!own.has_requester() && own.seq != view.announcement) || now >= own.applied_at + kApplyWaitAtMost_ms)
-    return true;
-  bool everywhere = true;
-  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.id == view.identity.self || !node.running || view.detector.is_unreachable(node.id)) return;
-    everywhere &= notices_.has_applied(node.id, own.index);
-  });
-  return everywhere;
-}
-
-void Proposals::complete_applied(const ClusterView& view, Instant now, StepEffects& effects) {
-  std::vector<ProposalSeq> done;
-  for (const LocalProposal& own : pending_.all()) {
-    if (!own.applied) break;  // applied nearly in this order
-    if (own.is_done() && is_applied_everywhere(own, view, now)) done.push_back(own.seq);
-  }
-  for (const ProposalSeq seq : done) complete_if_done(seq, view, now, effects);
 }
 
 }  // namespace warren::cluster

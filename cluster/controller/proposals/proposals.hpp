@@ -5,16 +5,16 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "cluster/controller/cluster_view.hpp"
 #include "cluster/controller/controller_effects.hpp"
-#include "cluster/controller/proposals/applied_notices.hpp"
 #include "cluster/controller/proposals/local_proposals.hpp"
 #include "cluster/controller/proposals/pending_removals.hpp"
-#include "cluster/controller/proposals/refusal_limiter.hpp"
+#include "cluster/controller/proposals/rejection_limiter.hpp"
 #include "cluster/raft/inputs.hpp"
 
 namespace warren::cluster {
@@ -60,7 +60,7 @@ class Proposals {
   void step(Received<ForwardProposals> forward, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const raft::ProposalResult& result, const ClusterView& view, Instant now, StepEffects& effects);
 
-  // ---- committed commands ----
+  // ---- committed commands (applied.cpp) ----
 
   // Returns false if the command was applied before, because a proposal may be sent twice.
   bool begin_apply(const LogCommand& command) { return dedup_.record(command); }
@@ -113,7 +113,8 @@ class Proposals {
   RejectionLimiter rejection_limiter_;
   std::map<raft::ProposalId, ForwardOrigin> forwarded_;  // by the id given to Raft
   raft::ProposalId last_id_ = 0;
-  AppliedNotices notices_;
+  std::map<NodeId, raft::Index> applied_by_peer_;  // the last applied index that each peer has reported, in this log
+  std::set<NodeId> proposers_to_notify_;           // other nodes whose commands were applied since the last notice
 };
 
 }  // namespace warren::cluster

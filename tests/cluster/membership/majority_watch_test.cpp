@@ -1,4 +1,4 @@
-#include "cluster/majority_watch.hpp"
+#include "cluster/membership/majority_watch.hpp"
 
 #include <doctest/doctest.h>
 

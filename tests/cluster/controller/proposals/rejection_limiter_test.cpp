@@ -1,8 +1,8 @@
-#include "cluster/controller/proposals/refusal_limiter.hpp"
+#include "cluster/controller/proposals/rejection_limiter.hpp"
 
 #include <doctest/doctest.h>
 
-namespace warren::refusal_limiter_test {
+namespace warren::rejection_limiter_test {
 
 using namespace warren::cluster;
 
@@ -29,4 +29,4 @@ TEST_CASE("the log line names the user, the reason and the number of changes lef
         "controller: rejected a catalog change: why (4 more since the last message)");
 }
 
-}  // namespace warren::refusal_limiter_test
+}  // namespace warren::rejection_limiter_test

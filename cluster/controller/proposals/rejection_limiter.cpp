@@ -1,4 +1,4 @@
-#include "cluster/controller/proposals/refusal_limiter.hpp"
+#include "cluster/controller/proposals/rejection_limiter.hpp"
 
 #include <fmt/core.h>
 

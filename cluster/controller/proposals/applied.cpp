@@ -1,0 +1,88 @@
+// Proposals after they are committed: a requester gets its result when the reachable nodes have applied the command.
+#include <algorithm>
+#include <utility>
+
+#include "cluster/controller/proposals/proposals.hpp"
+
+namespace warren::cluster {
+namespace {
+
+// Longest wait for nodes that have not confirmed an applied change.
+constexpr Instant kApplyWaitAtMost_ms = 150;
+
+}  // namespace
+
+void Proposals::step(CommandApplied input, const ClusterView& view, Instant now, StepEffects& effects) {
+  const LogCommand& logged = input.item.command;
+  if (input.error) dedup_.record_rejection(logged, *input.error);
+  if (logged.proposer != view.identity.self) {
+    proposers_to_notify_.insert(logged.proposer);
+    return;
+  }
+  LocalProposal* own = logged.incarnation == view.identity.incarnation ? pending_.find(logged.seq) : nullptr;
+  if (own == nullptr) return;
+  effects.applied.push_back(logged.seq);
+  // Keep the result of the first time that it was applied.
+  if (!std::exchange(own->applied, true)) {
+    own->index = input.item.log_id.index;
+    own->applied_at = now;
+    own->changed = input.changed;
+    own->error = std::move(input.error);
+  }
+  complete_if_done(logged.seq, view, now, effects);
+}
+
+// Proposals that a snapshot contains never arrive as log entries: completes them here.
+void Proposals::step(SnapshotApplied input, const ClusterView& view, Instant now, StepEffects& effects) {
+  dedup_.restore(std::move(input.proposals));
+  const NodeId self = view.identity.self;
+  std::vector<ProposalSeq> contained;
+  for (const LocalProposal& own : pending_.all())
+    if (!own.applied && dedup_.is_applied(self, view.identity.incarnation, own.seq)) contained.push_back(own.seq);
+  for (const ProposalSeq seq : contained) {
+    LocalProposal* own = pending_.find(seq);
+    effects.applied.push_back(seq);
+    own->applied = true;
+    own->error = dedup_.rejection_of(self, seq);
+    own->changed = !own->error;
+    own->index = view.raft.applied;
+    own->applied_at = now;
+    complete_if_done(seq, view, now, effects);
+  }
+}
+
+void Proposals::step(const BatchApplied& input, const ClusterView&, Instant, StepEffects& effects) {
+  for (const NodeId node : std::exchange(proposers_to_notify_, {})) effects.send(node, AppliedNotice{input.last});
+}
+
+void Proposals::step(const Received<AppliedNotice>& notice, const ClusterView& view, Instant now,
+                     StepEffects& effects) {
+  raft::Index& known = applied_by_peer_[notice.from];
+  known = std::max(known, notice.message.index);
+  complete_applied(view, now, effects);
+}
+
+// A client finds a confirmed change on every reachable node, as with RabbitMQ, whose nodes commit together. A
+// starting node serves clients only after all others know it. A slow node delays this by at most kApplyWaitAtMost_ms.
+bool Proposals::is_applied_everywhere(const LocalProposal& own, const ClusterView& view, Instant now) const {
+  if ((!own.has_requester() && own.seq != view.announcement) || now >= own.applied_at + kApplyWaitAtMost_ms)
+    return true;
+  bool everywhere = true;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.id == view.identity.self || !node.running || view.detector.is_unreachable(node.id)) return;
+    const auto known = applied_by_peer_.find(node.id);
+    everywhere &= known != applied_by_peer_.end() && known->second >= own.index;
+  });
+  return everywhere;
+}
+
+void Proposals::complete_applied(const ClusterView& view, Instant now, StepEffects& effects) {
+  std::vector<ProposalSeq> done;
+  for (const LocalProposal& own : pending_.all()) {
+    if (!own.applied) break;  // applied nearly in this order
+    if (own.is_done() && is_applied_everywhere(own, view, now)) done.push_back(own.seq);
+  }
+  for (const ProposalSeq seq : done) complete_if_done(seq, view, now, effects);
+}
+
+}  // namespace warren::cluster
