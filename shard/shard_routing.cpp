@@ -45,7 +45,8 @@ void Shard::on_batch(ShardAddress from, ShardBatch& batch) {
 
 bool Shard::route_all() {
   // The queues process nothing while this node may not be their owner any more.
-  const bool sure = replica_.queues_run() && !(controller_ && controller_->controller().is_unsure(now_.instant_ms));
+  const bool sure =
+      replica_.queues_run() && !(controller_ && controller_->controller().may_be_replaced(now_.instant_ms));
   if (sure) shard_sender_.return_credit();
   if (sure)
     for (auto& [from, message] : std::exchange(pending_.inbound_replication, {}))

@@ -117,7 +117,9 @@ class Controller {
   // All reachable nodes know that this node runs, or the wait for them has timed out.
   bool is_announced() const { return !parts_.proposals.pending().contains(parts_.announcements.last()); }
   // After a stall, this node does not know yet whether other nodes have replaced it.
-  bool is_unsure(Instant now) const { return parts_.announcements.is_unsure(parts_.proposals.pending(), now); }
+  bool may_be_replaced(Instant now) const {
+    return parts_.announcements.may_be_replaced(parts_.proposals.pending(), now);
+  }
   bool has_left(Instant now) const { return parts_.announcements.has_left(view(), now); }
   Epoch unreported_epochs() const { return parts_.announcements.unreported_epochs(); }
   // Clients are disconnected and rejected, because of an operator's command or of partition handling.

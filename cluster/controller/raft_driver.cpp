@@ -19,7 +19,7 @@ bool founds(const NodeIdentity& identity, const StoredRaftState& stored) {
 }
 
 raft::InitialState start_of(const NodeIdentity& identity, const raft::RaftSettings& settings, StoredRaftState& stored,
-                            raft::SnapshotBytes whole, std::uint64_t seed) {
+                            raft::SnapshotBytes snapshot, std::uint64_t seed) {
   raft::InitialState start;
   start.self = identity.self;
   start.settings = settings;
@@ -32,7 +32,7 @@ raft::InitialState start_of(const NodeIdentity& identity, const raft::RaftSettin
   if (start.state && mutant("forget_acked_log_id")) start.state->last_acked = {};
   if (stored.applied) {
     AppliedState& applied = *stored.applied;
-    start.snapshot = {applied.log_id, applied.configuration, std::move(whole)};
+    start.snapshot = {applied.log_id, applied.configuration, std::move(snapshot)};
     start.entries = std::move(stored.entries);
     start.applied = applied.log_id.index;
     // The only member can vote for no other candidate, so a lost vote does no harm.
@@ -43,7 +43,7 @@ raft::InitialState start_of(const NodeIdentity& identity, const raft::RaftSettin
     start.state =
         raft::founding_state(only_member(identity), identity.self, identity.boot_id, log_storage(identity.kind));
     start.snapshot = raft::founding_snapshot(only_member(identity));
-    start.snapshot.bytes = std::move(whole);
+    start.snapshot.bytes = std::move(snapshot);
     start.applied = start.snapshot.last.index;
   }
   return start;
@@ -63,11 +63,11 @@ CommittedItem committed_item(const raft::Entry& entry) {
 }  // namespace
 
 RaftDriver::RaftDriver(const NodeIdentity& identity, const raft::RaftSettings& settings, StoredRaftState& stored,
-                       const raft::SnapshotBytes& whole, std::uint64_t seed, Instant now)
+                       const raft::SnapshotBytes& snapshot, std::uint64_t seed, Instant now)
     : identity_(identity),
       settings_(settings),
       seed_(seed),
-      raft_(std::in_place, start_of(identity, settings, stored, whole, seed), now),
+      raft_(std::in_place, start_of(identity, settings, stored, snapshot, seed), now),
       status_(raft_->status()),
       is_founder_(founds(identity, stored)) {
   if (stored.applied) applied_configuration_ = stored.applied->configuration;
@@ -144,14 +144,15 @@ void RaftDriver::commit_log(std::vector<CommittedItem>& committed) const {
     committed.push_back(committed_item(log.at(index)));
 }
 
-raft::Persist RaftDriver::start_log(std::uint64_t generation, raft::SnapshotBytes whole, Instant now) {
+raft::Persist RaftDriver::start_log(std::uint64_t generation, raft::SnapshotBytes snapshot, Instant now) {
   applied_configuration_ = only_member(identity_);
   raft::InitialState start;
   start.state =
       raft::founding_state(applied_configuration_, identity_.self, identity_.boot_id, log_storage(identity_.kind));
   start.state->term = std::max(start.state->term, status_.term);
   // The log may be empty if this node dropped its own log and has not received the other one yet.
-  start.snapshot = {std::max(status_.last, raft::founding_snapshot({}).last), applied_configuration_, std::move(whole)};
+  start.snapshot = {std::max(status_.last, raft::founding_snapshot({}).last), applied_configuration_,
+                    std::move(snapshot)};
   start.applied = start.snapshot.last.index;
   raft::Persist beginning;
   beginning.sync = true;

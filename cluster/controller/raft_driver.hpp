@@ -21,9 +21,9 @@ struct RaftReports {
 
 class RaftDriver {
  public:
-  // Requires: `identity` outlives this. `whole` is the stored applied state as an encoded ControllerSnapshot.
+  // Requires: `identity` outlives this. `snapshot` is the stored applied state as an encoded ControllerSnapshot.
   RaftDriver(const NodeIdentity& identity, const raft::RaftSettings& settings, StoredRaftState& stored,
-             const raft::SnapshotBytes& whole, std::uint64_t seed, Instant now);
+             const raft::SnapshotBytes& snapshot, std::uint64_t seed, Instant now);
   // The first write of a founder; none: this node does not found the cluster.
   std::optional<raft::Persist> founding_write() const;
 
@@ -51,7 +51,7 @@ class RaftDriver {
   void commit_log(std::vector<CommittedItem>& committed) const;
   // Starts another log with this node as its only member, after the entries of the present one. Returns its first
   // write.
-  raft::Persist start_log(std::uint64_t generation, raft::SnapshotBytes whole, Instant now);
+  raft::Persist start_log(std::uint64_t generation, raft::SnapshotBytes snapshot, Instant now);
   // Drops the log. The other nodes admit this one again, under a member id derived from `incarnation`.
   void drop_log(std::uint64_t generation, std::uint64_t incarnation, Instant now);
 

@@ -40,7 +40,7 @@ struct AppliedProposals {
   std::uint64_t incarnation = 0;
   ProposalSeq applied_up_to = 0;               // all up to this number are applied or obsolete
   std::uint64_t previous_incarnation = 0;      // incarnation of the previous process: its proposals are obsolete
-  std::vector<ProposalSeq> out_of_order = {};  // applied numbers above `ticket`, sorted
+  std::vector<ProposalSeq> out_of_order = {};  // applied numbers above `applied_up_to`, sorted
   // Applied proposals that the catalog rejected, and whose proposer may still wait for the result.
   std::vector<RejectedProposal> rejected = {};
 
@@ -64,7 +64,7 @@ class ProposalDedup {
   // Returns whether this proposal is new, and records it.
   bool record(const LogCommand& command);
   bool is_applied(NodeId node, std::uint64_t incarnation, ProposalSeq seq) const;
-  // Records that the catalog rejected this proposal. Requires: take() returned true for it.
+  // Records that the catalog rejected this proposal. Requires: record() returned true for it.
   void record_rejection(const LogCommand& command, const broker::ClientError& error);
   std::optional<broker::ClientError> rejection_of(NodeId node, ProposalSeq seq) const;
   const std::vector<AppliedProposals>& all() const { return applied_; }

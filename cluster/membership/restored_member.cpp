@@ -9,43 +9,42 @@
 namespace warren::cluster {
 namespace {
 
-constexpr std::size_t kResignCommandsMax = 256;
+constexpr std::size_t kHandoverCommandsMax = 256;
 
-void resign(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId self,
-            Resignation& resignation) {
+void hand_over(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId self,
+               RoleHandover& handover) {
   const auto set_in_sync = [&](NodeId node, bool in_sync) {
-    resignation.commands.push_back(
-        broker::SetInSync{queue.ref.id, queue.ref.epoch, queue.mirrors_version, node, in_sync});
+    handover.commands.push_back(broker::SetInSync{queue.ref.id, queue.ref.epoch, queue.mirrors_version, node, in_sync});
   };
   if (queue.owner != self) return set_in_sync(self, false);
   if (queue.in_sync.empty() && !broker::allows_unsynced_owner(catalog.policy_of(queue.ref.id).get(), false)) {
-    resignation.undecided = &queue;
+    handover.undecided = &queue;
     return;
   }
   const std::vector<NodeId>& candidates = queue.in_sync.empty() ? queue.mirrors : queue.in_sync;
   const auto next = std::ranges::find_if(candidates, [&](NodeId node) { return catalog.node_reachable(node); });
   if (next == candidates.end()) return;
   set_in_sync(*next, true);
-  resignation.commands.push_back(broker::TransferOwner{queue.ref.id, queue.ref.epoch, *next});
+  handover.commands.push_back(broker::TransferOwner{queue.ref.id, queue.ref.epoch, *next});
 }
 
 }  // namespace
 
-Resignation resign_from_queues(const broker::Catalog& catalog, NodeId self) {
-  Resignation resignation;
+RoleHandover hand_over_roles(const broker::Catalog& catalog, NodeId self) {
+  RoleHandover handover;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
       const bool is_trusted = queue.owner == self ? !queue.mirrors.empty() : warren::contains(queue.in_sync, self);
       if (!is_trusted) return;
-      resignation.is_complete = false;
-      if (resignation.commands.size() < kResignCommandsMax) resign(catalog, queue, self, resignation);
+      handover.is_complete = false;
+      if (handover.commands.size() < kHandoverCommandsMax) hand_over(catalog, queue, self, handover);
     });
   });
-  return resignation;
+  return handover;
 }
 
-std::string restored_member_waits_for(const broker::Catalog& catalog, const Resignation& resignation) {
-  const broker::QueueDefinition* queue = resignation.commands.empty() ? resignation.undecided : nullptr;
+std::string restored_member_waits_for(const broker::Catalog& catalog, const RoleHandover& handover) {
+  const broker::QueueDefinition* queue = handover.commands.empty() ? handover.undecided : nullptr;
   if (queue == nullptr) return "its cluster and the mirrors of its queues, because it has the data of a backup";
   return fmt::format(
       "a decision about queues without an in-sync mirror, such as '{}' in vhost '{}'. 'warrenctl start_app' keeps the "

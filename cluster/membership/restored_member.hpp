@@ -12,15 +12,15 @@
 
 namespace warren::cluster {
 
-struct Resignation {
+struct RoleHandover {
   std::vector<broker::Command> commands;  // the next ones; repeating them does no harm
   bool is_complete = true;                // false without commands: a queue is undecided, or its mirrors are down
   const broker::QueueDefinition* undecided = nullptr;  // one of the queues without an in-sync mirror; in the catalog
 };
 
 // Requires: the catalog is up to date.
-Resignation resign_from_queues(const broker::Catalog& catalog, NodeId self);
+RoleHandover hand_over_roles(const broker::Catalog& catalog, NodeId self);
 // Returns the end of the sentence "the node waits for".
-std::string restored_member_waits_for(const broker::Catalog& catalog, const Resignation& resignation);
+std::string restored_member_waits_for(const broker::Catalog& catalog, const RoleHandover& handover);
 
 }  // namespace warren::cluster

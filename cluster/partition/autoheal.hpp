@@ -1,4 +1,4 @@
-// Autoheal: chooses the partition whose generation wins (clustering.md 5.6).
+// Autoheal: chooses the partition whose generation wins (decision 19).
 #pragma once
 
 #include <cstdint>

@@ -28,7 +28,8 @@ bool other_voters_ended(const ClusterView& view) {
 bool may_continue_alone(const ClusterView& view) {
   const raft::Configuration& configuration = view.raft.configuration;
   const raft::Member* self = configuration.find(view.identity.self);
-  // The configuration must be applied. An uncommitted or outdated one may hide a third member (see Raft::quorum_index).
+  // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
+  // Peers::commit_index).
   const bool certain = configuration == view.applied_configuration || mutant("recover_uncommitted_configuration");
   return certain && configuration.voter_count() == 2 && self != nullptr && self->voter && view.raft.promoted &&
          view.has_registered() && view.identity.kind == broker::NodeKind::disc;

@@ -1,5 +1,5 @@
 // Forced recovery: this node continues without the other members, in a new generation of the Raft log, or follows
-// another node that did so (clustering.md 5).
+// another node that did so (decision 17).
 #pragma once
 
 #include <cstdint>

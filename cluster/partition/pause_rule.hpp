@@ -1,4 +1,4 @@
-// Decides when a node stops serving its clients and when it resumes (clustering.md 5.4, 5.5).
+// Decides when a node stops serving its clients and when it resumes (decision 19).
 #pragma once
 
 #include <vector>

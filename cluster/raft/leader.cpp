@@ -42,9 +42,9 @@ std::optional<ProposalError> Raft::rejection_reason(EntryType type, std::size_t 
 }
 
 Index Raft::append_new(EntryType type, std::string command) {
-  const LogId place{state_.term, log().last_index() + 1};
-  log_.append({place, type, std::move(command)});
-  return place.index;
+  const LogId id{state_.term, log().last_index() + 1};
+  log_.append({id, type, std::move(command)});
+  return id.index;
 }
 
 // ---- replication ----

@@ -192,7 +192,7 @@ manage::ProcessStatus NodeAdmin::process_status() const {
   if (!app_running()) status.waits_for = view().waits_for();
   if (is_restoring())
     status.waits_for =
-        cluster::restored_member_waits_for(catalog(), cluster::resign_from_queues(catalog(), identity_.self));
+        cluster::restored_member_waits_for(catalog(), cluster::hand_over_roles(catalog(), identity_.self));
   status.app_running = app_running() && status.waits_for.empty();
   // The broker accepts AMQP clients only while it runs.
   if (!status.app_running)
@@ -264,12 +264,12 @@ void NodeAdmin::continue_restore() {
   const bool is_admitted =
       cluster.is_voter() && cluster.raft.leader && cluster.raft.configuration == cluster.applied_configuration;
   if (!is_admitted || cluster.raft.applied != cluster.raft.commit || !pending_replies_.empty()) return;
-  cluster::Resignation resignation = cluster::resign_from_queues(catalog(), identity_.self);
-  if (resignation.is_complete) return threads_.front()->run_input(shard::SetServing{true});
-  if (resignation.commands.empty() && !std::exchange(has_logged_restore_wait_, true))
-    log({"recovery: this node waits for " + cluster::restored_member_waits_for(catalog(), resignation),
+  cluster::RoleHandover handover = cluster::hand_over_roles(catalog(), identity_.self);
+  if (handover.is_complete) return threads_.front()->run_input(shard::SetServing{true});
+  if (handover.commands.empty() && !std::exchange(has_logged_restore_wait_, true))
+    log({"recovery: this node waits for " + cluster::restored_member_waits_for(catalog(), handover),
          LogLevel::warning});
-  for (broker::Command& command : resignation.commands)
+  for (broker::Command& command : handover.commands)
     run(manage::ChangeCatalog{std::move(command)}, {}, [](const manage::NodeReply&) {});
 }
 

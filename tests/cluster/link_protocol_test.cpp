@@ -107,9 +107,9 @@ TEST_CASE("texts from peers are shortened and put on one line") {
 
 TEST_CASE("random bytes are decoded or rejected without a crash") {
   Rng rng(1);
-  const std::string whole = encode(sample_hello());
+  const std::string complete = encode(sample_hello());
   for (int round = 0; round < 5000; ++round) {
-    std::string bytes = whole;
+    std::string bytes = complete;
     bytes[rng.below(bytes.size())] = static_cast<char>(rng.next());
     bytes.resize(rng.below(bytes.size() + 1));
     Hello hello;

@@ -12,7 +12,7 @@ constexpr Instant kAnnounceEach_ms = 500;
 // A stopping node waits this long for its announcement to be applied.
 constexpr Instant kLeaveAtMost_ms = 1000;
 // Without a leader, a node trusts its own state again after this time.
-constexpr Instant kUnsureAtMost_ms = 2000;
+constexpr Instant kStallCheckAtMost_ms = 2000;
 // A stopping node stays for this time after its queues have moved.
 constexpr Instant kLinger_ms = 300;
 // Limit for moving queues before the stop is announced. The remaining ones wait for the node's return.
@@ -86,8 +86,9 @@ void Announcements::on_applied(ProposalSeq seq) {
 
 // Proposes NodeUp again. It changes nothing, but when it is applied, this node has also applied all earlier entries.
 void Announcements::step(const ProcessStalled&, const ClusterView& view, Instant now, StepEffects& effects) {
-  if (!view.has_peers || !serves_ || is_shutting_down_ || !view.is_voter() || is_unsure(view.proposals, now)) return;
-  unsure_until_ = now + kUnsureAtMost_ms;
+  if (!view.has_peers || !serves_ || is_shutting_down_ || !view.is_voter() || may_be_replaced(view.proposals, now))
+    return;
+  stall_check_until_ = now + kStallCheckAtMost_ms;
   stall_check_ = effects.propose({node_up(view.identity, {})});
 }
 

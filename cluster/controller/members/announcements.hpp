@@ -17,8 +17,8 @@ struct ServeClients {
 };
 // The process ends. Transfers leadership, too.
 struct ProcessStops {};
-// This process was stalled, and other nodes may have replaced it meanwhile. It proposes an entry and is unsure until
-// that is committed, or until a short timeout if there is no leader.
+// This process was stalled, and other nodes may have replaced it meanwhile. It proposes an entry, and its queues pause
+// until that is committed, or until a short timeout if there is no leader.
 struct ProcessStalled {};
 // The announcement may be possible now, or needed again.
 struct AnnounceAgain {
@@ -54,8 +54,8 @@ class Announcements {
   ProposalSeq last() const { return up_; }
   // A client that connects before the last stop is applied would lose its exclusive queues.
   bool refuses_clients(const LocalProposals& proposals) const { return !serves_ || proposals.is_unapplied(down_); }
-  bool is_unsure(const LocalProposals& proposals, Instant now) const {
-    return stall_check_ != 0 && now < unsure_until_ && proposals.is_unapplied(stall_check_);
+  bool may_be_replaced(const LocalProposals& proposals, Instant now) const {
+    return stall_check_ != 0 && now < stall_check_until_ && proposals.is_unapplied(stall_check_);
   }
   // The catalog lists this node as stopped, or the wait for that has timed out.
   bool has_left(const ClusterView& view, Instant now) const {
@@ -82,7 +82,7 @@ class Announcements {
   Instant linger_until_ = 0;
 
   ProposalSeq stall_check_ = 0;  // the proposal made after a stall; zero: none
-  Instant unsure_until_ = 0;
+  Instant stall_check_until_ = 0;
 };
 
 }  // namespace warren::cluster

@@ -153,8 +153,8 @@ void Proposals::reject_unreachable(const ClusterView& view, Instant now, StepEff
   std::vector<std::pair<ProposalSeq, ClientError>> rejected;
   for (const LocalProposal& own : pending_.all()) {
     // Clean-up without a requester waits for the next quorum.
-    const bool impatient = own.type == kDefinitions ? own.has_requester() : own.admin_request != 0;
-    if (!impatient) continue;
+    const bool is_awaited = own.type == kDefinitions ? own.has_requester() : own.admin_request != 0;
+    if (!is_awaited) continue;
     std::optional<ClientError> why = rejection_reason(own.type, view);
     // A proposal waits only once for a lost quorum, even if the quorum is lost repeatedly.
     const bool may_wait = now < own.created_at + Outages::kQuorumGrace_ms && !own.removes_node();

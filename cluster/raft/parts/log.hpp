@@ -23,7 +23,7 @@ class Log {
 
   // The term of an entry or of the base; none outside of the log.
   std::optional<Term> term_at(Index index) const;
-  bool contains(LogId place) const { return term_at(place.index) == place.term; }
+  bool contains(LogId id) const { return term_at(id.index) == id.term; }
   // Requires: base().index < index <= last_index().
   const Entry& at(Index index) const;
 

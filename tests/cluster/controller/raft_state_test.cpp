@@ -69,77 +69,77 @@ TEST_CASE("entries after a gap or a corrupt record are skipped, and corrupt reco
 }
 
 TEST_CASE("a repeated proposal is recognised, one of another process is not") {
-  ProposalDedup tickets;
+  ProposalDedup dedup;
   LogCommand logged;
   logged.proposer = NodeId(2);
   logged.incarnation = 1;
   logged.seq = 5;
-  CHECK(tickets.record(logged));
-  CHECK_FALSE(tickets.record(logged));
+  CHECK(dedup.record(logged));
+  CHECK_FALSE(dedup.record(logged));
   logged.seq = 4;
-  CHECK(tickets.record(logged));
-  CHECK_FALSE(tickets.record(logged));
+  CHECK(dedup.record(logged));
+  CHECK_FALSE(dedup.record(logged));
   logged.seq = 6;
-  CHECK(tickets.record(logged));
+  CHECK(dedup.record(logged));
   logged.incarnation = 2;
   logged.seq = 1;
-  CHECK(tickets.record(logged));
+  CHECK(dedup.record(logged));
   logged.incarnation = 1;
   logged.seq = 9;
-  CHECK_FALSE(tickets.record(logged));
-  CHECK(tickets.all().size() == 1);
+  CHECK_FALSE(dedup.record(logged));
+  CHECK(dedup.all().size() == 1);
 }
 
 TEST_CASE("late proposals are applied until their proposer no longer waits for them") {
-  ProposalDedup tickets;
-  const auto comes = [&](ProposalSeq ticket, ProposalSeq open_from) {
-    return tickets.record({NodeId(2), 1, ticket, false, {}, {}, open_from});
+  ProposalDedup dedup;
+  const auto comes = [&](ProposalSeq seq, ProposalSeq open_from) {
+    return dedup.record({NodeId(2), 1, seq, false, {}, {}, open_from});
   };
   CHECK(comes(1, 1));
   CHECK(comes(4, 2));
   CHECK(comes(3, 2));
-  CHECK(tickets.all().front().applied_up_to == 1);
-  CHECK(tickets.all().front().out_of_order.size() == 2);
-  CHECK_FALSE(tickets.is_applied(NodeId(2), 1, 2));
+  CHECK(dedup.all().front().applied_up_to == 1);
+  CHECK(dedup.all().front().out_of_order.size() == 2);
+  CHECK_FALSE(dedup.is_applied(NodeId(2), 1, 2));
   CHECK(comes(2, 2));
   CHECK_FALSE(comes(4, 2));
-  CHECK(tickets.all().front().applied_up_to == 4);
-  CHECK(tickets.all().front().out_of_order.empty());
+  CHECK(dedup.all().front().applied_up_to == 4);
+  CHECK(dedup.all().front().out_of_order.empty());
   CHECK(comes(9, 8));
   CHECK_FALSE(comes(7, 5));
   CHECK(comes(8, 8));
-  CHECK(tickets.all().front().applied_up_to == 9);
-  for (ProposalSeq ticket = 20; ticket < 20 + 2 * ProposalDedup::kOutOfOrderMax; ++ticket) comes(ticket, 9);
-  CHECK(tickets.all().front().out_of_order.size() <= ProposalDedup::kOutOfOrderMax);
+  CHECK(dedup.all().front().applied_up_to == 9);
+  for (ProposalSeq seq = 20; seq < 20 + 2 * ProposalDedup::kOutOfOrderMax; ++seq) comes(seq, 9);
+  CHECK(dedup.all().front().out_of_order.size() <= ProposalDedup::kOutOfOrderMax);
 }
 
 TEST_CASE("a rejected proposal is remembered while its proposer may wait for the result") {
-  ProposalDedup tickets;
-  const auto comes = [&](ProposalSeq ticket, ProposalSeq open_from) {
-    const LogCommand logged{NodeId(2), 1, ticket, false, {}, {}, open_from};
-    REQUIRE(tickets.record(logged));
+  ProposalDedup dedup;
+  const auto comes = [&](ProposalSeq seq, ProposalSeq open_from) {
+    const LogCommand logged{NodeId(2), 1, seq, false, {}, {}, open_from};
+    REQUIRE(dedup.record(logged));
     return logged;
   };
-  tickets.record_rejection(comes(1, 1), broker::precondition_failed("no"));
+  dedup.record_rejection(comes(1, 1), broker::precondition_failed("no"));
   comes(2, 1);
-  const std::optional<broker::ClientError> refusal = tickets.rejection_of(NodeId(2), 1);
+  const std::optional<broker::ClientError> refusal = dedup.rejection_of(NodeId(2), 1);
   REQUIRE(refusal);
   CHECK(refusal->code == amqp::ReplyCode::precondition_failed);
   CHECK(refusal->text == "no");
-  CHECK_FALSE(tickets.rejection_of(NodeId(2), 2));
-  CHECK_FALSE(tickets.rejection_of(NodeId(1), 1));
+  CHECK_FALSE(dedup.rejection_of(NodeId(2), 2));
+  CHECK_FALSE(dedup.rejection_of(NodeId(1), 1));
   comes(3, 2);
-  CHECK_FALSE(tickets.rejection_of(NodeId(2), 1));
-  for (ProposalSeq ticket = 4; ticket < 4 + 2 * ProposalDedup::kRejectedMax; ++ticket)
-    tickets.record_rejection(comes(ticket, 2), broker::precondition_failed("no"));
-  CHECK(tickets.all().front().rejected.size() == ProposalDedup::kRejectedMax);
+  CHECK_FALSE(dedup.rejection_of(NodeId(2), 1));
+  for (ProposalSeq seq = 4; seq < 4 + 2 * ProposalDedup::kRejectedMax; ++seq)
+    dedup.record_rejection(comes(seq, 2), broker::precondition_failed("no"));
+  CHECK(dedup.all().front().rejected.size() == ProposalDedup::kRejectedMax);
 }
 
 TEST_CASE("a controller snapshot is decoded as it was encoded, and malformed bytes are rejected") {
-  const ControllerSnapshot whole{
+  const ControllerSnapshot snapshot{
       {{NodeId(3), 4, 5}}, "catalog", {{{NodeId(4), "n4", broker::NodeKind::ram, "host", 25672}}}};
   ControllerSnapshot back;
-  REQUIRE(decode(encode(whole), back));
+  REQUIRE(decode(encode(snapshot), back));
   CHECK(back.catalog == "catalog");
   CHECK(back.applied_proposals.front().node == NodeId(3));
   CHECK(back.removed_nodes.front().node.cluster_port == 25672);

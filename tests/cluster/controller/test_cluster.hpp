@@ -110,10 +110,10 @@ class ControllerCluster {
     fresh->identity.generation = kGeneration;
     fresh->identity.incarnation = 100 + number;
     fresh->identity.bootstraps = number == 1;
-    raft::SnapshotBytes whole;
+    raft::SnapshotBytes snapshot;
     if (number == 1) {
       (void)fresh->catalog->apply(broker::AddNode{"n1", kind, "h", 1});
-      whole = std::make_shared<const std::string>(
+      snapshot = std::make_shared<const std::string>(
           encode(ControllerSnapshot{{}, broker::catalog_snapshot(*fresh->catalog)}));
     } else {
       broker::NodeDefinition contact;
@@ -121,8 +121,8 @@ class ControllerCluster {
       contact.name = "n1";
       fresh->identity.known_nodes = {contact};
     }
-    fresh->controller.emplace(fresh->identity, settings, *fresh->catalog, StoredRaftState{}, std::move(whole), number,
-                              now);
+    fresh->controller.emplace(fresh->identity, settings, *fresh->catalog, StoredRaftState{}, std::move(snapshot),
+                              number, now);
     nodes_.push_back(std::move(fresh));
     run_until_idle();
   }
@@ -139,10 +139,6 @@ class ControllerCluster {
     for (AdminReply& answer : effects.admin_replies) one.admin_replies.push_back(std::move(answer));
     for (LogLine& line : effects.log_lines) one.log.push_back(std::move(line.text));
     for (const NodeEvent& happening : effects.node_events) record_event(one, happening);
-    if (one.controller->wants_forced_recovery()) {
-      const ControllerSnapshot whole{one.controller->applied_proposals(), broker::catalog_snapshot(*one.catalog)};
-      one.controller->start_generation(std::make_shared<const std::string>(encode(whole)), now);
-    }
     for (auto& [to, bytes] : effects.control_messages)
       packets_.push_back({one.identity.self.value, to.value, std::move(bytes)});
   }
@@ -156,7 +152,7 @@ class ControllerCluster {
   }
 
   static raft::Index log_index(const CommittedItem& item) {
-    if (const auto* whole = std::get_if<CommittedSnapshot>(&item)) return whole->snapshot.last.index;
+    if (const auto* restore = std::get_if<CommittedSnapshot>(&item)) return restore->snapshot.last.index;
     if (const auto* command = std::get_if<CommittedCommand>(&item)) return command->log_id.index;
     return std::get<CommittedNoop>(item).log_id.index;
   }
@@ -167,13 +163,13 @@ class ControllerCluster {
   }
 
   void apply_committed(ControllerNode& one, CommittedItem& item) {
-    if (auto* whole = std::get_if<CommittedSnapshot>(&item)) {
+    if (auto* restore = std::get_if<CommittedSnapshot>(&item)) {
       ControllerSnapshot state;
       broker::CatalogImage image;
-      if (!decode(*whole->snapshot.bytes, state) || !image.read_snapshot(state.catalog)) return;
+      if (!decode(*restore->snapshot.bytes, state) || !image.read_snapshot(state.catalog)) return;
       one.catalog->reset();
       (void)image.restore(*one.catalog);
-      return one.controller->on_snapshot_installed(whole->snapshot, std::move(state), now);
+      return one.controller->on_snapshot_installed(restore->snapshot, std::move(state), now);
     }
     auto* decided = std::get_if<CommittedCommand>(&item);
     broker::Command command;

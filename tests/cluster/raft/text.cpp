@@ -56,7 +56,7 @@ struct BodyText {
 
 }  // namespace
 
-std::string text_of(LogId place) { return fmt::format("{}.{}", place.term, place.index); }
+std::string text_of(LogId id) { return fmt::format("{}.{}", id.term, id.index); }
 
 std::string text_of(const Entry& entry) {
   std::string text = fmt::format("{} {}", text_of(entry.id), name_in(kEntryTypes, entry.type));

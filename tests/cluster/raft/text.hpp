@@ -8,7 +8,7 @@
 
 namespace warren::raft::testing {
 
-std::string text_of(LogId place);
+std::string text_of(LogId id);
 std::string text_of(const Entry& entry);
 std::string text_of(const Configuration& configuration);
 std::string text_of(const RaftMessage& message);

@@ -9,9 +9,9 @@ using namespace warren::cluster;
 
 namespace {
 
-LocalProposal proposal(ProposalSeq ticket, raft::EntryType of, AdminRequestId request) {
+LocalProposal proposal(ProposalSeq seq, raft::EntryType of, AdminRequestId request) {
   LocalProposal made;
-  made.seq = ticket;
+  made.seq = seq;
   made.type = of;
   made.admin_request = request;
   return made;
@@ -33,7 +33,7 @@ TEST_CASE("a definition is done when it is applied and committed, clean-up when 
 
 TEST_CASE("proposals are found by their numbers until they are taken") {
   LocalProposals own;
-  for (ProposalSeq ticket = 1; ticket <= 3; ++ticket) own.add(proposal(ticket, kTopology, 0));
+  for (ProposalSeq seq = 1; seq <= 3; ++seq) own.add(proposal(seq, kTopology, 0));
   own.find(2)->sent = own.find(3)->sent = own.find(3)->committed = true;
   own.mark_unsent();
   CHECK_FALSE(own.find(2)->sent);

@@ -103,8 +103,7 @@ TEST_CASE("the result of a former process's proposal does not complete a new one
   cluster.run_until_idle();
   cluster.node(other).disconnected = false;
   ForwardResults verdicts{{}, cluster.node(other).identity.incarnation - 1};
-  for (ProposalSeq ticket = 1; ticket < 20; ++ticket)
-    verdicts.results.push_back({ticket, ForwardResult::Outcome::committed});
+  for (ProposalSeq seq = 1; seq < 20; ++seq) verdicts.results.push_back({seq, ForwardResult::Outcome::committed});
   controller.on_control(NodeId(leader), encode(verdicts), cluster.now);
   cluster.advance(1500);
   CHECK(cluster.node(leader).catalog->find_vhost("lost") != nullptr);

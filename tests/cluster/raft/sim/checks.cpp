@@ -62,13 +62,13 @@ void InvariantChecker::compare_logs(const std::vector<Node>& nodes) {
   }
 }
 
-void InvariantChecker::on_proposal_committed(ProposalId ticket, Index index, const Node& by,
+void InvariantChecker::on_proposal_committed(ProposalId proposal_id, Index index, const Node& by,
                                              const std::vector<Node>& nodes) {
   const Log& log = by.raft->log();
   if (index <= log.base().index && !committed_.contains(index))
     return report_violation("an answer for what was never applied");
   const Entry entry = index > log.base().index ? log.at(index) : committed_.at(index);
-  if (must_be_rejected_.contains(ticket))
+  if (must_be_rejected_.contains(proposal_id))
     report_violation(fmt::format("a definition was accepted at {} without a live disc member", entry.id.index));
   const auto [found, first] = committed_.emplace(entry.id.index, entry);
   applied_in_term_.emplace(index, by.raft->status().term);

@@ -25,10 +25,10 @@ class InvariantChecker {
   // Log matching.
   void compare_logs(const std::vector<Node>& nodes);
 
-  void on_definition_proposed(ProposalId ticket, const Node& at) {
-    if (!at.disc_alive) must_be_rejected_.insert(ticket);
+  void on_definition_proposed(ProposalId proposal_id, const Node& at) {
+    if (!at.disc_alive) must_be_rejected_.insert(proposal_id);
   }
-  void on_proposal_committed(ProposalId ticket, Index index, const Node& by, const std::vector<Node>& nodes);
+  void on_proposal_committed(ProposalId proposal_id, Index index, const Node& by, const std::vector<Node>& nodes);
   // Acknowledged definitions are on disc members, so they survive if all nodes lose their memory now.
   void check_definitions_durable(const std::vector<Node>& nodes);
 

@@ -18,7 +18,7 @@ void Simulation::start(std::size_t index) {
   start.seed = rng_.next();
   start.state = node.disk.state;
   start.snapshot = node.disk.snapshot;
-  for (const auto& [place, entry] : node.disk.entries) start.entries.push_back(entry);
+  for (const auto& [entry_index, entry] : node.disk.entries) start.entries.push_back(entry);
   node.state_machine = {};
   node.has_started = node.running = true;
   node.wake_at = kNever;

@@ -116,7 +116,7 @@ class Simulation {
   Instant now_ = 1000;
   std::uint64_t last_process_ = 0;
   ProposalId last_proposal_id_ = 0;
-  std::set<ProposalId> membership_changes_;  // tickets of membership changes
+  std::set<ProposalId> membership_changes_;  // ids of membership changes
   bool faults_ended_ = false;
   std::size_t snapshot_padding_ = 0;
   unsigned loss_percent_ = 0;
