@@ -105,10 +105,12 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
       return;
     }
     // If a former process of this node went up, this is an old entry, and the catalog does not have all queues yet.
-    if (queues_run_)
+    if (queues_run_) {
       resync_after_isolation(actions);
-    else if (is_registered() || mutant("start_queues_early"))
-      queues_run_ = true, actions.push_back(StartQueues{});
+    } else if (is_registered() || mutant("start_queues_early")) {
+      queues_run_ = true;
+      actions.push_back(StartQueues{});
+    }
     actions.push_back(CheckDiscardedGeneration{});
   } else if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) {
     if (down->node != self_) actions.push_back(DropPeer{{down->node, has_ended(down->node)}, true});
@@ -225,8 +227,10 @@ CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, Contro
                                        std::vector<broker::SessionMessage>& replies) {
   CatalogActions actions;
   cluster::Controller& controller = host.controller();
-  if (!is_serving() || !controller.may_skip_log(proposal.command))
-    return controller.propose(std::move(proposal), now), actions;
+  if (!is_serving() || !controller.may_skip_log(proposal.command)) {
+    controller.propose(std::move(proposal), now);
+    return actions;
+  }
   Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(proposal.command);
   const bool changed = applied && !applied->changes.empty();
   host.replies().on_applied(kControllerShard, catalog_.revision());

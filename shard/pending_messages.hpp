@@ -18,7 +18,7 @@
 #include "broker/queue/effects.hpp"
 #include "broker/session/session_messages.hpp"
 #include "mirror/messages.hpp"
-#include "shard/lanes.hpp"
+#include "shard/flow/publish_windows.hpp"
 #include "shard/sessions/turns.hpp"
 #include "shard/shard_batch.hpp"
 
@@ -105,7 +105,10 @@ struct PendingMessages {
 // Delivers queue commands within the work budget of a step.
 class CommandDelivery {
  public:
-  void begin_step(std::int64_t units) { budget_.refill(units), interrupted_ = false; }
+  void begin_step(std::int64_t units) {
+    budget_.refill(units);
+    interrupted_ = false;
+  }
   // Commands are left for the next step.
   bool interrupted() const { return interrupted_; }
   // Gives the next list as much work as the last one.

@@ -29,7 +29,19 @@ Shard::Shard(ShardSettings settings)
       reconciler_(settings_, catalog(), queues_, wal_tracker_),
       store_scheduler_(wal_tracker_, queues_, settings_.shard),
       sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),
-      publishers_(catalog(), router_, rng_, pending_) {
+      publishers_(catalog(), router_, rng_, pending_),
+      forwarder_(settings_, catalog(), pending_, shard_sender_, sessions_),
+      flow_({.settings = settings_,
+             .catalog = catalog(),
+             .wal_tracker = wal_tracker_,
+             .store_scheduler = store_scheduler_,
+             .order_barriers = order_barriers_,
+             .windows = shard_sender_.windows(),
+             .sessions = sessions_,
+             .queues = queues_,
+             .pending = pending_,
+             .publishers = publishers_,
+             .controller = controller_}) {
   if (settings_.shard == kControllerShard) controller_.emplace(settings_, catalog(), wal_tracker_);
   // Random, because numbers of a former process must not be used again. Half of the range is left.
   queues_.dead_letter_publisher().start({broker::kDeadLetterSession, settings_.identity.self, settings_.shard},
@@ -54,7 +66,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
     controller_->start(std::exchange(settings_.raft_state, {}), rng_.next(), now_.instant_ms, pending_.log);
   std::visit([this](auto& any) { on(any); }, input);
   if (controller_) execute(replica_.refuse_clients(controller_->controller().refuses_clients()));
-  update_stalled_nodes();
+  flow_.update_stalled_nodes(now_.instant_ms);
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {
     while ((replica_.queues_run() &&
@@ -75,7 +87,10 @@ void Shard::on(Tick&) {
   if (controller_) controller_->controller().tick(now_.instant_ms);
   apply_peer_status();
   if (now_.instant_ms >= reconciler_.discarded().deadline()) reconciler_.end_discarded_generation(host_effects());
-  if (!order_barriers_.idle()) order_barriers_.expire(now_.instant_ms), release_barriers();
+  if (!order_barriers_.idle()) {
+    order_barriers_.expire(now_.instant_ms);
+    release_barriers();
+  }
   for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) execute(RestartPeer{owner});
   store_scheduler_.retry_requests();
   queues_.dead_letter_publisher().publish_due(now_.instant_ms, pending_.queue_commands);
@@ -88,17 +103,17 @@ void Shard::on(Tick&) {
   }
   sessions_.run_turns();
   const SessionRef inspector{MessageInspector::kPublisher, settings_.identity.self, settings_.shard};
-  queries_.messages().step({catalog(), queues_, inspector, now_, is_congested(), host_effects()});
+  queries_.messages().step({catalog(), queues_, inspector, now_, flow_.is_congested(), host_effects()});
   queues_.free_dropped(settings_.step_units / 4);  // the rest of the step is for clients
 }
 
 void Shard::on(ResourceUsage& input) {
   if (input.limits)
     settings_.change_limits(input.limits->memory_high_watermark_bytes, input.limits->disk_free_limit_bytes);
-  alarms_.check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
+  flow_.alarms().check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
   if (controller_) controller_->controller().set_client_count(input.connections);
   queries_.record_usage(input, sessions_.counts().interval());
-  update_alarms();
+  flow_.update_alarms();
 }
 
 void Shard::on(Shutdown&) {
@@ -113,20 +128,20 @@ void Shard::on(WalDurable& input) {
   wal_tracker_.on_durable(input.write, pending_.session_events);
   queues_.on_wal_durable(host_effects());
   if (controller_) controller_->on_wal_durable(now_.instant_ms);
-  check_paused_publishers();
+  flow_.check_paused_publishers();
 }
 
 void Shard::on(WalHealth& input) {
-  alarms_.causes.wal = !input.writable;
+  flow_.alarms().causes.wal = !input.writable;
   if (controller_) pending_.warn(input.writable ? "wal: writes succeed again" : input.error);
-  update_alarms();
+  flow_.update_alarms();
 }
 
 void Shard::on(StoreJobDone& input) {
   if (input.error && !store_scheduler_.is_failing()) pending_.warn(input.error->message);
   wal_tracker_.release_before(store_scheduler_.on_job_done(std::move(input), now_));
-  update_alarms();
-  check_paused_publishers();
+  flow_.update_alarms();
+  flow_.check_paused_publishers();
 }
 
 void Shard::on(ChunkReply& input) {
@@ -143,6 +158,11 @@ void Shard::on(ChunkReply& input) {
 }
 
 // ---- the end of a step ----
+
+void Shard::share_connections() {
+  controller_->controller().set_connections(sessions_.totals().for_peers());
+  sessions_.totals().share(sessions_.connections(), shard_sender_);
+}
 
 void Shard::collect_effects(ShardEffects& effects) {
   sessions_.collect_effects(effects);
@@ -190,7 +210,7 @@ Instant Shard::deadline() const {
   const DiscardedGeneration& discarded = reconciler_.discarded();
   Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), discarded.deadline(),
                            order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
-                           shard_sender_.lanes().deadline(now), queries_.deadline(now)});
+                           shard_sender_.windows().deadline(now), queries_.deadline(now)});
   if (controller_) next = std::min(next, controller_->controller().deadline());
   if (!discarded.replay().idle() && !discarded.is_pending())
     next = std::min(next, std::max(discarded.replay().deadline(), now + kReplayRetry_ms));

@@ -12,6 +12,8 @@
 #include "shard/catalog_replica.hpp"
 #include "shard/controller_host.hpp"
 #include "shard/events/internal_publishers.hpp"
+#include "shard/flow/flow_control.hpp"
+#include "shard/forwarder.hpp"
 #include "shard/pending_messages.hpp"
 #include "shard/queues/discarded_generation.hpp"
 #include "shard/queues/order_barriers.hpp"
@@ -22,7 +24,6 @@
 #include "shard/shard_io.hpp"
 #include "shard/shard_sender.hpp"
 #include "shard/shard_settings.hpp"
-#include "shard/status/alarms.hpp"
 #include "shard/status/shard_queries.hpp"
 #include "shard/storage/store_scheduler.hpp"
 #include "shard/storage/wal_tracker.hpp"
@@ -56,7 +57,7 @@ class Shard {
   // Whether messages of a discarded generation still have to be sent to their queues' owners.
   bool is_replaying() const { return reconciler_.discarded().is_pending() || !reconciler_.discarded().replay().idle(); }
   // The alarms of this node (a set of broker::session::Alarm), as far as this shard knows.
-  std::uint8_t own_alarms() const { return alarms_.own(); }
+  std::uint8_t own_alarms() const { return flow_.alarms().own(); }
 
  private:
   struct State {
@@ -103,15 +104,13 @@ class Shard {
   void deliver_queue_commands();
   // Requires: all commands are for the same queue.
   void deliver_or_forward(std::span<broker::AddressedCommand> commands);
-  void forward(broker::AddressedCommand& addressed);
-  void send_replication();
   void deliver_session_events();
   bool deliver_internally(SessionId to, const broker::QueueEvent& event);
   void store_history();
-  void deliver_session_messages();
   void forward_proposals();
   void replay_divergent();
   void release_barriers();
+  void share_connections();
   void collect_effects(ShardEffects& effects);
   void collect_storage_effects(ShardEffects& effects);
   void collect_controller_effects(ShardEffects& effects);
@@ -143,17 +142,6 @@ class Shard {
     reconciler_.execute(action, now_, host_effects());
   }
 
-  // ---- flow control (shard_flow.cpp) ----
-
-  void update_stalled_nodes();
-  bool reject_if_stalled(broker::AddressedCommand& addressed);
-  void pause_for_mirrors(const broker::AddressedCommand& addressed);
-  void check_paused_publishers();
-  // Whether publishers must wait for the disk or for order barriers.
-  bool is_congested() const;
-  void update_alarms();
-  void share_connections();
-
   HostEffects host_effects() {
     return {pending_.queue_commands,
             pending_.requeued_commands,
@@ -167,7 +155,7 @@ class Shard {
             store_scheduler_.chunk_requests(),
             wal_tracker_.next_write(),
             wal_tracker_.durable_write(),
-            shard_sender_.lanes().stalled()};
+            shard_sender_.windows().stalled()};
   }
 
   ShardSettings settings_;
@@ -189,7 +177,8 @@ class Shard {
   InternalPublishers publishers_;
   OrderBarriers order_barriers_;
   ShardQueries queries_;
-  Alarms alarms_;
+  Forwarder forwarder_;
+  FlowControl flow_;
 };
 
 }  // namespace warren::shard

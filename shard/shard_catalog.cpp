@@ -86,9 +86,9 @@ void Shard::apply_peer_status() {
   if (sessions_.totals().set_peers(controller.peer_connections())) share_connections();
   set_unavailable_nodes(controller.unavailable_nodes(now_.instant_ms));
   const std::uint8_t alarms = controller.peer_alarms();
-  if (!alarms_.set_peers(alarms)) return;
+  if (!flow_.alarms().set_peers(alarms)) return;
   shard_sender_.announce_alarms(alarms);
-  update_alarms();
+  flow_.update_alarms();
 }
 
 void Shard::set_unavailable_nodes(const std::vector<NodeId>& nodes) {
@@ -121,7 +121,7 @@ void Shard::execute(const DropPeer& action) {
   queues_.dead_letter_publisher().on_peer_reset(node, now_.instant_ms);
   sessions_.notify(action.lost);
   // Publishers that waited for that node may continue.
-  check_paused_publishers();
+  flow_.check_paused_publishers();
 }
 
 void Shard::execute(const ResolvePeer& action) {

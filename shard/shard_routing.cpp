@@ -22,8 +22,8 @@ void Shard::on(BatchReceived& input) {
     controller_->replies().on_report(batch.from, batch.catalog_revision);
     controller_->replies().release(pending_.session_messages);
   }
-  if (batch.peer_alarms && alarms_.set_peers(*batch.peer_alarms)) update_alarms();
-  if (batch.unreachable) shard_sender_.lanes().set_unreachable(*batch.unreachable);
+  if (batch.peer_alarms && flow_.alarms().set_peers(*batch.peer_alarms)) flow_.update_alarms();
+  if (batch.unreachable) shard_sender_.windows().set_unreachable(*batch.unreachable);
   if (batch.unavailable) set_unavailable_nodes(*batch.unavailable);
   if (batch.connections && controller_) {
     sessions_.totals().set_shard(batch.from, std::move(*batch.connections));
@@ -38,22 +38,24 @@ void Shard::on_batch(ShardAddress from, ShardBatch& batch) {
   shard_sender_.on_credit(from, batch.credit_bytes);
   pending_.held_batches.receive(from, batch, catalog(), accept_batches());
   pending_.held_batches.release(catalog(), accept_batches());
-  check_paused_publishers();
+  flow_.check_paused_publishers();
 }
 
 // ---- routing ----
 
 bool Shard::route_all() {
   // The queues process nothing while this node may not be their owner any more.
-  const bool sure = replica_.queues_run() && !(controller_ && controller_->controller().is_unsure(now_.instant_ms));
-  if (sure) shard_sender_.return_credit();
-  if (sure)
+  const bool may_serve =
+      replica_.queues_run() && !(controller_ && controller_->controller().is_unsure(now_.instant_ms));
+  if (may_serve) {
+    shard_sender_.return_credit();
     for (auto& [from, message] : std::exchange(pending_.inbound_replication, {}))
       queues_.on_replication(from, message, now_, host_effects());
-  if (sure && reconciler_.discarded().is_replay_due(now_.instant_ms) && !is_congested() && !shard_sender_.full())
-    replay_divergent();
+    if (reconciler_.discarded().is_replay_due(now_.instant_ms) && !flow_.is_congested() && !shard_sender_.full())
+      replay_divergent();
+  }
   sessions_.end_sender();
-  const bool for_queues = sure && !delivery_.interrupted() && (pending_.has_commands() || queues_.has_work());
+  const bool for_queues = may_serve && !delivery_.interrupted() && (pending_.has_commands() || queues_.has_work());
   if (!for_queues && pending_.session_events.empty() && pending_.session_messages.empty() &&
       pending_.proposals.empty() && pending_.history.empty())
     return false;
@@ -61,7 +63,7 @@ bool Shard::route_all() {
   // Must come before proposals: a binding made after a publish gets the published message from the history.
   if (!pending_.history.empty()) store_history();
   deliver_session_events();
-  deliver_session_messages();
+  forwarder_.deliver_session_messages();
   forward_proposals();
   return true;
 }
@@ -80,45 +82,26 @@ void Shard::deliver_queue_commands() {
   }
   sessions_.on_commands_taken();
   queues_.end_batch(now_, rng_, host_effects());
-  send_replication();
-  sessions_.pause_publishers(is_congested());
+  forwarder_.send_replication();
+  sessions_.pause_publishers(flow_.is_congested());
 }
 
 void Shard::deliver_or_forward(std::span<broker::AddressedCommand> commands) {
-  if (!shard_sender_.lanes().stalled().empty()) [[unlikely]] {
+  if (!shard_sender_.windows().stalled().empty()) [[unlikely]] {
     if (commands.size() > 1) {
       for (broker::AddressedCommand& command : commands) deliver_or_forward({&command, 1});
       return;
     }
-    if (reject_if_stalled(commands.front())) return;
+    if (flow_.reject_if_stalled(commands.front())) return;
   }
   const bool is_here = queues_.step(commands, now_, host_effects());
   if (is_here && !shard_sender_.full()) [[likely]]
     return;
-  for (broker::AddressedCommand& command : commands) is_here ? pause_for_mirrors(command) : forward(command);
-}
-
-// Sends a command for a queue of another shard to its owner.
-void Shard::forward(broker::AddressedCommand& addressed) {
-  const broker::QueueDefinition* queue = catalog().queue(addressed.to.id);
-  if (queue == nullptr)
-    return broker::session::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
-  if (queue->owner != settings_.identity.self && !catalog().node_reachable(queue->owner))
-    return broker::session::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
-  const ShardAddress owner = shard_sender_.address_of(*queue);
-  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
-  const SessionRef publisher = enqueue == nullptr ? SessionRef{} : enqueue->publisher;
-  shard_sender_.send(owner, std::move(addressed));
-  if (shard_sender_.full() && shard_sender_.lanes().full(owner)) sessions_.pause_publisher(publisher, owner);
-}
-
-// Skips nodes that are down: the owner starts a new replication when they are back.
-void Shard::send_replication() {
-  for (mirror::OutboundReplication& outbound : std::exchange(pending_.outbound_replication, {})) {
-    const broker::QueueDefinition* queue = catalog().queue(outbound.message.queue.id);
-    if (queue == nullptr || !catalog().node_running(outbound.to)) continue;
-    shard_sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message));
-  }
+  for (broker::AddressedCommand& command : commands)
+    if (is_here)
+      flow_.pause_for_mirrors(command);
+    else
+      forwarder_.forward(command);
 }
 
 void Shard::deliver_session_events() {
@@ -160,33 +143,12 @@ bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
 }
 
 void Shard::store_history() {
-  for (broker::HistoryMessage& message : std::exchange(pending_.history, {})) {
-    if (controller_) {
+  for (broker::HistoryMessage& message : std::exchange(pending_.history, {}))
+    if (controller_)
       publishers_.history().add(std::move(message));
-      continue;
-    }
-    const ShardAddress controller{settings_.identity.self, kControllerShard};
-    const SessionRef publisher = message.publisher;
-    shard_sender_.send(kControllerShard, std::move(message));
-    if (shard_sender_.lanes().full(controller)) sessions_.pause_publisher(publisher, controller);
-  }
-  sessions_.pause_publishers(is_congested());
-}
-
-void Shard::deliver_session_messages() {
-  for (broker::SessionMessage& message : std::exchange(pending_.session_messages, {})) {
-    const ShardAddress to{message.to.node, message.to.shard};
-    const bool local = to.node == settings_.identity.self;
-    if (local && to.shard >= settings_.shards) continue;  // an address that a client made up
-    if (local ? to.shard != settings_.shard : catalog().node_reachable(to.node)) {
-      shard_sender_.send(to, std::move(message));
-      continue;
-    }
-    if (local && sessions_.deliver(message.to.id, message)) continue;
-    if (const auto* check = std::get_if<broker::ReplyConsumerCheck>(&message.content))
-      pending_.session_messages.push_back(
-          {check->requester, broker::ReplyConsumerStatus{check->requesting_channel, false}});
-  }
+    else
+      forwarder_.forward(std::move(message));
+  sessions_.pause_publishers(flow_.is_congested());
 }
 
 void Shard::forward_proposals() {
@@ -211,7 +173,7 @@ void Shard::release_barriers() {
   sessions_.on_commands_inserted(released.size());
   pending_.outgoing_commands.insert(pending_.outgoing_commands.begin(), std::make_move_iterator(released.begin()),
                                     std::make_move_iterator(released.end()));
-  if (!released.empty()) check_paused_publishers();
+  if (!released.empty()) flow_.check_paused_publishers();
 }
 
 }  // namespace warren::shard

@@ -41,7 +41,7 @@ void ShardSender::send(ShardIndex to, broker::HistoryMessage history) {
 
 void ShardSender::use_credit(ShardAddress to, std::int64_t bytes) {
   batch(to).publish_bytes += bytes;
-  lanes_.charge(to, bytes);
+  windows_.charge(to, bytes);
 }
 
 void ShardSender::broadcast(const broker::Command& command) {
@@ -65,7 +65,7 @@ void ShardSender::announce_alarms(std::uint8_t elsewhere) {
 void ShardSender::announce_unreachable(const std::vector<NodeId>& nodes) {
   if (nodes == announced_unreachable_) return;
   announced_unreachable_ = nodes;
-  lanes_.set_unreachable(nodes);
+  windows_.set_unreachable(nodes);
   for (ShardIndex to = 0; to < batches_.size(); ++to)
     if (to != self_) batches_[to].unreachable = nodes;
 }
@@ -78,7 +78,7 @@ void ShardSender::announce_unavailable(const std::vector<NodeId>& nodes) {
 void ShardSender::reset(NodeId node) {
   std::erase_if(owed_credit_, [node](const auto& owed) { return owed.first.node == node; });
   std::erase_if(remote_batches_, [node](const auto& entry) { return entry.first.node == node; });
-  lanes_.reset(node);
+  windows_.reset(node);
 }
 
 void ShardSender::flush(Revision revision, ShardEffects& effects) {

@@ -9,18 +9,18 @@
 
 #include "base/ids.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "shard/lanes.hpp"
+#include "shard/flow/publish_windows.hpp"
 #include "shard/shard_batch.hpp"
 #include "shard/shard_io.hpp"
 
 namespace warren::shard {
 
-// Also counts the bytes of publishes in their lanes.
+// Also counts the bytes of publishes in their windows.
 class ShardSender {
  public:
-  // `stalled_after_ms`: see Lanes.
+  // `stalled_after_ms`: see PublishWindows.
   ShardSender(NodeId node, ShardIndex self, ShardIndex shards, Instant stalled_after_ms = 10'000)
-      : node_(node), self_(self), batches_(shards), lanes_(node, shards, stalled_after_ms) {}
+      : node_(node), self_(self), batches_(shards), windows_(node, shards, stalled_after_ms) {}
 
   // The shard that has the queue within its node. All shards compute the same. For a queue of another node, the
   // receiver takes `declared_on` modulo the number of its shards.
@@ -65,11 +65,11 @@ class ShardSender {
     owed_credit_.clear();
   }
   // The destination has processed this many bytes.
-  void on_credit(ShardAddress from, std::int64_t bytes) { lanes_.on_processed(from, bytes); }
-  // Whether any lane is full.
-  bool full() const { return lanes_.any_full(); }
-  Lanes& lanes() { return lanes_; }
-  const Lanes& lanes() const { return lanes_; }
+  void on_credit(ShardAddress from, std::int64_t bytes) { windows_.on_processed(from, bytes); }
+  // Whether any window is full.
+  bool full() const { return windows_.any_full(); }
+  PublishWindows& windows() { return windows_; }
+  const PublishWindows& windows() const { return windows_; }
   // Everything on its way to that node is lost.
   void reset(NodeId node);
   // Asks the driver to reset the batch stream with that node.
@@ -80,7 +80,7 @@ class ShardSender {
 
  private:
   ShardBatch& batch(ShardAddress to) { return to.node == node_ ? batches_[to.shard] : remote_batches_[to]; }
-  // Charges bytes of publishes to the lane. Their publisher may have to wait for the destination.
+  // Charges bytes of publishes to the window. Their publisher may have to wait for the destination.
   void use_credit(ShardAddress to, std::int64_t bytes);
 
   NodeId node_;
@@ -88,7 +88,7 @@ class ShardSender {
   std::vector<ShardBatch> batches_;
   std::map<ShardAddress, ShardBatch> remote_batches_;
   std::vector<std::pair<ShardAddress, std::int64_t>> owed_credit_;
-  Lanes lanes_;
+  PublishWindows windows_;
   std::vector<NodeId> announced_unreachable_;
   std::vector<NodeId> stream_resets_;
 };

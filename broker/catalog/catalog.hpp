@@ -181,8 +181,9 @@ class Catalog {
   using Changes = std::vector<Change>;
 
   class Restorer;
-  class Assigner;      // assignment/assigner.hpp
-  class NodeCommands;  // nodes.hpp
+  class Assigner;          // assignment/assigner.hpp
+  class NodeCommands;      // nodes.hpp
+  class TopologyCommands;  // topology_commands.hpp
 
   // Only for reset(): records point to each other, and moving keeps their addresses.
   Catalog& operator=(Catalog&&) = default;
@@ -193,16 +194,7 @@ class Catalog {
   }
   NodeDefinition* node_record(NodeId id) const;
 
-  // Commands that concern several parts of the catalog.
-  ApplyResult execute(const AddVhost& command);
-  ApplyResult execute(const DeleteVhost& command);
-  ApplyResult execute(const DeclareExchange& command);
-  ApplyResult execute(const DeleteExchange& command);
-  ApplyResult execute(const DeclareQueue& command);
-  ApplyResult execute(const DeleteQueue& command);
-  ApplyResult execute(const DeleteExclusiveQueues& command);
-  ApplyResult execute(const Bind& command);
-  ApplyResult execute(const Unbind& command);
+  // Commands about policies, owners and mirrors.
   ApplyResult execute(const SetPolicy& command);
   ApplyResult execute(const ClearPolicy& command);
   ApplyResult execute(const SetInSync& command);
@@ -211,9 +203,6 @@ class Catalog {
 
   // Recomputes the effective policies of all queues and exchanges in the vhost.
   void update_effective_policies(VhostRecord& vhost, Changes& changes);
-  // Adds the predeclared exchanges that the vhost lacks.
-  void add_predeclared_exchanges(VhostRecord& vhost, Changes& changes);
-  void add_exchange(VhostRecord& vhost, ExchangeDefinition definition, Changes& changes);
 
   std::uint64_t instance_ = 0;
   CatalogCounters counters_;

@@ -7,9 +7,9 @@
 
 #include "amqp/wire/erlang_text.hpp"
 #include "amqp/wire/frame_rules.hpp"
-#include "broker/session/checks/client_limits.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
+#include "broker/session/methods/waiting_method.hpp"
 #include "broker/session/session.hpp"
 
 namespace warren::broker::session {
@@ -90,35 +90,14 @@ void Session::fail_with(const amqp::ProtocolError& error, SessionContext& contex
   fail_connection(error.code, error.text, error.method, context);
 }
 
-void Session::open_channel(const amqp::Frame& frame, SessionContext& context) {
-  const std::size_t most = session_.channel_max;
-  if (most != 0 && channels_.size() >= most)
-    return fail_connection(ReplyCode::not_allowed,
-                           fmt::format("number of channels opened ({}) has reached the negotiated channel_max ({})",
-                                       channels_.size(), most),
-                           {0, 0}, context);
-  if (!frame.is(FrameType::method)) {
-    amqp::ContentAssembler unopened;
-    unopened.body({}, true);
-    return fail_with(unopened.error(), context);
-  }
-  const amqp::MethodId id = amqp::method_id(frame.payload);
-  if (id != amqp::ChannelOpen::id)
-    return fail_connection(ReplyCode::channel_error, "expected 'channel.open'", id, context);
-  count_channels(session_, channels_.size(), context);
-  if (const std::optional<std::string> reason = check_channels(session_, context))
-    return fail_connection(ReplyCode::not_allowed, *reason, {0, 0}, context);
-  ++context.counts.churn().channel_created;
-  channels_.insert(std::make_unique<Channel>(ChannelRef{++session_.channels_opened, frame.channel}));
-  session_.send(frame.channel, amqp::ChannelOpenOk{});
-}
-
 void Session::on_channel_frame(const amqp::Frame& frame, SessionContext& context) {
   if (!amqp::is_well_placed(frame)) [[unlikely]]
     return fail_with(amqp::misplaced_frame(frame), context);
   Channel* const found = channels_.find(frame.channel);
-  if (found == nullptr) [[unlikely]]
-    return open_channel(frame, context);
+  if (found == nullptr) [[unlikely]] {
+    if (const auto error = lifecycle(context).open(frame)) fail_with(*error, context);
+    return;
+  }
   Channel& channel = *found;
   ContentReader& content = channel.content;
   Step step = Step::more;
@@ -180,13 +159,8 @@ void Session::run_method(Channel& channel, std::string_view payload, SessionCont
     return;
   }
   context.work.spend(id.class_id == amqp::BasicAck::id.class_id ? kBasicUnits : kDefinitionUnits);
-  channel.method_id = id;
-  channel.catalog_reply = ProposalOutcome::none;
-  channel.generated_name.clear();
   MethodContext ctx{session_, channel, context};
-  const MethodError failure = handle_method(ctx, payload);
-  if (!failure && channel.awaiting != ChannelWait::none) channel.method_payload.assign(payload);
-  finish_method(channel, failure, context);
+  finish_method(channel, start_method(ctx, payload), context);
 }
 
 void Session::defer_method(Channel& channel, DeferredMethod command, std::size_t bytes, SessionContext& context) {
@@ -239,7 +213,7 @@ void Session::finish_method(Channel& channel, const MethodError& failure, Sessio
   if (amqp::is_connection_error(failure->code))
     fail_connection(failure->code, failure->text, channel.method_id, context);
   else
-    fail_channel(channel, *failure, context);
+    lifecycle(context).fail(channel, *failure);
 }
 
 }  // namespace warren::broker::session

@@ -9,9 +9,9 @@
 #include "amqp/frame_writer.hpp"
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/checks/client_limits.hpp"
-#include "broker/session/checks/consumer_timeout.hpp"
 #include "broker/session/connection_log.hpp"
 #include "broker/session/methods/handlers.hpp"
+#include "broker/session/methods/waiting_method.hpp"
 #include "broker/session/undeliverable.hpp"
 
 namespace warren::broker::session {
@@ -38,16 +38,20 @@ MethodError resume_method(MethodContext& ctx) {
 bool must_retry_after(MethodContext& ctx, const NodeLoss& lost) { return handle_node_down(ctx, lost); }
 bool must_retry_after(MethodContext& ctx, const OwnersMoved& change) { return handle_owner_changes(ctx, change.moves); }
 bool must_retry_after(MethodContext& ctx, const NodeResolved& change) {
-  return resume_consumers(ctx, change.found), false;
+  resume_consumers(ctx, change.found);
+  return false;
 }
 bool must_retry_after(MethodContext& ctx, const NodeStalled& change) {
-  return reject_unconfirmed(ctx, change.node), false;
+  reject_unconfirmed(ctx, change.node);
+  return false;
 }
 bool must_retry_after(MethodContext& ctx, const NodeRestarted& change) {
-  return handle_node_restart(ctx, change.node), false;
+  handle_node_restart(ctx, change.node);
+  return false;
 }
 bool must_retry_after(MethodContext& ctx, const MovesMissed& change) {
-  return reject_from_former_owners(ctx, change.moves), false;
+  reject_from_former_owners(ctx, change.moves);
+  return false;
 }
 
 void count_bytes(SessionState& session, const SocketCounts& more, SessionContext& context) {
@@ -74,12 +78,15 @@ void Session::receive(std::string_view bytes, SessionContext& context) {
   count_bytes(session_, {.recv_oct = bytes.size(), .recv_cnt = 1}, context);
   timers_.on_input();
   if (state_ == State::discarding_input || wants_close_) return;
-  if (unprocessed_.empty() && !reading_paused_) {
+  if (unprocessed_.empty() && !throttle_.is_paused()) {
     process(bytes, context);
     return;
   }
   unprocessed_.append(bytes);
-  if (reading_paused_) return;
+  if (!throttle_.is_paused()) process_kept_input(context);
+}
+
+void Session::process_kept_input(SessionContext& context) {
   ByteBuffer input = std::move(unprocessed_);
   unprocessed_ = ByteBuffer();
   process(input.view(), context);
@@ -95,14 +102,12 @@ void Session::process(std::string_view bytes, SessionContext& context) {
       case amqp::FrameReader::ReadStatus::error: return fail_framing(reader_.error(), context);
       case amqp::FrameReader::ReadStatus::frame: break;
     }
-    if (must_block_publish(frame, context)) [[unlikely]] {
-      reading_paused_ = publish_blocked_ = true;
-      reader_.take_unprocessed(frame, unprocessed_);
-      if (context.alarms != kNoAlarm) block_on_alarm(context);
-      return;
+    if (InputThrottle::must_hold(frame, state_, session_, context)) [[unlikely]] {
+      throttle_.hold_publish(session_, context);
+      return reader_.take_unprocessed(frame, unprocessed_);
     }
     if (session_.may_move && running() && choose_shard(frame, session_, channels_, context)) [[unlikely]] {
-      reading_paused_ = true;
+      throttle_.pause();
       return reader_.take_unprocessed(frame, unprocessed_);
     }
     if (frame.channel != 0 && state_ == State::running) [[likely]]
@@ -114,7 +119,7 @@ void Session::process(std::string_view bytes, SessionContext& context) {
     if (context.work.spent()) [[unlikely]]
       wants_turn_ = true;
     if (must_pause_reading(context)) [[unlikely]] {
-      reading_paused_ = true;
+      throttle_.pause();
       unprocessed_.append(reader_.take_unread());
       return;
     }
@@ -161,53 +166,11 @@ void Session::take_turn(SessionContext& context) {
   update_reading(context);
 }
 
-// A connection that is closing is always read, to receive the end of the close.
-bool Session::must_pause_reading(const SessionContext& context) const {
-  if (wants_turn_ || session_.pending_output_bytes() > limits::kOutputBytesMax) return true;
-  if (state_ != State::running) return false;
-  if (input_paused_ || session_.wanted_shard) return true;
-  return (publish_blocked_ && (context.alarms != kNoAlarm || context.publishers_paused)) ||
-         session_.deferred_bytes > limits::kDeferredBytesMax;
-}
-
-// A connection is read up to its first publish, so that its consumers can continue (amqp.md 7). As in RabbitMQ, alarms
-// do not block a publish of an operator.
-bool Session::must_block_publish(const amqp::Frame& frame, const SessionContext& context) const {
-  if (context.alarms == kNoAlarm && !context.publishers_paused) [[likely]]
-    return false;
-  if (session_.client.internal && !context.publishers_paused) return false;
-  return state_ == State::running && frame.channel != 0 && frame.is(amqp::FrameType::method) &&
-         frame.payload.size() >= amqp::kMethodHeadBytes && amqp::method_id(frame.payload) == amqp::BasicPublish::id;
-}
-
-void Session::pause_input(bool on) {
-  input_paused_ = on;
-  if (on && state_ == State::running) reading_paused_ = true;
-}
-
 void Session::update_reading(SessionContext& context) {
-  if (blocked_ && context.alarms == kNoAlarm) {
-    blocked_ = false;
-    if (session_.capabilities.connection_blocked) session_.send(0, amqp::ConnectionUnblocked{});
-  }
-  if (publish_blocked_ && state_ == State::running && context.alarms != kNoAlarm) block_on_alarm(context);
-  if (!reading_paused_ || must_pause_reading(context)) return;
-  reading_paused_ = publish_blocked_ = false;
-  if (unprocessed_.empty()) return;
-  ByteBuffer input = std::move(unprocessed_);
-  unprocessed_ = ByteBuffer();
-  process(input.view(), context);
-}
-
-void Session::block_on_alarm(SessionContext& context) {
-  if (blocked_) return;
-  blocked_ = true;
-  if (!session_.capabilities.connection_blocked) return;
-  const bool memory = (context.alarms & kMemoryAlarm) != 0;
-  const bool disk = (context.alarms & kDiskAlarm) != 0;
-  session_.send(0, amqp::ConnectionBlocked{.reason = memory && disk ? "low on memory & low on disk"
-                                                     : memory       ? "low on memory"
-                                                                    : "low on disk"});
+  throttle_.update_blocked(state_, session_, context);
+  if (!throttle_.is_paused() || must_pause_reading(context)) return;
+  throttle_.resume();
+  if (!unprocessed_.empty()) process_kept_input(context);
 }
 
 void Session::on_sent(std::size_t bytes, SessionContext& context) {
@@ -228,7 +191,7 @@ void Session::on_output_taken(std::size_t bytes, const SessionContext& context) 
 }
 
 void Session::end_step(SessionContext& context) {
-  if (reading_paused_) update_reading(context);
+  if (throttle_.is_paused()) update_reading(context);
   context.flushing_channels.swap(session_.unflushed_channels);
   for (const ChannelNumber number : context.flushing_channels) {
     Channel* found = channels_.find(number);
@@ -248,7 +211,7 @@ void Session::end_step(SessionContext& context) {
     if (committing && channel.awaiting == ChannelWait::none) run_deferred(number, context);
   }
   context.flushing_channels.clear();
-  if (state_ == State::finishing_methods && close_channels(context)) begin_close(context);
+  if (state_ == State::finishing_methods && lifecycle(context).close_consuming()) begin_close(context);
   channels_.free_removed();
   count_channels(session_, channels_.size(), context);
 }
@@ -329,28 +292,18 @@ void Session::deliver(SessionMessage& message, SessionContext& context) {
 void Session::tick(SessionContext& context) {
   using Expired = SessionTimers::Expired;
   const Instant now = context.now.instant_ms;
-  const Expired expired = timers_.check(now, reading_paused_);
+  const Expired expired = timers_.check(now, throttle_.is_paused());
   // Heartbeats of the client do not count as reading: output that it does not read takes memory here.
-  if (expired != Expired::none) log_timeout(session_, state_, expired, context);
-  if (expired != Expired::none) wants_close_ = wants_abort_ = true;
+  if (expired != Expired::none) {
+    log_timeout(session_, state_, expired, context);
+    wants_close_ = wants_abort_ = true;
+  }
   if (expired == Expired::deadline || expired == Expired::unread_output) return;
   if (timers_.take_heartbeat_due(now) && session_.pending_output_bytes() == 0)
     amqp::append_heartbeat(session_.output.bytes());
-  if (timers_.is_unacked_check_due(now)) close_overdue_channels(context);
-}
-
-// Closes the channels whose consumers have not acked a delivery in time.
-void Session::close_overdue_channels(SessionContext& context) {
-  const Instant timeout_ms = context.settings.consumer_timeout_ms;
-  timers_.plan_unacked_check(context.now.instant_ms, timeout_ms);
-  channels_.for_each([&](Channel& channel) {
-    if (channel.closing || channel.method_id == amqp::ChannelClose::id) return;
-    const std::int64_t limit_ms =
-        overdue_limit_ms(channel.unacked, context.catalog, timeout_ms, context.now.instant_ms);
-    if (limit_ms == 0) return;
-    channel.method_id = {0, 0};
-    fail_channel(channel, consumer_timeout_error(channel.ref.number, limit_ms), context);
-  });
+  if (!timers_.is_unacked_check_due(now)) return;
+  timers_.plan_unacked_check(now, context.settings.consumer_timeout_ms);
+  lifecycle(context).fail_overdue();
 }
 
 }  // namespace warren::broker::session

@@ -9,9 +9,11 @@
 #include <utility>
 
 #include "amqp/frame_reader.hpp"
+#include "broker/session/channel/channel_lifecycle.hpp"
 #include "broker/session/channel/channels.hpp"
 #include "broker/session/channel/method_context.hpp"
 #include "broker/session/handshake.hpp"
+#include "broker/session/input_throttle.hpp"
 #include "broker/session/session_state.hpp"
 #include "broker/session/session_timers.hpp"
 #include "broker/session/shard_choice.hpp"
@@ -44,9 +46,9 @@ class Session {
   void tick(SessionContext& context);
   // Call when alarms or the state of storage may have changed.
   void update_reading(SessionContext& context);
-  // Messages of this connection fill the buffer to another shard or node: no input is processed while `on`. Call
+  // Messages of this connection fill the window to another shard or node: no input is processed while `on`. Call
   // update_reading() afterwards.
-  void pause_input(bool on);
+  void pause_input(bool on) { throttle_.set_window_full(on, state_); }
   // Continues work that exceeded the budget. Call at most once per step, while wants_turn().
   void take_turn(SessionContext& context);
   // Processes no further input until the next turn.
@@ -64,8 +66,10 @@ class Session {
   // The driver has taken the output.
   void on_output_taken(std::size_t bytes, const SessionContext& context);
   // Input that the driver reads to here is not copied. Valid until the next input.
-  std::span<char> body_space() const { return reading_paused_ ? std::span<char>() : channels_.body_space(reader_); }
-  bool wants_reading() const { return !reading_paused_ && !wants_close_; }
+  std::span<char> body_space() const {
+    return throttle_.is_paused() ? std::span<char>() : channels_.body_space(reader_);
+  }
+  bool wants_reading() const { return !throttle_.is_paused() && !wants_close_; }
   bool wants_close() const { return wants_close_; }
   // Work that exceeded the budget is left.
   bool wants_turn() const { return wants_turn_; }
@@ -76,7 +80,7 @@ class Session {
   std::size_t channels() const { return channels_.size(); }
   bool running() const { return state_ == State::running; }
   // An alarm blocks the publishes of this connection.
-  bool blocked() const { return blocked_; }
+  bool blocked() const { return throttle_.is_blocked(); }
   // Calls visit(const Channel&) for each open channel, in no particular order.
   template <class Visit>
   void for_each_channel(Visit&& visit) const {
@@ -90,9 +94,10 @@ class Session {
   using State = ConnectionState;
 
   void process(std::string_view bytes, SessionContext& context);
-  bool must_pause_reading(const SessionContext& context) const;
-  bool must_block_publish(const amqp::Frame& frame, const SessionContext& context) const;
-  void block_on_alarm(SessionContext& context);
+  void process_kept_input(SessionContext& context);
+  bool must_pause_reading(const SessionContext& context) const {
+    return wants_turn_ || throttle_.must_pause(state_, session_, context);
+  }
   bool read_header(std::string_view& bytes, SessionContext& context);
 
   // A frame of the connection itself, or one that must not arrive now.
@@ -107,15 +112,11 @@ class Session {
   void close_when_idle(SessionContext& context);
   void begin_close(SessionContext& context);
   void send_close_ok(SessionContext& context);
-  void abandon_channels(SessionContext& context);
-  void fail_channel(Channel& channel, const ClientError& error, SessionContext& context);
-  bool close_channels(SessionContext& context);
   void close_channel(Channel& channel, SessionContext& context);
-  void reopen_channel(Channel& closed, Ring<DeferredItem> later, SessionContext& context);
   void fail_with(const amqp::ProtocolError& error, SessionContext& context);
 
   // channels: dispatch.cpp
-  void open_channel(const amqp::Frame& frame, SessionContext& context);
+  ChannelLifecycle lifecycle(SessionContext& context) { return {session_, channels_, context}; }
   void on_channel_frame(const amqp::Frame& frame, SessionContext& context);
   void on_method(Channel& channel, std::string_view payload, SessionContext& context);
   void on_closing_method(Channel& channel, amqp::MethodId id, SessionContext& context);
@@ -125,19 +126,14 @@ class Session {
   void defer_method(Channel& channel, DeferredMethod command, std::size_t bytes, SessionContext& context);
   void resume_channel(Channel& channel, const MethodError& failure, SessionContext& context);
 
-  void close_overdue_channels(SessionContext& context);
-
   SessionState session_;
   State state_ = State::awaiting_header;
   Handshake handshake_;
   SessionTimers timers_;
   amqp::FrameReader reader_;
-  ByteBuffer unprocessed_;  // unprocessed input: a part of the protocol header, or bytes received while reading_paused_
-  bool reading_paused_ = false;   // no input is processed
-  bool publish_blocked_ = false;  // unprocessed_ begins with a publish, and alarms or storage block it
-  bool input_paused_ = false;     // see pause_input()
-  bool blocked_ = false;          // an alarm blocks publishes
-  bool wants_turn_ = false;       // the budget is spent; take_turn() continues
+  ByteBuffer unprocessed_;  // unprocessed input: a part of the protocol header, or bytes received during a pause
+  InputThrottle throttle_;
+  bool wants_turn_ = false;  // the budget is spent; take_turn() continues
   bool wants_close_ = false;
   bool wants_abort_ = false;
 

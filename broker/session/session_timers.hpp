@@ -76,8 +76,14 @@ class SessionTimers {
 };
 
 inline SessionTimers::Expired SessionTimers::check(Instant now, bool paused) {
-  if (deadline_ms_ <= now) return deadline_ms_ = kNever, Expired::deadline;
-  if (unread_output_ms_ <= now) return unread_output_ms_ = kNever, Expired::unread_output;
+  if (deadline_ms_ <= now) {
+    deadline_ms_ = kNever;
+    return Expired::deadline;
+  }
+  if (unread_output_ms_ <= now) {
+    unread_output_ms_ = kNever;
+    return Expired::unread_output;
+  }
   if (check_heartbeat_ms_ > now) return Expired::none;
   check_heartbeat_ms_ = now + heartbeat_ms_;
   silent_checks_ = received_since_check_ || paused ? 0 : silent_checks_ + 1;

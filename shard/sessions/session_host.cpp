@@ -215,21 +215,21 @@ bool SessionHost::end_steps() {
 
 // ---- flow control ----
 
-void SessionHost::pause_publisher(SessionRef publisher, ShardAddress lane) {
+void SessionHost::pause_publisher(SessionRef publisher, ShardAddress window) {
   if (publisher.node != settings_.identity.self || publisher.shard != settings_.shard) return;
   SessionEntry* at = find(publisher.id);
-  if (at == nullptr || std::ranges::count(at->full_lanes, lane) != 0) return;
-  at->full_lanes.push_back(lane);
+  if (at == nullptr || std::ranges::count(at->full_windows, window) != 0) return;
+  at->full_windows.push_back(window);
   touch(publisher.id, *at);
   at->session.pause_input(true);
 }
 
-void SessionHost::resume_publishers(const Lanes& lanes) {
+void SessionHost::resume_publishers(const PublishWindows& windows) {
   for (const SessionId id : paused_)
     if (SessionEntry* at = find(id)) {
-      std::erase_if(at->full_lanes, [&](ShardAddress lane) { return !lanes.full(lane); });
+      std::erase_if(at->full_windows, [&](ShardAddress window) { return !windows.full(window); });
       touch(id, *at);
-      at->session.pause_input(!at->full_lanes.empty());
+      at->session.pause_input(!at->full_windows.empty());
       at->session.update_reading(context_);
     }
 }

@@ -15,7 +15,7 @@
 #include "base/time.hpp"
 #include "broker/session/context.hpp"
 #include "broker/session/session.hpp"
-#include "shard/lanes.hpp"
+#include "shard/flow/publish_windows.hpp"
 #include "shard/pending_messages.hpp"
 #include "shard/queues/timers.hpp"
 #include "shard/sessions/connection_totals.hpp"
@@ -112,10 +112,10 @@ class SessionHost {
   // Every connection is read only up to its next publish, or again without that limit.
   void pause_publishers(bool on) { context_.publishers_paused = on; }
   bool publishers_paused() const { return context_.publishers_paused; }
-  // Stops reading the publisher until the lane has room. Sessions of other shards are ignored.
-  void pause_publisher(SessionRef publisher, ShardAddress lane);
-  // Publishers that were paused may continue if their lanes have room.
-  void resume_publishers(const Lanes& lanes);
+  // Stops reading the publisher until the window has room. Sessions of other shards are ignored.
+  void pause_publisher(SessionRef publisher, ShardAddress window);
+  // Publishers that were paused may continue if their windows have room.
+  void resume_publishers(const PublishWindows& windows);
 
   std::size_t size() const { return sessions_.size(); }
   broker::session::ConnectionCounts& connections() { return connections_; }
@@ -136,12 +136,12 @@ class SessionHost {
 
     Session session;
     Instant scheduled_ms = kNever;
-    bool busy = false;                     // is in busy_
-    bool reading = true;                   // as last reported to the driver
-    bool dirty = false;                    // has had input since its last end_step()
-    bool closing = false;                  // CloseSocket was emitted
-    bool aborting = false;                 // with at_once
-    std::vector<ShardAddress> full_lanes;  // to which it has published; it is not read until they have room
+    bool busy = false;                       // is in busy_
+    bool reading = true;                     // as last reported to the driver
+    bool dirty = false;                      // has had input since its last end_step()
+    bool closing = false;                    // CloseSocket was emitted
+    bool aborting = false;                   // with at_once
+    std::vector<ShardAddress> full_windows;  // to which it has published; it is not read until they have room
   };
 
   SessionEntry* find(SessionId id);

@@ -68,7 +68,7 @@ TEST_CASE("catalog commands go to all other shards") {
   CHECK(posts[1].batch.catalog_commands.size() == 1);
 }
 
-TEST_CASE("publishers wait while a shard's lane is full, until it has processed enough") {
+TEST_CASE("publishers wait while a shard's window is full, until it has processed enough") {
   ShardSender sender(kLocalNode, 0, 2);
   const std::size_t half = limits::kPublishWindowBytes / 2;
   sender.send({kLocalNode, 1}, publish(half));
@@ -92,7 +92,7 @@ TEST_CASE("credit is returned even when there is nothing else to send") {
   CHECK(posts[0].batch.credit_bytes == 100);
 }
 
-TEST_CASE("messages for another node are a batch of their own, and their publishes count in the node's lane") {
+TEST_CASE("messages for another node are a batch of their own, and their publishes count in the node's window") {
   ShardSender sender(kLocalNode, 0, 1);
   const ShardAddress there{NodeId(2), 5};
   sender.send(there, publish(limits::kPublishWindowBytes + 1));

@@ -5,6 +5,7 @@
 #include "base/check.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/codec/warnings.hpp"
+#include "broker/catalog/topology_commands.hpp"
 #include "broker/exchange/types.hpp"
 
 namespace warren::broker {
@@ -132,7 +133,8 @@ class Catalog::Restorer {
 
   void add_missing_exchanges() {
     const std::size_t before = changes_.size();
-    catalog_.tenants_.for_each_vhost([&](VhostRecord& vhost) { catalog_.add_predeclared_exchanges(vhost, changes_); });
+    catalog_.tenants_.for_each_vhost(
+        [&](VhostRecord& vhost) { TopologyCommands(catalog_, changes_).add_predeclared_exchanges(vhost); });
     for (std::size_t i = before; i < changes_.size(); ++i)
       add_warning(warnings_,
                   "recovery: exchange " +

@@ -1,10 +1,10 @@
 #include "broker/queue/types/classic_messages.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "base/mutants.hpp"
+#include "broker/queue/types/cold_ranges.hpp"
 
 namespace warren::broker {
 
@@ -110,69 +110,9 @@ void ClassicMessages::load(QueueContents contents) {
   next_position_ = std::max(contents.next_position, first_position(reuses ? Epoch(1) : ref_.epoch));
   repeated_end_ = next_position_;
   storage_ = std::move(contents.storage);
-  std::vector<std::vector<QueuedMessage>> hot(ready_.level_count());
-  std::vector<std::vector<ColdRange>> runs(ready_.level_count());
-  if (storage_ != nullptr) {
-    storage_->set_mirrored(mirrored_);
-    storage_->chunks().for_each([&](Level level, Position first, const ChunkIndex::Chunk& chunk) {
-      ColdRange run;
-      run.chunk = run.first = first;
-      run.last = chunk.last;
-      run.count = chunk.live;
-      // An estimate until the chunk is read.
-      run.body_bytes = chunk.messages == 0 ? 0 : chunk.body_bytes * chunk.live / chunk.messages;
-      run.has_deadlines = chunk.has_deadlines;
-      if (chunk.stored) return runs[level].push_back(std::move(run));
-      // The messages are in memory until the store has written the chunk.
-      run.state = ColdRange::State::in_memory;
-      run.count = 0;
-      run.body_bytes = 0;
-      runs[level].push_back(std::move(run));
-    });
-  }
-  for (QueuedMessage& queued : contents.messages) {
-    const Level level = level_of(queued);
-    memory_bytes_ += queued.message->footprint_bytes();
-    queued.redelivered |= storage_ != nullptr && storage_->was_delivered(level, queued.position) ? 1 : 0;
-    const auto chunk = storage_ == nullptr ? std::nullopt : storage_->chunks().find_holding(level, queued.position);
-    if (!chunk) {
-      hot[level].push_back(std::move(queued));
-      continue;
-    }
-    ColdRange& run = *std::ranges::lower_bound(runs[level], *chunk, {}, &ColdRange::chunk);
-    ++run.count;
-    run.body_bytes += queued.message->body_bytes();
-    run.messages.push_back(std::move(queued));
-  }
-  for (std::size_t level = 0; level < runs.size(); ++level)
-    restore_level(static_cast<Level>(level), std::move(hot[level]), std::move(runs[level]));
-}
-
-void ClassicMessages::restore_level(Level level, std::vector<QueuedMessage> hot, std::vector<ColdRange> cold) {
-  std::vector<ColdRange> runs;
-  auto next = hot.begin();
-  const auto hot_before = [&](Position border) {
-    ColdRange run;
-    run.state = ColdRange::State::in_memory;
-    for (; next != hot.end() && next->position < border; ++next) {
-      if (runs.empty()) {
-        ready_.push(std::move(*next));
-        continue;
-      }
-      if (run.count++ == 0) run.first = next->position;
-      run.last = next->position;
-      run.body_bytes += next->message->body_bytes();
-      run.messages.push_back(std::move(*next));
-    }
-    if (run.count != 0) runs.push_back(std::move(run));
-  };
-  for (ColdRange& run : cold) {
-    hot_before(run.first);
-    if (run.count != 0) runs.push_back(std::move(run));
-  }
-  std::vector<QueuedMessage> tail(std::make_move_iterator(next), std::make_move_iterator(hot.end()));
-  ready_.restore_cold(level, std::move(runs));
-  for (QueuedMessage& queued : tail) ready_.push(std::move(queued));
+  if (storage_ != nullptr) storage_->set_mirrored(mirrored_);
+  for (const QueuedMessage& queued : contents.messages) memory_bytes_ += queued.message->footprint_bytes();
+  load_ready(std::move(contents.messages), storage_.get(), ready_);
 }
 
 QueueContents ClassicMessages::take_contents() {

@@ -142,20 +142,10 @@ class ClassicMessages final : public QueueMessages {
   void for_each_ready(Function&& visit) const;
   template <class Function>
   void for_each_unacked(Function&& visit) const;
-  void restore_level(Level level, std::vector<QueuedMessage> hot, std::vector<ColdRange> cold);
   void record_ready_removed(Level level);
 
   // ---- ready messages (classic_paging.cpp) ----
 
-  std::vector<ColdRange> page_out_messages(Level level, std::vector<QueuedMessage> batch, const Now& now,
-                                           std::vector<ChunkWrite>& writes);
-  // Makes a range of the messages from `at` on: of a new chunk if they are in none, else of the chunk that has them.
-  // Returns the number of messages taken.
-  std::size_t make_cold_range(Level level, std::vector<QueuedMessage>& batch, std::size_t at, const Now& now,
-                              ColdRange& run, std::vector<ChunkWrite>& writes);
-  // Writes messages, given by level, as chunks until about bytes_max are written. Returns false if more are left.
-  bool write_chunks(std::vector<std::vector<StoredMessage>>& by_level, std::size_t bytes_max, std::size_t chunk_bytes,
-                    std::vector<ChunkWrite>& writes);
   // Removes the messages at first..last that the chunk should have had. Otherwise they would be reported as lost again
   // after a restart.
   void remove_missing(Level level, Position first, Position last, const std::vector<StoredMessage>& loaded_messages);

@@ -1,9 +1,10 @@
 // Paging of ready messages to chunks and back.
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "broker/queue/types/classic_messages.hpp"
+
+#include "broker/queue/types/cold_ranges.hpp"
 
 namespace warren::broker {
 namespace {
@@ -25,55 +26,14 @@ std::size_t ClassicMessages::page_out(std::size_t bytes_max, std::size_t chunk_b
       std::vector<QueuedMessage> batch = level.take_coldest(chunk_bytes, front_bytes);
       if (batch.empty()) break;
       taken += hot_before - level.in_memory().bytes;
-      level.insert_cold(page_out_messages(at, std::move(batch), now, writes));
+      ChunkWriter writer(ref_.id, storage().chunks(), writes);
+      level.insert_cold(writer.page_out(at, std::move(batch), dead_.get(), now));
       memory_bytes_ -= hot_before - level.in_memory().bytes;
     }
     // Requeued messages go last, because they are delivered before the rest of the level.
     if (taken < bytes_max) taken += page_out_requeued(at, bytes_max - taken, chunk_bytes, now, writes);
   }
   return taken;
-}
-
-std::vector<ColdRange> ClassicMessages::page_out_messages(Level level, std::vector<QueuedMessage> batch, const Now& now,
-                                                          std::vector<ChunkWrite>& writes) {
-  std::vector<ColdRange> runs;
-  for (std::size_t at = 0; at < batch.size();) {
-    ColdRange& run = runs.emplace_back();
-    at += make_cold_range(level, batch, at, now, run, writes);
-  }
-  return runs;
-}
-
-std::size_t ClassicMessages::make_cold_range(Level level, std::vector<QueuedMessage>& batch, std::size_t at,
-                                             const Now& now, ColdRange& run, std::vector<ChunkWrite>& writes) {
-  ChunkIndex& chunks = storage().chunks();
-  run.first = batch[at].position;
-  const std::optional<Position> chunk = chunks.find_holding(level, run.first);
-  Position border = chunks.next_first(level, run.first).value_or(kChunkSpanMax + run.first);
-  if (dead_ != nullptr) border = std::min(border, dead_->next_boundary(run.first));
-  std::size_t end = at;
-  for (; end < batch.size(); ++end) {
-    const QueuedMessage& queued = batch[end];
-    if (chunks.find_holding(level, queued.position) != chunk) break;
-    if (!chunk && (queued.position >= border || queued.position - run.first >= kChunkSpanMax)) break;
-    run.last = queued.position;
-    run.body_bytes += queued.message->body_bytes();
-    run.has_deadlines |= queued.deadline != kNever;
-  }
-  run.count = static_cast<std::uint32_t>(end - at);
-  run.chunk = chunk.value_or(run.first);
-  if (chunk && chunks.is_stored(level, *chunk)) return run.count;
-  run.state = ColdRange::State::in_memory;
-  if (!chunk) {
-    ChunkWrite write{{ref_.id, level, run.first}, {}};
-    write.messages.reserve(run.count);
-    for (std::size_t i = at; i < end; ++i) write.messages.push_back(to_stored_message(batch[i], now));
-    chunks.put(write);
-    writes.push_back(std::move(write));
-  }
-  run.messages.assign(std::make_move_iterator(batch.begin() + static_cast<std::ptrdiff_t>(at)),
-                      std::make_move_iterator(batch.begin() + static_cast<std::ptrdiff_t>(end)));
-  return run.count;
 }
 
 bool ClassicMessages::flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,
@@ -87,22 +47,8 @@ bool ClassicMessages::flush_to_chunks(Position first, Position last, std::size_t
   };
   for_each_ready(take);
   for_each_unacked(take);
-  return write_chunks(by_level, bytes_max, chunk_bytes, writes);
-}
-
-bool ClassicMessages::write_chunks(std::vector<std::vector<StoredMessage>>& by_level, std::size_t bytes_max,
-                                   std::size_t chunk_bytes, std::vector<ChunkWrite>& writes) {
-  std::size_t bytes = 0;
-  for (std::size_t number = 0; number < by_level.size(); ++number) {
-    std::ranges::sort(by_level[number], {}, &StoredMessage::position);
-    for (std::size_t at = 0; at < by_level[number].size();) {
-      if (bytes >= bytes_max) return false;
-      const ChunkKey level{ref_.id, static_cast<Level>(number), 0};
-      at += write_chunk(storage().chunks(), level, by_level[number], at, chunk_bytes, writes);
-      bytes += footprint_bytes(writes.back());
-    }
-  }
-  return true;
+  if (storage_ == nullptr) return true;  // no message was taken
+  return ChunkWriter(ref_.id, storage_->chunks(), writes).write(by_level, bytes_max, chunk_bytes);
 }
 
 void ClassicMessages::on_chunk_written(Level level, Position chunk) {

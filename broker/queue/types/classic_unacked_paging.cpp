@@ -7,6 +7,7 @@
 
 #include "base/check.hpp"
 #include "broker/queue/types/classic_messages.hpp"
+#include "broker/queue/types/cold_ranges.hpp"
 
 namespace warren::broker {
 namespace {
@@ -47,7 +48,7 @@ std::size_t ClassicMessages::page_out_requeued(Level at, std::size_t bytes_max, 
 }
 
 // Writes all messages at these positions that are or were unacked and are in no chunk, because chunks must not overlap.
-// Messages in a stored chunk leave memory at once, all other messages in written().
+// Messages in a stored chunk leave memory at once, all other messages in on_chunk_written().
 std::size_t ClassicMessages::page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
                                             std::vector<ChunkWrite>& writes) {
   const ChunkIndex& chunks = storage().chunks();
@@ -71,7 +72,7 @@ std::size_t ClassicMessages::page_out_range(Position first, Position last, std::
     });
   }
   const std::size_t before = writes.size();
-  (void)write_chunks(by_level, ~std::size_t{0}, chunk_bytes, writes);
+  (void)ChunkWriter(ref_.id, storage().chunks(), writes).write(by_level, ~std::size_t{0}, chunk_bytes);
   for (std::size_t i = before; i < writes.size(); ++i) taken += footprint_bytes(writes[i]);
   return taken;
 }

@@ -1,5 +1,5 @@
 // Handlers of the methods that a client may send on an open channel. Each one replies, sends a request, or returns an
-// error.
+// error. A handler may run more than once for one method: see waiting_method.hpp.
 #pragma once
 
 #include <span>
@@ -49,17 +49,8 @@ MethodError resume_commit(MethodContext& ctx);
 // Continues an ack, nack or recover of more deliveries than one step can process (Channel::multiple_ack).
 MethodError continue_ack(MethodContext& ctx);
 
-// Decodes the payload of a method frame and calls its handler.
-MethodError handle_method(MethodContext& ctx, std::string_view payload);
-// Handles the waiting method again, with the current catalog.
-MethodError retry_method(MethodContext& ctx);
-
 // ---- replies that a method waits for ----
 
-MethodError on_proposal_reply(MethodContext& ctx, ProposalReply& reply);
-// Whether the event is the reply that the channel waits for.
-bool is_awaited(const Channel& channel, const QueueEvent& event);
-MethodError on_queue_reply(MethodContext& ctx, QueueEvent& event);
 MethodError on_inspect_reply(MethodContext& ctx, const InspectReply& counted);
 MethodError on_purge_reply(MethodContext& ctx, const PurgeReply& purged);
 MethodError on_delete_reply(MethodContext& ctx, const DeleteReply& answer);

@@ -1,9 +1,4 @@
-// Decodes methods and calls their handlers. Handles channel.flow, access.request and confirm.select.
-#include <type_traits>
-#include <variant>
-
-#include "amqp/codec.hpp"
-#include "amqp/wire/erlang_text.hpp"
+// Handles channel.flow, access.request and confirm.select.
 #include "broker/session/methods/handlers.hpp"
 
 namespace warren::broker::session {
@@ -27,96 +22,6 @@ MethodError on(MethodContext& ctx, const amqp::ConfirmSelect& method) {
     return method_error(ReplyCode::precondition_failed, "cannot switch from tx to confirm mode");
   ctx.channel.mode = ChannelMode::confirming;
   if (!method.nowait) ctx.reply(amqp::ConfirmSelectOk{});
-  return {};
-}
-
-namespace {
-
-template <class Method>
-concept Handled = requires(MethodContext& ctx, const Method& method) {
-  { on(ctx, method) } -> std::same_as<MethodError>;
-};
-
-}  // namespace
-
-MethodError handle_method(MethodContext& ctx, std::string_view payload) {
-  amqp::Method method;
-  switch (amqp::decode_method(payload, method)) {
-    case amqp::DecodeStatus::ok: break;
-    case amqp::DecodeStatus::bad_utf8:
-      ctx.channel.method_id = {0, 0};
-      return method_error(ReplyCode::frame_error, "Malformed UTF-8 in shortstr");
-    default: return method_error(ReplyCode::frame_error, amqp::cannot_decode_text(amqp::method_arguments(payload)));
-  }
-  return std::visit(
-      [&]<class M>(const M& decoded) -> MethodError {
-        if constexpr (Handled<M>)
-          return on(ctx, decoded);
-        else
-          return method_error(ReplyCode::command_invalid, "unimplemented method");
-      },
-      method);
-}
-
-MethodError on_proposal_reply(MethodContext& ctx, ProposalReply& reply) {
-  Channel& channel = ctx.channel;
-  // The cluster deletes an auto-delete queue as soon as it can, so an error does not matter.
-  const bool closes = channel.method_id == amqp::ChannelClose::id;
-  if (reply.error && !closes && channel.method_id != amqp::BasicCancel::id) return std::move(reply.error);
-  channel.catalog_reply = reply.changed ? ProposalOutcome::changed : ProposalOutcome::unchanged;
-  if (closes) return {};
-  return retry_method(ctx);
-}
-
-MethodError retry_method(MethodContext& ctx) {
-  const std::string payload = std::move(ctx.channel.method_payload);
-  MethodError failure = handle_method(ctx, payload);
-  if (!failure && ctx.channel.awaiting != ChannelWait::none) ctx.channel.method_payload = payload;
-  return failure;
-}
-
-namespace {
-
-struct IsAwaited {
-  const Channel& channel;
-
-  bool by(amqp::MethodId method, const QueueRef& queue) const {
-    return channel.method_id == method && channel.pending_request.queue == queue;
-  }
-  bool operator()(const InspectReply& e) const { return by(amqp::QueueDeclare::id, e.queue); }
-  bool operator()(const PurgeReply& e) const { return by(amqp::QueuePurge::id, e.queue); }
-  bool operator()(const DeleteReply& e) const { return by(amqp::QueueDelete::id, e.queue); }
-  bool operator()(const GetReply& e) const { return by(amqp::BasicGet::id, e.queue); }
-  bool operator()(const ConsumeOk& e) const {
-    return by(amqp::BasicConsume::id, e.queue) && channel.pending_request.consumer == e.consumer;
-  }
-  bool operator()(const ConsumeRefused& e) const {
-    return by(amqp::BasicConsume::id, e.queue) && channel.pending_request.consumer == e.consumer;
-  }
-  bool operator()(const CancelOk& e) const {
-    return (by(amqp::BasicCancel::id, e.queue) || by(amqp::ChannelClose::id, e.queue)) &&
-           channel.pending_request.consumer == e.consumer;
-  }
-  template <class Other>
-  bool operator()(const Other&) const {
-    return false;
-  }
-};
-
-}  // namespace
-
-bool is_awaited(const Channel& channel, const QueueEvent& event) {
-  return channel.awaiting == ChannelWait::queue_reply && std::visit(IsAwaited{channel}, event);
-}
-
-MethodError on_queue_reply(MethodContext& ctx, QueueEvent& event) {
-  if (const auto* counted = std::get_if<InspectReply>(&event)) return on_inspect_reply(ctx, *counted);
-  if (const auto* purged = std::get_if<PurgeReply>(&event)) return on_purge_reply(ctx, *purged);
-  if (const auto* answer = std::get_if<DeleteReply>(&event)) return on_delete_reply(ctx, *answer);
-  if (const auto* accepted = std::get_if<ConsumeOk>(&event)) return on_consume_accepted(ctx, *accepted);
-  if (const auto* refused = std::get_if<ConsumeRefused>(&event)) return on_consume_refused(ctx, *refused);
-  if (const auto* cancelled = std::get_if<CancelOk>(&event)) return on_cancel_ok(ctx, *cancelled);
-  if (auto* answer = std::get_if<GetReply>(&event)) return on_get_reply(ctx, *answer);
   return {};
 }
 

@@ -2,6 +2,7 @@
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
+#include "broker/session/methods/waiting_method.hpp"
 
 namespace warren::broker::session {
 namespace {

@@ -9,6 +9,7 @@
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
+#include "broker/session/methods/waiting_method.hpp"
 
 namespace warren::broker::session {
 namespace {

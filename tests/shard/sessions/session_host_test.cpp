@@ -17,7 +17,7 @@ using namespace warren::shard;
 namespace {
 
 constexpr SessionId kClient{1};
-constexpr ShardAddress kLane{NodeId(2), 0};
+constexpr ShardAddress kWindow{NodeId(2), 0};
 
 struct HostFixture : broker::session::testing::SessionFixture {
   HostFixture() : sessions(shard_settings, catalog, router, rng, now, timers, pending) {}
@@ -70,18 +70,18 @@ TEST_CASE("the connection of a refused client is closed") {
   CHECK(host.sessions.size() == 0);
 }
 
-TEST_CASE("a publisher is not read while its lane is full, and is read again afterwards") {
+TEST_CASE("a publisher is not read while its window is full, and is read again afterwards") {
   HostFixture host;
   host.open_connection();
   CHECK_FALSE(host.end_step().has_value());
-  Lanes lanes(NodeId(1), 1, 10'000);
-  lanes.charge(kLane, limits::kPublishWindowBytes + 1);
-  host.sessions.pause_publisher({kClient, NodeId(1), 0}, kLane);
+  PublishWindows windows(NodeId(1), 1, 10'000);
+  windows.charge(kWindow, limits::kPublishWindowBytes + 1);
+  host.sessions.pause_publisher({kClient, NodeId(1), 0}, kWindow);
   CHECK(host.end_step() == false);
-  host.sessions.resume_publishers(lanes);
+  host.sessions.resume_publishers(windows);
   CHECK_FALSE(host.end_step().has_value());
-  lanes.on_processed(kLane, limits::kPublishWindowBytes);
-  host.sessions.resume_publishers(lanes);
+  windows.on_processed(kWindow, limits::kPublishWindowBytes);
+  host.sessions.resume_publishers(windows);
   CHECK(host.end_step() == true);
 }
 

@@ -1,5 +1,5 @@
-// Counts the bytes of publishes that other shards and nodes have not processed yet, and finds nodes that process
-// nothing.
+// Flow-control windows: counts the bytes of publishes that other shards and nodes have not processed yet, and finds
+// nodes that process nothing.
 #pragma once
 
 #include <compare>
@@ -23,17 +23,17 @@ struct ShardAddress {
   friend constexpr auto operator<=>(const ShardAddress&, const ShardAddress&) = default;
 };
 
-// Far more than a full lane has: the destination cannot keep up, and its publishers cannot be held back.
-inline constexpr std::int64_t kStalledLaneBytes = 128 << 20;
-static_assert(kStalledLaneBytes > 4 * limits::kPublishWindowBytes);
+// Far more than a full window has: the destination cannot keep up, and its publishers cannot be held back.
+inline constexpr std::int64_t kStalledWindowBytes = 128 << 20;
+static_assert(kStalledWindowBytes > 4 * limits::kPublishWindowBytes);
 
-// There is one lane per shard of this node, and one per other node. A lane is full above limits::kPublishWindowBytes;
-// its publishers wait until it has room. Another node is *stalled* when it has been unreachable, or has processed
-// nothing of what it was sent, for `stalled_after_ms`, or when it has far too much unprocessed. It is stalled until it
-// processes messages again. Publishers do not wait for a stalled node.
-class Lanes {
+// There is one window per shard of this node, and one per other node. A window is full above
+// limits::kPublishWindowBytes; its publishers wait until it has room. Another node is *stalled* when it has been
+// unreachable, or has processed nothing of what it was sent, for `stalled_after_ms`, or when it has far too much
+// unprocessed. It is stalled until it processes messages again. Publishers do not wait for a stalled node.
+class PublishWindows {
  public:
-  Lanes(NodeId self, ShardIndex shards, Instant stalled_after_ms)
+  PublishWindows(NodeId self, ShardIndex shards, Instant stalled_after_ms)
       : self_(self), stalled_after_ms_(stalled_after_ms), local_(shards) {}
 
   // The destination was sent this many bytes.
@@ -44,7 +44,7 @@ class Lanes {
   void reset(NodeId node);
   bool full(ShardAddress to) const;
   bool any_full() const { return full_count_ > 0; }
-  // Whether a lane that was full has got room since the last call.
+  // Whether a window that was full has got room since the last call.
   bool take_freed();
 
   // The nodes that the failure detector reports as unreachable.
@@ -55,7 +55,7 @@ class Lanes {
   };
   // Must be called in every step, before anything is sent.
   Changes update(Instant now_ms);
-  // When watch() may find a node stalled.
+  // When update() may find a node stalled.
   Instant deadline(Instant now_ms) const;
   bool stalled(NodeId node) const;
   // The stalled node for which a publish to the queue would wait. None: it can be sent, and so can a message without
@@ -67,11 +67,11 @@ class Lanes {
   const std::vector<NodeId>& stalled() const { return stalled_; }
 
  private:
-  struct Lane {
+  struct Window {
     std::int64_t bytes = 0;
     bool unreachable = false;
     bool stalled = false;
-    bool progressed = true;  // since the last watch() something was processed, or the first bytes were sent
+    bool progressed = true;  // since the last update() something was processed, or the first bytes were sent
     Instant since_ms = 0;
     std::uint64_t rejected = 0;  // publishes, while it was stalled
 
@@ -79,15 +79,15 @@ class Lanes {
     bool full() const { return bytes > limits::kPublishWindowBytes && !stalled; }
   };
 
-  const Lane* find(ShardAddress to) const;
-  Lane& lane(ShardAddress to) { return to.node == self_ ? local_[to.shard] : remote_[to.node]; }
+  const Window* find(ShardAddress to) const;
+  Window& window(ShardAddress to) { return to.node == self_ ? local_[to.shard] : remote_[to.node]; }
   template <class Change>
-  void change(Lane& lane, const Change& change);
+  void change(Window& window, const Change& change);
 
   NodeId self_;
   Instant stalled_after_ms_;
-  std::vector<Lane> local_;
-  std::map<NodeId, Lane> remote_;
+  std::vector<Window> local_;
+  std::map<NodeId, Window> remote_;
   std::vector<NodeId> stalled_;
   int full_count_ = 0;
   bool freed_ = false;

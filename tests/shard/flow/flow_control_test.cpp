@@ -6,7 +6,7 @@
 #include "cluster/controller/control_messages.hpp"
 #include "tests/shard/lone_shard.hpp"
 
-namespace warren::shard_flow_test {
+namespace warren::flow_control_test {
 
 using namespace warren::cluster;
 using namespace warren::shard;
@@ -40,7 +40,7 @@ void fill_publish_window(SingleShard& lone, SessionId client) {
 
 }  // namespace
 
-TEST_CASE("only the client that fills the lane to another node is held back") {
+TEST_CASE("only the client that fills the window to another node is held back") {
   SingleShard lone;
   const SessionId publisher = lone.connect();
   const SessionId other = lone.connect();
@@ -86,4 +86,4 @@ TEST_CASE("publishes to a node that processes nothing are rejected after a timeo
   CHECK_FALSE(lone.publish(publisher, "far", "x").peer_batches.empty());
 }
 
-}  // namespace warren::shard_flow_test
+}  // namespace warren::flow_control_test

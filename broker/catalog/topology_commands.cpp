@@ -1,0 +1,161 @@
+#include "broker/catalog/topology_commands.hpp"
+
+#include <array>
+#include <utility>
+
+#include "base/limits.hpp"
+#include "broker/catalog/assignment/assigner.hpp"
+
+namespace warren::broker {
+namespace {
+
+constexpr Epoch kFirstEpoch{1};
+
+struct Predeclared {
+  std::string_view name;
+  std::string_view type;
+  bool internal = false;
+  std::string_view vhost = {};  // the only vhost that has it; empty: every vhost
+};
+
+// All are durable (amqp.md 3.2, 4.12).
+constexpr std::array<Predeclared, 8> kPredeclared{{{"", "direct"},
+                                                   {"amq.direct", "direct"},
+                                                   {"amq.fanout", "fanout"},
+                                                   {"amq.topic", "topic"},
+                                                   {"amq.headers", "headers"},
+                                                   {"amq.match", "headers"},
+                                                   {"amq.rabbitmq.trace", "topic", true},
+                                                   {kEventExchange, "topic", true, kEventVhost}}};
+
+}  // namespace
+
+// ---- vhosts ----
+
+CheckError Catalog::TopologyCommands::execute(const AddVhost& command) {
+  if (tenants_.vhost(command.name) != nullptr) return {};
+  VhostRecord& added = tenants_.insert(VhostDefinition{VhostId(++catalog_.counters_.vhost.value), command.name});
+  add_predeclared_exchanges(added);
+  changes_.push_back(VhostCreated{added.definition.id});
+  return {};
+}
+
+void Catalog::TopologyCommands::add_predeclared_exchanges(VhostRecord& vhost) {
+  for (const Predeclared& exchange : kPredeclared) {
+    if (!exchange.vhost.empty() && exchange.vhost != vhost.definition.name) continue;
+    if (topology_.exchange(vhost.definition.id, exchange.name) != nullptr) continue;
+    add_exchange(vhost, {.id = {},
+                         .vhost = vhost.definition.id,
+                         .name = std::string(exchange.name),
+                         .type = std::string(exchange.type),
+                         .durable = true,
+                         .auto_delete = false,
+                         .internal = exchange.internal,
+                         .arguments = {}});
+  }
+}
+
+CheckError Catalog::TopologyCommands::execute(const DeleteVhost& command) {
+  VhostRecord* vhost = tenants_.vhost(command.name);
+  if (vhost == nullptr) return {};
+  topology_.remove_vhost(vhost->definition.id, changes_);
+  tenants_.remove(*vhost, changes_);
+  return {};
+}
+
+// ---- exchanges ----
+
+CheckError Catalog::TopologyCommands::execute(const DeclareExchange& command) {
+  const ExchangeDefinition& wanted = command.exchange;
+  VhostRecord* vhost = tenants_.vhost(wanted.vhost);
+  if (vhost == nullptr) return vhost_deleted();
+  if (const Exchange* existing = topology_.exchange(wanted.vhost, wanted.name)) {
+    if (CheckError error = check_exchange_type(wanted.type)) return error;
+    if (CheckError error = check_not_default_exchange(wanted.name)) return error;
+    if (CheckError error = check_exchange_equivalence(existing->definition, wanted, vhost->definition.name))
+      return error;
+    return {};
+  }
+  if (CheckError error = check_new_exchange(wanted, vhost->definition.name)) return error;
+  add_exchange(*vhost, wanted);
+  return {};
+}
+
+void Catalog::TopologyCommands::add_exchange(VhostRecord& vhost, ExchangeDefinition definition) {
+  definition.id = ExchangeId(++catalog_.counters_.exchange.value);
+  changes_.push_back(ExchangeCreated{definition.id});
+  PolicyList::EffectivePolicyPtr policy = vhost.policies.for_exchange(definition.name);
+  topology_.insert(std::move(definition), std::move(policy));
+}
+
+CheckError Catalog::TopologyCommands::execute(const DeleteExchange& command) {
+  const VhostDefinition* vhost = catalog_.vhost(command.vhost);
+  if (vhost == nullptr) return {};
+  if (CheckError error = check_exchange_deletable(command.name, vhost->name)) return error;
+  Exchange* exchange = topology_.exchange(command.vhost, command.name);
+  if (exchange == nullptr) return {};
+  if (command.if_unused)
+    if (CheckError error = check_exchange_unused(*exchange, vhost->name)) return error;
+  if (exchange->incoming_count + exchange->outgoing_count <= limits::kRemovedPerCommandMax)
+    topology_.remove(*exchange, changes_);
+  else
+    topology_.remove_some_bindings(*exchange, changes_);
+  topology_.delete_unused(changes_);
+  return {};
+}
+
+// ---- queues ----
+
+CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
+  VhostRecord* vhost = tenants_.vhost(command.queue.vhost);
+  if (vhost == nullptr) return vhost_deleted();
+  if (topology_.queue(command.queue.vhost, command.queue.name) != nullptr) return {};
+  if (CheckError error = check_queue_limit(catalog_, command.queue)) return error;
+  if (CheckError error = check_queue_owner(catalog_, command.queue)) return error;
+  QueueDefinition definition = command.queue;
+  definition.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
+  PolicyList::EffectivePolicyPtr policy = vhost->policies.for_queue(definition.name);
+  Assigner(catalog_, changes_).assign_new(definition, policy.get());
+  topology_.insert(std::move(definition), std::move(policy));
+  changes_.push_back(QueueCreated{catalog_.counters_.queue});
+  return {};
+}
+
+CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
+  std::size_t budget = limits::kRemovedPerCommandMax;
+  if (QueueRecord* queue = topology_.queue(command.queue)) topology_.remove_within_budget(budget, *queue, changes_);
+  topology_.delete_unused(changes_);
+  return {};
+}
+
+CheckError Catalog::TopologyCommands::execute(const DeleteExclusiveQueues& command) {
+  std::size_t budget = limits::kRemovedPerCommandMax;
+  while (QueueRecord* queue = topology_.exclusive_queue(command.owner))
+    if (!topology_.remove_within_budget(budget, *queue, changes_)) break;
+  topology_.delete_unused(changes_);
+  return {};
+}
+
+// ---- bindings ----
+
+CheckError Catalog::TopologyCommands::execute(const Bind& command) {
+  if (catalog_.vhost(command.vhost) == nullptr) return vhost_deleted();
+  if (CheckError error = check_bind(catalog_, command)) return error;
+  const Topology::Endpoints ends = topology_.endpoints_of(command);
+  BindingDefinition definition = ends.define(command);
+  if (topology_.binding(definition) != nullptr) return {};
+  const Binding& placed = topology_.insert(ends, std::move(definition), ++catalog_.counters_.binding);
+  changes_.push_back(BindingCreated{placed.definition, placed.number});
+  return {};
+}
+
+CheckError Catalog::TopologyCommands::execute(const Unbind& command) {
+  if (CheckError error = check_binding_names(command.binding)) return error;
+  Binding* binding = topology_.binding(command.binding);
+  if (binding == nullptr) return {};
+  topology_.remove(*binding, changes_);
+  topology_.delete_unused(changes_);
+  return {};
+}
+
+}  // namespace warren::broker

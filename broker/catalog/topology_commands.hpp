@@ -1,0 +1,38 @@
+// Commands that create and delete vhosts, exchanges, queues and bindings.
+#pragma once
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/checks.hpp"
+
+namespace warren::broker {
+
+// Lives for one command. Checks it, assigns identities, and appends what it has changed to `changes`. An error changes
+// nothing. Declaring what exists and deleting what is missing succeed without a change.
+class Catalog::TopologyCommands {
+ public:
+  TopologyCommands(Catalog& catalog, Changes& changes)
+      : catalog_(catalog), tenants_(catalog.tenants_), topology_(catalog.topology_), changes_(changes) {}
+
+  CheckError execute(const AddVhost& command);
+  CheckError execute(const DeleteVhost& command);
+  CheckError execute(const DeclareExchange& command);
+  CheckError execute(const DeleteExchange& command);
+  CheckError execute(const DeclareQueue& command);
+  CheckError execute(const DeleteQueue& command);
+  CheckError execute(const DeleteExclusiveQueues& command);
+  CheckError execute(const Bind& command);
+  CheckError execute(const Unbind& command);
+
+  // Adds the predeclared exchanges that the vhost lacks.
+  void add_predeclared_exchanges(VhostRecord& vhost);
+
+ private:
+  void add_exchange(VhostRecord& vhost, ExchangeDefinition definition);
+
+  Catalog& catalog_;
+  Tenants& tenants_;
+  Topology& topology_;
+  Changes& changes_;
+};
+
+}  // namespace warren::broker

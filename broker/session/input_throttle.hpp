@@ -1,0 +1,78 @@
+// Decides when a session stops processing its input, and tells the client when an alarm blocks it (amqp.md 7).
+#pragma once
+
+#include "amqp/wire/frame.hpp"
+#include "broker/session/session_state.hpp"
+
+namespace warren::broker::session {
+
+// The session keeps the input that it does not process, and its driver does not read the socket meanwhile.
+class InputThrottle {
+ public:
+  // No input is processed.
+  bool is_paused() const { return is_paused_; }
+  // An alarm blocks the publishes of this connection.
+  bool is_blocked() const { return is_blocked_; }
+
+  // Whether the frame is a publish that must wait for an alarm or for storage. A connection is read up to its first
+  // publish, so that its consumers can continue. As in RabbitMQ, alarms do not block a publish of an operator.
+  static bool must_hold(const amqp::Frame& frame, ConnectionState state, const SessionState& session,
+                        const SessionContext& context) {
+    if (context.alarms == kNoAlarm && !context.publishers_paused) [[likely]]
+      return false;
+    if (session.client.internal && !context.publishers_paused) return false;
+    return state == ConnectionState::running && frame.channel != 0 && frame.is(amqp::FrameType::method) &&
+           frame.payload.size() >= amqp::kMethodHeadBytes && amqp::method_id(frame.payload) == amqp::BasicPublish::id;
+  }
+  // Whether the next frame must wait, whatever it is. A connection that is closing waits only for its output, so that
+  // it receives the end of the close.
+  bool must_pause(ConnectionState state, const SessionState& session, const SessionContext& context) const {
+    if (session.pending_output_bytes() > limits::kOutputBytesMax) return true;
+    if (state != ConnectionState::running) return false;
+    if (is_window_full_ || session.wanted_shard) return true;
+    return (holds_publish_ && (context.alarms != kNoAlarm || context.publishers_paused)) ||
+           session.deferred_bytes > limits::kDeferredBytesMax;
+  }
+
+  void pause() { is_paused_ = true; }
+  // Pauses before a frame for which must_hold() is true.
+  void hold_publish(SessionState& session, const SessionContext& context) {
+    is_paused_ = holds_publish_ = true;
+    if (context.alarms != kNoAlarm) block(session, context);
+  }
+  void resume() { is_paused_ = holds_publish_ = false; }
+  // Messages of this connection fill the window to another shard or node, or no longer do.
+  void set_window_full(bool on, ConnectionState state) {
+    is_window_full_ = on;
+    if (on && state == ConnectionState::running) is_paused_ = true;
+  }
+  // Sends connection.blocked or connection.unblocked if the alarms have changed.
+  void update_blocked(ConnectionState state, SessionState& session, const SessionContext& context) {
+    if (is_blocked_ && context.alarms == kNoAlarm) {
+      is_blocked_ = false;
+      if (session.capabilities.connection_blocked) session.send(0, amqp::ConnectionUnblocked{});
+    }
+    if (holds_publish_ && state == ConnectionState::running && context.alarms != kNoAlarm) block(session, context);
+  }
+  // The connection closes with an error, so its publishes no longer matter.
+  void on_close_sent() { is_blocked_ = holds_publish_ = is_window_full_ = false; }
+
+ private:
+  void block(SessionState& session, const SessionContext& context) {
+    if (is_blocked_) return;
+    is_blocked_ = true;
+    if (!session.capabilities.connection_blocked) return;
+    const bool memory = (context.alarms & kMemoryAlarm) != 0;
+    const bool disk = (context.alarms & kDiskAlarm) != 0;
+    session.send(0, amqp::ConnectionBlocked{.reason = memory && disk ? "low on memory & low on disk"
+                                                      : memory       ? "low on memory"
+                                                                     : "low on disk"});
+  }
+
+  bool is_paused_ = false;
+  bool holds_publish_ = false;  // the unprocessed input begins with a publish; only while is_paused_
+  bool is_window_full_ = false;
+  bool is_blocked_ = false;  // from the first publish during an alarm until no alarm is left
+};
+
+}  // namespace warren::broker::session

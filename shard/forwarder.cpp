@@ -1,0 +1,54 @@
+#include "shard/forwarder.hpp"
+
+#include <utility>
+#include <variant>
+
+#include "broker/session/undeliverable.hpp"
+
+namespace warren::shard {
+
+void Forwarder::forward(broker::AddressedCommand& addressed) {
+  const broker::QueueDefinition* queue = catalog_.queue(addressed.to.id);
+  if (queue == nullptr)
+    return broker::session::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
+  if (queue->owner != settings_.identity.self && !catalog_.node_reachable(queue->owner))
+    return broker::session::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
+  const ShardAddress owner = sender_.address_of(*queue);
+  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
+  const SessionRef publisher = enqueue == nullptr ? SessionRef{} : enqueue->publisher;
+  sender_.send(owner, std::move(addressed));
+  if (sender_.full() && sender_.windows().full(owner)) sessions_.pause_publisher(publisher, owner);
+}
+
+void Forwarder::send_replication() {
+  for (mirror::OutboundReplication& outbound : std::exchange(pending_.outbound_replication, {})) {
+    const broker::QueueDefinition* queue = catalog_.queue(outbound.message.queue.id);
+    if (queue == nullptr || !catalog_.node_running(outbound.to)) continue;
+    sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message));
+  }
+}
+
+void Forwarder::forward(broker::HistoryMessage message) {
+  const ShardAddress controller{settings_.identity.self, kControllerShard};
+  const SessionRef publisher = message.publisher;
+  sender_.send(kControllerShard, std::move(message));
+  if (sender_.windows().full(controller)) sessions_.pause_publisher(publisher, controller);
+}
+
+void Forwarder::deliver_session_messages() {
+  for (broker::SessionMessage& message : std::exchange(pending_.session_messages, {})) {
+    const ShardAddress to{message.to.node, message.to.shard};
+    const bool local = to.node == settings_.identity.self;
+    if (local && to.shard >= settings_.shards) continue;  // an address that a client made up
+    if (local ? to.shard != settings_.shard : catalog_.node_reachable(to.node)) {
+      sender_.send(to, std::move(message));
+      continue;
+    }
+    if (local && sessions_.deliver(message.to.id, message)) continue;
+    if (const auto* check = std::get_if<broker::ReplyConsumerCheck>(&message.content))
+      pending_.session_messages.push_back(
+          {check->requester, broker::ReplyConsumerStatus{check->requesting_channel, false}});
+  }
+}
+
+}  // namespace warren::shard
