@@ -63,6 +63,7 @@ broker_sources = files(
   'queue/types/classic_queue.cpp',
   'queue/types/classic_unacked_paging.cpp',
   'queue/types/cold_ranges.cpp',
+  'queue/types/unavailable_queue.cpp',
   'queue/storage/contents.cpp',
   'queue/storage/queue_storage.cpp',
   'queue/storage/message_codec.cpp',

@@ -101,9 +101,9 @@ class Catalog {
   const PolicyDefinition* find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const;
   // The runtime parameters of a vhost; without a vhost, the global ones. Empty for an unknown vhost.
   const Parameters& parameters(VhostId vhost) const { return tenants_.parameters(vhost); }
-  // Return the effective policy of a queue, or of a queue that would have that name; null: none.
+  // Return the effective policy of a queue, or of one that is not declared yet; null: none.
   PolicyList::EffectivePolicyPtr policy_of(QueueId queue) const;
-  PolicyList::EffectivePolicyPtr policy_for_queue(VhostId vhost, std::string_view name) const;
+  PolicyList::EffectivePolicyPtr policy_for_queue(const QueueDefinition& wanted) const;
   // Returns whether the policy wants mirrors for the queue, even if no node is available for one.
   bool has_mirror_policy(QueueId queue) const;
   // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes. None:

@@ -44,10 +44,9 @@ struct VhostLimits {
 };
 
 struct VhostMetadata {
-  // For operators and their tools; the broker does not use them.
-  std::string description = {};
+  std::string description = {};  // for operators and their tools, like the tags
   std::vector<std::string> tags = {};
-  std::string default_queue_type = {};  // empty: not set
+  std::string default_queue_type = {};  // of queues declared without x-queue-type; see default_type_of()
   bool tracing = false;                 // messages are copied to the exchange amq.rabbitmq.trace
   friend bool operator==(const VhostMetadata&, const VhostMetadata&) = default;
 };
@@ -133,11 +132,12 @@ struct QueueDefinition {
   SessionRef exclusive_owner;  // none: not exclusive
   amqp::Table arguments;
   NodeId owner;
-  ShardIndex declared_on = 0;         // shard of the declaring session; the owner uses the same shard
-  std::vector<NodeId> mirrors = {};   // oldest first, without the owner; only running nodes, unless the owner is down
-  std::vector<NodeId> in_sync = {};   // mirrors that have every confirmed message, in the order in which they joined
-  bool syncing = false;               // an operator has requested that mirrors get the old messages they lack
-  std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors or in_sync
+  ShardIndex declared_on = 0;           // shard of the declaring session; the owner uses the same shard
+  QueueType type = QueueType::classic;  // set by the declaration, and never changed
+  std::vector<NodeId> mirrors = {};     // oldest first, without the owner; only running nodes, unless the owner is down
+  std::vector<NodeId> in_sync = {};     // mirrors that have every confirmed message, in the order in which they joined
+  bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
+  std::uint64_t mirrors_version = 0;    // grows with every change of owner, mirrors or in_sync
 
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }

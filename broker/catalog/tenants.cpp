@@ -6,6 +6,7 @@
 #include "base/hash.hpp"
 #include "base/limits.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/queue/queue_types.hpp"
 
 namespace warren::broker {
 namespace {
@@ -55,6 +56,9 @@ CheckError check_vhost_metadata(const VhostMetadata& wanted) {
                                std::to_string(limits::kDescriptionBytesMax) + " bytes");
   if (wanted.default_queue_type.size() > limits::kShortStringBytesMax)
     return precondition_failed("the name of a queue type has at most 255 bytes");
+  if (!is_supported(default_type_of(wanted)))
+    return precondition_failed("the default queue type '" + wanted.default_queue_type +
+                               "' is not supported by this server; use 'classic' or none");
   return {};
 }
 

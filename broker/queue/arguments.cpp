@@ -7,6 +7,7 @@
 
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/state/argument_table.hpp"
+#include "broker/queue/storage/contents.hpp"
 
 namespace warren::broker {
 namespace {
@@ -14,14 +15,9 @@ namespace {
 using amqp::Table;
 using amqp::Value;
 
-// Arguments of consumers of classic queues, and arguments that are valid only for streams (amqp.md 3.10).
+// Arguments of consumers (amqp.md 3.10).
 constexpr std::string_view kPriority = "x-priority";
 constexpr std::string_view kCancelOnFailover = "x-cancel-on-ha-failover";
-constexpr std::string_view kStreamArguments[] = {
-    "x-stream-offset",
-    "x-stream-filter",
-    "x-stream-match-unfiltered",
-};
 
 // ---- errors ----
 
@@ -69,13 +65,22 @@ std::optional<ClientError> compare_arguments(std::string_view name, const std::s
   return inequivalent(name, where, '\'' + amqp::print(*received) + '\'', '\'' + amqp::print(*current) + '\'');
 }
 
-std::optional<ClientError> check_queue_type(const std::string& where, const Table& arguments) {
-  const Value* type = arguments.find(kQueueTypeArgument);
-  if (type == nullptr) return {};
-  if (ArgumentError error = check_queue_type_name(*type))
-    return precondition_failed(invalid(kQueueTypeArgument, where) + ": " + *error);
-  if (find_queue_type(*type->text()) != nullptr) return {};
-  return precondition_failed("queue type '" + *type->text() + "' is not supported by this server yet, for " + where);
+std::optional<ClientError> check_queue_type(const std::string& where, const Table& arguments, QueueType type) {
+  if (const Value* name = arguments.find(kQueueTypeArgument))
+    if (ArgumentError error = check_queue_type_name(*name))
+      return precondition_failed(invalid(kQueueTypeArgument, where) + ": " + *error);
+  if (is_supported(type)) return {};
+  return precondition_failed("queue type '" + std::string(queue_type_name(type)) +
+                             "' is not supported by this server yet, for " + where);
+}
+
+// The stored type counts, not the argument: the vhost's default may have chosen it.
+std::optional<ClientError> compare_types(const std::string& where, const QueueDefinition& wanted,
+                                         const QueueDefinition& existing) {
+  const Value* given = wanted.arguments.find(kQueueTypeArgument);
+  const Value by_default(queue_type_name(wanted.type));
+  const Value current(queue_type_name(existing.type));
+  return compare_arguments(kQueueTypeArgument, where, given == nullptr ? &by_default : given, &current);
 }
 
 // An exclusive queue is deleted with its connection, so its durability has no effect (amqp.md 3.4 step 2).
@@ -84,14 +89,15 @@ bool effectively_durable(const QueueDefinition& queue) { return queue.durable &&
 }  // namespace
 
 Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::string_view vhost,
-                                                   const Table& arguments) {
+                                                   const Table& arguments, QueueType default_type) {
   const std::string where = resource(queue, vhost);
   const Value* exchange = arguments.find(kDeadLetterExchangeArgument);
   if (exchange != nullptr && exchange->text() == nullptr)
     return precondition_failed("invalid type '" + std::string(amqp::type_name(*exchange)) + "' for arg '" +
                                std::string(kDeadLetterExchangeArgument) + "' in " + where);
-  if (std::optional<ClientError> error = check_queue_type(where, arguments)) return std::move(*error);
-  const QueueTypeInfo& type = queue_type_of(arguments);
+  const QueueType declared = declared_type(arguments, default_type);
+  if (std::optional<ClientError> error = check_queue_type(where, arguments, declared)) return std::move(*error);
+  const QueueTypeInfo& type = queue_type_info(declared);
   QueueSettings settings;
   for (const ArgumentSpec& row : type.arguments) {
     const Value* value = arguments.find(row.name);
@@ -109,12 +115,23 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
   QueueSettings settings;
   settings.auto_delete = definition.auto_delete;
   settings.durable = definition.durable && !definition.exclusive();
-  for (const ArgumentSpec& row : queue_type_of(definition.arguments).arguments) {
+  for (const ArgumentSpec& row : queue_type_info(definition.type).arguments) {
     const Value* value = definition.arguments.find(row.name);
     if (value != nullptr && !row.check(*value, definition.arguments)) row.apply(*value, settings);
   }
   if (policy != nullptr) add_policy(*policy, definition.arguments, settings);
+  // No positions are left: the queue rejects every publish, and consumers take the messages that it has.
+  if (definition.ref.epoch > kLastEpochWithPositions) {
+    settings.max_length = 0;
+    settings.overflow = Overflow::reject_publish;
+  }
   return settings;
+}
+
+std::optional<ClientError> check_type_supported(const QueueDefinition& queue, std::string_view vhost) {
+  if (is_supported(queue.type)) return {};
+  return precondition_failed(resource(queue.name, vhost) + " is unavailable: this version does not support its type '" +
+                             std::string(queue_type_name(queue.type)) + "'; upgrade the node, or delete the queue");
 }
 
 std::optional<ClientError> check_equivalence(const QueueDefinition& existing, const QueueDefinition& wanted,
@@ -129,16 +146,18 @@ std::optional<ClientError> check_equivalence(const QueueDefinition& existing, co
   if (auto error = compare_flags("durable", where, effectively_durable(wanted), effectively_durable(existing)))
     return error;
   if (auto error = compare_flags("auto_delete", where, wanted.auto_delete, existing.auto_delete)) return error;
-  for (const ArgumentSpec& row : queue_type_of(existing.arguments).arguments)
-    if (auto error =
-            compare_arguments(row.name, where, wanted.arguments.find(row.name), existing.arguments.find(row.name)))
+  for (const ArgumentSpec& row : queue_type_info(existing.type).arguments)
+    if (auto error = row.name == kQueueTypeArgument
+                         ? compare_types(where, wanted, existing)
+                         : compare_arguments(row.name, where, wanted.arguments.find(row.name),
+                                             existing.arguments.find(row.name)))
       return error;
   return {};
 }
 
-Result<ConsumerArguments, ClientError> check_consumer_arguments(std::string_view queue, std::string_view vhost,
+Result<ConsumerArguments, ClientError> check_consumer_arguments(const QueueDefinition& queue, std::string_view vhost,
                                                                 const Table& arguments) {
-  const std::string where = resource(queue, vhost);
+  const std::string where = resource(queue.name, vhost);
   ConsumerArguments meaning;
   if (const Value* value = arguments.find(kPriority)) {
     if (ArgumentError error = check_integer(*value))
@@ -152,8 +171,9 @@ Result<ConsumerArguments, ClientError> check_consumer_arguments(std::string_view
       return precondition_failed(invalid(kCancelOnFailover, where) + ": " + *error);
     meaning.cancel_on_failover = *value->get<bool>();
   }
-  for (const std::string_view name : kStreamArguments)
-    if (arguments.find(name) != nullptr) return foreign(name, where, queue_type_of({}));
+  const QueueTypeInfo& type = queue_type_info(queue.type);
+  for (const std::string_view name : type.not_consumer_arguments)
+    if (arguments.find(name) != nullptr) return foreign(name, where, type);
   return meaning;
 }
 

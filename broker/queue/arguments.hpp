@@ -14,13 +14,17 @@
 namespace warren::broker {
 
 // Checks the arguments of a declaration that would create a queue (amqp.md 3.4 steps 6 to 8, 5.1) and returns their
-// settings. Ignores unknown arguments. Does not set `auto_delete` and `durable`.
+// settings. Ignores unknown arguments. Does not set `auto_delete` and `durable`. `default_type`: the vhost's.
 Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::string_view vhost,
-                                                   const amqp::Table& arguments);
+                                                   const amqp::Table& arguments,
+                                                   QueueType default_type = QueueType::classic);
 
 // Returns the settings of a declared queue under its effective policy (null: none). Arguments that would fail the
-// checks have no effect.
+// checks have no effect. After kLastEpochWithPositions the settings reject all publishes.
 QueueSettings settings_of(const QueueDefinition& definition, const amqp::Table* policy);
+
+// Returns an error if this version has no implementation of the queue's type. Such a queue can only be deleted.
+std::optional<ClientError> check_type_supported(const QueueDefinition& queue, std::string_view vhost);
 
 // Returns an error if declaring `wanted` is not equivalent to `existing` (amqp.md 3.4 step 5). `wanted.exclusive_owner`
 // is the declaring session if it asks for an exclusive queue, else none.
@@ -33,7 +37,7 @@ struct ConsumerArguments {
 };
 
 // Checks the arguments of basic.consume (amqp.md 3.10). Clamps priorities to 32 bits.
-Result<ConsumerArguments, ClientError> check_consumer_arguments(std::string_view queue, std::string_view vhost,
+Result<ConsumerArguments, ClientError> check_consumer_arguments(const QueueDefinition& queue, std::string_view vhost,
                                                                 const amqp::Table& arguments);
 
 }  // namespace warren::broker

@@ -1,28 +1,54 @@
 #include "broker/queue/queue_types.hpp"
 
 #include <algorithm>
-#include <array>
+#include <iterator>
 
 #include "broker/queue/types/classic_queue.hpp"
+#include "broker/queue/types/unavailable_queue.hpp"
 
 namespace warren::broker {
 namespace {
 
-constexpr std::array<const QueueTypeInfo*, 1> kTypes{
-    &kClassicQueue,  //
+struct QueueTypeRow {
+  QueueType type;
+  std::string_view name;
+  const QueueTypeInfo* info;
 };
+
+// The last row stands for all types that have none.
+constexpr QueueTypeRow kQueueTypeRows[] = {
+    {QueueType::classic, kClassicType, &kClassicQueue},
+    {QueueType::quorum, "quorum", &kUnavailableQueue},
+    {QueueType::stream, "stream", &kUnavailableQueue},
+    {QueueType::unknown, "unknown", &kUnavailableQueue},
+};
+
+template <class Key>
+const QueueTypeRow& queue_type_row(Key key, Key QueueTypeRow::*member) {
+  return *std::ranges::find(std::begin(kQueueTypeRows), std::prev(std::end(kQueueTypeRows)), key, member);
+}
 
 }  // namespace
 
-const QueueTypeInfo* find_queue_type(std::string_view name) {
-  const auto* found = std::ranges::find(kTypes, name, &QueueTypeInfo::name);
-  return found == kTypes.end() ? nullptr : *found;
+std::string_view queue_type_name(QueueType type) { return queue_type_row(type, &QueueTypeRow::type).name; }
+
+QueueType queue_type_named(std::string_view name) { return queue_type_row(name, &QueueTypeRow::name).type; }
+
+bool is_supported(QueueType type) { return &queue_type_info(type) != &kUnavailableQueue; }
+
+const QueueTypeInfo& queue_type_info(QueueType type) { return *queue_type_row(type, &QueueTypeRow::type).info; }
+
+QueueType default_type_of(const VhostMetadata& vhost) {
+  const std::string_view name = vhost.default_queue_type;
+  // RabbitMQ exports "undefined" for a vhost without a default, and accepts the name of its module for a type.
+  if (name.empty() || name == "undefined" || name == kClassicQueue.erlang_name) return QueueType::classic;
+  return queue_type_named(name);
 }
 
-const QueueTypeInfo& queue_type_of(const amqp::Table& arguments) {
+QueueType declared_type(const amqp::Table& arguments, QueueType default_type) {
   const amqp::Value* name = arguments.find(kQueueTypeArgument);
-  const QueueTypeInfo* found = name == nullptr || name->text() == nullptr ? nullptr : find_queue_type(*name->text());
-  return found == nullptr ? kClassicQueue : *found;
+  if (name == nullptr) return default_type;
+  return name->text() == nullptr ? QueueType::unknown : queue_type_named(*name->text());
 }
 
 }  // namespace warren::broker

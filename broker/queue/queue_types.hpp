@@ -8,6 +8,7 @@
 #include "amqp/table.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "broker/catalog/definitions.hpp"
 #include "broker/queue/queue.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/queue/state/argument_table.hpp"
@@ -15,16 +16,26 @@
 namespace warren::broker {
 
 struct QueueTypeInfo {
-  std::string_view name;
-  std::string_view erlang_name;                     // in RabbitMQ's error texts
-  std::span<const ArgumentSpec> arguments;          // accepted
-  std::span<const std::string_view> not_arguments;  // rejected, because they belong to other types
+  std::string_view erlang_name;                              // in RabbitMQ's error texts
+  std::span<const ArgumentSpec> arguments;                   // accepted
+  std::span<const std::string_view> not_arguments;           // rejected, because they belong to other types
+  std::span<const std::string_view> not_consumer_arguments;  // the same for basic.consume
   std::unique_ptr<Queue> (*make)(QueueRef ref, const QueueSettings& settings, const Now& now);
 };
 
-// Returns null if there is no such type.
-const QueueTypeInfo* find_queue_type(std::string_view name);
-// Returns the type of a queue with these arguments. Without x-queue-type it is classic.
-const QueueTypeInfo& queue_type_of(const amqp::Table& arguments);
+// Returns the name that clients use for the type; "unknown" for a value of a newer version.
+std::string_view queue_type_name(QueueType type);
+// Also knows RabbitMQ's types that have no implementation here. Any other name gives QueueType::unknown.
+QueueType queue_type_named(std::string_view name);
+
+// Whether this version implements the type.
+bool is_supported(QueueType type);
+// Returns the implementation of the type. Without one, that of types/unavailable_queue.hpp.
+const QueueTypeInfo& queue_type_info(QueueType type);
+
+// Returns the type of queues that are declared in the vhost without x-queue-type: classic, unless it names another.
+QueueType default_type_of(const VhostMetadata& vhost);
+// Returns the type that a declaration with these arguments asks for.
+QueueType declared_type(const amqp::Table& arguments, QueueType default_type);
 
 }  // namespace warren::broker

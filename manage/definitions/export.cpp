@@ -270,7 +270,7 @@ class Exporter final : public TextSource {
   void write_queue(const broker::QueueDefinition& queue, const VhostDefinition& vhost) {
     JsonValue arguments = value_of(queue.arguments);
     // The importing cluster may have another default.
-    arguments.as_object()["x-queue-type"] = broker::queue_type_of(queue.arguments).name;
+    arguments.as_object()["x-queue-type"] = broker::queue_type_name(queue.type);
     add(JsonMap{{"name", queue.name},
                 {"durable", queue.durable},
                 {"auto_delete", queue.auto_delete},

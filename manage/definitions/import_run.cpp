@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/placement.hpp"
 
 namespace warren::manage {
@@ -52,6 +53,7 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
   if (auto* declare = std::get_if<broker::DeclareQueue>(&command.command)) {
     broker::QueueDefinition& queue = declare->queue;
     queue.vhost = vhost->id;
+    queue.type = broker::declared_type(queue.arguments, broker::default_type_of(vhost->metadata));
     // Queues are spread over the shards, as those of many clients would be.
     next_shard_ = static_cast<ShardIndex>((next_shard_ + 1) % placement_.shards);
     const broker::session::QueuePlacement place = broker::session::place_queue(

@@ -124,6 +124,8 @@ JsonValue owner_pid(const QueueListing& listing) {
 
 JsonValue state(const QueueListing& listing) {
   if (listing.stats == nullptr) return listing.unreachable ? "unreachable" : "down";
+  if (!broker::is_supported(listing.definition.type)) return "unavailable";
+  if (listing.definition.ref.epoch > broker::kLastEpochWithPositions) return "exhausted";
   return listing.synced_messages ? JsonValue(fmt::format("{{syncing, {}}}", *listing.synced_messages))
                                  : JsonValue("running");
 }
@@ -167,8 +169,7 @@ const Column<QueueListing> kColumns[] = {
     {kActiveConsumer, active_consumer},
     {"memory", count<&broker::QueueStats::footprint_bytes>},
     {"state", state},
-    {"type",
-     [](const QueueListing& listing) { return JsonValue(broker::queue_type_of(listing.definition.arguments).name); }},
+    {"type", [](const QueueListing& listing) { return JsonValue(broker::queue_type_name(listing.definition.type)); }},
     // Only quorum queues have these.
     {"leader", nothing},
     {"members", nothing},

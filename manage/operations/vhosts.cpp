@@ -109,7 +109,7 @@ RequestStep list_vhosts(const JsonMap& arguments, const AdminContext& context) {
 const std::initializer_list<Option> kVhostMetadata = {
     {.name = "description", .value = "text", .meaning = "a text for people"},
     {.name = "tags", .value = "tags", .meaning = "words for tools, with commas in between"},
-    {.name = "default_queue_type", .value = "type", .meaning = "stored for RabbitMQ; every queue is classic"}};
+    {.name = "default_queue_type", .value = "type", .meaning = "of queues declared without x-queue-type: classic"}};
 
 // clang-format off
 const ColumnSpecs kVhostColumns = {

@@ -6,6 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/queue/storage/contents.hpp"
+
 namespace warren::shard {
 namespace {
 
@@ -34,6 +37,20 @@ std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinit
   if (const std::size_t placeholder = meaning.find("{}"); placeholder != meaning.npos)
     meaning.replace(placeholder, 2, node == nullptr ? "(unknown)" : node->name);
   return fmt::format("Mirrored queue '{}' in vhost '{}': {}", queue.name, vhost == nullptr ? "" : vhost->name, meaning);
+}
+
+// Warns during the last tenth of a queue's epochs, so that an operator can act before publishes are rejected.
+void warn_of_last_epochs(const broker::Catalog& catalog, QueueId id, LogLines& lines) {
+  constexpr Epoch kLast = broker::kLastEpochWithPositions;
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  if (queue == nullptr || queue->ref.epoch.value <= kLast.value - kLast.value / 10) return;
+  const bool is_exhausted = queue->ref.epoch > kLast;
+  const std::string state = is_exhausted ? "no epochs are left: publishes are rejected"
+                                         : fmt::format("{} changes of owner are left until publishes are rejected",
+                                                       (kLast.value - queue->ref.epoch.value) / broker::kEpochStride);
+  lines.push_back({fmt::format("queue: '{}' in vhost '{}': {}; consume its messages, then delete and declare it again",
+                               queue->name, catalog.vhost(queue->vhost)->name, state),
+                   is_exhausted ? LogLevel::error : LogLevel::warning, LogCategory::queue});
 }
 
 }  // namespace
@@ -91,6 +108,8 @@ LogLines change_log_lines(const broker::Catalog& catalog, const broker::CatalogC
   for (const broker::Change& change : applied.changes) {
     if (const auto* up = std::get_if<broker::NodeWentUp>(&change)) add(up->node, "up");
     if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) add(down->node, "down");
+    if (const auto* moved = std::get_if<broker::OwnerChanged>(&change))
+      warn_of_last_epochs(catalog, moved->queue, lines);
   }
   for (std::string& line : mirror_log_lines(catalog, applied))
     lines.push_back({std::move(line), LogLevel::info, LogCategory::mirroring});

@@ -33,7 +33,7 @@ CommitPath through_mirrors(mirror::Replicator& replicator) {
 QueueHost::LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
                                   const Now& now)
     : ref(definition.ref),
-      queue(broker::queue_type_of(definition.arguments).make(definition.ref, settings, now)),
+      queue(broker::queue_type_info(definition.type).make(definition.ref, settings, now)),
       paged(queue->messages()) {
   set_dead_letter_target(settings.dead_letter);
 }

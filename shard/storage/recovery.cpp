@@ -325,7 +325,7 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
   settings.durable = true;
   if (definition != nullptr) settings = broker::settings_of(*definition, nullptr);
   const broker::QueueTypeInfo& type =
-      broker::queue_type_of(definition == nullptr ? amqp::Table() : definition->arguments);
+      broker::queue_type_info(definition == nullptr ? broker::QueueType::unknown : definition->type);
   const std::unique_ptr<broker::Queue> queue =
       type.make(definition != nullptr ? definition->ref : QueueRef{recovered.meta.queue, {}}, settings, now_);
   broker::QueueMessages& messages = queue->messages();

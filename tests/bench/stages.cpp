@@ -138,7 +138,7 @@ constexpr broker::ConsumerId kConsumer{1};
 // Enqueues and delivers. The window is updated now and then, as on the whole path.
 RoundTimes measure_queue() {
   const QueueRef ref{QueueId(1), Epoch(1)};
-  const std::unique_ptr<broker::Queue> queue = broker::queue_type_of({}).make(ref, {}, kNow);
+  const std::unique_ptr<broker::Queue> queue = broker::queue_type_info(broker::QueueType::classic).make(ref, {}, kNow);
   std::vector<broker::AddressedEvent> events;
   std::vector<broker::DeadLetter> dead_letters;
   std::vector<broker::QueueUnused> unused;

@@ -110,6 +110,16 @@ void fields(IsOne<ExchangeDefinition> auto& exchange, Visitor& visit) {
   visit.table(7, exchange.arguments);
 }
 
+// Keeps a value that this version does not know, so that the queue stays what it is.
+void type_field(FieldNumber field, const QueueType& type, CatalogFieldWriter& visit) {
+  visit.number(field, static_cast<std::uint8_t>(type));
+}
+void type_field(FieldNumber field, QueueType& type, CatalogFieldReader& visit) {
+  std::uint8_t number = 0;
+  visit.number(field, number);
+  type = QueueType{number};
+}
+
 template <class Visitor>
 void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(1, queue.vhost.value);
@@ -127,6 +137,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.numbers(13, queue.in_sync, limits::kNodesMax);
   visit.number(14, queue.mirrors_version);
   visit.flag(15, queue.syncing);
+  type_field(16, queue.type, visit);
 }
 
 void kind_field(FieldNumber field, const DestinationKind& kind, CatalogFieldWriter& visit) {

@@ -114,7 +114,7 @@ class Catalog::Restorer {
                          "recovery: queue " + in_quotes(queue.name) + " is stored twice; skipped the later one");
     restore_mirrors(queue);
 
-    PolicyList::EffectivePolicyPtr policy = vhost->policies.for_queue(queue.name);
+    PolicyList::EffectivePolicyPtr policy = vhost->policies.for_queue(queue.name, queue.type);
     catalog_.topology_.insert(std::move(queue), std::move(policy));
   }
 

@@ -46,7 +46,7 @@ void Catalog::update_effective_policies(VhostRecord& vhost, Changes& changes) {
   std::vector<QueueRecord*> mirrored;
   topology_.for_each_queue(vhost.definition.id, [&](QueueRecord& queue) {
     const PolicyList::EffectivePolicyPtr before =
-        std::exchange(queue.policy, vhost.policies.for_queue(queue.definition.name));
+        std::exchange(queue.policy, vhost.policies.for_queue(queue.definition.name, queue.definition.type));
     if (queue.policy != before && (is_mirrored(before.get()) || is_mirrored(queue.policy.get())))
       mirrored.push_back(&queue);
   });
@@ -67,9 +67,9 @@ PolicyList::EffectivePolicyPtr Catalog::policy_of(QueueId queue) const {
   return found == nullptr ? nullptr : found->policy;
 }
 
-PolicyList::EffectivePolicyPtr Catalog::policy_for_queue(VhostId vhost, std::string_view name) const {
-  VhostRecord* record = tenants_.vhost(vhost);
-  return record == nullptr ? nullptr : record->policies.for_queue(name);
+PolicyList::EffectivePolicyPtr Catalog::policy_for_queue(const QueueDefinition& wanted) const {
+  VhostRecord* record = tenants_.vhost(wanted.vhost);
+  return record == nullptr ? nullptr : record->policies.for_queue(wanted.name, wanted.type);
 }
 
 }  // namespace warren::broker

@@ -17,6 +17,9 @@ enum class PolicyKind : std::uint8_t { user, operators };
 // The objects to which a policy applies. The values are on disk.
 enum class ApplyTo : std::uint8_t { all, queues, exchanges, classic_queues, quorum_queues, streams };
 
+// The values are on disk. A stored one may be missing here, or have no implementation (queue/queue_types.hpp).
+enum class QueueType : std::uint8_t { classic, quorum, stream, unknown = 255 };
+
 struct PolicyDefinition {
   VhostId vhost;
   PolicyKind kind = PolicyKind::user;
@@ -38,9 +41,14 @@ struct EffectivePolicy {
 std::string_view apply_to_name(ApplyTo apply_to);
 bool parse_apply_to(std::string_view word, ApplyTo& apply_to);
 
-// Return whether the policy applies to classic queues, the only type there is, or to exchanges.
-constexpr bool applies_to_queues(ApplyTo apply_to) {
-  return apply_to == ApplyTo::all || apply_to == ApplyTo::queues || apply_to == ApplyTo::classic_queues;
+// Return whether the policy applies to queues of this type, or to exchanges.
+constexpr bool applies_to_queues(ApplyTo apply_to, QueueType type = QueueType::classic) {
+  switch (apply_to) {
+    case ApplyTo::classic_queues: return type == QueueType::classic;
+    case ApplyTo::quorum_queues: return type == QueueType::quorum;
+    case ApplyTo::streams: return type == QueueType::stream;
+    default: return apply_to != ApplyTo::exchanges;
+  }
 }
 constexpr bool applies_to_exchanges(ApplyTo apply_to) {
   return apply_to == ApplyTo::all || apply_to == ApplyTo::exchanges;

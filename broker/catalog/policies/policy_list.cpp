@@ -52,15 +52,18 @@ void PolicyList::drop_cached(const StoredPolicy& held) {
 }
 
 const PolicyList::StoredPolicy* PolicyList::find_match(PolicyKind kind, std::string_view name,
-                                                       AppliesTo concerned) const {
-  for (const StoredPolicy* held : by_priority_[static_cast<std::size_t>(kind)])
-    if (concerned(held->definition.apply_to) && held->pattern && held->pattern->matches(name)) return held;
+                                                       std::optional<QueueType> queue) const {
+  for (const StoredPolicy* held : by_priority_[static_cast<std::size_t>(kind)]) {
+    const ApplyTo apply_to = held->definition.apply_to;
+    const bool applies = queue ? applies_to_queues(apply_to, *queue) : applies_to_exchanges(apply_to);
+    if (applies && held->pattern && held->pattern->matches(name)) return held;
+  }
   return nullptr;
 }
 
-PolicyList::EffectivePolicyPtr PolicyList::find_effective(std::string_view name, AppliesTo concerned) {
-  const StoredPolicy* user = find_match(PolicyKind::user, name, concerned);
-  const StoredPolicy* operators = find_match(PolicyKind::operators, name, concerned);
+PolicyList::EffectivePolicyPtr PolicyList::find_effective(std::string_view name, std::optional<QueueType> queue) {
+  const StoredPolicy* user = find_match(PolicyKind::user, name, queue);
+  const StoredPolicy* operators = find_match(PolicyKind::operators, name, queue);
   if (user == nullptr && operators == nullptr) return {};
   EffectivePolicyPtr& made = effective_[{user, operators}];
   if (made == nullptr) {

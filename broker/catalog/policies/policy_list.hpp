@@ -27,8 +27,10 @@ class PolicyList {
   bool clear(PolicyKind kind, std::string_view name);
 
   // Return null if no policy matches. Not const: they cache the result.
-  EffectivePolicyPtr for_queue(std::string_view name) { return find_effective(name, applies_to_queues); }
-  EffectivePolicyPtr for_exchange(std::string_view name) { return find_effective(name, applies_to_exchanges); }
+  EffectivePolicyPtr for_queue(std::string_view name, QueueType type = QueueType::classic) {
+    return find_effective(name, type);
+  }
+  EffectivePolicyPtr for_exchange(std::string_view name) { return find_effective(name, std::nullopt); }
 
   bool empty() const { return policies_.empty(); }
   std::size_t size() const { return policies_.size(); }
@@ -44,10 +46,10 @@ class PolicyList {
     std::optional<Regex> pattern;  // none: a stored pattern that is invalid; matches nothing
   };
   using Key = std::pair<PolicyKind, std::string>;
-  using AppliesTo = bool (*)(ApplyTo);
 
-  EffectivePolicyPtr find_effective(std::string_view name, AppliesTo concerned);
-  const StoredPolicy* find_match(PolicyKind kind, std::string_view name, AppliesTo concerned) const;
+  // `queue`: the type of the queue that has the name; none: an exchange has it.
+  EffectivePolicyPtr find_effective(std::string_view name, std::optional<QueueType> queue);
+  const StoredPolicy* find_match(PolicyKind kind, std::string_view name, std::optional<QueueType> queue) const;
   void drop_cached(const StoredPolicy& held);
 
   std::map<Key, std::unique_ptr<StoredPolicy>> policies_;

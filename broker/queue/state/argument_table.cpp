@@ -224,7 +224,7 @@ std::span<const std::string_view> non_classic_arguments() { return kForeign; }
 
 ArgumentError check_queue_type_name(const Value& value) {
   if (value.text() == nullptr) return unacceptable_type(value);
-  if (find_queue_type(*value.text()) != nullptr || is_one_of(*value.text(), {"quorum", "stream"})) return {};
+  if (queue_type_named(*value.text()) != QueueType::unknown) return {};
   return quote_name("unsupported queue type '" + *value.text() + "'");
 }
 

@@ -18,7 +18,12 @@ namespace warren::broker {
 // Each epoch numbers its messages from its own first position, so a position identifies one message whichever owner
 // assigned it. The first epoch begins with 1.
 inline constexpr int kEpochBits = 42;
-constexpr Position first_position(Epoch epoch) { return ((epoch.value == 0 ? 0 : epoch.value - 1) << kEpochBits) + 1; }
+// The last epoch whose positions fit the 63 bits of QueuedMessage::position. In later ones a queue accepts no messages.
+inline constexpr Epoch kLastEpochWithPositions{(std::uint64_t{1} << (63 - kEpochBits)) - 1};
+// All epochs after kLastEpochWithPositions have the same first position, which no message gets.
+constexpr Position first_position(Epoch epoch) {
+  return (std::min(epoch.value == 0 ? 0 : epoch.value - 1, kLastEpochWithPositions.value) << kEpochBits) + 1;
+}
 // Returns the epoch that assigned a position.
 constexpr Epoch epoch_of(Position position) { return Epoch(position == 0 ? 0 : ((position - 1) >> kEpochBits) + 1); }
 

@@ -20,14 +20,24 @@ std::uint32_t first_serial(QueueId queue, const Now& now) {
 // An auto-delete queue waits at most this long for consumers of an unreachable node.
 constexpr Instant kAwaitConsumersMax_ms = 60'000;
 
+// Arguments of basic.consume that are valid only for streams.
+constexpr std::string_view kStreamArguments[] = {
+    "x-stream-offset",
+    "x-stream-filter",
+    "x-stream-match-unfiltered",
+};
+
 std::unique_ptr<Queue> make_classic_queue(QueueRef ref, const QueueSettings& settings, const Now& now) {
   return std::make_unique<ClassicQueue>(ref, settings, now);
 }
 
 }  // namespace
 
-const QueueTypeInfo kClassicQueue{kClassicType, "rabbit_classic_queue", argument_specs(), non_classic_arguments(),
-                                  make_classic_queue};
+const QueueTypeInfo kClassicQueue{.erlang_name = "rabbit_classic_queue",
+                                  .arguments = argument_specs(),
+                                  .not_arguments = non_classic_arguments(),
+                                  .not_consumer_arguments = kStreamArguments,
+                                  .make = make_classic_queue};
 
 ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const Now& now)
     : messages_(ref, settings),

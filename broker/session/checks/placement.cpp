@@ -41,7 +41,7 @@ std::string_view locator_of(const QueueDefinition& wanted, const PolicyList::Eff
 QueuePlacement place_queue(const Catalog& catalog, SessionRef self, const QueueDefinition& wanted,
                            std::string_view locator, Rng& rng) {
   const QueuePlacement local{self.node, self.shard};
-  const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(wanted.vhost, wanted.name);
+  const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(wanted);
   locator = locator_of(wanted, policy, locator);
   if (wanted.exclusive() || locator == kClientLocal || catalog.node_count() <= 1) return local;
   std::vector<Candidate> nodes = candidates(catalog);

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "broker/catalog/checks.hpp"
+#include "broker/queue/arguments.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/names.hpp"
 
@@ -80,12 +81,19 @@ ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& qu
                                                   queue.durable ? "durable " : "", phrase)};
 }
 
-Result<const QueueDefinition*, ClientError> find_usable_queue(const MethodContext& ctx, std::string_view name) {
+Result<const QueueDefinition*, ClientError> find_deletable_queue(const MethodContext& ctx, std::string_view name) {
   const SessionState& session = ctx.session;
   const QueueDefinition* queue = ctx.step.catalog.find_queue(session.vhost, name);
   if (queue == nullptr) return queue_not_found(name, session.vhost_name);
   if (MethodError failure = check_owner_up(ctx, *queue)) return std::move(*failure);
   if (queue->exclusive() && queue->exclusive_owner != session.self) return queue_locked_error(name, session.vhost_name);
+  return queue;
+}
+
+Result<const QueueDefinition*, ClientError> find_usable_queue(const MethodContext& ctx, std::string_view name) {
+  Result<const QueueDefinition*, ClientError> queue = find_deletable_queue(ctx, name);
+  if (!queue) return queue;
+  if (MethodError failure = check_type_supported(**queue, ctx.session.vhost_name)) return std::move(*failure);
   return queue;
 }
 

@@ -23,8 +23,10 @@ MethodError check_binding_access(MethodContext& ctx, const Bind& bind);
 MethodError check_owner_up(const MethodContext& ctx, const QueueDefinition& queue);
 ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& queue);
 
-// Returns the queue if this session may use it: it exists, its owner is up, and it is not exclusive to another
+// Returns the queue if this session may delete it: it exists, its owner is up, and it is not exclusive to another
 // connection.
+Result<const QueueDefinition*, ClientError> find_deletable_queue(const MethodContext& ctx, std::string_view name);
+// Does the same for all other methods, which also need a type that this version supports.
 Result<const QueueDefinition*, ClientError> find_usable_queue(const MethodContext& ctx, std::string_view name);
 
 }  // namespace warren::broker::session

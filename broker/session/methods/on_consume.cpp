@@ -72,7 +72,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);
   if (!queue) return queue.error();
   Result<ConsumerArguments, ClientError> arguments =
-      check_consumer_arguments((*queue)->name, ctx.session.vhost_name, method.arguments);
+      check_consumer_arguments(**queue, ctx.session.vhost_name, method.arguments);
   if (!arguments) return arguments.error();
   open_consumer(ctx, method, **queue, tag, *arguments);
   return {};

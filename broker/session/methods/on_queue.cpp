@@ -4,6 +4,7 @@
 
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/access.hpp"
@@ -51,6 +52,9 @@ QueueDefinition wanted_queue(const MethodContext& ctx, const amqp::QueueDeclare&
   wanted.auto_delete = method.auto_delete;
   if (method.exclusive) wanted.exclusive_owner = ctx.session.self;
   wanted.arguments = method.arguments;
+  const VhostDefinition* vhost = ctx.step.catalog.vhost(wanted.vhost);
+  wanted.type =
+      declared_type(wanted.arguments, vhost == nullptr ? QueueType::classic : default_type_of(vhost->metadata));
   return wanted;
 }
 
@@ -65,7 +69,7 @@ MethodError check_dead_letter_permissions(MethodContext& ctx, const QueueDefinit
 MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
   const SessionState& session = ctx.session;
   if (MethodError failure = check_dead_letter_permissions(ctx, wanted)) return failure;
-  if (auto settings = check_arguments(wanted.name, session.vhost_name, wanted.arguments); !settings)
+  if (auto settings = check_arguments(wanted.name, session.vhost_name, wanted.arguments, wanted.type); !settings)
     return settings.error();
   if (MethodError failure = check_queue_limit(ctx.step.catalog, wanted)) return failure;
   const QueuePlacement place =
@@ -118,6 +122,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
     return declare_new(ctx, std::move(wanted));
   }
   if (MethodError failure = check_owner_up(ctx, *existing)) return failure;
+  if (MethodError failure = check_type_supported(*existing, session.vhost_name)) return failure;
   if (MethodError failure = check_equivalence(*existing, wanted, session.vhost_name)) return failure;
   if (ctx.channel.catalog_reply == ProposalOutcome::changed)
     reply_declared(ctx, method, *name, 0, 0);
@@ -245,7 +250,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDelete& method) {
     if (!method.nowait) ctx.reply(amqp::QueueDeleteOk{});
     return {};
   }
-  Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, *name);
+  Result<const QueueDefinition*, ClientError> queue = find_deletable_queue(ctx, *name);
   if (!queue) return queue.error();
   ctx.request(**queue, Delete{ctx.session.self, channel.ref, method.if_unused, method.if_empty});
   return {};

@@ -53,6 +53,12 @@ struct ArgumentCase {
   const char* detail;
 };
 
+QueueDefinition named(std::string name) {
+  QueueDefinition definition;
+  definition.name = std::move(name);
+  return definition;
+}
+
 QueueSettings settings_of(std::vector<std::pair<std::string, amqp::Value>> arguments,
                           std::vector<std::pair<std::string, amqp::Value>> policy) {
   const Table in_force{std::move(policy)};
@@ -238,7 +244,7 @@ TEST_CASE("8.3/147 the classic type is equivalent to none, other types are not")
 
 TEST_CASE("8.5/208 a consumer's priority must be an integer, and stream arguments are rejected") {
   const auto text = [](const Table& arguments) {
-    const auto result = check_consumer_arguments("qc6", "/", arguments);
+    const auto result = check_consumer_arguments(named("qc6"), "/", arguments);
     return result.ok() ? std::to_string(result->priority) : result.error().text;
   };
   CHECK(text(table({{"x-priority", "1"}})) ==
@@ -252,14 +258,14 @@ TEST_CASE("8.5/208 a consumer's priority must be an integer, and stream argument
 
 TEST_CASE("a consumer can ask to be cancelled when its queue gets another owner") {
   const auto cancels = [](const amqp::Value& value) {
-    const auto result = check_consumer_arguments("q", "/", table({{"x-cancel-on-ha-failover", value}}));
+    const auto result = check_consumer_arguments(named("q"), "/", table({{"x-cancel-on-ha-failover", value}}));
     return result.ok() ? std::string(result->cancel_on_failover ? "yes" : "no") : result.error().text;
   };
   CHECK(cancels(amqp::Value(true)) == "yes");
   CHECK(cancels(amqp::Value(false)) == "no");
   CHECK(cancels(amqp::Value("true")) ==
         "invalid arg 'x-cancel-on-ha-failover' for queue 'q' in vhost '/': {unacceptable_type,longstr}");
-  CHECK_FALSE(check_consumer_arguments("q", "/", {})->cancel_on_failover);
+  CHECK_FALSE(check_consumer_arguments(named("q"), "/", {})->cancel_on_failover);
 }
 
 TEST_CASE("8.6/245 the smaller limit of argument and policy counts") {
@@ -303,6 +309,23 @@ TEST_CASE("policy keys that a classic queue does not know have no effect") {
   const QueueSettings settings = settings_of({}, {{"delivery-limit", number(1)}, {"queue-mode", "lazy"}});
   CHECK_FALSE(settings.max_length);
   CHECK_FALSE(settings.dead_letter);
+}
+
+TEST_CASE("a redeclaration is compared with the stored type, which need not be in the arguments") {
+  QueueDefinition existing = named("q");
+  existing.type = QueueType::quorum;
+  QueueDefinition wanted = named("q");
+  CHECK(check_equivalence(existing, wanted, "/")
+            ->text.ends_with("received none but current is the value 'quorum' of type 'longstr'"));
+  wanted.type = QueueType::quorum;
+  CHECK_FALSE(check_equivalence(existing, wanted, "/"));
+}
+
+TEST_CASE("a declaration without x-queue-type is checked as one of the default type") {
+  CHECK(check_arguments("q", "/", {}, QueueType::quorum)
+            .error()
+            .text.starts_with("queue type 'quorum' is not supported"));
+  CHECK(check_arguments("q", "/", table({{"x-queue-type", "classic"}}), QueueType::quorum).ok());
 }
 
 }  // namespace warren::arguments_test

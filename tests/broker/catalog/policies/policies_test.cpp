@@ -113,9 +113,9 @@ TEST_CASE("policies are deleted with their vhost") {
 TEST_CASE("the effective policy of a queue is known before the queue exists") {
   CatalogFixture world;
   world.apply(max_length_policy("p", "^q", 3));
-  CHECK(world.catalog().policy_for_queue(world.vhost(), "q9")->user == "p");
-  CHECK(world.catalog().policy_for_queue(world.vhost(), "x") == nullptr);
-  CHECK(world.catalog().policy_for_queue(VhostId(99), "q") == nullptr);
+  CHECK(world.catalog().policy_for_queue(world.queue_definition("q9"))->user == "p");
+  CHECK(world.catalog().policy_for_queue(world.queue_definition("x")) == nullptr);
+  CHECK(world.catalog().policy_for_queue(QueueDefinition{}) == nullptr);
 }
 
 }  // namespace warren::broker

@@ -1,0 +1,81 @@
+#include "broker/queue/types/unavailable_queue.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <variant>
+
+#include "broker/queue/types/classic_messages.hpp"
+#include "broker/session/undeliverable.hpp"
+
+namespace warren::broker {
+namespace {
+
+// The shard must host it like any queue: before a WAL segment is reused, its messages have to move to chunks.
+class UnavailableQueue final : public Queue {
+ public:
+  UnavailableQueue(QueueRef ref, const QueueSettings& settings) : messages_(ref, settings) {}
+
+  // Sessions check the type before a request, so only publishes and deletions are expected.
+  void step(std::span<AddressedCommand> commands, const Now&, QueueEffects& effects) override {
+    for (AddressedCommand& addressed : commands)
+      if (const auto* request = std::get_if<Delete>(&addressed.command))
+        effects.events.push_back({request->session, reply_to(*request)});
+      else
+        session::reply_unreachable(messages_.ref(), addressed.command, effects.events);
+  }
+  void end_batch(const Now&, QueueEffects& effects) override { messages_.flush(effects); }
+  void tick(const Now&, QueueEffects&) override {}
+  Instant next_deadline() const override { return kNever; }
+  void apply_settings(const QueueSettings&, const Now&, QueueEffects&) override {}
+  void on_deleted(QueueEffects& effects) override { messages_.clear(effects); }
+  bool on_node_down(NodeId, const Now&, QueueEffects&, bool) override { return false; }
+  bool on_node_ended(NodeId, QueueEffects&) override { return false; }
+
+  QueueMessages& messages() override { return messages_; }
+  const QueueMessages& messages() const override { return messages_; }
+  void set_mirrored(bool on) override { messages_.set_mirrored(on); }
+  QueueContents take_contents(std::vector<Enqueue>&) override { return messages_.take_contents(); }
+  bool take_chunk_requests(std::size_t, std::vector<ChunkRequest>&, bool) override { return false; }
+  std::uint32_t on_chunk_loaded(Level, Position, const std::vector<StoredMessage>&, const Now&,
+                                QueueEffects&) override {
+    return 0;
+  }
+  bool visit_ready(Level, Position, ReadyVisitor&) const override { return true; }
+  std::size_t remove_ready(Level, std::span<const Removal>, const Now&, QueueEffects&) override { return 0; }
+
+  QueueDepth depth() const override { return {messages_.ready().size(), 0}; }
+  QueueStats stats() const override {
+    return {.ready = messages_.ready().size(),
+            .ready_body_bytes = messages_.ready().body_bytes(),
+            .footprint_bytes = sizeof(UnavailableQueue) + messages_.heap_bytes()};
+  }
+  const Message* next_message() const override { return nullptr; }
+  MessageBreakdown breakdown() const override { return {.ready_in_memory = messages_.ready().in_memory().messages}; }
+  bool can_deliver() const override { return false; }
+  const QueueConsumer* active_consumer() const override { return nullptr; }
+
+ private:
+  DeleteReply reply_to(const Delete& request) const {
+    using Status = DeleteReply::DeleteStatus;
+    const bool is_refused = request.if_empty && !messages_.ready().empty();
+    return {messages_.ref(), request.channel, is_refused ? Status::not_empty : Status::accepted,
+            static_cast<std::uint32_t>(messages_.ready().size())};
+  }
+
+  ClassicMessages messages_;
+};
+
+std::unique_ptr<Queue> make_unavailable_queue(QueueRef ref, const QueueSettings& settings, const Now&) {
+  return std::make_unique<UnavailableQueue>(ref, settings);
+}
+
+}  // namespace
+
+// Of the arguments only x-max-priority has an effect: chunks are stored by level.
+const QueueTypeInfo kUnavailableQueue{.erlang_name = "unknown",
+                                      .arguments = argument_specs(),
+                                      .not_arguments = {},
+                                      .not_consumer_arguments = {},
+                                      .make = make_unavailable_queue};
+
+}  // namespace warren::broker
