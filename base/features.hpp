@@ -1,28 +1,37 @@
-// Features that need the support of other nodes (docs/upgrading.md).
+// Feature levels: what all members of a cluster must understand before any of them uses it (docs/upgrading.md).
 //
-// Every node announces its feature level in its heartbeats. A version that sends something which its predecessor cannot
-// read raises the level, and sends it only while all running members have that level.
+// Every node announces the level of its version in the catalog. The catalog commits the lowest level of all members,
+// running or not. The committed level never falls, and a node whose own level is lower does not run.
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace warren {
 
-// Version 0.1 announces none, and so has level 0.
+// Zero only in a catalog that has no members yet.
 using FeatureLevel = std::uint16_t;
+// The level of the first version. It never changes.
+inline constexpr FeatureLevel kFirstFeatureLevel = 1;
+// The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
 inline constexpr FeatureLevel kFeatureLevel = 1;
 
 struct Feature {
   std::string_view name;
-  FeatureLevel level;
+  FeatureLevel level;  // the feature may be used once the catalog has committed this level
   std::string_view description;
 };
 
-inline constexpr Feature kMessageInspection{"message_inspection", 1,
-                                            "messages can be browsed, moved and purged by a filter"};
-inline constexpr Feature kClusterDiagnosis{"cluster_diagnosis", 1,
-                                           "every node reports its problems to the command doctor"};
-inline constexpr Feature kFeatures[] = {kClusterDiagnosis, kMessageInspection};
+inline constexpr Feature kStoredQueueType{"stored_queue_type", 1, "the type of a queue is part of its definition"};
+inline constexpr Feature kFeatures[] = {kStoredQueueType};
+
+// Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
+// phrase.
+inline std::string outdated_node_text(std::string_view node, FeatureLevel own, FeatureLevel committed) {
+  return std::string(node) + " has feature level " + std::to_string(own) + ", but the cluster has committed level " +
+         std::to_string(committed) +
+         "; install a version with that level on it; a downgrade is no longer possible (docs/upgrading.md)";
+}
 
 }  // namespace warren

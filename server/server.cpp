@@ -122,7 +122,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.keeps_history = settings_.keeps_history;
   of_shard.controller.detector = {settings_.cluster.heartbeat_ms, settings_.cluster.down_after_ms};
   of_shard.controller.ended_after_ms = settings_.cluster.ended_after_s * 1000;
-  of_shard.controller.status = {.version = WARREN_VERSION, .listeners = listeners(), .feature_level = kFeatureLevel};
+  of_shard.controller.status = {.version = WARREN_VERSION, .listeners = listeners()};
   of_shard.controller.partition = settings_.cluster.partition;
   of_shard.controller.definition_limits = settings_.definition_limits;
   of_shard.stalled_after_ms = settings_.cluster.publish_timeout_ms;

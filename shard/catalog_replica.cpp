@@ -42,7 +42,11 @@ void CatalogReplica::restore(const ShardSettings& settings, ControllerHost* cont
     for (const broker::Command& command : settings.initial_commands) apply(command);
   }
   if (identity.bootstraps && catalog_.node_count() == 0)
-    apply(broker::AddNode{identity.name, identity.kind, identity.host, identity.cluster_port});
+    apply(broker::AddNode{.name = identity.name,
+                          .kind = identity.kind,
+                          .host = identity.host,
+                          .cluster_port = identity.cluster_port,
+                          .feature_level = identity.feature_level});
   if (controller == nullptr) return;
   controller->keep_former_definitions();
   controller->replies().start(catalog_.revision());

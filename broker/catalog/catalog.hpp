@@ -75,6 +75,9 @@ class Catalog {
   CatalogVersion version() const { return {instance_, revision()}; }
   CatalogVersion routes_version() const { return {instance_, routes_revision_}; }
 
+  // The highest level that all members have announced at one time (base/features.hpp). Zero before the first member.
+  FeatureLevel feature_level() const { return counters_.feature_level; }
+
   const std::string& cluster_name() const { return cluster_name_; }
 
   const NodeDefinition* node(NodeId id) const;

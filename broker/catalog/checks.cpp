@@ -192,4 +192,21 @@ CheckError check_bind(const Catalog& catalog, const Bind& bind) {
   return check_binding_arguments(catalog, bind);
 }
 
+CheckError check_feature(const Catalog& catalog, const Feature& feature) {
+  if (catalog.feature_level() >= feature.level) return {};
+  std::string outdated;
+  catalog.for_each_node([&](const NodeDefinition& node) {
+    if (node.feature_level < feature.level) outdated += (outdated.empty() ? "; upgrade or remove " : ", ") + node.name;
+  });
+  return precondition_failed("the feature '" + std::string(feature.name) + "' needs the support of all members" +
+                             outdated);
+}
+
+// Has a line for each command, or value in a command, that a lower level does not have.
+CheckError check_feature(const Catalog& catalog, const Command& command) {
+  const auto* declare = std::get_if<DeclareQueue>(&command);
+  if (declare != nullptr && declare->queue.type != QueueType::classic) return check_feature(catalog, kStoredQueueType);
+  return {};
+}
+
 }  // namespace warren::broker

@@ -146,6 +146,7 @@ struct AddNode {
   std::uint16_t cluster_port = 0;
   // Incarnation of the last process of a member that has lost its data: the new member replaces that one. Zero: none.
   std::uint64_t replaces = 0;
+  FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
 };
 
 // A process of the node serves clients. If its incarnation is new, the transient state of the former process is
@@ -157,6 +158,7 @@ struct NodeUp {
   std::uint16_t cluster_port = 0;
   // Highest epoch of the messages that the node has from another generation. None: it has no unreported ones.
   Epoch last_epoch = {};
+  FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
 };
 
 // The process with this incarnation has ended or is unreachable. No effect if the node runs another process.

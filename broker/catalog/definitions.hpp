@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "amqp/table.hpp"
+#include "base/features.hpp"
 #include "base/ids.hpp"
 #include "base/secret.hpp"
 #include "broker/catalog/policies/policy.hpp"
@@ -34,6 +35,7 @@ struct NodeDefinition {
   std::uint64_t down_count = 0;  // how often the node was marked down
   // The node is down, but its process may still run: its transient and exclusive queues are kept.
   bool may_return = false;
+  FeatureLevel feature_level = kFirstFeatureLevel;  // as last announced; never below the committed level
 };
 
 // None: no limit.
@@ -185,8 +187,8 @@ struct GenerationHistory {
   bool contains(std::uint64_t id) const { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
 };
 
-// The last identities assigned, so that none is reused, and the epochs that this log may assign
-// (assignment/epoch_numbers).
+// The last identities assigned, so that none is reused, the epochs that this log may assign
+// (assignment/epoch_numbers), and the feature level.
 struct CatalogCounters {
   VhostId vhost;
   ExchangeId exchange;
@@ -197,6 +199,7 @@ struct CatalogCounters {
   std::uint64_t epoch_offset = 0;
   Epoch epoch_floor = {};
   GenerationHistory generations = {};
+  FeatureLevel feature_level = 0;  // committed: all members have announced it. It never falls.
 };
 
 // A whole catalog as plain values. Each list is in order of identity, without duplicates.

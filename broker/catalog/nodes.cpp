@@ -32,6 +32,11 @@ CheckError check_new_node(const Catalog& catalog, const AddNode& wanted) {
   return precondition_failed("a cluster has at most " + std::to_string(limits::kNodesMax) + " nodes");
 }
 
+CheckError check_level(const Catalog& catalog, std::string_view node, FeatureLevel level) {
+  if (level >= catalog.feature_level()) return {};
+  return precondition_failed(outdated_node_text("node '" + std::string(node) + "'", level, catalog.feature_level()));
+}
+
 // A command for one process of a node may arrive when the node runs the next one.
 CheckError check_process(const NodeDefinition& node, std::uint64_t incarnation) {
   if (incarnation == 0 || incarnation == node.incarnation) return {};
@@ -57,6 +62,7 @@ bool ends_with_process(const QueueDefinition& queue, NodeId node) {
 }  // namespace
 
 CheckError Catalog::NodeCommands::execute(const AddNode& command) {
+  if (CheckError error = check_level(catalog_, command.name, command.feature_level)) return error;
   const auto known =
       std::ranges::find(catalog_.nodes_, command.name, [](const auto& held) { return std::string_view(held->name); });
   if (known != catalog_.nodes_.end()) {
@@ -81,8 +87,10 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
                                                                             .name = command.name,
                                                                             .kind = command.kind,
                                                                             .host = command.host,
-                                                                            .cluster_port = command.cluster_port}));
+                                                                            .cluster_port = command.cluster_port,
+                                                                            .feature_level = command.feature_level}));
   changes_.push_back(NodeAdded{id});
+  raise_feature_level();
   return {};
 }
 
@@ -91,6 +99,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   if (node == nullptr) return unknown_node(command.node);
   if (CheckError error = check_name("host of a node", command.host)) return error;
   if (command.incarnation == 0) return precondition_failed("the process of a node needs an incarnation");
+  if (CheckError error = check_level(catalog_, node->name, command.feature_level)) return error;
   const bool another = node->incarnation != command.incarnation;
   const bool moved = node->host != command.host || node->cluster_port != command.cluster_port;
   if (!another && !moved && node->running && !command.last_epoch) return {};
@@ -102,6 +111,8 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   node->incarnation = command.incarnation;
   node->host = command.host;
   node->cluster_port = command.cluster_port;
+  node->feature_level = command.feature_level;
+  raise_feature_level();
   changes_.push_back(NodeWentUp{node->id, restarted});
   if (command.last_epoch > catalog_.highest_epoch())
     catalog_.counters_.epoch_floor = std::max(catalog_.counters_.epoch_floor, command.last_epoch);
@@ -155,6 +166,7 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
                                    changes_);
   catalog_.topology_.delete_unused(changes_);
   changes_.push_back(std::move(removed));
+  raise_feature_level();
   return {};
 }
 
@@ -186,6 +198,14 @@ void Catalog::NodeCommands::remove_process_state(NodeId node) {
     topology.delete_unused(changes_);
   else
     topology.keep_unused();
+}
+
+// A member that is down counts too: it will apply the log when it returns.
+void Catalog::NodeCommands::raise_feature_level() {
+  const auto lowest =
+      std::ranges::min_element(catalog_.nodes_, {}, [](const auto& held) { return held->feature_level; });
+  FeatureLevel& committed = catalog_.counters_.feature_level;
+  if (lowest != catalog_.nodes_.end()) committed = std::max(committed, (*lowest)->feature_level);
 }
 
 bool Catalog::NodeCommands::is_other_running(NodeId node) const {

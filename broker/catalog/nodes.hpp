@@ -23,6 +23,8 @@ class Catalog::NodeCommands {
   void remove_process_state(NodeId node);
   // Replaces the node's process by a new one. `unnoticed`: no NodeDown came for the former process.
   void restart_process(NodeDefinition& node, bool unnoticed);
+  // Commits the lowest feature level of all members, if that is higher.
+  void raise_feature_level();
   bool is_other_running(NodeId node) const;
 
   Catalog& catalog_;

@@ -32,6 +32,7 @@ struct NodeIdentity {
   std::vector<broker::NodeDefinition> known_nodes;
   // Whether the node serves clients from the start, or only after start_app.
   bool serves = true;
+  FeatureLevel feature_level = kFeatureLevel;  // of this process
 };
 
 struct ControllerSettings {

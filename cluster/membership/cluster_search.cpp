@@ -102,7 +102,11 @@ void ClusterSearch::call(const std::string& seed, CallKind kind, std::string req
 
 void ClusterSearch::ask_to_join(const std::string& seed, ClusterSearchEffects& effects) {
   call(seed, CallKind::join,
-       encode(JoinRequest{settings_.name, settings_.kind, host_of_node(settings_.name), settings_.cluster_port}),
+       encode(JoinRequest{.name = settings_.name,
+                          .kind = settings_.kind,
+                          .host = host_of_node(settings_.name),
+                          .port = settings_.cluster_port,
+                          .feature_level = settings_.feature_level}),
        effects);
 }
 

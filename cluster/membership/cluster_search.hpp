@@ -23,6 +23,7 @@ struct ClusterSearchSettings {
   std::uint64_t started_at = 0;         // microseconds since 1970
   std::uint64_t generation = 0;         // of the cluster that this node may found; random, not zero
   std::string stored_vote = {};         // the last ClusterSearchEffects::vote of earlier processes
+  FeatureLevel feature_level = kFeatureLevel;
 };
 
 // Effects, in the order in which the driver carries them out.

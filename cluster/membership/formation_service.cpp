@@ -69,8 +69,13 @@ void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request
         "Only node {} held these queues: {}. 'warrenctl delete_queue' deletes them, so that they can be declared again",
         name, queues);
   pending_rejoins_[rpc_id] = {name, std::move(queues)};
-  effects.proposals.push_back(
-      {rpc_id, broker::AddNode{known->name, known->kind, known->host, known->cluster_port, request.lost_incarnation}});
+  // The new member must not raise the level: its JoinRequest is checked next, and its NodeUp announces its own.
+  effects.proposals.push_back({rpc_id, broker::AddNode{.name = known->name,
+                                                       .kind = known->kind,
+                                                       .host = known->host,
+                                                       .cluster_port = known->cluster_port,
+                                                       .replaces = request.lost_incarnation,
+                                                       .feature_level = view.catalog().feature_level()}});
 }
 
 void FormationService::on_proposal_result(std::uint64_t rpc_id, std::string error, FormationServiceEffects& effects) {

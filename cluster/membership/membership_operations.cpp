@@ -219,7 +219,12 @@ void MembershipOperations::on_left(const RpcResult& result, const MembershipView
 
 void MembershipOperations::join_or_found(MembershipEffects& effects) {
   if (change_->cluster.empty()) return store(founder_identity(self_.name, generation_), effects);
-  call(Step::joining, change_->cluster, encode(JoinRequest{self_.name, change_->kind, self_.host, self_.cluster_port}),
+  call(Step::joining, change_->cluster,
+       encode(JoinRequest{.name = self_.name,
+                          .kind = change_->kind,
+                          .host = self_.host,
+                          .port = self_.cluster_port,
+                          .feature_level = self_.feature_level}),
        effects);
 }
 

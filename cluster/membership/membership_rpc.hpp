@@ -21,6 +21,7 @@ struct JoinRequest {
   broker::NodeKind kind = broker::NodeKind::disc;
   std::string host;
   std::uint16_t port = 0;
+  FeatureLevel feature_level = kFirstFeatureLevel;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -28,6 +29,7 @@ struct JoinRequest {
     visit.choice(2, self.kind, broker::NodeKind::witness);
     visit.text(3, self.host);
     visit.number(4, self.port);
+    visit.number(5, self.feature_level);
   }
 };
 struct JoinResponse {

@@ -60,7 +60,13 @@ std::optional<AdminRequest> MembershipService::on(std::uint64_t rpc_id, const Jo
   }
   const AdminRequestId number = next();
   pending_requests_[number] = {rpc_id, request.name, {}};
-  return AdminRequest{number, {}, broker::AddNode{request.name, request.kind, request.host, request.port}};
+  return AdminRequest{number,
+                      {},
+                      broker::AddNode{.name = request.name,
+                                      .kind = request.kind,
+                                      .host = request.host,
+                                      .cluster_port = request.port,
+                                      .feature_level = request.feature_level}};
 }
 
 std::optional<AdminRequest> MembershipService::on(std::uint64_t rpc_id, const LeaveRequest& request, bool) {

@@ -107,10 +107,9 @@ class ClusterRules {
       if (!member.version.empty()) versions.insert(member.version);
     if (versions.size() > 1)
       problems_.add("mixed_versions", Severity::notice, [&] {
-        return Problem{fmt::format("Nodes run the versions {}. New features are not active, and older nodes may not "
-                                   "report their problems.",
-                                   fmt::join(versions, " and ")),
-                       {{"Finish the upgrade, one node at a time."}}};
+        return Problem{
+            fmt::format("Nodes run the versions {}. New features are not active yet.", fmt::join(versions, " and ")),
+            {{"Finish the upgrade, one node at a time."}}};
       });
   }
 

@@ -32,7 +32,6 @@ MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDe
   member.draining = node.draining;
   if (const cluster::NodeStatus* state = view.controller().status_of(node.id)) {
     member.version = state->version;
-    member.feature_level = state->feature_level;
     member.alarms = cluster::alarm_names(state->alarms);
     for (const cluster::ListenerInfo& listener : state->listeners)
       member.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "broker/catalog/checks.hpp"
+
 namespace warren::manage {
 namespace {
 
@@ -80,19 +82,13 @@ JsonMap select(const JsonMap& all, const std::vector<std::string>& columns) {
 
 }  // namespace
 
-std::optional<AdminError> check_supported(const Feature& feature, const ClusterStatus& cluster) {
-  std::vector<std::string> outdated;
-  for (const MemberStatus& member : cluster.members)
-    if (member.feature_level && *member.feature_level < feature.level) outdated.push_back(member.name);
-  if (outdated.empty()) return std::nullopt;
-  return AdminError{fmt::format("the feature '{}' needs the support of all nodes; upgrade {}", feature.name,
-                                fmt::join(outdated, ", ")),
-                    kUnavailable,
-                    "unsupported",
-                    {}};
+std::optional<AdminError> check_supported(const Feature& feature, const broker::Catalog& catalog) {
+  const broker::CheckError error = broker::check_feature(catalog, feature);
+  if (!error) return std::nullopt;
+  return AdminError{error->text, kUnavailable, "unsupported", {}};
 }
 
-JsonList feature_flag_rows(const std::vector<std::string>& columns, const ClusterStatus& cluster) {
+JsonList feature_flag_rows(const std::vector<std::string>& columns, const broker::Catalog& catalog) {
   JsonList rows;
   const auto add = [&](const auto& flag, bool is_enabled, const char* stability, const char* provider) {
     rows.emplace_back(select({{"name", flag.name},
@@ -104,7 +100,7 @@ JsonList feature_flag_rows(const std::vector<std::string>& columns, const Cluste
                              columns));
   };
   for (const FeatureFlag& flag : kFlags) add(flag, true, "required", "rabbit");
-  for (const Feature& feature : kFeatures) add(feature, !check_supported(feature, cluster), "stable", "warren");
+  for (const Feature& feature : kFeatures) add(feature, !check_supported(feature, catalog), "stable", "warren");
   return rows;
 }
 

@@ -8,15 +8,14 @@
 #include "broker/catalog/catalog.hpp"
 #include "manage/protocol/json.hpp"
 #include "manage/protocol/request.hpp"
-#include "manage/protocol/status.hpp"
 
 namespace warren::manage {
 
-// Returns an error that names the running members whose version lacks the feature.
-std::optional<AdminError> check_supported(const Feature& feature, const ClusterStatus& cluster);
+// Returns an error that names the members to upgrade, until the catalog has committed the feature's level.
+std::optional<AdminError> check_supported(const Feature& feature, const broker::Catalog& catalog);
 
-// RabbitMQ's flags whose features Warren has, which are always enabled, and those of manage/protocol/features.
-JsonList feature_flag_rows(const std::vector<std::string>& columns, const ClusterStatus& cluster = {});
+// RabbitMQ's flags whose features Warren has, which are always enabled, and those of base/features.
+JsonList feature_flag_rows(const std::vector<std::string>& columns, const broker::Catalog& catalog);
 bool is_feature_flag(std::string_view name);
 
 // `used_only`: without those that this cluster does not use, as far as its definitions show.

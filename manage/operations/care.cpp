@@ -5,7 +5,6 @@
 #include "manage/doctor/rules.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/listings/feature_rows.hpp"
 #include "manage/operations/table.hpp"
 
 namespace warren::manage {
@@ -27,10 +26,8 @@ RequestStep report_problems(const Rows& rows, const JsonMap&, const AdminContext
   })));
 }
 
-RequestStep doctor(const JsonMap&, const AdminContext& context) {
-  return ShardQueryStep{.query = {QueryKind::problems, {}, {}},
-                        .local_only = check_supported(kClusterDiagnosis, context.cluster_status()).has_value(),
-                        .next_step = report_problems};
+RequestStep doctor(const JsonMap&, const AdminContext&) {
+  return ShardQueryStep{.query = {QueryKind::problems, {}, {}}, .next_step = report_problems};
 }
 
 RequestStep report_with_timeline(const Rows& rows, const JsonMap&, const AdminContext& context) {

@@ -12,14 +12,14 @@ namespace warren::manage {
 namespace {
 
 RequestStep list_feature_flags(const JsonMap& arguments, const AdminContext& context) {
-  return AdminResult(feature_flag_rows(columns_in(arguments), context.cluster_status()));
+  return AdminResult(feature_flag_rows(columns_in(arguments), context.catalog));
 }
 
 RequestStep enable_feature_flag(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view name = text_of(arguments, "name");
   for (const Feature& feature : kFeatures)
     if (name == "all" || name == feature.name)
-      if (auto error = check_supported(feature, context.cluster_status())) return AdminResult(*std::move(error));
+      if (auto error = check_supported(feature, context.catalog)) return AdminResult(*std::move(error));
   if (name == "all" || is_feature_flag(name)) return AdminResult(JsonValue());
   return AdminResult(AdminError{
       fmt::format("The feature flag '{}' is not supported by this node", name), kUnavailable, "unsupported", {}});

@@ -5,10 +5,10 @@
 #include <optional>
 #include <utility>
 
+#include "broker/queue/arguments.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/listings/feature_rows.hpp"
 #include "manage/messages/message_arguments.hpp"
 #include "manage/messages/route_explanation.hpp"
 #include "manage/operations/table.hpp"
@@ -55,9 +55,10 @@ Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& ar
   const std::string_view name = text_of(arguments, "queue");
   if (auto error = unknown_vhost(arguments, context)) return *std::move(error);
   if (auto error = check_permission(arguments, context, Permission::read, name)) return *std::move(error);
-  if (auto error = check_supported(kMessageInspection, context.cluster_status())) return *std::move(error);
   const broker::QueueDefinition* queue = context.catalog.find_queue(vhost_id_in(arguments, context), name);
   if (queue == nullptr) return missing_object("queue", name, arguments);
+  if (auto error = broker::check_type_supported(*queue, vhost_in(arguments)))
+    return AdminError{error->text, kUnavailable, "unsupported", {}};
   if (queue->exclusive() && !context.user.empty())
     return AdminError{fmt::format("queue '{}' is exclusive to its connection", name), kUnavailable, "refused", {}};
   if (!context.catalog.node_reachable(queue->owner))

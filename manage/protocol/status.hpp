@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/features.hpp"
 #include "manage/protocol/json.hpp"
 
 namespace warren::manage {
@@ -24,13 +23,12 @@ struct MemberStatus {
   std::string kind;  // "disc", "ram", "witness"
   bool running = false;
   bool draining = false;
-  std::string version;                             // empty: unknown
-  std::vector<Listener> listeners;                 // for running members whose listeners are known
-  std::vector<std::string> alarms;                 // "memory", "disk"
-  std::vector<std::string> cannot_see;             // running members without a connection to this one
-  bool is_reachable = false;                       // the responding node receives its heartbeats
-  std::vector<std::string> reaches = {};           // members whose heartbeats it receives; empty if it is unreachable
-  std::optional<FeatureLevel> feature_level = {};  // none: unknown
+  std::string version;                    // empty: unknown
+  std::vector<Listener> listeners;        // for running members whose listeners are known
+  std::vector<std::string> alarms;        // "memory", "disk"
+  std::vector<std::string> cannot_see;    // running members without a connection to this one
+  bool is_reachable = false;              // the responding node receives its heartbeats
+  std::vector<std::string> reaches = {};  // members whose heartbeats it receives; empty if it is unreachable
 };
 
 struct ClusterStatus {

@@ -15,8 +15,7 @@ constexpr char kFirstByte = '{';
 manage::AdminResult read_result(const std::string& node, bool ok, const std::string& text) {
   if (!ok) return manage::not_forwarded(node, text);
   auto result = manage::decode_result(text);
-  return result ? *std::move(result)
-                : manage::AdminResult(manage::not_forwarded(node, "it is starting, or has an older version"));
+  return result ? *std::move(result) : manage::AdminResult(manage::not_forwarded(node, "it is starting"));
 }
 
 }  // namespace

@@ -196,6 +196,10 @@ persist::IoResult Recovery::read() {
   // the log decides the ids, because all nodes must give the same ones.
   if (raft_state_.empty()) contents_.for_each_id([this](QueueId queue) { catalog_image_->reserve(queue); });
   catalog_image_->restore(catalog_);
+  // Comes before anything is erased: this version may take data of a higher level for garbage.
+  if (catalog_.feature_level() > kFeatureLevel)
+    return IoError{persist::IoErrorKind::foreign,
+                   "recovery: " + outdated_node_text("this node", kFeatureLevel, catalog_.feature_level())};
   recovered_shards_.resize(shards_);
   for (auto& [shard, tail] : tails_) {
     if (shard < shards_) {

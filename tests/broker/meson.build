@@ -7,6 +7,7 @@ broker_tests = files(
   'catalog/assignment/owner_commands_test.cpp',
   'catalog/catalog_test.cpp',
   'catalog/checks_test.cpp',
+  'catalog/feature_level_test.cpp',
   'catalog/codec/catalog_image_test.cpp',
   'catalog/codec/catalog_snapshot_test.cpp',
   'catalog/codec/command_codec_test.cpp',

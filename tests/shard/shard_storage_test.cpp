@@ -3,10 +3,50 @@
 
 #include "tests/shard/disk_node.hpp"
 
+#include "broker/catalog/codec/definition_records.hpp"
+
 namespace warren::shard_storage_test {
 
 using namespace warren::shard;
 using namespace warren::shard::testing;
+
+namespace {
+
+// Returns a node of one shard whose durable queue 'q' is defined in the store, and in no WAL.
+std::unique_ptr<DiskNode> node_with_stored_queue() {
+  auto node = std::make_unique<DiskNode>(2);
+  const SessionId client = node->connect(1);
+  node->send(client, "queue.declare queue='q' durable=1");
+  node->publish(client, "q", "a");
+  node->restart(1);
+  return node;
+}
+
+// Restarts the node with a definition of 'q' that another version, or a long life, has changed.
+template <class Change>
+void restart_with_changed_queue(DiskNode& node, const Change& change) {
+  broker::QueueDefinition queue = *node.shard(0).catalog().find_queue(VhostId(1), "q");
+  change(queue);
+  StoreJob job;
+  job.definitions.push_back({broker::queue_key(queue.ref.id), broker::encode(queue), false});
+  REQUIRE(run_store_job(job, node.store).ok());
+  node.restart(1);
+}
+
+std::string reply_to(DiskNode& node, std::string_view method) {
+  const SessionId client = node.connect(0);
+  node.send(client, method);
+  return node.take_output(client);
+}
+
+std::string confirm_of_publish(DiskNode& node) {
+  const SessionId client = node.connect(0);
+  node.send(client, "confirm.select nowait=1");
+  node.publish(client, "q", "new");
+  return node.take_output(client);
+}
+
+}  // namespace
 
 TEST_CASE("a persistent message is confirmed when it is durable, a transient one at once") {
   DiskNode node;
@@ -203,6 +243,50 @@ TEST_CASE("a single node declares, binds and deletes transient queues without lo
   node.publish(client, "q", "kept");
   node.restart(1);
   CHECK(node.get_all(node.connect(0), "q") == "kept");
+}
+
+TEST_CASE("a queue of an unknown type serves no client, keeps its messages, and can be deleted") {
+  const std::unique_ptr<DiskNode> node = node_with_stored_queue();
+  node->publish(node->connect(0), "q", "b");
+  restart_with_changed_queue(*node, [](broker::QueueDefinition& queue) { queue.type = broker::QueueType{77}; });
+  for (const std::string method :
+       {"basic.get", "basic.consume", "queue.purge", "queue.declare durable=1", "queue.delete if-empty=1"})
+    CHECK(reply_to(*node, method + " queue='q'") == "channel.close");
+  CHECK(confirm_of_publish(*node) == "basic.nack");
+  SUBCASE("a version that knows the type finds the messages, after their WAL segment was reused") {
+    const SessionId client = node->connect(0);
+    node->send(client, "queue.declare queue='other' durable=1");
+    for (int i = 0; i < 100; ++i) node->publish(client, "other", std::string(900, '.'));
+    restart_with_changed_queue(*node, [](broker::QueueDefinition& queue) { queue.type = broker::QueueType::classic; });
+    CHECK(node->get_all(node->connect(0), "q") == "a b");
+  }
+  SUBCASE("a client deletes it") {
+    CHECK(reply_to(*node, "queue.delete queue='q'") == "queue.delete-ok");
+    CHECK(node->queue_count() == 0);
+  }
+}
+
+TEST_CASE("a queue accepts messages in its last epoch, and afterwards only delivers them") {
+  const std::unique_ptr<DiskNode> node = node_with_stored_queue();
+  restart_with_changed_queue(*node,
+                             [](broker::QueueDefinition& queue) { queue.ref.epoch = broker::kLastEpochWithPositions; });
+  CHECK(confirm_of_publish(*node) == "basic.ack");
+  restart_with_changed_queue(*node, [](broker::QueueDefinition& queue) { queue.ref.epoch.value += 66; });
+  CHECK(confirm_of_publish(*node) == "basic.nack");
+  CHECK(node->get_all(node->connect(0), "q") == "a new");
+}
+
+TEST_CASE("recovery refuses a catalog of a higher feature level") {
+  persist::MemoryFolder folder;
+  persist::MemoryStore store;
+  broker::CatalogCounters counters;
+  counters.feature_level = kFeatureLevel + 1;
+  StoreJob job;
+  job.definitions.push_back({broker::counters_key(), broker::encode(counters), false});
+  REQUIRE(run_store_job(job, store).ok());
+  const auto recovered = recover(folder, store, 1, small_storage(), {});
+  REQUIRE_FALSE(recovered.ok());
+  CHECK(recovered.error().message.find("install a version with that level") != std::string::npos);
 }
 
 }  // namespace warren::shard_storage_test

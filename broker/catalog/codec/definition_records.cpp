@@ -26,6 +26,7 @@ void fields(IsOne<NodeDefinition> auto& node, Visitor& visit) {
   visit.flag(7, node.draining);
   visit.number(8, node.down_count);
   visit.flag(9, node.may_return);
+  visit.number(10, node.feature_level);
 }
 
 template <class Visitor>
@@ -172,6 +173,7 @@ void fields(IsOne<CatalogCounters> auto& counters, Visitor& visit) {
   visit.numbers(9, counters.generations.ids, kGenerationsMax);
   visit.number(10, counters.generations.floor.value);
   visit.number(11, counters.generations.queues.value);
+  visit.number(12, counters.feature_level);
 }
 
 template <class Definition>

@@ -19,7 +19,12 @@ constexpr Instant kLinger_ms = 300;
 constexpr Instant kHandOverAtMost_ms = 2500;
 
 broker::NodeUp node_up(const NodeIdentity& self, Epoch epochs) {
-  return {self.self, self.incarnation, self.host, self.cluster_port, epochs};
+  return {.node = self.self,
+          .incarnation = self.incarnation,
+          .host = self.host,
+          .cluster_port = self.cluster_port,
+          .last_epoch = epochs,
+          .feature_level = self.feature_level};
 }
 
 bool has_queues_to_transfer(const ClusterView& view) {

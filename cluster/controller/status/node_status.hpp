@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "base/features.hpp"
 #include "broker/session/connection_counts.hpp"
 #include "cluster/controller/status/client_totals.hpp"
 
@@ -35,7 +34,6 @@ struct NodeStatus {
   std::vector<ListenerInfo> listeners = {};
   broker::session::ClientTotals connections = {};  // of vhosts and users with a limit
   bool serves = false;                             // accepts clients (start_app)
-  FeatureLevel feature_level = 0;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -44,7 +42,6 @@ struct NodeStatus {
     visit.records(3, self.listeners, kListenersMax);
     visit.records(4, self.connections, kClientCountsMax);
     visit.flag(5, self.serves);
-    visit.number(6, self.feature_level);
   }
 };
 

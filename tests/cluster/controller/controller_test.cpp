@@ -48,4 +48,18 @@ TEST_CASE("a rejection by the catalog reaches the requester, and a removed node 
   CHECK(cluster.node(1).controller->status().configuration.members().size() == 2);
 }
 
+TEST_CASE(
+    "every node commits a higher feature level when the last member of a lower one is removed, not when it is down") {
+  ControllerCluster cluster;
+  cluster.feature_levels = {{2, 2}, {3, 3}};
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  cluster.node(1).disconnected = true;
+  cluster.advance(4000);
+  REQUIRE_FALSE(cluster.node(2).catalog->node_running(NodeId(1)));
+  CHECK(cluster.node(2).catalog->feature_level() == 1);
+  cluster.node(2).controller->on_admin_request(1, {}, broker::RemoveNode{NodeId(1)}, cluster.now);
+  cluster.advance(1000);
+  for (const std::uint32_t at : {2u, 3u}) CHECK(cluster.node(at).catalog->feature_level() == 2);
+}
+
 }  // namespace warren::controller_test

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -36,7 +37,8 @@ class ControllerCluster {
   Instant now = 1000;
   ControllerSettings settings;                                      // of nodes that are started later
   std::set<std::pair<std::uint32_t, std::uint32_t>> blocked_links;  // pairs without a connection, lower number first
-  std::set<std::uint32_t> slow_disks;                               // snapshots do not become durable on these
+  std::map<std::uint32_t, FeatureLevel> feature_levels;  // of nodes that are started later; missing: the first level
+  std::set<std::uint32_t> slow_disks;                    // snapshots do not become durable on these
 
   void block_link(std::uint32_t one, std::uint32_t other) { blocked_links.insert(std::minmax(one, other)); }
 
@@ -110,6 +112,7 @@ class ControllerCluster {
     fresh->identity.generation = kGeneration;
     fresh->identity.incarnation = 100 + number;
     fresh->identity.bootstraps = number == 1;
+    fresh->identity.feature_level = std::max(feature_levels[number], kFirstFeatureLevel);
     raft::SnapshotBytes whole;
     if (number == 1) {
       (void)fresh->catalog->apply(broker::AddNode{"n1", kind, "h", 1});

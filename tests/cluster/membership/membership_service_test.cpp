@@ -158,4 +158,14 @@ TEST_CASE("a node may leave after five seconds though the other ones have no maj
   CHECK(fixture.take_reply<LeaveResponse>(5000).error == "");
 }
 
+TEST_CASE("a node below the committed feature level cannot join") {
+  ServiceFixture fixture;
+  (void)fixture.cluster.node(1).catalog->apply(
+      broker::NodeUp{NodeId(1), fixture.cluster.node(1).identity.incarnation, "moved", 1, {}, 2});
+  JoinRequest request{.name = "n2", .host = "h", .feature_level = 1};
+  CHECK(fixture.send_request<JoinResponse>(request).error.starts_with("node 'n2' has feature level 1"));
+  request.feature_level = 2;
+  CHECK(fixture.send_request<JoinResponse>(request).error == "");
+}
+
 }  // namespace warren::membership_service_test

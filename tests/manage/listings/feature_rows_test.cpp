@@ -14,10 +14,16 @@ bool is_used(const AdminFixture& rig, std::string_view feature) {
 }  // namespace
 
 TEST_CASE("all feature flags are enabled, and those of missing queue types are not listed") {
-  const JsonList rows = feature_flag_rows({"name", "state"});
+  const AdminFixture rig;
+  const JsonList rows = feature_flag_rows({"name", "state"}, rig.catalog);
   for (const JsonValue& row : rows) CHECK(text_of(*row.if_object(), "state") == "enabled");
   CHECK(is_feature_flag("maintenance_mode_status"));
   CHECK_FALSE(is_feature_flag("stream_queue"));
+}
+
+TEST_CASE("a feature is unavailable until the catalog has committed its level") {
+  const broker::Catalog without_members;
+  CHECK(text_of(*feature_flag_rows({"state"}, without_members).back().if_object(), "state") == "unavailable");
 }
 
 TEST_CASE("deprecated features are in use if the definitions have them") {

@@ -17,16 +17,4 @@ TEST_CASE("a job needs a running owner, and a filter or another queue") {
   CHECK(request_error(rig, "move_messages", {{"queue", "q"}, {"destination", "none"}}).kind == "not_found");
 }
 
-TEST_CASE("messages are browsed only when no running member has an older feature level") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  ClusterStatus cluster;
-  cluster.members.resize(1);
-  AdminContext facts = admin_context(rig);
-  facts.cluster_status = [&] { return cluster; };
-  CHECK(std::holds_alternative<ShardQueryStep>(first_step({"browse_queue", {{"queue", "q"}}}, facts)));
-  cluster.members[0].feature_level = 0;
-  CHECK(std::get<AdminResult>(first_step({"browse_queue", {{"queue", "q"}}}, facts)).error().kind == "unsupported");
-}
-
 }  // namespace warren::inspection_handlers_test
