@@ -10,7 +10,6 @@ broker_sources = files(
   'catalog/assignment/mirror_spec.cpp',
   'catalog/nodes.cpp',
   'catalog/parameters.cpp',
-  'catalog/policies/merge.cpp',
   'catalog/policies/mirror_keys.cpp',
   'catalog/policies/policies.cpp',
   'catalog/policies/policy.cpp',

@@ -101,8 +101,8 @@ std::optional<std::span<const QueueRef>> Router::resume(RouteWalk& walk, Rng& rn
   walk_.exchanges.clear();
   for (const ExchangeId id : walk_.exchange_ids) walk_.exchanges.push_back(catalog_.exchange(id));
   // A replaced catalog has other exchange objects under the same ids.
-  const std::uint64_t edition = catalog_.routes_version().instance;
-  if (std::exchange(walk_.catalog_instance, edition) != edition) walk_.progress.restart();
+  const std::uint64_t instance = catalog_.routes_version().instance;
+  if (std::exchange(walk_.catalog_instance, instance) != instance) walk_.progress.restart();
   if (this->continue_walk(rng, work)) return finish_walk();
   if (walk_.queues.size() > walk_.distinct_queues * 2 + kDuplicatesMax) {
     sort_queues();

@@ -23,7 +23,6 @@ broker_tests = files(
   'catalog/policies/policies_test.cpp',
   'catalog/policies/policy_checks_test.cpp',
   'catalog/policies/policy_list_test.cpp',
-  'catalog/policies/policy_test.cpp',
   'catalog/tenants_test.cpp',
   'catalog/topology_bindings_test.cpp',
   'catalog/topology_exchanges_test.cpp',

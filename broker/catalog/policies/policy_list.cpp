@@ -3,10 +3,36 @@
 #include <algorithm>
 #include <tuple>
 
-#include "broker/catalog/policies/merge.hpp"
+#include "broker/catalog/policies/mirror_keys.hpp"
 
 namespace warren::broker {
 namespace {
+
+using amqp::Value;
+
+// A negative value means no limit, so the larger value is the stricter one.
+constexpr std::string_view kDeliveryLimit = "delivery-limit";
+
+Value merged(std::string_view key, const Value& user, const Value& operators) {
+  if (is_mirror_key(key)) return merged_mirror_value(key, user, operators);
+  const std::optional<std::int64_t> ours = amqp::as_integer(user);
+  const std::optional<std::int64_t> theirs = amqp::as_integer(operators);
+  if (!ours || !theirs || key == "queue-version") return operators;
+  if (key == kDeliveryLimit && (*ours < 0 || *theirs < 0)) return Value(std::max(*ours, *theirs));
+  return Value(std::min(*ours, *theirs));
+}
+
+// A key that only one definition has keeps its value. If both have it, the smaller limit and the larger number of
+// mirrors win; for other keys the operator policy wins. The result is sorted by key.
+amqp::Table merge_policies(const amqp::Table& user, const amqp::Table& operators) {
+  amqp::Table all = user;
+  for (const auto& [key, value] : operators.entries) {
+    const Value* ours = user.find(key);
+    all.set(key, ours == nullptr ? value : merged(key, *ours, value));
+  }
+  all.sort_and_dedupe();
+  return all;
+}
 
 bool same(const PolicyDefinition& a, const PolicyDefinition& b) {
   return a.pattern == b.pattern && a.apply_to == b.apply_to && a.priority == b.priority && a.definition == b.definition;

@@ -23,8 +23,8 @@ constexpr std::string_view kAnyWords = "#";
 class Words {
  public:
   explicit Words(std::string_view key) : Words(key, key.empty() ? 1 : 0) {}
-  // Continues at an offset that place() returned.
-  Words(std::string_view key, std::size_t place) : key_(key), offset_(place) {}
+  // Continues at an offset that offset() returned.
+  Words(std::string_view key, std::size_t offset) : key_(key), offset_(offset) {}
 
   bool more() const { return offset_ <= key_.size(); }
   std::size_t offset() const { return offset_; }

@@ -28,11 +28,11 @@ struct FirstReady final : ReadyVisitor {
 
 }  // namespace
 
-bool is_ready_at(const Queue& queue, ScanCursor place) {
+bool is_ready_at(const Queue& queue, ScanCursor cursor) {
   FirstReady first;
-  queue.visit_ready(place.level, place.position - 1, first);
-  return first.in_memory == place.position ||
-         (first.paged == place.position && queue.messages().chunks()->find_holding(place.level, place.position));
+  queue.visit_ready(cursor.level, cursor.position - 1, first);
+  return first.in_memory == cursor.position ||
+         (first.paged == cursor.position && queue.messages().chunks()->find_holding(cursor.level, cursor.position));
 }
 
 MessageScan::MessageScan(std::uint64_t id, const Queue& queue, MessageFilter filter, ScanCursor after)

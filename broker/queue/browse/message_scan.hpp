@@ -32,8 +32,8 @@ struct FoundMessage {
   bool has_expired(const Now& now) const { return deadline <= now.instant_ms || stored_deadline <= now.wall_ms(); }
 };
 
-// Whether the queue has a ready message at this place.
-bool is_ready_at(const Queue& queue, ScanCursor place);
+// Whether the queue has a ready message at the cursor.
+bool is_ready_at(const Queue& queue, ScanCursor cursor);
 
 class MessageScan final : private ReadyVisitor {
  public:

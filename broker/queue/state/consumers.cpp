@@ -14,11 +14,11 @@ constexpr std::uint32_t kNoMaximum = std::numeric_limits<std::uint32_t>::max();
 std::int64_t first_window_bytes() { return mutant("ignore_window_updates") ? 2048 : limits::kConsumerWindowBytes; }
 
 // The upper half of a slot is a serial number that is never reused, the lower half the consumer's index in entries_.
-ConsumerSlot make_slot(std::uint32_t serial, std::size_t place) {
-  return ConsumerSlot(std::uint64_t{serial} << 32 | place);
+ConsumerSlot make_slot(std::uint32_t serial, std::size_t index) {
+  return ConsumerSlot(std::uint64_t{serial} << 32 | index);
 }
 std::uint32_t serial_of(ConsumerSlot slot) { return static_cast<std::uint32_t>(slot.value >> 32); }
-std::uint32_t place_of(ConsumerSlot slot) { return static_cast<std::uint32_t>(slot.value); }
+std::uint32_t entry_index(ConsumerSlot slot) { return static_cast<std::uint32_t>(slot.value); }
 
 }  // namespace
 
@@ -29,15 +29,15 @@ bool Consumers::can_add(bool exclusive) const {
 
 ConsumerSlot Consumers::add(const Consume& consume) {
   WARREN_CHECK(can_add(consume.exclusive), "a consumer is added only if can_add() allows it");
-  std::size_t place = entries_.size();
+  std::size_t index = entries_.size();
   if (free_entries_.empty()) {
     entries_.emplace_back();
   } else {
-    place = free_entries_.back();
+    index = free_entries_.back();
     free_entries_.pop_back();
   }
-  QueueConsumer& consumer = entries_[place];
-  consumer = QueueConsumer{consume.session, consume.channel, consume.consumer, make_slot(++last_serial_, place)};
+  QueueConsumer& consumer = entries_[index];
+  consumer = QueueConsumer{consume.session, consume.channel, consume.consumer, make_slot(++last_serial_, index)};
   consumer.window_bytes = first_window_bytes();
   consumer.priority = consume.priority;
   // Deliveries without acks are never unacked, so the prefetch limit does not apply (amqp.md 3.10).
@@ -71,7 +71,7 @@ bool Consumers::remove_node(NodeId node) {
 
 void Consumers::remove(QueueConsumer& consumer) {
   const QueueConsumer left = std::exchange(consumer, {});
-  free_entries_.push_back(place_of(left.slot));
+  free_entries_.push_back(entry_index(left.slot));
   --size_;
   leave_group(left);
   if (exclusive_ == left.slot) exclusive_ = {};
@@ -150,13 +150,13 @@ bool Consumers::can_receive() const {
 }
 
 const QueueConsumer* Consumers::active() const {
-  return single_active_ && active_ ? &entries_[place_of(active_)] : nullptr;
+  return single_active_ && active_ ? &entries_[entry_index(active_)] : nullptr;
 }
 
 QueueConsumer* Consumers::find(ConsumerSlot slot) {
-  const std::size_t place = place_of(slot);
-  if (!slot || place >= entries_.size() || entries_[place].slot != slot) return nullptr;
-  return &entries_[place];
+  const std::size_t index = entry_index(slot);
+  if (!slot || index >= entries_.size() || entries_[index].slot != slot) return nullptr;
+  return &entries_[index];
 }
 
 QueueConsumer* Consumers::find_by_id(const Cancel& cancel) {

@@ -15,8 +15,8 @@ std::size_t bytes_of(const RequeuedMessages::Entry& entry) {
 void RequeuedMessages::insert(Entry entry) {
   const Position position = entry.queued.position;
   Page& page = page_for(position / kPagePositions);
-  const auto place = static_cast<unsigned>(position % kPagePositions);
-  const std::uint32_t bit = std::uint32_t{1} << place;
+  const auto index = static_cast<unsigned>(position % kPagePositions);
+  const std::uint32_t bit = std::uint32_t{1} << index;
   WARREN_CHECK((page.occupied & bit) == 0, "a position is requeued once");
   const bool has_content = static_cast<bool>(entry.queued.message);
   page.occupied |= bit;
@@ -27,7 +27,7 @@ void RequeuedMessages::insert(Entry entry) {
   } else {
     ++paged_count_;
   }
-  page.entries[place] = std::move(entry);
+  page.entries[index] = std::move(entry);
   if (has_content && page.in_memory == bit) reindex(page);
 }
 
@@ -40,17 +40,17 @@ RequeuedMessages::Entry RequeuedMessages::pop() {
 
 std::optional<RequeuedMessages::Entry> RequeuedMessages::take(Position position) {
   Page* page = next_page(position / kPagePositions);
-  const auto place = static_cast<unsigned>(position % kPagePositions);
-  if (page == nullptr || page->number != position / kPagePositions || (page->occupied >> place & 1) == 0)
+  const auto index = static_cast<unsigned>(position % kPagePositions);
+  if (page == nullptr || page->number != position / kPagePositions || (page->occupied >> index & 1) == 0)
     return std::nullopt;
-  Entry entry = take(*page, place);
+  Entry entry = take(*page, index);
   reindex(*page);
   return entry;
 }
 
-RequeuedMessages::Entry RequeuedMessages::take(Page& page, unsigned place) {
-  Entry entry = std::exchange(page.entries[place], {});
-  const std::uint32_t bit = std::uint32_t{1} << place;
+RequeuedMessages::Entry RequeuedMessages::take(Page& page, unsigned index) {
+  Entry entry = std::exchange(page.entries[index], {});
+  const std::uint32_t bit = std::uint32_t{1} << index;
   page.occupied &= ~bit;
   page.in_memory &= ~bit;
   --size_;
@@ -83,9 +83,9 @@ RequeuedMessages::Span RequeuedMessages::last_in_memory(Position front_end, Posi
   while (at != pages_.begin() && sum < bytes) {
     const Page& page = (--at)->second;
     for (std::uint32_t left = page.in_memory; left != 0 && sum < bytes;) {
-      const auto place = static_cast<unsigned>(std::bit_width(left)) - 1;
-      left &= ~(std::uint32_t{1} << place);
-      const QueuedMessage& queued = page.entries[place].queued;
+      const auto index = static_cast<unsigned>(std::bit_width(left)) - 1;
+      left &= ~(std::uint32_t{1} << index);
+      const QueuedMessage& queued = page.entries[index].queued;
       const Position position = queued.position;
       if (position >= below) continue;
       if (position <= front_end || (!span.empty() && span.last - position >= positions)) return span;

@@ -91,7 +91,7 @@ class RequeuedMessages {
   Page* next_page(Position number) { return const_cast<Page*>(std::as_const(*this).next_page(number)); }
   const Page& first_page() const { return *next_page(0); }
   Page& page_for(Position number);
-  Entry take(Page& page, unsigned place);
+  Entry take(Page& page, unsigned index);
   // Moves the page to the map where it belongs, and deletes an empty one. The address of the page stays the same.
   void reindex(Page& page);
 
@@ -126,18 +126,18 @@ void RequeuedMessages::on_chunk_loaded(Position chunk, Position chunk_last, Find
     const Position number = page->number;
     if (number * kPagePositions > chunk_last) return;
     for (std::uint32_t paged = page->occupied & ~page->in_memory; paged != 0; paged &= paged - 1) {
-      const unsigned place = lowest_bit(paged);
-      Entry& entry = page->entries[place];
+      const unsigned index = lowest_bit(paged);
+      Entry& entry = page->entries[index];
       const Position position = entry.queued.position;
       if (position < chunk || position > chunk_last) continue;
       if (QueuedMessage* found = find(position); found != nullptr) {
         entry.queued.message = std::move(found->message);
-        page->in_memory |= std::uint32_t{1} << place;
+        page->in_memory |= std::uint32_t{1} << index;
         in_memory_.add(*entry.queued.message);
         --paged_count_;
       } else {
         lost(std::as_const(entry));
-        take(*page, place);
+        take(*page, index);
       }
     }
     reindex(*page);
@@ -154,15 +154,15 @@ std::size_t RequeuedMessages::page_out(Position first, Position last, Visit&& vi
     Page& page = (at++)->second;
     if (page.number * kPagePositions > last) break;
     for (std::uint32_t left = page.in_memory; left != 0; left &= left - 1) {
-      const unsigned place = lowest_bit(left);
-      Entry& entry = page.entries[place];
+      const unsigned index = lowest_bit(left);
+      Entry& entry = page.entries[index];
       const Position position = entry.queued.position;
       if (position < first || position > last || !visit(std::as_const(entry.queued)) || position == head_position)
         continue;
       entry.body_bytes = entry.queued.message->body_bytes();
       in_memory_.remove(*entry.queued.message);
       entry.queued.message = {};
-      page.in_memory &= ~(std::uint32_t{1} << place);
+      page.in_memory &= ~(std::uint32_t{1} << index);
       ++paged_count_;
     }
     reindex(page);

@@ -9,10 +9,10 @@ void UnackedMessages::add(UnackedMessage delivery) {
   const Position number = position / kPagePositions;
   Page* page = find_page(number);
   if (page == nullptr) page = &new_page(number);
-  const auto place = static_cast<unsigned>(position % kPagePositions);
-  WARREN_CHECK((page->occupied >> place & 1) == 0, "a position is unacked on one channel at a time");
-  ::new (static_cast<void*>(&page->at(place))) UnackedMessage(std::move(delivery));
-  page->occupied |= std::uint32_t{1} << place;
+  const auto index = static_cast<unsigned>(position % kPagePositions);
+  WARREN_CHECK((page->occupied >> index & 1) == 0, "a position is unacked on one channel at a time");
+  ::new (static_cast<void*>(&page->at(index))) UnackedMessage(std::move(delivery));
+  page->occupied |= std::uint32_t{1} << index;
   if (page->next == nullptr) link(*page);
   ++size_;
 }
@@ -30,7 +30,7 @@ void UnackedMessages::clear() {
 }
 
 UnackedMessages::Page& UnackedMessages::new_page(Position number) {
-  // Not value-initialised: places are constructed when they are used.
+  // Not value-initialised: slots are constructed when they are used.
   Page* page = ::new (pool::allocate(sizeof(Page))) Page;
   page->number = number;
   pages_.insert(page_key(number), page);

@@ -87,8 +87,8 @@ class UnackedMessages {
     Page* previous = nullptr;
     alignas(UnackedMessage) std::array<std::byte, kPagePositions * sizeof(UnackedMessage)> slots;
 
-    UnackedMessage& at(unsigned place) {
-      return *std::launder(reinterpret_cast<UnackedMessage*>(slots.data()) + place);
+    UnackedMessage& at(unsigned index) {
+      return *std::launder(reinterpret_cast<UnackedMessage*>(slots.data()) + index);
     }
   };
 
@@ -142,14 +142,14 @@ void UnackedMessages::take_node(NodeId node, Visit&& visit) {
 template <class Wanted, class Visit>
 void UnackedMessages::take_from(Page& page, Position first, Position last, const Wanted& wanted, Visit& visit) {
   const Position base = page.number * kPagePositions;
-  std::uint32_t places = page.occupied;
-  if (first > base) places &= ~std::uint32_t{0} << (first - base);
-  if (last < base + kPagePositions - 1) places &= ~std::uint32_t{0} >> (base + kPagePositions - 1 - last);
-  for (; places != 0; places &= places - 1) {
-    const auto place = static_cast<unsigned>(std::countr_zero(places));
-    UnackedMessage& delivery = page.at(place);
+  std::uint32_t selected = page.occupied;
+  if (first > base) selected &= ~std::uint32_t{0} << (first - base);
+  if (last < base + kPagePositions - 1) selected &= ~std::uint32_t{0} >> (base + kPagePositions - 1 - last);
+  for (; selected != 0; selected &= selected - 1) {
+    const auto index = static_cast<unsigned>(std::countr_zero(selected));
+    UnackedMessage& delivery = page.at(index);
     if (!wanted(delivery.channel)) continue;
-    page.occupied &= ~(std::uint32_t{1} << place);
+    page.occupied &= ~(std::uint32_t{1} << index);
     --size_;
     visit(std::move(delivery));
     std::destroy_at(&delivery);

@@ -37,11 +37,11 @@ void ChunkIndex::put(const ChunkMeta& meta) {
   chunk.removed.assign(meta.removed);
   for (Position position = meta.key.first; position <= meta.last; ++position)
     chunk.live += !chunk.removed.test(position - meta.key.first);
-  const ChunkStart place{meta.key.level, meta.key.first};
+  const ChunkStart start{meta.key.level, meta.key.first};
   if (chunk.live == 0)
-    erased_.push_back(place);
+    erased_.push_back(start);
   else
-    chunks_.emplace(place, std::move(chunk));
+    chunks_.emplace(start, std::move(chunk));
 }
 
 void ChunkIndex::mark_stored(Level level, Position first) {
@@ -56,8 +56,8 @@ bool ChunkIndex::is_stored(Level level, Position first) const {
 
 ChunkIndex::Chunks::iterator ChunkIndex::find(Level level, Position position) {
   if (last_used_) {
-    const auto& [place, chunk] = **last_used_;
-    if (place.first == level && position >= place.second && position <= chunk.last) return *last_used_;
+    const auto& [start, chunk] = **last_used_;
+    if (start.first == level && position >= start.second && position <= chunk.last) return *last_used_;
   }
   auto after = chunks_.upper_bound(ChunkStart{level, position});
   if (after == chunks_.begin()) return chunks_.end();
@@ -123,7 +123,7 @@ bool ChunkIndex::remove_from(Chunks::iterator at, Position position) {
 }
 
 void ChunkIndex::clear() {
-  for (const auto& [place, chunk] : chunks_) erased_.push_back(place);
+  for (const auto& [start, chunk] : chunks_) erased_.push_back(start);
   chunks_.clear();
   last_used_.reset();
 }
@@ -140,15 +140,15 @@ ChunkMeta ChunkIndex::meta(const ChunkKey& key) const {
 }
 
 void ChunkIndex::take_changed_meta(QueueId queue, std::vector<ChunkMeta>& metas) {
-  for (auto& [place, chunk] : chunks_) {
+  for (auto& [start, chunk] : chunks_) {
     if (!chunk.dirty) continue;
     chunk.dirty = false;
-    metas.push_back(meta({queue, place.first, place.second}));
+    metas.push_back(meta({queue, start.first, start.second}));
   }
 }
 
 void ChunkIndex::take_erased(QueueId queue, std::vector<ChunkKey>& keys) {
-  for (const ChunkStart& place : erased_) keys.push_back({queue, place.first, place.second});
+  for (const ChunkStart& start : erased_) keys.push_back({queue, start.first, start.second});
   erased_ = std::vector<ChunkStart>();
 }
 

@@ -90,12 +90,12 @@ class ChunkIndex {
 
   template <class Visit>
   void for_each(Visit&& visit) const {
-    for (const auto& [place, chunk] : chunks_) visit(place.first, place.second, chunk);
+    for (const auto& [start, chunk] : chunks_) visit(start.first, start.second, chunk);
   }
-  // Returns the first chunk at or after `place` for which wanted(level, first position, chunk) is true.
+  // Returns the first chunk at or after `start` for which wanted(level, first position, chunk) is true.
   template <class Wanted>
-  std::optional<std::pair<Level, Position>> find_from(std::pair<Level, Position> place, Wanted&& wanted) const {
-    for (auto at = chunks_.lower_bound(place); at != chunks_.end(); ++at)
+  std::optional<std::pair<Level, Position>> find_from(std::pair<Level, Position> start, Wanted&& wanted) const {
+    for (auto at = chunks_.lower_bound(start); at != chunks_.end(); ++at)
       if (wanted(at->first.first, at->first.second, at->second)) return at->first;
     return std::nullopt;
   }

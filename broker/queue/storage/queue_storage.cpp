@@ -7,7 +7,7 @@
 namespace warren::broker {
 namespace {
 
-// Mutant 7 writes no removal record for runs that begin at multiples of this position.
+// The mutant omit_acks_from_wal writes no removal record for runs that begin at multiples of this position.
 constexpr Position kLostRemovalEvery = 7;
 
 // Capacity that is kept from batch to batch.

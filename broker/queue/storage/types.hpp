@@ -33,7 +33,7 @@ struct ChunkKey {
   friend constexpr auto operator<=>(const ChunkKey&, const ChunkKey&) = default;
 };
 
-// A request to write a chunk. The queue gets written() when the store has it.
+// A request to write a chunk. The queue gets on_chunk_written() when the store has it.
 struct ChunkWrite {
   ChunkKey key;
   std::vector<StoredMessage> messages;  // ascending by position, never empty

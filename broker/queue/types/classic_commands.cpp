@@ -9,9 +9,9 @@
 namespace warren::broker {
 namespace {
 
-// Mutant 2 loses confirmed messages at multiples of this position.
+// The mutant lose_confirmed loses confirmed messages at multiples of this position.
 constexpr Position kLostConfirmedEvery = 64;
-// Mutant 1 loses requeued messages at multiples of this position.
+// The mutant lose_requeued loses requeued messages at multiples of this position.
 constexpr Position kLostRequeuedEvery = 16;
 
 std::uint32_t as_count(std::size_t size) { return static_cast<std::uint32_t>(size); }

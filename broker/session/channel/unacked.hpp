@@ -65,14 +65,14 @@ class UnackedDeliveries {
     --unacked_;
   }
 
-  // Removes acked entries. Call after a series of settle(). Invalidates pointers to entries.
+  // Removes acked entries. Call after a series of mark_acked(). Invalidates pointers to entries.
   void remove_acked() {
     while (!entries_.empty() && !entries_.front().unacked) entries_.pop_front();
     if (entries_.size() > kSweepEntriesMin && entries_.size() > unacked_ * 2) compact();
   }
 
   // Calls visit(entry) for each delivery up to `tag` that the client may still ack, oldest first; 0 means all.
-  // Requires: visit() calls settle() or sets `buffered`.
+  // Requires: visit() calls mark_acked() or sets `buffered`.
   template <class Visit>
   void for_each_ackable(std::uint64_t tag, Visit&& visit) {
     for_each_ackable(tag, visit, [] { return false; });

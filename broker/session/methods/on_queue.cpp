@@ -72,10 +72,10 @@ MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
   if (auto settings = check_arguments(wanted.name, session.vhost_name, wanted.arguments, wanted.type); !settings)
     return settings.error();
   if (MethodError failure = check_queue_limit(ctx.step.catalog, wanted)) return failure;
-  const QueuePlacement place =
+  const QueuePlacement placement =
       place_queue(ctx.step.catalog, ctx.session.self, wanted, ctx.step.settings.queue_master_locator, ctx.step.rng);
-  wanted.owner = session.client.queue_owner ? session.client.queue_owner : place.owner;
-  wanted.declared_on = place.declared_on;
+  wanted.owner = session.client.queue_owner ? session.client.queue_owner : placement.owner;
+  wanted.declared_on = placement.declared_on;
   ctx.session.owns_exclusive_queues |= wanted.exclusive();
   ctx.propose(DeclareQueue{std::move(wanted)});
   return {};

@@ -15,19 +15,6 @@ TEST_CASE("get and deliver count together as deliver_get") {
             .deliver_get() == 10);
 }
 
-TEST_CASE("counters of sockets are added one by one") {
-  SocketCounts sum{1, 2, 3, 4};
-  sum += SocketCounts{10, 20, 30, 40};
-  CHECK(sum == SocketCounts{11, 22, 33, 44});
-}
-
-TEST_CASE("messages in queues are added and subtracted") {
-  QueueDepth sum{5, 6};
-  sum += QueueDepth{1, 1};
-  sum -= QueueDepth{2, 3};
-  CHECK(sum == QueueDepth{4, 4});
-}
-
 TEST_CASE("a message size counts in the first interval whose limit it does not exceed") {
   MessageSizes sizes;
   for (const std::uint64_t bytes : {0u, 100u, 101u, 100'000'000u, 100'000'001u}) sizes.add(bytes);

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "broker/queue/storage/contents.hpp"
 #include "tests/broker/catalog/assignment/mirrored_world.hpp"
 
 namespace warren::shard {
@@ -76,6 +77,21 @@ TEST_CASE("another node that goes up or down causes log lines about it and its m
   CHECK(lines.front().text == "rabbit on node a down");
   CHECK(lines.back().category == LogCategory::mirroring);
   CHECK(change_log_lines(world.catalog(), applied, a).size() == lines.size() - 1);
+}
+
+TEST_CASE("a new epoch is logged as a warning near the last one, and as an error beyond it") {
+  constexpr Epoch kLast = broker::kLastEpochWithPositions;
+  const auto first_line = [](Epoch reported) {
+    broker::MirroredCatalogFixture world("ab");
+    world.mirror_to_all();
+    world.declare("q", 'a');
+    const broker::CatalogChanges applied{world.apply(broker::NodeUp{NodeId(1), 99, "h", 1, reported})};
+    return change_log_lines(world.catalog(), applied, NodeId(1)).front();
+  };
+  CHECK(first_line(Epoch(kLast.value / 2)).category != LogCategory::queue);
+  CHECK(first_line(Epoch(kLast.value - 3 * broker::kEpochStride)).text.find("2 changes of owner are left") !=
+        std::string::npos);
+  CHECK(first_line(kLast).level == LogLevel::error);
 }
 
 }  // namespace warren::shard

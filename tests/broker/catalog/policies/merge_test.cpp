@@ -1,4 +1,5 @@
-#include "broker/catalog/policies/merge.hpp"
+// The effective policy of a queue that a user policy and an operator policy match.
+#include "broker/catalog/policies/policy_list.hpp"
 
 #include "tests/broker/catalog/world.hpp"
 
@@ -7,7 +8,14 @@ namespace {
 
 std::string merged(std::vector<std::pair<std::string, amqp::Value>> user,
                    std::vector<std::pair<std::string, amqp::Value>> operators) {
-  return amqp::print(merge_policies(table(std::move(user)), table(std::move(operators))));
+  PolicyList list;
+  list.set({.vhost = {}, .kind = PolicyKind::user, .name = "u", .pattern = "q", .definition = table(std::move(user))});
+  list.set({.vhost = {},
+            .kind = PolicyKind::operators,
+            .name = "o",
+            .pattern = "q",
+            .definition = table(std::move(operators))});
+  return amqp::print(list.for_queue("q")->settings);
 }
 
 amqp::Value value_of(std::int64_t value) { return value; }

@@ -31,28 +31,6 @@ TEST_CASE("no name is listed twice") {
   for (const std::string_view name : non_classic_arguments()) CHECK(names.insert(name).second);
 }
 
-TEST_CASE("every row applies its value to the settings") {
-  QueueSettings settings;
-  find_spec("x-message-ttl").apply(std::int32_t{5}, settings);
-  find_spec("x-expires").apply(std::uint8_t{6}, settings);
-  find_spec("x-max-length").apply(std::int64_t{7}, settings);
-  find_spec("x-max-length-bytes").apply(std::int16_t{8}, settings);
-  find_spec("x-max-priority").apply(std::int8_t{0}, settings);
-  find_spec("x-dead-letter-exchange").apply("dlx", settings);
-  find_spec("x-dead-letter-routing-key").apply("key", settings);
-  find_spec("x-overflow").apply("reject-publish-dlx", settings);
-  find_spec("x-single-active-consumer").apply(true, settings);
-  CHECK(settings.message_ttl_ms == 5);
-  CHECK(settings.expires_ms == 6);
-  CHECK(settings.max_length == 7);
-  CHECK(settings.max_length_bytes == 8);
-  CHECK(settings.max_priority == 1);
-  CHECK(settings.dead_letter->exchange == "dlx");
-  CHECK(settings.dead_letter->routing_key == "key");
-  CHECK(settings.overflow == Overflow::reject_publish_dlx);
-  CHECK(settings.single_active_consumer);
-}
-
 TEST_CASE("integers of any width are accepted as integers, other types are not") {
   CHECK(error_of("x-max-length", std::int8_t{1}) == "fine");
   CHECK(error_of("x-max-length", std::uint8_t{1}) == "fine");

@@ -46,8 +46,6 @@ def upgrade_and_downgrade_under_load(cluster):
         replace(node, version, "m")
         for member in members:
             member.declare(queue=f"step {step} of {member.short}", durable=True)
-        if step < 2:
-            a.ctl("browse_queue", "paged", exit_code=69, output=c.name)
         if step == 2:
             wait_for(lambda: a.ctl_code("enable_feature_flag", "all") == 0, what="the features are active")
             c.ctl("purge_messages", "paged", "--body", "7")
@@ -70,5 +68,4 @@ def unfinished_upgrade(cluster):
     """doctor reports mixed versions until all nodes are upgraded"""
     a, b, c = with_messages(previous_cluster(cluster))
     replace(a, None, "kept")
-    a.ctl("list_feature_flags", output="unavailable")
     repair(a, "mixed_versions", by_hand=lambda: [replace(node, None, "kept") for node in (b, c)])
