@@ -22,7 +22,7 @@ class Forwarder {
   // Sends the pending replication messages. Skips nodes that are down: the owner starts a new replication when they are
   // back.
   void send_replication();
-  // Gives the pending messages for sessions to those of this shard, and sends the others.
+  // Gives the pending messages for sessions to those of this shard, and forwards the rest.
   void deliver_session_messages();
 
  private:

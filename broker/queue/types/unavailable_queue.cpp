@@ -71,7 +71,7 @@ std::unique_ptr<Queue> make_unavailable_queue(QueueRef ref, const QueueSettings&
 
 }  // namespace
 
-// Of the arguments only x-max-priority has an effect: chunks are stored by level.
+// The only argument with an effect is x-max-priority: chunks are stored by level.
 const QueueTypeInfo kUnavailableQueue{.erlang_name = "unknown",
                                       .arguments = argument_specs(),
                                       .not_arguments = {},

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/catalog/checks.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
 #include "cluster/controller/disc_rule.hpp"
 #include "cluster/controller/proposals/command_kind.hpp"
@@ -33,12 +32,6 @@ ClientError error_of(raft::ProposalError why) {
     case raft::ProposalError::too_large: return precondition_error("the definition is too large");
     default: return precondition_error("the cluster cannot change definitions at present");
   }
-}
-
-// Why the command must not enter the log.
-std::optional<ClientError> check_proposal(const broker::Command& command, const ClusterView& view) {
-  if (broker::CheckError error = broker::check_feature(view.catalog, command)) return error;
-  return check_limits(view.definition_limits, command, view.catalog);
 }
 
 // Retried under the next leader, or when the leader has room.
@@ -82,7 +75,7 @@ void Proposals::add(const OwnCommand& own, const ClusterView& view, Instant now)
 
 void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, Instant now, StepEffects& effects) {
   if (view.is_rejoining) return reject(proposal, rejoining_error(), now, effects);
-  if (auto why = check_proposal(proposal.command, view))
+  if (auto why = check_limits(view.definition_limits, proposal.command, view.catalog))
     return effects.output.session_messages.push_back(
         {proposal.from, broker::ProposalReply{proposal.channel, *std::move(why), false}});
   // Proposals without a session are clean-up after an event.
@@ -113,7 +106,7 @@ void Proposals::report_rejected(const ClientError& why, std::string_view user, I
 
 void Proposals::step(AdminRequest request, const ClusterView& view, Instant now, StepEffects& effects) {
   const raft::EntryType type = entry_type_of(request.command);
-  if (auto why = check_proposal(request.command, view))
+  if (auto why = check_limits(view.definition_limits, request.command, view.catalog))
     return effects.output.admin_replies.push_back({request.id, *std::move(why), false});
   const auto* remove = std::get_if<broker::RemoveNode>(&request.command);
   if (std::optional<ClientError> why =
