@@ -13,7 +13,7 @@ namespace {
 constexpr Feature kOfLevelTwo{"two", 2, ""};
 
 AddNode add_node(std::uint32_t number, FeatureLevel level) {
-  return {.name = "n" + std::to_string(number), .kind = NodeKind::disc, .host = "h", .feature_level = level};
+  return {.name = "n" + std::to_string(number), .kind = broker::NodeKind::disc, .host = "h", .feature_level = level};
 }
 
 // Three running members of level 1.
