@@ -80,7 +80,7 @@ void Liveness::step(const IncarnationEnded& input, const ClusterView& view, Inst
   outages_.on_process_ended(input.node, input.incarnation, now);
   // A node that announced its stop needs no timeout.
   if (known == nullptr || known->running || known->incarnation != input.incarnation) return;
-  step(IncarnationEnded{input.node}, view, now, effects);
+  step(ProcessEnded{input.node}, view, now, effects);
   effects.updates_soon = true;
 }
 
