@@ -153,7 +153,7 @@ std::size_t DeadMessages::drop_stored(IsStored&& is_stored) {
   const std::size_t before = hot_bytes_;
   for (; paged_out_ < waiting_.size() && is_stored(std::as_const(waiting_[paged_out_])); ++paged_out_) {
     DeadMessage& dead = waiting_[paged_out_];
-    dead.queued.message = {};
+    dead.queued.message = MessageRef();
     dead.state = DeadMessage::State::paged_out;
     hot_bytes_ -= dead.footprint_bytes;
   }

@@ -161,7 +161,7 @@ std::size_t RequeuedMessages::page_out(Position first, Position last, Visit&& vi
         continue;
       entry.body_bytes = entry.queued.message->body_bytes();
       in_memory_.remove(*entry.queued.message);
-      entry.queued.message = {};
+      entry.queued.message = MessageRef();
       page.in_memory &= ~(std::uint32_t{1} << index);
       ++paged_count_;
     }

@@ -176,7 +176,7 @@ std::size_t UnackedMessages::page_out(Position first, Position last, Visit&& vis
       delivery.level = *level;
       delivery.body_bytes = queued.message->body_bytes();
       bytes += queued.message->footprint_bytes();
-      queued.message = {};
+      queued.message = MessageRef();
     }
     if (!some_left) unlink(*page);
   }
