@@ -75,6 +75,9 @@ class Catalog {
   CatalogVersion version() const { return {instance_, revision()}; }
   CatalogVersion routes_version() const { return {instance_, routes_revision_}; }
 
+  // The highest level that all members have announced at one time (base/features.hpp). Zero before the first member.
+  FeatureLevel feature_level() const { return counters_.feature_level; }
+
   const std::string& cluster_name() const { return cluster_name_; }
 
   const NodeDefinition* node(NodeId id) const;
@@ -101,9 +104,9 @@ class Catalog {
   const PolicyDefinition* find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const;
   // The runtime parameters of a vhost; without a vhost, the global ones. Empty for an unknown vhost.
   const Parameters& parameters(VhostId vhost) const { return tenants_.parameters(vhost); }
-  // Return the effective policy of a queue, or of a queue that would have that name; null: none.
+  // Return the effective policy of a queue, or of one that is not declared yet; null: none.
   PolicyList::EffectivePolicyPtr policy_of(QueueId queue) const;
-  PolicyList::EffectivePolicyPtr policy_for_queue(VhostId vhost, std::string_view name) const;
+  PolicyList::EffectivePolicyPtr policy_for_queue(const QueueDefinition& wanted) const;
   // Returns whether the policy wants mirrors for the queue, even if no node is available for one.
   bool has_mirror_policy(QueueId queue) const;
   // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes. None:
@@ -181,8 +184,9 @@ class Catalog {
   using Changes = std::vector<Change>;
 
   class Restorer;
-  class Assigner;      // assignment/assigner.hpp
-  class NodeCommands;  // nodes.hpp
+  class Assigner;          // assignment/assigner.hpp
+  class NodeCommands;      // nodes.hpp
+  class TopologyCommands;  // topology_commands.hpp
 
   // Only for reset(): records point to each other, and moving keeps their addresses.
   Catalog& operator=(Catalog&&) = default;
@@ -193,16 +197,7 @@ class Catalog {
   }
   NodeDefinition* node_record(NodeId id) const;
 
-  // Commands that concern several parts of the catalog.
-  ApplyResult execute(const AddVhost& command);
-  ApplyResult execute(const DeleteVhost& command);
-  ApplyResult execute(const DeclareExchange& command);
-  ApplyResult execute(const DeleteExchange& command);
-  ApplyResult execute(const DeclareQueue& command);
-  ApplyResult execute(const DeleteQueue& command);
-  ApplyResult execute(const DeleteExclusiveQueues& command);
-  ApplyResult execute(const Bind& command);
-  ApplyResult execute(const Unbind& command);
+  // Commands about policies, owners and mirrors.
   ApplyResult execute(const SetPolicy& command);
   ApplyResult execute(const ClearPolicy& command);
   ApplyResult execute(const SetInSync& command);
@@ -211,9 +206,6 @@ class Catalog {
 
   // Recomputes the effective policies of all queues and exchanges in the vhost.
   void update_effective_policies(VhostRecord& vhost, Changes& changes);
-  // Adds the predeclared exchanges that the vhost lacks.
-  void add_predeclared_exchanges(VhostRecord& vhost, Changes& changes);
-  void add_exchange(VhostRecord& vhost, ExchangeDefinition definition, Changes& changes);
 
   std::uint64_t instance_ = 0;
   CatalogCounters counters_;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "amqp/table.hpp"
+#include "base/features.hpp"
 #include "base/ids.hpp"
 #include "base/secret.hpp"
 #include "broker/catalog/policies/policy.hpp"
@@ -34,6 +35,7 @@ struct NodeDefinition {
   std::uint64_t down_count = 0;  // how often the node was marked down
   // The node is down, but its process may still run: its transient and exclusive queues are kept.
   bool may_return = false;
+  FeatureLevel feature_level = kFirstFeatureLevel;  // as last announced; never below the committed level
 };
 
 // None: no limit.
@@ -44,10 +46,9 @@ struct VhostLimits {
 };
 
 struct VhostMetadata {
-  // For operators and their tools; the broker does not use them.
-  std::string description = {};
+  std::string description = {};  // for operators and their tools, like the tags
   std::vector<std::string> tags = {};
-  std::string default_queue_type = {};  // empty: not set
+  std::string default_queue_type = {};  // of queues declared without x-queue-type; see default_type_of()
   bool tracing = false;                 // messages are copied to the exchange amq.rabbitmq.trace
   friend bool operator==(const VhostMetadata&, const VhostMetadata&) = default;
 };
@@ -133,11 +134,12 @@ struct QueueDefinition {
   SessionRef exclusive_owner;  // none: not exclusive
   amqp::Table arguments;
   NodeId owner;
-  ShardIndex declared_on = 0;         // shard of the declaring session; the owner uses the same shard
-  std::vector<NodeId> mirrors = {};   // oldest first, without the owner; only running nodes, unless the owner is down
-  std::vector<NodeId> in_sync = {};   // mirrors that have every confirmed message, in the order in which they joined
-  bool syncing = false;               // an operator has requested that mirrors get the old messages they lack
-  std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors or in_sync
+  ShardIndex declared_on = 0;           // shard of the declaring session; the owner uses the same shard
+  QueueType type = QueueType::classic;  // set by the declaration, and never changed
+  std::vector<NodeId> mirrors = {};     // oldest first, without the owner; only running nodes, unless the owner is down
+  std::vector<NodeId> in_sync = {};     // mirrors that have every confirmed message, in the order in which they joined
+  bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
+  std::uint64_t mirrors_version = 0;    // grows with every change of owner, mirrors or in_sync
 
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
@@ -185,8 +187,8 @@ struct GenerationHistory {
   bool contains(std::uint64_t id) const { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
 };
 
-// The last identities assigned, so that none is reused, and the epochs that this log may assign
-// (assignment/epoch_numbers).
+// The last identities assigned, so that none is reused, the epochs that this log may assign
+// (assignment/epoch_numbers), and the feature level.
 struct CatalogCounters {
   VhostId vhost;
   ExchangeId exchange;
@@ -197,6 +199,7 @@ struct CatalogCounters {
   std::uint64_t epoch_offset = 0;
   Epoch epoch_floor = {};
   GenerationHistory generations = {};
+  FeatureLevel feature_level = 0;  // committed: all members have announced it. It never falls.
 };
 
 // A whole catalog as plain values. Each list is in order of identity, without duplicates.

@@ -206,6 +206,10 @@ persist::IoResult Recovery::read() {
   // the log decides the ids, because all nodes must give the same ones.
   if (raft_state_.empty()) contents_.for_each_id([this](QueueId queue) { catalog_image_->reserve(queue); });
   catalog_image_->restore(catalog_);
+  // Comes before anything is erased: this version may take data of a higher level for garbage.
+  if (catalog_.feature_level() > kFeatureLevel)
+    return IoError{persist::IoErrorKind::foreign,
+                   "recovery: " + outdated_node_text("this node", kFeatureLevel, catalog_.feature_level())};
   recovered_shards_.resize(shards_);
   for (auto& [shard, tail] : tails_) {
     if (shard < shards_) {
@@ -335,7 +339,7 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
   settings.durable = true;
   if (definition != nullptr) settings = broker::settings_of(*definition, nullptr);
   const broker::QueueTypeInfo& type =
-      broker::queue_type_of(definition == nullptr ? amqp::Table() : definition->arguments);
+      broker::queue_type_info(definition == nullptr ? broker::QueueType::unknown : definition->type);
   const std::unique_ptr<broker::Queue> queue =
       type.make(definition != nullptr ? definition->ref : QueueRef{recovered.meta.queue, {}}, settings, now_);
   broker::QueueMessages& messages = queue->messages();

@@ -3,10 +3,36 @@
 #include <algorithm>
 #include <tuple>
 
-#include "broker/catalog/policies/merge.hpp"
+#include "broker/catalog/policies/mirror_keys.hpp"
 
 namespace warren::broker {
 namespace {
+
+using amqp::Value;
+
+// A negative value means no limit, so the larger value is the stricter one.
+constexpr std::string_view kDeliveryLimit = "delivery-limit";
+
+Value merged(std::string_view key, const Value& user, const Value& operators) {
+  if (is_mirror_key(key)) return merged_mirror_value(key, user, operators);
+  const std::optional<std::int64_t> ours = amqp::as_integer(user);
+  const std::optional<std::int64_t> theirs = amqp::as_integer(operators);
+  if (!ours || !theirs || key == "queue-version") return operators;
+  if (key == kDeliveryLimit && (*ours < 0 || *theirs < 0)) return Value(std::max(*ours, *theirs));
+  return Value(std::min(*ours, *theirs));
+}
+
+// A key that only one definition has keeps its value. If both have it, the smaller limit and the larger number of
+// mirrors win; for other keys the operator policy wins. The result is sorted by key.
+amqp::Table merge_policies(const amqp::Table& user, const amqp::Table& operators) {
+  amqp::Table all = user;
+  for (const auto& [key, value] : operators.entries) {
+    const Value* ours = user.find(key);
+    all.set(key, ours == nullptr ? value : merged(key, *ours, value));
+  }
+  all.sort_and_dedupe();
+  return all;
+}
 
 bool same(const PolicyDefinition& a, const PolicyDefinition& b) {
   return a.pattern == b.pattern && a.apply_to == b.apply_to && a.priority == b.priority && a.definition == b.definition;
@@ -52,15 +78,18 @@ void PolicyList::drop_cached(const StoredPolicy& held) {
 }
 
 const PolicyList::StoredPolicy* PolicyList::find_match(PolicyKind kind, std::string_view name,
-                                                       AppliesTo concerned) const {
-  for (const StoredPolicy* held : by_priority_[static_cast<std::size_t>(kind)])
-    if (concerned(held->definition.apply_to) && held->pattern && held->pattern->matches(name)) return held;
+                                                       std::optional<QueueType> queue) const {
+  for (const StoredPolicy* held : by_priority_[static_cast<std::size_t>(kind)]) {
+    const ApplyTo apply_to = held->definition.apply_to;
+    const bool applies = queue ? applies_to_queues(apply_to, *queue) : applies_to_exchanges(apply_to);
+    if (applies && held->pattern && held->pattern->matches(name)) return held;
+  }
   return nullptr;
 }
 
-PolicyList::EffectivePolicyPtr PolicyList::find_effective(std::string_view name, AppliesTo concerned) {
-  const StoredPolicy* user = find_match(PolicyKind::user, name, concerned);
-  const StoredPolicy* operators = find_match(PolicyKind::operators, name, concerned);
+PolicyList::EffectivePolicyPtr PolicyList::find_effective(std::string_view name, std::optional<QueueType> queue) {
+  const StoredPolicy* user = find_match(PolicyKind::user, name, queue);
+  const StoredPolicy* operators = find_match(PolicyKind::operators, name, queue);
   if (user == nullptr && operators == nullptr) return {};
   EffectivePolicyPtr& made = effective_[{user, operators}];
   if (made == nullptr) {
