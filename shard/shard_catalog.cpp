@@ -67,7 +67,10 @@ void Shard::apply(const cluster::CommittedSnapshot& item) {
 }
 
 void Shard::replace_catalog(const broker::CatalogImage& image) {
-  if (!settings_.queues.empty() && replica_.start_before(image)) execute(StartQueues{});
+  // All shards must decide alike. One that starts early drops the batches of other nodes when this node is registered,
+  // and the senders learn of that only if the controller shard does the same and resets the streams.
+  const bool node_may_have_queues = !settings_.queues.empty() || settings_.shards > 1;
+  if (node_may_have_queues && replica_.start_before(image)) execute(StartQueues{});
   const CatalogActions actions = replica_.replace(image);
   if (controller_) controller_->replies().limit(catalog().revision());
   execute(actions);

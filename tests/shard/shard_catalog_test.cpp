@@ -4,6 +4,7 @@
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
+#include "tests/broker/session/surroundings.hpp"
 #include "tests/shard/disk_node.hpp"
 
 namespace warren::shard_catalog_test {
@@ -123,6 +124,34 @@ TEST_CASE("a forced recovery gives its own epochs and queue ids, on every shard 
       CHECK(node.shard(shard).catalog().counters().epoch_offset == broker::epoch_offset_of(NodeId(1)));
       CHECK(node.shard(shard).catalog().counters().queue == raised);
     }
+  }
+}
+
+TEST_CASE("one of several shards starts its queues before it follows another generation, also without recovered ones") {
+  broker::session::testing::SessionFixture cluster;
+  const NodeId other = cluster.add_node("n2");
+  broker::QueueDefinition queue;
+  queue.vhost = cluster.catalog.find_vhost("/")->id;
+  queue.name = "q";
+  queue.owner = broker::session::testing::kNode;
+  queue.durable = true;
+  queue.declared_on = 1;
+  cluster.apply(broker::DeclareQueue{queue});
+  (void)cluster.catalog.start_generation({other, 7, {}, {}});
+  const auto image = std::make_shared<broker::CatalogImage>();
+  REQUIRE(image->read_snapshot(broker::catalog_snapshot(cluster.catalog)));
+  for (const std::size_t recovered_queues : {1, 0}) {
+    ShardSettings settings;
+    settings.identity.incarnation = 99;  // not registered
+    settings.shard = 1;
+    settings.shards = 2;
+    settings.queues.resize(recovered_queues);
+    Shard shard(std::move(settings));
+    ShardBatch batch;
+    batch.catalog_image = image;
+    ShardEffects effects;
+    shard.step(BatchReceived{std::move(batch)}, cluster.now, effects);
+    CHECK(shard.queue_count() == 1);
   }
 }
 
