@@ -15,10 +15,17 @@ constexpr Micros kLongAway = 3 * kSecond;
 // A follower learns within this time that an entry is committed.
 constexpr Micros kCommitKnown = 250 * kMilli;
 
+// Whether the catalog of a disc node lists its present process, and the configuration makes it a voter.
+bool is_registered_voter(const Member& member, const raft::Configuration& configuration) {
+  const cluster::Controller* controller = member.controller();
+  return member.disc() && controller != nullptr && controller->view().has_registered() &&
+         configuration.is_voter(member.identity.self, controller->status().member_id);
+}
+
 // Whether the node forces a recovery if it is cut off from the other one of two voters.
 bool may_recover_alone(const Member& member) {
   const cluster::Controller* controller = member.controller();
-  return member.disc() && controller != nullptr && controller->view().has_registered() &&
+  return controller != nullptr && is_registered_voter(member, controller->status().configuration) &&
          controller->status().configuration == controller->applied_configuration();
 }
 
@@ -35,10 +42,8 @@ void World::plan_triggered_faults() {
   }
   if (trigger_rng_.one_in(5)) storage_plan_.disk.latency_max = 1 + trigger_random(400 * kMilli);
   if (trigger_each_ == 0 || !trigger_rng_.one_in(8)) return;
-  // After a split one node joins again, and is promoted while the catalog already lists its process. The leader's disk
-  // is slower than the network, so the node has that entry before the leader has stored it.
+  // After a split one node joins again, and is promoted while the catalog already lists its process.
   scenario_ = Scenario::split;
-  storage_plan_.disk.latency_max = 4 * kWriting;
 }
 
 bool World::triggers_fault(std::uint64_t rarer) {
@@ -108,17 +113,23 @@ bool World::split_during_change(Member& member) {
   const std::size_t after = status.configuration.voter_count();
   const bool leads = status.role == raft::Role::leader;
   const bool is_critical = leads ? std::min(before, after) == 2 && before != after
-                                 : before == 1 && after == 2 && member.controller()->view().has_registered();
+                                 : before == 1 && after == 2 && is_registered_voter(member, status.configuration);
   if (!is_critical || faults_off_ || sim_.now < quiet_until_) return false;
-  Member* partner = nullptr;
-  for (const raft::Member& voter : member.seen_configuration.members())
-    if (voter.voter && voter.id != member.identity.self) partner = running(voter.id);
   const bool adds_third = after > 2;
+  Member* partner = nullptr;  // the other one of two voters
+  for (const raft::Member& voter : (adds_third ? member.seen_configuration : status.configuration).members())
+    if (voter.voter && voter.id != member.identity.self) partner = running(voter.id);
+  if (leads && before == 1 && partner != nullptr && is_registered_voter(*partner, status.configuration) &&
+      trigger_rng_.one_in(2)) {
+    // The leader sends the entry, and loses power before it has stored it. The partner is cut off when it has the
+    // entry.
+    member.storage->disk().crash_after_operations(0);
+    crash_process(member, CrashKind::power, 0, trigger_random(kQuickReturn));
+    return true;
+  }
   if (adds_third && (partner == nullptr || !may_recover_alone(*partner))) return false;
   if (leads && !trigger_rng_.one_in(adds_third ? 3 : 8)) return false;
   Member* alone = adds_third ? partner : &member;
-  // The leader may not have stored the entry that it has sent.
-  if (!leads && partner != nullptr) crash_process(*partner, CrashKind::power, 0, trigger_random(kQuickReturn));
   ++checks_.counts[fmt::format("splits during a change to {} voters", after)];
   sim_.log("{} is isolated during a change from {} to {} voters", alone->identity.name, before, after);
   quiet_until_ = sim_.now + kLongAway;
