@@ -30,8 +30,8 @@ def replace(node, version, queue):
 
 
 def upgrade_and_downgrade_under_load(cluster):
-    """three nodes are upgraded, use the new features and are downgraded; nothing is lost, and no publisher waits for a second"""
-    a, _, c = members = declared(previous_cluster(cluster))
+    """two of three nodes are upgraded and downgraded, then all are upgraded; nothing is lost, and no publisher waits for a second"""
+    a, b, c = members = declared(previous_cluster(cluster))
     a.declare(queue="paged", durable=True)
     backlog(a, "paged", 5000, 200)
     history = History()
@@ -40,22 +40,22 @@ def upgrade_and_downgrade_under_load(cluster):
     consumers = [Consumer(history, nodes, "m") for nodes in turned]
     for worker in publishers + consumers:
         worker.start()
-    for step, (version, node) in enumerate((version, node) for version in (None, PREVIOUS) for node in members):
+    # The way back is open until all members have the new version.
+    for step, (version, node) in enumerate([(None, a), (None, b), (PREVIOUS, a), (PREVIOUS, b), (None, c), (None, a), (None, b)]):
         count = len(history.confirmed)
         wait_for(lambda count=count: len(history.confirmed) > count + 1500, what="messages flow")
         replace(node, version, "m")
         for member in members:
             member.declare(queue=f"step {step} of {member.short}", durable=True)
-        if step == 2:
-            wait_for(lambda: a.ctl_code("enable_feature_flag", "all") == 0, what="the features are active")
-            c.ctl("purge_messages", "paged", "--body", "7")
+    wait_for(lambda: a.ctl_code("enable_feature_flag", "all") == 0, what="the features are active")
+    c.ctl("purge_messages", "paged", "--body", "7")
     for publisher in publishers:
         publisher.finish()
     wait_for(lambda: not history.lost(), what="all confirmed messages are consumed")
     for consumer in consumers:
         consumer.finish()
     history.check()
-    same([len(node.queues()) for node in members], [20] * 3, "the queues")
+    same([len(node.queues()) for node in members], [23] * 3, "the queues")
     same([int(body) for body in drained(c, "paged")], [number for number in range(5000) if "7" not in str(number)])
     times = [sorted(at for body, at in history.confirmed.items() if body.startswith(b"%d " % number)) for number in range(3)]
     pause = max(later - earlier for one in times for earlier, later in zip(one, one[1:]))
