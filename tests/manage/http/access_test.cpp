@@ -63,7 +63,7 @@ constexpr Requirement kRequirements[] = {
     {"", "/api/vhosts/{vhost}/connections", RequiredTag::management},
     {"", "/api/vhosts/{vhost}/channels", RequiredTag::management},
     {"", "/api/vhosts/", RequiredTag::administrator},
-    {"", "/api/user-limits/{user}/{name}", RequiredTag::administrator},
+    {"", "/api/user-limits/{username}/{name}", RequiredTag::administrator},
     {"", "/api/vhost-limits/{vhost}/{name}", RequiredTag::administrator},
     {"", "/api/user-limits", RequiredTag::management},
     {"", "/api/users", RequiredTag::administrator},

@@ -73,7 +73,7 @@ TEST_CASE("rows get the names of the API, and users see what their vhosts and co
       *bindings,
       {JsonMap{{"source_name", ""}, {"destination_name", "q"}, {"destination_kind", "queue"}, {"vhost", "/"}},
        JsonMap{{"source_name", "x"}, {"destination_name", "q"}, {"destination_kind", "queue"}, {"vhost", "/"}}});
-  CHECK(to_json(found) == R"([{"source":"","vhost":"/","destination":"q","destination_type":"queue"}])");
+  CHECK(to_json(found) == R"([{"source":"","destination":"q","destination_type":"queue","vhost":"/"}])");
   auto all = find_route(routes(), "GET", "/api/bindings");
   CHECK(api_objects(*all, {JsonMap{{"destination_kind", "queue"}}, JsonMap{{"destination_kind", "exchange"}}}).size() ==
         2);

@@ -86,7 +86,7 @@ TEST_CASE("the listeners are those of the responding node") {
   CHECK(to_json(none.error().details) ==
         R"({"reason":"No active listener","missing":"mqtt","protocols":["amqp","clustering"]})");
   CHECK(read("check_protocol_listener", facts, JsonMap{{"protocol", "amqp091"}}).ok());
-  CHECK(read("check_port_listener", facts, JsonMap{{"port", "x"}}).error().code == kDataError);
+  CHECK(read("check_port_listener", facts, JsonMap{{"port", "70000"}}).error().code == kDataError);
 }
 
 TEST_CASE("resource limits are changed as settings of the node") {

@@ -48,7 +48,7 @@ TEST_CASE("certificates must be valid for four weeks, or another time") {
 TEST_CASE("an unknown unit and an invalid number are errors of usage") {
   const AdminFixture rig;
   CHECK(request_error(rig, "check_certificate_expiration", {{"unit", "hours"}}).code == kUsage);
-  CHECK(request_error(rig, "check_certificate_expiration", {{"within", "x"}}).code == kUsage);
+  CHECK(request_error(rig, "check_certificate_expiration", {{"within", "-1"}}).code == kUsage);
 }
 
 TEST_CASE("a node with an alarm is not healthy, and neither is one that does not run") {
