@@ -69,9 +69,9 @@ def basic():
 def continuous():
     clients, operators = "install-clients", "install-operators"
     return [
-        Step(clients, "tools/install e2fsprogs lmdb-utils && tests/clients/install.sh", "install"),
+        Step(clients, "tools/install e2fsprogs && tests/clients/install.sh", "install"),
         Step(operators, "tests/scenarios/operators/install.sh", "install"),
-        Step("install-browser", f"tools/install {BROWSER}", "install"),
+        Step("install-care", f"tools/install lmdb-utils {BROWSER}", "install"),
         Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
         build("build-tools", "release", "warren-perf logdump"),
         Step("build-asan", f"tools/build asan {SIMULATORS} fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
@@ -85,7 +85,7 @@ def continuous():
         live("crash-full-disk", "tests/crash/full_disk.py", clients),
         live("crash-damage", "tests/crash/damage.py --sample 60", clients),
         live("documents", "tests/docs/run.py", clients, operators),
-        scenarios("care", "install-browser", "build-tools"),
+        scenarios("care", "install-care", "build-tools"),
         seeds("fresh-seeds", "release", "build-simulators", first=first_fresh_seed()),
         units("units-asan", "asan", "build-asan"),
         seeds("seeds-asan", "asan", "build-asan", share=0.05),
