@@ -138,6 +138,9 @@ void ClusterChecks::check_disk_of_ram_node(const Member& member, const shard::Re
   if (has_entry || cluster::read_raft_state(recovered.raft_state, warnings).applied) fail("a Raft log");
   broker::Catalog stored;
   (void)recovered.catalog_image->restore(stored);
+  // The first write is a complete manifest, and every catalog has a node.
+  if (!recovered.catalog_image->empty() && stored.node_count() == 0)
+    sim_.fail("the manifest of a ram node is complete", "{} has stored no node", member.identity.name);
   stored.for_each_user([&](const broker::UserDefinition& user) { fail("user " + user.name); });
   stored.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     stored.for_each_policy(vhost.id, [&](const broker::PolicyDefinition& policy) { fail("policy " + policy.name); });
