@@ -119,6 +119,11 @@ void ControllerHost::advance_applied(raft::LogId id) {
 }
 
 void ControllerHost::on_batch_applied(Instant now) {
+  // The node was downgraded while it was down. It may have misread later entries of this batch, so none is stored.
+  if (const FeatureLevel own = settings_.identity.feature_level; catalog_.feature_level() > own) {
+    fatal_error_ = "controller: " + outdated_node_text("this node", own, catalog_.feature_level());
+    return;
+  }
   persist_applied(applied_);
   controller_->on_batch_applied(applied_.index, now);
 }

@@ -27,11 +27,10 @@ bool Shard::apply_controller_effects() {
   cluster::ControllerEffects effects = controller_->take_effects(now_.instant_ms);
   for (cluster::CommittedItem& item : effects.committed)
     if (!must_halt()) std::visit([this](auto& any) { apply(any); }, item);
+  if (!must_halt() && !effects.committed.empty()) controller_->on_batch_applied(now_.instant_ms);
   if (must_halt()) return false;
-  if (!effects.committed.empty()) {
-    controller_->on_batch_applied(now_.instant_ms);
-    if (!mutant("strand_early_batches")) pending_.held_batches.release(catalog(), accept_batches());
-  }
+  if (!effects.committed.empty() && !mutant("strand_early_batches"))
+    pending_.held_batches.release(catalog(), accept_batches());
   for (broker::SessionMessage& reply : effects.session_messages)
     controller_->replies().hold(catalog().revision(), std::move(reply));
   for (const QueueId id : effects.rejected_deletions)

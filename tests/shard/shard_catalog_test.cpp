@@ -19,8 +19,9 @@ struct Follower {
   static constexpr NodeId kLeader{1};
   static constexpr NodeId kSelf{2};
 
-  Follower() {
+  explicit Follower(FeatureLevel level = kFeatureLevel) {
     ShardSettings settings;
+    settings.identity.feature_level = level;
     settings.identity.self = kSelf;
     settings.identity.kind = broker::NodeKind::ram;
     settings.identity.bootstraps = false;
@@ -81,6 +82,24 @@ TEST_CASE("a node stops at a snapshot that it cannot decode completely, and does
   const ShardEffects effects = Follower().install(catalog);
   CHECK(effects.fatal_error.find("the snapshot at log index 5") != std::string::npos);
   CHECK(effects.control_messages.empty());
+}
+
+TEST_CASE("a node stops when a command or a snapshot commits a feature level above its own") {
+  const broker::AddNode add{.name = "n1", .kind = broker::NodeKind::disc, .host = "h", .feature_level = 3};
+  broker::Catalog catalog;
+  const std::string empty = broker::catalog_snapshot(catalog);
+  REQUIRE(catalog.apply(add).ok());
+  for (const FeatureLevel own : {FeatureLevel{2}, FeatureLevel{3}}) {
+    Follower node(own);
+    node.install(empty);
+    for (const std::string& error :
+         {node.receive(raft::AppendEntries{{1, 5}, 6, {Follower::entry(6, broker::encode(add))}}).fatal_error,
+          Follower(own).install(broker::catalog_snapshot(catalog)).fatal_error}) {
+      CHECK(error.empty() == (own == 3));
+      CHECK(error.starts_with("controller: this node has feature level 2, but the cluster has committed level 3") ==
+            (own == 2));
+    }
+  }
 }
 
 TEST_CASE("a durable definition is applied on all shards when it is durable") {
