@@ -112,7 +112,7 @@ bool World::split_during_change(Member& member) {
   const std::size_t before = member.seen_configuration.voter_count();
   const std::size_t after = status.configuration.voter_count();
   const bool leads = status.role == raft::Role::leader;
-  const bool is_critical = leads ? std::min(before, after) == 2 && before != after
+  const bool is_critical = leads ? (after == 2 || (before == 2 && after > 2)) && before != after
                                  : before == 1 && after == 2 && is_registered_voter(member, status.configuration);
   if (!is_critical || faults_off_ || sim_.now < quiet_until_) return false;
   const bool adds_third = after > 2;
@@ -127,6 +127,7 @@ bool World::split_during_change(Member& member) {
     crash_process(member, CrashKind::power, 0, trigger_random(kQuickReturn));
     return true;
   }
+  if (leads && before < 2) return false;
   if (adds_third && (partner == nullptr || !may_recover_alone(*partner))) return false;
   if (leads && !trigger_rng_.one_in(adds_third ? 3 : 8)) return false;
   Member* alone = adds_third ? partner : &member;
