@@ -113,6 +113,11 @@ Result<JsonMap, AdminError> typed_words(const Operation& operation, const JsonMa
     const JsonValue* word = words.if_contains(parameter.name);
     if (word == nullptr) continue;
     Result<JsonValue, AdminError> value = typed_word(parameter, *word);
+    // To rabbitmqctl, an option that is not a number is an error of usage, and any other value an error of data.
+    const bool is_option =
+        std::ranges::find(operation.options, parameter.name, &Option::name) != operation.options.end();
+    if (!value && is_option && parameter.type == ValueType::integer)
+      return AdminError{fmt::format("the option '{}' needs a whole number", parameter.name), kUsage, "bad_option", {}};
     if (!value) return std::move(value.error());
     arguments[parameter.name] = *std::move(value);
   }

@@ -51,7 +51,7 @@ constexpr SettingRow kTlsRows[] = {
     ignored("client_renegotiation", "clients cannot renegotiate"),
     ignored("secure_renegotiate", "clients cannot renegotiate"),
     ignored("reuse_sessions", kOpenSsl),
-    ignored("bypass_pem_cache", "certificates are read once"),
+    ignored("bypass_pem_cache", "renewed certificates are always noticed"),
     ignored("log_level", "log.connection.level applies"),
     ignored("log_alert", "log.connection.level applies"),
     rejected("psk_identity", "Warren has no pre-shared keys for TLS"),
