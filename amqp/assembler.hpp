@@ -18,7 +18,7 @@ struct ContentHeader {
 };
 
 // Tracks which frame type must come next on one channel and how many body bytes are missing. It stores no content: the
-// caller owns the message. An error is a connection error (amqp.md 1.4) and final.
+// caller owns the message. An error is a connection error and final.
 //
 //   method frame:  method(); if the method carries content, then begin()
 //   header frame:  header()

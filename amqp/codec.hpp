@@ -1,4 +1,4 @@
-// Encodes and decodes methods (amqp.md 1.2, 1.7, 1.10).
+// Encodes and decodes methods.
 #pragma once
 
 #include <cstdint>

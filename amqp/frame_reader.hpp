@@ -23,7 +23,7 @@ class FrameReader {
   enum class ReadStatus : std::uint8_t { frame, need_input, error };
 
   // Sets the maximum frame size; 0 means no limit. Applies to frames whose header has not been read yet. Payloads up to
-  // `frame_max` pass: RabbitMQ tolerates eight octets more than the limit (amqp.md 1.3).
+  // `frame_max` pass: RabbitMQ tolerates eight octets more than the limit.
   void set_frame_max(std::uint32_t frame_max) {
     payload_max_ = frame_max == 0 ? std::numeric_limits<std::uint32_t>::max() : frame_max;
   }

@@ -1,4 +1,4 @@
-// Writes content frames, heartbeats and protocol headers (amqp.md 1.1 to 1.3, 1.8).
+// Writes content frames, heartbeats and protocol headers.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,7 @@ inline char* write_content_header_frame(char* to, ChannelNumber channel, std::ui
   return to + 1;
 }
 
-// Appends a content header frame. It is never split, whatever frame-max is (amqp.md 1.3).
+// Appends a content header frame. It is never split, whatever frame-max is.
 inline void append_content_header_frame(ByteBuffer& out, ChannelNumber channel, std::uint64_t body_bytes,
                                         std::string_view raw_properties) {
   char* to = out.extend(kFrameOverheadBytes + kContentHeadBytes + raw_properties.size());

@@ -1,4 +1,4 @@
-// Content properties: flags and values of a content header (amqp.md 1.8).
+// Content properties: flags and values of a content header.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ enum class Property : std::uint16_t {
 
 // Bits 1 and 0 have no meaning and are cleared on output.
 inline constexpr std::uint16_t kReservedPropertyBits = 3;
-// The delivery mode of a persistent message; any other means transient (amqp.md 3.9).
+// The delivery mode of a persistent message; any other means transient.
 inline constexpr std::uint8_t kPersistent = 2;
 // Raw properties of a message that has none.
 inline constexpr std::string_view kNoProperties{"\0\0", 2};

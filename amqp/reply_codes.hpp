@@ -1,4 +1,4 @@
-// Reply codes and names for closing a channel or connection and for returned messages (0-9-1 spec 1.2; amqp.md 1.13).
+// Reply codes and names for closing a channel or connection and for returned messages (0-9-1 spec 1.2).
 #pragma once
 
 #include <cstdint>

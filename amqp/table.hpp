@@ -1,4 +1,4 @@
-// Field tables and their values (amqp.md 1.9).
+// Field tables and their values.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ struct Table {
   bool erase(std::string_view name);
   bool empty() const;
   std::size_t size() const;
-  // Sorts by the bytes of the names and keeps the first of equal names, as in delivered headers (amqp.md 1.8).
+  // Sorts by the bytes of the names and keeps the first of equal names, as in delivered headers.
   void sort_and_dedupe();
 };
 
@@ -141,7 +141,7 @@ void encode_table(const Table& table, ByteBuffer& out);
 // `to`.
 char* write_table(const Table& table, char* to);
 
-// RabbitMQ's internal type name, which its error texts contain: "signedint", "longstr" (amqp.md 1.9).
+// RabbitMQ's internal type name, which its error texts contain: "signedint", "longstr".
 std::string_view type_name(const Value& value);
 
 // Returns the value of an integer of any width. Bool, decimal and timestamp are not integers here.

@@ -35,20 +35,20 @@ inline constexpr std::size_t kRemovedPerCommandMax = 2000;
 // Nodes in the catalog.
 inline constexpr std::size_t kNodesMax = 64;
 
-// Frames (amqp.md 1.3, 1.5).
+// Frames.
 inline constexpr std::uint32_t kFrameBytesMin = 4096;
 inline constexpr std::uint32_t kFrameBytesMaxDefault = 131072;
 inline constexpr std::uint16_t kChannelsMaxDefault = 2047;
 inline constexpr std::uint16_t kHeartbeatDefault_s = 60;
 
-// Message bodies (amqp.md 1.4, 3.9).
+// Message bodies.
 inline constexpr std::uint64_t kBodyBytesCeiling = 512ull << 20;
 inline constexpr std::uint64_t kBodyBytesMaxDefault = 128ull << 20;
 
 // Field tables with deeper nesting are rejected as undecodable.
 inline constexpr int kTableDepthMax = 64;
 
-// Upper bound of TTLs and expiries: ten years (amqp.md 5.1).
+// Upper bound of TTLs and expiries: ten years.
 inline constexpr std::int64_t kExpiryMsMax = 315'360'000'000;
 
 // A session with more unsent output pauses deliveries to its client.
@@ -74,8 +74,8 @@ inline constexpr std::size_t kDeferredBytesMax = 256 << 10;
 // reading from their sockets.
 inline constexpr std::int64_t kPublishWindowBytes = 8 << 20;
 
-// Bytes of messages that one x-recent-history exchange keeps, whatever their number (amqp.md 4.10). The newest message
-// is kept whatever its size.
+// Bytes of messages that one x-recent-history exchange keeps, whatever their number. The newest message is kept
+// whatever its size.
 inline constexpr std::size_t kHistoryBytesMax = 32 << 20;
 
 // Cached routes per shard.

@@ -8,8 +8,8 @@
 
 namespace warren::broker {
 
-// The reply code decides whether the channel or the connection closes (amqp.md 1.13). The session prefixes the text
-// with the code's name and truncates it to the length that the protocol allows.
+// The reply code decides whether the channel or the connection closes. The session prefixes the text with the code's
+// name and truncates it to the length that the protocol allows.
 struct ClientError {
   amqp::ReplyCode code;
   std::string text;

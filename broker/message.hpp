@@ -51,7 +51,7 @@ struct MessageTraits {
   std::int64_t expiration_ms = kNoExpiration;
   std::uint8_t priority = 0;
   bool persistent = false;     // delivery-mode 2
-  bool dead_lettered = false;  // published by a queue as a dead letter, not by a client (amqp.md 5.6)
+  bool dead_lettered = false;  // published by a queue as a dead letter, not by a client
 };
 
 // One allocation holds this header, the exchange name and the routing key as AMQP short strings, the properties as in a

@@ -31,7 +31,7 @@ struct ShardSettings {
   bool has_shard_affinity = false;  // sessions move to their queues; the driver must carry out MoveSession
   std::uint64_t seed = 0;
   broker::session::SessionSettings session;
-  std::uint64_t memory_high_watermark_bytes = 0;  // zero: publishing is always blocked (amqp.md 7)
+  std::uint64_t memory_high_watermark_bytes = 0;  // zero: publishing is always blocked
   std::uint64_t disk_free_limit_bytes = 0;
   // Publishes to a node that has been unreachable for this time are rejected.
   Instant stalled_after_ms = 10'000;

@@ -1,5 +1,5 @@
-// Methods of class access, which 0-9-1 has dropped but old clients still call (amqp.md 1.7). Strings are views into the
-// decoded frame.
+// Methods of class access, which 0-9-1 has dropped but old clients still call. Strings are views into the decoded
+// frame.
 #pragma once
 
 #include <cstdint>

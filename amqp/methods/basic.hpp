@@ -1,4 +1,4 @@
-// Methods of class basic: publish, consume, ack (amqp.md 1.7). Strings are views into the decoded frame.
+// Methods of class basic: publish, consume, ack. Strings are views into the decoded frame.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Methods of class channel: open, close, flow (amqp.md 1.7). Strings are views into the decoded frame.
+// Methods of class channel: open, close, flow. Strings are views into the decoded frame.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Methods of class confirm: publisher confirms (amqp.md 1.7).
+// Methods of class confirm: publisher confirms.
 #pragma once
 
 #include <cstdint>

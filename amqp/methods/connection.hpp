@@ -1,5 +1,4 @@
-// Methods of class connection: handshake, tuning, close, alarms (amqp.md 1.7). Strings are views into the decoded
-// frame.
+// Methods of class connection: handshake, tuning, close, alarms. Strings are views into the decoded frame.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Methods of class queue (amqp.md 1.7). Strings are views into the decoded frame.
+// Methods of class queue. Strings are views into the decoded frame.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Methods of class tx: transactions on a channel (amqp.md 1.7).
+// Methods of class tx: transactions on a channel.
 #pragma once
 
 #include <cstdint>

@@ -15,7 +15,7 @@ namespace warren::amqp {
 
 namespace {
 
-// Longer payloads are cut off (amqp.md 1.3).
+// Longer payloads are cut off.
 constexpr std::size_t kShownOctets = 16;
 // Erlang prints floats of this size and above always with an exponent.
 constexpr double kWholeNumbersEnd = 9007199254740992.0;

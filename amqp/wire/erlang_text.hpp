@@ -16,14 +16,14 @@ std::string erlang_octets(std::string_view bytes);
 // Prints a float as ~p does: the shortest digits that read back as the same number, "1.0e3" for 1000.0.
 std::string erlang_float(double number);
 
-// Returns "all octets = <<..>>", or for more than 16 octets "first 16 octets = <<..>>" (amqp.md 1.3).
+// Returns "all octets = <<..>>", or for more than 16 octets "first 16 octets = <<..>>".
 std::string octets_text(std::string_view payload);
 
 // As above, for a payload of which only the start is available: at least 16 bytes, or all.
 std::string octets_text(std::string_view start, std::size_t payload_bytes);
 
-// Returns "cannot decode <<0,0>>" for arguments that do not decode (amqp.md 1.2), cut off to the length of a reply
-// text. `arguments` is the payload after class and method.
+// Returns "cannot decode <<0,0>>" for arguments that do not decode, cut off to the length of a reply text. `arguments`
+// is the payload after class and method.
 std::string cannot_decode_text(std::string_view arguments);
 
 }  // namespace warren::amqp

@@ -1,5 +1,5 @@
-// Visitors that decode, measure and encode method arguments (0-9-1 spec 4.2.5; amqp.md 1.2). Consecutive bits share an
-// octet, lowest bit first.
+// Visitors that decode, measure and encode method arguments (0-9-1 spec 4.2.5). Consecutive bits share an octet, lowest
+// bit first.
 #pragma once
 
 #include <cstdint>

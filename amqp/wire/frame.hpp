@@ -1,4 +1,4 @@
-// The frame format (0-9-1 spec 4.2.3; amqp.md 1.2).
+// The frame format (0-9-1 spec 4.2.3).
 #pragma once
 
 #include <cstddef>

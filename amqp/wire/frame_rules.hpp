@@ -1,4 +1,4 @@
-// Rules for frames that do not depend on the channel's state (amqp.md 1.4, the first rows).
+// Rules for frames that do not depend on the channel's state.
 #pragma once
 
 #include <optional>

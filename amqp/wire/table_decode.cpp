@@ -1,5 +1,4 @@
-// Decodes and validates field tables (amqp.md 1.9). Both share one parser; without an output it only validates and does
-// not allocate.
+// Decodes and validates field tables. Both share one parser; without an output it only validates and does not allocate.
 #include <bit>
 #include <cmath>
 

@@ -1,4 +1,4 @@
-// Encodes field tables (amqp.md 1.9): checks them, measures them and writes the bytes.
+// Encodes field tables: checks them, measures them and writes the bytes.
 #include <bit>
 #include <cmath>
 #include <cstddef>

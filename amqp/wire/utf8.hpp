@@ -1,4 +1,4 @@
-// UTF-8 validation for names (amqp.md 1.10).
+// UTF-8 validation for names.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Wire tag and internal name of each alternative of Value, in the order of the variant (amqp.md 1.9).
+// Wire tag and internal name of each alternative of Value, in the order of the variant.
 #pragma once
 
 #include <cstddef>

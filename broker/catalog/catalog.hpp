@@ -121,7 +121,7 @@ class Catalog {
 
   // Return bindings in order of creation, or an empty list for an unknown queue. Exchange has its own lists.
   const BindingsTo& bindings_of(QueueId queue) const;
-  // Returns the binding with these fields (amqp.md 3.7), or null.
+  // Returns the binding with these fields, or null.
   const Binding* find_binding(const Bind& bind) const { return topology_.binding(bind); }
 
   std::size_t queue_count() const { return topology_.queue_count(); }
@@ -218,8 +218,8 @@ class Catalog {
   Topology topology_;
 };
 
-// The definitions of a new cluster: a vhost and a user with permissions in it (amqp.md 6.3). Requires: valid regular
-// expressions. The password is given as a hash.
+// The definitions of a new cluster: a vhost and a user with permissions in it. Requires: valid regular expressions. The
+// password is given as a hash.
 std::vector<Command> default_definitions(std::string password_hash, const FirstUser& user = {});
 
 }  // namespace warren::broker

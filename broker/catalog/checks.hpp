@@ -17,7 +17,7 @@ class Catalog;
 
 using CheckError = std::optional<ClientError>;
 
-// The exchange argument that names the exchange for unrouted messages (amqp.md 4.1).
+// The exchange argument that names the exchange for unrouted messages.
 inline constexpr std::string_view kAlternateExchange = "alternate-exchange";
 
 // "exchange 'x' in vhost '/'", "queue 'q' in vhost '/'".
@@ -34,25 +34,25 @@ ClientError unknown_vhost(std::string_view name);
 // 404, for a command whose vhost was deleted in the meantime.
 ClientError vhost_deleted();
 
-// ---- exchange.declare, numbered as in amqp.md 3.2 ----
+// ---- exchange.declare, in the order of RabbitMQ's checks ----
 
-// 1: the type is registered.
+// The type is registered.
 CheckError check_exchange_type(std::string_view type);
-// 2: the name is not that of the default exchange. Also for passive declares, deletes and binds.
+// The name is not that of the default exchange. Also for passive declares, deletes and binds.
 CheckError check_not_default_exchange(std::string_view name);
-// 4: a new name is not reserved.
+// A new name is not reserved.
 CheckError check_exchange_name_not_reserved(std::string_view name);
-// 5: the argument alternate-exchange is a string.
+// The argument alternate-exchange is a string.
 CheckError check_alternate_exchange(const ExchangeDefinition& wanted, std::string_view vhost);
-// 6: the type accepts the arguments. Requires: the type is registered.
+// The type accepts the arguments. Requires: the type is registered.
 CheckError check_exchange_arguments(const ExchangeDefinition& wanted);
-// 1, 2, 4, 5 and 6 in this order, for an exchange that does not exist.
+// The five checks above in their order, for an exchange that does not exist.
 CheckError check_new_exchange(const ExchangeDefinition& wanted, std::string_view vhost);
-// 8: the existing exchange has the wanted properties. Arguments other than alternate-exchange are not compared.
+// The existing exchange has the wanted properties. Arguments other than alternate-exchange are not compared.
 CheckError check_exchange_equivalence(const ExchangeDefinition& existing, const ExchangeDefinition& wanted,
                                       std::string_view vhost);
 
-// ---- exchange.delete (amqp.md 3.3) ----
+// ---- exchange.delete ----
 
 // The name is neither the default exchange's nor reserved. Also checked for exchanges that do not exist.
 CheckError check_exchange_deletable(std::string_view name, std::string_view vhost);
@@ -71,7 +71,7 @@ CheckError check_vhost_metadata(const VhostMetadata& wanted);
 
 // ---- queue limit ----
 
-// The vhost has room for one more queue (amqp.md 3.4).
+// The vhost has room for one more queue.
 CheckError check_queue_limit(const Catalog& catalog, const QueueDefinition& wanted);
 
 // ---- queue owner ----
@@ -80,7 +80,7 @@ CheckError check_queue_limit(const Catalog& catalog, const QueueDefinition& want
 // of its session: the queue is deleted when that process ends. Not checked while the catalog has no nodes.
 CheckError check_queue_owner(const Catalog& catalog, const QueueDefinition& wanted);
 
-// ---- bind and unbind (amqp.md 3.7) ----
+// ---- bind and unbind ----
 
 // Neither end is the default exchange. The only check for an unbind.
 CheckError check_binding_names(const Bind& bind);

@@ -16,7 +16,7 @@
 
 namespace warren::broker {
 
-// The internal exchange to which the broker publishes events about definitions (amqp.md 4.12).
+// The internal exchange to which the broker publishes events about definitions.
 inline constexpr std::string_view kEventVhost = "/";
 inline constexpr std::string_view kEventExchange = "amq.rabbitmq.event";
 
@@ -95,7 +95,7 @@ struct FirstUser {
   std::string read = ".*";
 };
 
-// Three regular expressions for resource names (amqp.md 6.1). A user without this record cannot access the vhost.
+// Three regular expressions for resource names. A user without this record cannot access the vhost.
 struct PermissionDefinition {
   VhostId vhost;
   std::string user;
@@ -104,8 +104,8 @@ struct PermissionDefinition {
   std::string read;
 };
 
-// Two regular expressions for routing keys of one topic exchange (amqp.md 6.2). Without this record all keys are
-// allowed. The exchange need not exist.
+// Two regular expressions for routing keys of one topic exchange. Without this record all keys are allowed. The
+// exchange need not exist.
 struct TopicPermissionDefinition {
   VhostId vhost;
   std::string user;
@@ -150,7 +150,7 @@ struct QueueDefinition {
 
 enum class DestinationKind : std::uint8_t { queue, exchange };
 
-// Identified by all of its fields (amqp.md 3.7). The order of the arguments does not matter.
+// Identified by all of its fields. The order of the arguments does not matter.
 struct BindingDefinition {
   ExchangeId source;
   DestinationKind kind = DestinationKind::queue;

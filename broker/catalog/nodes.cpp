@@ -193,7 +193,7 @@ CheckError Catalog::NodeCommands::execute(const SetClusterName& command) {
 void Catalog::NodeCommands::remove_process_state(NodeId node) {
   Topology& topology = catalog_.topology_;
   topology.remove_queues([&](const QueueDefinition& queue) { return ends_with_process(queue, node); }, changes_);
-  // If no other node runs, the whole cluster has stopped. That deletes no durable auto-delete exchanges (amqp.md 3.8).
+  // If no other node runs, the whole cluster has stopped. That deletes no durable auto-delete exchanges.
   if (is_other_running(node))
     topology.delete_unused(changes_);
   else

@@ -224,7 +224,7 @@ void Topology::remove_transient_exchanges(Changes& changes) {
   keep_unused();
 }
 
-// Iterates instead of recursing: clients can create arbitrarily long chains of auto-delete exchanges (amqp.md 3.8).
+// Iterates instead of recursing: clients can create arbitrarily long chains of auto-delete exchanges.
 void Topology::delete_unused(Changes& changes) {
   for (std::size_t i = 0; i < unused_.size(); ++i) remove(*unused_[i], changes);
   unused_.clear();

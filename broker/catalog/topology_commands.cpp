@@ -18,7 +18,7 @@ struct Predeclared {
   std::string_view vhost = {};  // the only vhost that has it; empty: every vhost
 };
 
-// All are durable (amqp.md 3.2, 4.12).
+// All are durable.
 constexpr std::array<Predeclared, 8> kPredeclared{{{"", "direct"},
                                                    {"amq.direct", "direct"},
                                                    {"amq.fanout", "fanout"},

@@ -29,8 +29,7 @@ enum class RouteDependence : std::uint8_t {
 // The parts of a message that exchange types read.
 class RoutingInput {
  public:
-  // `keys`: the routing key, then those of CC and BCC (amqp.md 4.1). `properties`: null if there are none. `here`: this
-  // node.
+  // `keys`: the routing key, then those of CC and BCC. `properties`: null if there are none. `here`: this node.
   RoutingInput(std::span<const std::string_view> keys, const amqp::PropertiesView* properties, NodeId here, Rng& rng)
       : keys_(keys), properties_(properties), local_node_(here), rng_(rng) {}
 

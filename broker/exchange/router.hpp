@@ -1,4 +1,4 @@
-// Finds the queues for a message by exchange and routing key (amqp.md 4.1).
+// Finds the queues for a message by exchange and routing key (docs/conformance.md, 8.2).
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ namespace warren::broker {
 
 // Routing input besides the routing key. Most messages have none.
 struct RoutingExtras {
-  std::span<const std::string_view> more_keys = {};  // from the headers CC and BCC, in this order (amqp.md 4.14)
+  std::span<const std::string_view> more_keys = {};  // from the headers CC and BCC, in this order
   const amqp::PropertiesView* properties = nullptr;  // null: the message has none
 };
 

@@ -15,7 +15,7 @@ namespace {
 using amqp::Table;
 using amqp::Value;
 
-// Arguments of consumers (amqp.md 3.10).
+// Arguments of consumers.
 constexpr std::string_view kPriority = "x-priority";
 constexpr std::string_view kCancelOnFailover = "x-cancel-on-ha-failover";
 
@@ -49,7 +49,7 @@ bool is_classic_type(std::string_view name, const Value* value) {
   return name == kQueueTypeArgument && value != nullptr && value->text() != nullptr && *value->text() == kClassicType;
 }
 
-// Compares a known argument of a redeclaration with that of the queue. Either may be absent (amqp.md 3.4 step 5).
+// Compares a known argument of a redeclaration with that of the queue. Either may be absent.
 std::optional<ClientError> compare_arguments(std::string_view name, const std::string& where, const Value* received,
                                              const Value* current) {
   // A queue without x-queue-type is classic.
@@ -83,7 +83,7 @@ std::optional<ClientError> compare_types(const std::string& where, const QueueDe
   return compare_arguments(kQueueTypeArgument, where, given == nullptr ? &by_default : given, &current);
 }
 
-// An exclusive queue is deleted with its connection, so its durability has no effect (amqp.md 3.4 step 2).
+// An exclusive queue is deleted with its connection, so its durability has no effect.
 bool effectively_durable(const QueueDefinition& queue) { return queue.durable && !queue.exclusive(); }
 
 }  // namespace

@@ -13,8 +13,8 @@
 
 namespace warren::broker {
 
-// Checks the arguments of a declaration that would create a queue (amqp.md 3.4 steps 6 to 8, 5.1) and returns their
-// settings. Ignores unknown arguments. Does not set `auto_delete` and `durable`. `default_type`: the vhost's.
+// Checks the arguments of a declaration that would create a queue and returns their settings. Ignores unknown
+// arguments. Does not set `auto_delete` and `durable`. `default_type`: the vhost's.
 Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::string_view vhost,
                                                    const amqp::Table& arguments,
                                                    QueueType default_type = QueueType::classic);
@@ -26,17 +26,17 @@ QueueSettings settings_of(const QueueDefinition& definition, const amqp::Table* 
 // Returns an error if this version has no implementation of the queue's type. Such a queue can only be deleted.
 std::optional<ClientError> check_type_supported(const QueueDefinition& queue, std::string_view vhost);
 
-// Returns an error if declaring `wanted` is not equivalent to `existing` (amqp.md 3.4 step 5). `wanted.exclusive_owner`
-// is the declaring session if it asks for an exclusive queue, else none.
+// Returns an error if declaring `wanted` is not equivalent to `existing`. `wanted.exclusive_owner` is the declaring
+// session if it asks for an exclusive queue, else none.
 std::optional<ClientError> check_equivalence(const QueueDefinition& existing, const QueueDefinition& wanted,
                                              std::string_view vhost);
 
 struct ConsumerArguments {
   std::int32_t priority = 0;
-  bool cancel_on_failover = false;  // cancelled when the queue gets another owner (clustering.md 4.8)
+  bool cancel_on_failover = false;  // cancelled when the queue gets another owner
 };
 
-// Checks the arguments of basic.consume (amqp.md 3.10). Clamps priorities to 32 bits.
+// Checks the arguments of basic.consume. Clamps priorities to 32 bits.
 Result<ConsumerArguments, ClientError> check_consumer_arguments(const QueueDefinition& queue, std::string_view vhost,
                                                                 const amqp::Table& arguments);
 

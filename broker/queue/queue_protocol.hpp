@@ -162,7 +162,7 @@ struct PublishConfirmed {
   std::uint64_t last = 0;
 };
 
-// The queue has rejected the publishes first..last of the channel (amqp.md 5.4, overflow).
+// The queue has rejected the publishes first..last of the channel because it is full.
 struct PublishRejected {
   ChannelRef channel;
   std::uint64_t first = 0;

@@ -1,4 +1,4 @@
-// The settings of a queue, from its declaration and policy (amqp.md 5.1).
+// The settings of a queue, from its declaration and policy.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,10 @@ namespace warren::broker {
 inline constexpr std::string_view kDeadLetterExchangeArgument = "x-dead-letter-exchange";
 inline constexpr std::string_view kMasterLocatorArgument = "x-queue-master-locator";
 
-// The reaction to a message that exceeds the queue's length limit (amqp.md 5.4).
+// The reaction to a message that exceeds the queue's length limit.
 enum class Overflow : std::uint8_t { drop_head, reject_publish, reject_publish_dlx };
 
-// The destination of dead letters (amqp.md 5.6).
+// The destination of dead letters.
 struct DeadLetterTarget {
   std::string exchange;                         // "": the default exchange
   std::optional<std::string> routing_key = {};  // none: the keys of the message
@@ -25,7 +25,7 @@ struct QueueSettings {
   std::optional<std::int64_t> expires_ms = {};
   std::optional<std::int64_t> max_length = {};        // ready messages
   std::optional<std::int64_t> max_length_bytes = {};  // bodies of ready messages
-  std::optional<std::uint8_t> max_priority = {};      // none: no priorities; otherwise at least 1 (amqp.md 5.5)
+  std::optional<std::uint8_t> max_priority = {};      // none: no priorities; otherwise at least 1
   std::optional<DeadLetterTarget> dead_letter = {};
   bool dead_letters_at_most_once = false;  // publish dead letters once, without waiting for confirms
   Overflow overflow = Overflow::drop_head;

@@ -1,4 +1,4 @@
-// Authentication of clients (amqp.md 2.3).
+// Authentication of clients (docs/conformance.md, 8.1).
 #pragma once
 
 #include <optional>

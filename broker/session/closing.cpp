@@ -1,4 +1,4 @@
-// Closes connections (amqp.md 1.11).
+// Closes connections (docs/conformance.md, 8.1).
 #include <algorithm>
 #include <string>
 #include <utility>

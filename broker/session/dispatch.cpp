@@ -1,4 +1,4 @@
-// Passes frames to the method handlers, channel by channel (amqp.md 1.4, 1.11, 1.12).
+// Passes frames to the method handlers, channel by channel (docs/conformance.md, 8.1).
 #include <fmt/core.h>
 
 #include <cstring>

@@ -66,7 +66,7 @@ std::string encode(const amqp::Table& table) {
   return std::string(bytes.view().substr(kLengthBytes));
 }
 
-// Whether a value of tune-ok is within the server's offer. Zero means "no limit" on both sides (amqp.md 1.5).
+// Whether a value of tune-ok is within the server's offer. Zero means "no limit" on both sides.
 template <class Number>
 bool is_within_offer(Number offered, Number chosen, Number least) {
   if (chosen == 0) return offered == 0;

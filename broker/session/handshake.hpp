@@ -1,4 +1,4 @@
-// The connection handshake (amqp.md 2): authenticates the client and negotiates the connection's limits.
+// The connection handshake (docs/conformance.md, 8.1): authenticates the client and negotiates the connection's limits.
 #pragma once
 
 #include <cstdint>

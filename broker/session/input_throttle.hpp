@@ -1,4 +1,4 @@
-// Decides when a session stops processing its input, and notifies the client when an alarm blocks it (amqp.md 7).
+// Decides when a session stops processing its input, and notifies the client when an alarm blocks it.
 #pragma once
 
 #include "amqp/wire/frame.hpp"

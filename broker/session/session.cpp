@@ -143,7 +143,7 @@ bool Session::read_header(std::string_view& bytes, SessionContext& context) {
               header.starts_with(kTlsHandshakeRecord) ? "it uses TLS, which this port does not"
                                                       : "bad_header: the client does not speak AMQP 0-9-1",
               context);
-  session_.output.bytes().append(amqp::kProtocolHeader);  // our version (amqp.md 1.1)
+  session_.output.bytes().append(amqp::kProtocolHeader);  // our version
   wants_close_ = true;
   return false;
 }
@@ -200,7 +200,7 @@ void Session::end_step(SessionContext& context) {
     channel.unflushed = false;
     if (channel.closing) continue;
     MethodContext ctx{session_, channel, context};
-    // queue.delete-ok precedes the basic.cancel of the queue's consumers (amqp.md 3.5).
+    // queue.delete-ok precedes the basic.cancel of the queue's consumers.
     if (!channel.cancelled_tags.empty() && channel.awaiting != ChannelWait::catalog_reply) send_consumer_cancels(ctx);
     if (channel.unconfirmed.has_changed()) write_confirms(ctx);
     const bool committing = channel.awaiting == ChannelWait::commit;

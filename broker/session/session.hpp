@@ -53,7 +53,7 @@ class Session {
   void take_turn(SessionContext& context);
   // Processes no further input until the next turn.
   void yield() { wants_turn_ = true; }
-  // Closes the connection with reply code 320 and the reason (amqp.md 1.11).
+  // Closes the connection with reply code 320 and the reason.
   void force_close(std::string_view reason, SessionContext& context);
   // The session is on this shard from now on. It continues its input at the end of the step.
   void on_moved(ShardIndex shard, SessionContext& context) { enter_shard(shard, session_, context); }
@@ -88,7 +88,7 @@ class Session {
   }
 
  private:
-  // Delay before the socket of a client that violates the protocol or fails to log in is closed (amqp.md 1.3, 1.4).
+  // Delay before the socket of a client that violates the protocol or fails to log in is closed.
   static constexpr std::int64_t kProtocolErrorDelay_ms = 3000;
 
   using State = ConnectionState;

@@ -36,7 +36,7 @@ struct ProposalReply {
   bool changed = false;  // false without refusal: no change was necessary
 };
 
-// A message for the direct reply-to consumer of a channel (amqp.md 4.13).
+// A message for the direct reply-to consumer of a channel.
 struct DirectReply {
   ChannelRef channel;
   std::uint64_t secret = 0;
@@ -56,7 +56,7 @@ struct ReplyConsumerStatus {
   bool alive = false;
 };
 
-// A message that an exchange stores for later bindings. The controller's shard keeps it (amqp.md 4.10).
+// A message that an exchange stores for later bindings. The controller's shard keeps it.
 struct HistoryMessage {
   ExchangeId exchange;
   MessageRef message;

@@ -48,7 +48,7 @@ struct ClientAddress {
   NodeId queue_owner = {};  // of the queues that an internal connection declares; none: their locator decides
 };
 
-// The capabilities that the client declared (amqp.md 2.2).
+// The capabilities that the client declared.
 struct ClientCapabilities {
   bool authentication_failure_close = false;
   bool consumer_cancel_notify = false;
@@ -107,7 +107,7 @@ struct SessionState {
 
   std::size_t pending_output_bytes() const { return output.size() + unsent_bytes; }
 
-  // Maximum body bytes per frame (amqp.md 1.3).
+  // Maximum body bytes per frame.
   std::uint32_t body_frame_bytes() const {
     constexpr std::uint32_t kFrameOverhead = 8;
     return frame_max == 0 ? ~0u : frame_max - kFrameOverhead;

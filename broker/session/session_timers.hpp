@@ -43,8 +43,7 @@ class SessionTimers {
   Instant next() const {
     return std::min({deadline_ms_, send_heartbeat_ms_, check_heartbeat_ms_, check_unacked_ms_, unread_output_ms_});
   }
-  // The first of these that makes the session end. `paused`: the connection is not read, so heartbeats may be missing
-  // (amqp.md 1.6).
+  // The first of these that makes the session end. `paused`: the connection is not read, so heartbeats may be missing.
   Expired check(Instant now, bool paused);
   // Whether a heartbeat must be sent, unless there is other output.
   bool take_heartbeat_due(Instant now) {
@@ -52,8 +51,8 @@ class SessionTimers {
     on_output(now);
     return true;
   }
-  // Plans the next check for overdue unacked deliveries (amqp.md 3.18). A policy may set a limit even if the node has
-  // none, which is 0.
+  // Plans the next check for overdue unacked deliveries. A policy may set a limit even if the node has none, which is
+  // 0.
   void plan_unacked_check(Instant now, Instant consumer_timeout_ms) {
     const Instant often_ms = consumer_timeout_ms == 0 ? kUnackedCheck_ms : consumer_timeout_ms / 2 + 1;
     check_unacked_ms_ = now + std::min(kUnackedCheck_ms, often_ms);

@@ -1,4 +1,4 @@
-// Writes the catalog as a definitions file of RabbitMQ (management.md 2.1).
+// Writes the catalog as a definitions file of RabbitMQ.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// Reads a definitions file of RabbitMQ 3.8 to 4.x (management.md 2) into catalog commands.
+// Reads a definitions file of RabbitMQ 3.8 to 4.x into catalog commands.
 #pragma once
 
 #include <cstddef>

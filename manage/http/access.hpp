@@ -1,4 +1,4 @@
-// Permissions of the users of the HTTP API (management.md 1.2).
+// Permissions of the users of the HTTP API (docs/security.md).
 #pragma once
 
 #include <optional>

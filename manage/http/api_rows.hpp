@@ -1,4 +1,4 @@
-// Converts the rows of listings to objects of the HTTP API, and selects among them (management.md 1.4).
+// Converts the rows of listings to objects of the HTTP API, and selects among them.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// Rates and samples of counters in the objects of the HTTP API (management.md 1.5).
+// Rates and samples of counters in the objects of the HTTP API.
 #pragma once
 
 #include <string>

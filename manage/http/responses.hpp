@@ -21,7 +21,7 @@ HttpResponse respond_permission(const ApiRequest& request, const AdminResult& re
 HttpResponse respond_operation(const ApiRequest& request, const AdminResult& result);
 
 // The rows as objects of the API, which the parameters of the request filter, sort, divide into pages and reduce to
-// some columns (management.md 1.4).
+// some columns.
 HttpResponse respond_list(const ApiRequest& request, const AdminResult& result);
 // Like respond_list(), but without pages.
 HttpResponse respond_plain_list(const ApiRequest& request, const AdminResult& result);
@@ -39,7 +39,7 @@ HttpResponse respond_done(const ApiRequest& request, const AdminResult& result);
 HttpResponse respond_whole_object(const ApiRequest& request, const AdminResult& result);
 // Status 201 with the location of a binding, whose key is the result.
 HttpResponse respond_binding(const ApiRequest& request, const AdminResult& result);
-// {"status":"ok"}, or status 503 with the reason (management.md 1.11).
+// {"status":"ok"}, or status 503 with the reason.
 HttpResponse respond_health(const ApiRequest& request, const AdminResult& result);
 // The only object that the path names, or status 404.
 HttpResponse respond_object(const ApiRequest& request, const AdminResult& result);

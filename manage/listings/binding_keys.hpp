@@ -1,4 +1,4 @@
-// The text that identifies a binding between a source and a destination (management.md 1.9).
+// The text that identifies a binding between a source and a destination.
 #pragma once
 
 #include <string>

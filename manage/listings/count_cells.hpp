@@ -1,5 +1,5 @@
-// Counters as cells of listings, with the names of the HTTP API (management.md 1.5). The first value is the present
-// one; samples may follow. Then each cell is a list of them instead of a number.
+// Counters as cells of listings, with the names of the HTTP API. The first value is the present one; samples may
+// follow. Then each cell is a list of them instead of a number.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Messages and their properties as JSON (management.md 1.8).
+// Messages and their properties as JSON.
 #pragma once
 
 #include <cstdint>

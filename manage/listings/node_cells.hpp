@@ -1,4 +1,4 @@
-// A node's process as the HTTP API shows it (management.md 1.7.2).
+// A node's process as the HTTP API shows it.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace warren::manage {
 // Counts as used, because monitoring tools take 0 used sockets for a missing value.
 inline constexpr std::uint64_t kListeningSockets = 1;
 
-// The cell with the parts of the node's memory (management.md 1.7.3), which has its own path in the HTTP API.
+// The cell with the parts of the node's memory, which has its own path in the HTTP API.
 inline constexpr std::string_view kMemoryParts = "memory";
 
 JsonMap node_cells(const ProcessStatus& process);

@@ -98,7 +98,7 @@ JsonValue mirrors(const QueueListing& listing) {
   return pids;
 }
 
-// The in-sync mirrors, the newest first (clustering.md 4.12).
+// The in-sync mirrors, the newest first.
 JsonValue in_sync_mirrors(const QueueListing& listing) {
   if (!listing.catalog.has_mirror_policy(listing.definition.ref.id)) return "";
   JsonList pids;

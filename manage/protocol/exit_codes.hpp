@@ -1,4 +1,4 @@
-// Exit codes as in sysexits.h, with the numbers of rabbitmqctl (management.md 3.3).
+// Exit codes as in sysexits.h, with the numbers of rabbitmqctl.
 #pragma once
 
 namespace warren::manage {

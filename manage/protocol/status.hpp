@@ -44,7 +44,7 @@ struct ClusterStatus {
 // "Memory alarm on node w1@localhost"
 std::string alarm_message(std::string_view resource, std::string_view node);
 
-// Has the keys of `rabbitmqctl cluster_status --formatter json`, and "leader" (clustering.md 2.11).
+// Has the keys of `rabbitmqctl cluster_status --formatter json`, and "leader".
 JsonValue value_of(const ClusterStatus& status);
 
 struct CertificateExpiry {

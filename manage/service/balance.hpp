@@ -1,4 +1,4 @@
-// Chooses queues to transfer, so that nodes own about equally many (clustering.md 3.7).
+// Chooses queues to transfer, so that nodes own about equally many.
 #pragma once
 
 #include <cstdint>

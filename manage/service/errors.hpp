@@ -1,4 +1,4 @@
-// Errors of operations, with the texts and codes of RabbitMQ (clustering.md 2).
+// Errors of operations, with the texts and codes of RabbitMQ.
 #pragma once
 
 #include <string>

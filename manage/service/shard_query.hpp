@@ -42,7 +42,7 @@ enum class QueryKind : std::uint8_t {
   timeline,    // a row for each recent event of the cluster
 };
 
-// The samples to add to counters, by the kinds of the HTTP API (management.md 1.5).
+// The samples to add to counters, by the kinds of the HTTP API.
 struct SampleRanges {
   broker::SampleTimes lengths;
   broker::SampleTimes msg_rates;

@@ -28,7 +28,7 @@ LINES = {
     258: ("the x-delivery-count header is absent on the first delivery and counts the later ones", QUORUM),
 }
 
-# Weaknesses of clustering.md 4.13 without a scenario of their number: (number, promise, the scenario that tests it).
+# Weaknesses of RabbitMQ's mirrored queues without a scenario of their number: (number, promise, the scenario that tests it).
 WEAKNESSES = [
     (12, "a publish to a durable queue whose owner is down is nacked", "cluster owners.row_37_owner_down_durable"),
     (13, "a change of definitions fails if only ram nodes are running", "cluster definitions.row_36_ram_node_loses_no_message"),

@@ -26,6 +26,7 @@ LITERAL = re.compile(r'"((?:\\.|[^"\\])*)"')
 # Names that a comment may refer to: functions, members, qualified names and constants.
 REFERENCES = re.compile(r"\b(\w+)\(\)|(?<!std)::(\w+)|\b(k[A-Z]\w+)")
 MEMBER = re.compile(r"(?<![\w:])([a-z]\w*_)(?![\w*])")
+PAGE = re.compile(r"(?<![\w./*-])[\w-]+(?:/[\w-]+)*\.md\b")
 WORD = re.compile(r"\b[A-Za-z_]\w+")
 
 
@@ -58,6 +59,17 @@ def check_tree(sources):
             names = {name for match in REFERENCES.finditer(text) for name in match.groups() if name} - all_names
             for name in sorted(names | set(MEMBER.findall(text)) - near):
                 yield source.violation("reference", line, f"'{name}' does not exist")
+
+
+def check_citations(sources):
+    """Reports pages that code cites but a clone does not have. Generated references may name each other without their folder."""
+    paths = {source.path for source in sources}
+    for source in sources:
+        if source.path.endswith(".md") or source.path == "tests/tidy/test_tidy.py":
+            continue
+        for match in PAGE.finditer(source.text):
+            if not paths & {match[0], f"docs/reference/{match[0]}", f"{source.path.rpartition('/')[0]}/{match[0]}"}:
+                yield source.violation("citation", source.line_at(match.start()), f"{match[0]} does not exist")
 
 
 def snake_case(name):

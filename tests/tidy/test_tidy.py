@@ -223,6 +223,13 @@ class Tree(unittest.TestCase):
         self.check(["broker/session/closing.cpp", "tests/scenarios/session/closing.txt"] + readmes)
 
 
+class Citations(unittest.TestCase):
+    def test_code_cites_only_pages_of_the_tree(self):
+        for page, expected in (("docs/style.md", []), ("README.md", []), ("amqp.md", ["citation"]), ("docs/gone.md", ["citation"])):
+            tree = [Source("base/a.hpp", f"// Frames ({page} 1.2).\n"), Source("docs/style.md", "")] + GOOD_FOLDER
+            self.assertEqual([violation.rule for violation in prose.check_citations(tree)], expected)
+
+
 class Exceptions(unittest.TestCase):
     TREE = [Source("base/a.cpp", "std::mutex lock;\n"), Source("tests/base/a_test.cpp", "")] + GOOD_FOLDER
 

@@ -25,6 +25,7 @@ def violations(sources):
         yield from shape.check(source)
     yield from classes.check_tree(sources)
     yield from prose.check_tree(sources)
+    yield from prose.check_citations(sources)
     yield from shape.check_tree(sources)
     yield from words.check_tree(sources)
 

@@ -15,7 +15,7 @@ namespace warren::ctl {
 
 enum class Format : std::uint8_t { table, pretty_table, json, csv };
 
-// Options that every command accepts (management.md 3.1).
+// Options that every command accepts.
 struct CommonOptions {
   std::string node;  // empty: not named
   std::string url;   // empty: the node is on this machine

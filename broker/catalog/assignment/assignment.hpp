@@ -1,4 +1,4 @@
-// Selects the nodes that own and mirror a queue (clustering.md 4.2).
+// Selects the nodes that own and mirror a queue (docs/mirroring.md).
 #pragma once
 
 #include <cstddef>

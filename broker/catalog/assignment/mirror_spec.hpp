@@ -1,4 +1,4 @@
-// Reads the mirror settings of an effective policy (clustering.md 4.1).
+// Reads the mirror settings of an effective policy (docs/mirroring.md).
 #pragma once
 
 #include "broker/catalog/assignment/assignment.hpp"

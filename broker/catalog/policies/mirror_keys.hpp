@@ -1,4 +1,4 @@
-// Policy keys for mirrored queues (clustering.md 4.1).
+// Policy keys for mirrored queues (docs/mirroring.md).
 #pragma once
 
 #include <optional>

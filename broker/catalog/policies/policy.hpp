@@ -1,4 +1,4 @@
-// Policies: settings for queues and exchanges whose names match a pattern (amqp.md 5.2).
+// Policies: settings for queues and exchanges whose names match a pattern.
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,7 @@
 
 namespace warren::broker {
 
-// "Validation failed", an empty line, and the reason (amqp.md 5.2).
+// "Validation failed", an empty line, and the reason.
 ClientError validation_failed(const std::string& reason);
 
 // Checks the name, and each key of the definition with its value.

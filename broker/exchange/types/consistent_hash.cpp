@@ -1,4 +1,4 @@
-// x-consistent-hash: routes to one destination, chosen by a hash in proportion to weights (amqp.md 4.7).
+// x-consistent-hash: routes to one destination, chosen by a hash in proportion to weights (docs/conformance.md, 8.2).
 #include "broker/exchange/types.hpp"
 
 #include <algorithm>
@@ -72,7 +72,7 @@ class ConsistentHashExchange final : public ExchangeType {
       : ExchangeType(!source.header && source.property == nullptr ? RouteDependence::key : RouteDependence::message),
         source_(std::move(source)) {}
 
-  // The catalog keeps a second binding of the same destination, but its weight does not count (amqp.md 4.7).
+  // The catalog keeps a second binding of the same destination, but its weight does not count.
   void add(Binding& binding) override {
     if (!first_.insert(destination_of(binding), &binding).second) return;
     binding.type_data = static_cast<std::uint32_t>(*parse_weight(binding.definition.routing_key));

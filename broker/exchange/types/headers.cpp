@@ -1,4 +1,4 @@
-// headers: compares the arguments of a binding with the headers of the message (amqp.md 4.6).
+// headers: compares the arguments of a binding with the headers of the message (docs/conformance.md, 8.2).
 #include "broker/exchange/types.hpp"
 
 #include <fmt/format.h>
@@ -80,7 +80,7 @@ const std::string* bytes_of(const amqp::Value& value) {
   return value.text();
 }
 
-// Timestamps count as integers, in seconds (amqp.md 4.6).
+// Timestamps count as integers, in seconds.
 std::optional<std::int64_t> integer_of(const amqp::Value& value) {
   if (const auto* time = value.get<amqp::Timestamp>()) return static_cast<std::int64_t>(time->seconds);
   return amqp::as_integer(value);

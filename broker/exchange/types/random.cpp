@@ -1,4 +1,4 @@
-// x-random and x-local-random: route to one binding, chosen at random (amqp.md 4.8).
+// x-random and x-local-random: route to one binding, chosen at random.
 #include "broker/exchange/types.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// topic: binding keys are patterns over words (amqp.md 4.5).
+// topic: binding keys are patterns over words (docs/conformance.md, 8.2).
 #include "broker/exchange/types.hpp"
 
 #include <fmt/format.h>
@@ -19,7 +19,7 @@ constexpr char kSeparator = '.';
 constexpr std::string_view kOneWord = "*";
 constexpr std::string_view kAnyWords = "#";
 
-// Reads a key word by word. The empty key has no words (amqp.md 4.5).
+// Reads a key word by word. The empty key has no words.
 class Words {
  public:
   explicit Words(std::string_view key) : Words(key, key.empty() ? 1 : 0) {}

@@ -101,7 +101,7 @@ ArgumentError check_leader_locator(const Value& value, const Table& all) {
   return "invalid_queue_locator_arg";
 }
 
-// RabbitMQ 3.10 closes the connection on unknown names; a plain error is the intended reply (amqp.md 9).
+// RabbitMQ 3.10 closes the connection on unknown names; a plain error is the intended reply.
 ArgumentError check_master_locator(const Value& value, const Table& all) {
   if (ArgumentError error = check_text(value, all)) return error;
   if (is_one_of(*value.text(), {"client-local", "min-masters", "random"})) return {};
@@ -130,7 +130,7 @@ void set_strategy(const Value& value, QueueSettings& settings) {
   settings.dead_letters_at_most_once = *value.text() == "at-most-once";
 }
 
-// 0 behaves as 1 (amqp.md 5.5).
+// 0 behaves as 1.
 void set_priorities(const Value& value, QueueSettings& settings) {
   settings.max_priority = static_cast<std::uint8_t>(std::max<std::int64_t>(*amqp::as_integer(value), 1));
 }

@@ -1,4 +1,4 @@
-// The x-arguments of classic queues, each with its check and effect (amqp.md 5.1), and the effect of policies (5.2).
+// The x-arguments of classic queues, each with its check and effect, and the effect of policies.
 #pragma once
 
 #include <optional>

@@ -40,7 +40,7 @@ ConsumerSlot Consumers::add(const Consume& consume) {
   consumer = QueueConsumer{consume.session, consume.channel, consume.consumer, make_slot(++last_serial_, index)};
   consumer.window_bytes = first_window_bytes();
   consumer.priority = consume.priority;
-  // Deliveries without acks are never unacked, so the prefetch limit does not apply (amqp.md 3.10).
+  // Deliveries without acks are never unacked, so the prefetch limit does not apply.
   consumer.unacked_max = consume.no_ack || consume.prefetch == 0 ? kNoMaximum : consume.prefetch;
   consumer.no_ack = consume.no_ack;
   consumer.exclusive = consume.exclusive;

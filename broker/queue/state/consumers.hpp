@@ -35,8 +35,8 @@ struct QueueConsumer {
   }
 };
 
-// Delivers in turn, one message each, to the consumers that can receive, higher priorities first (amqp.md 3.15, 5.8). A
-// consumer that cannot receive leaves the line and rejoins it at the end, so next() needs no search.
+// Delivers in turn, one message each, to the consumers that can receive, higher priorities first. A consumer that
+// cannot receive leaves the line and rejoins it at the end, so next() needs no search.
 class Consumers {
  public:
   // With single_active only one consumer receives: the first one, and when it leaves, the oldest one of the highest
@@ -46,7 +46,7 @@ class Consumers {
       : last_serial_(first_serial), single_active_(single_active) {}
 
   std::size_t size() const { return size_; }
-  // Whether the rules for exclusive consumers allow one more (amqp.md 3.10).
+  // Whether the rules for exclusive consumers allow one more.
   bool can_add(bool exclusive) const;
   // Requires: can_add(). The slot identifies the consumer and is never reused.
   ConsumerSlot add(const Consume& consume);

@@ -14,7 +14,7 @@ namespace warren::broker {
 
 inline constexpr std::int64_t kUnlimited = -1;
 
-// Returns when a message that is published now expires. The smaller time to live counts (amqp.md 5.3).
+// Returns when a message that is published now expires. The smaller time to live counts.
 inline Instant message_deadline(const Message& message, std::int64_t queue_ttl_ms, Instant now) {
   const std::int64_t own_ms = message.traits().expiration_ms;
   if (own_ms < 0 && queue_ttl_ms < 0) return kNever;
@@ -36,7 +36,7 @@ class QueueLimits {
   bool is_over_limit(std::size_t count, std::uint64_t body_bytes) const {
     return overflow_ == Overflow::drop_head && is_exceeded(count, body_bytes);
   }
-  // Whether the queue must reject a publish (amqp.md 5.4). Requires: the message is neither delivered nor queued yet.
+  // Whether the queue must reject a publish. Requires: the message is neither delivered nor queued yet.
   bool rejects(const Message& message, std::size_t count, std::uint64_t body_bytes) const {
     return overflow_ != Overflow::drop_head && is_exceeded(count + 1, body_bytes + message.body_bytes());
   }

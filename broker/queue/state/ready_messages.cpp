@@ -11,7 +11,7 @@ namespace warren::broker {
 ReadyMessages::ReadyMessages(std::optional<std::uint8_t> max_priority) {
   if (!max_priority) return;
   levels_ = std::make_unique<Levels>();
-  // A maximum of 0 counts as 1 (amqp.md 5.5).
+  // A maximum of 0 counts as 1.
   levels_->by_priority.resize(std::max<std::size_t>(*max_priority, 1) + 1);
 }
 

@@ -52,7 +52,7 @@ class ReadyMessages {
   QueuedMessage pop() {
     return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(levels_->highest()));
   }
-  // Removes and returns the head of a level if it has expired (amqp.md 5.3: only heads expire).
+  // Removes and returns the head of a level if it has expired (only heads expire).
   std::optional<QueuedMessage> pop_expired(Instant now);
   // Returns the first deadline among the heads.
   Instant next_deadline() const {

@@ -53,7 +53,7 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   const bool head_is_cold = !messages_.ready().empty() && !messages_.ready().available();
   messages_.ready().push(std::move(queued));
   enforce_length_limit(effects);
-  // A message with a time to live of 0 expires here, unless older messages precede it (amqp.md 5.3).
+  // A message with a time to live of 0 expires here, unless older messages precede it.
   discard_expired(now.instant_ms, effects);
   // A message of a higher priority can be delivered while the chunk of the head is being read.
   if (head_is_cold) deliver_ready(now, effects);
@@ -184,7 +184,7 @@ void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) 
   using Status = DeleteReply::DeleteStatus;
   discard_expired(now.instant_ms, effects);
   DeleteReply reply{messages_.ref(), del.channel, Status::accepted, as_count(messages_.ready().size())};
-  // RabbitMQ reports "in use" before "not empty" (amqp.md 3.5).
+  // RabbitMQ reports "in use" before "not empty".
   if (closed_ || held_during_delete_ != nullptr)
     reply.status = Status::gone;
   else if (del.if_unused && consumers() > 0)

@@ -56,7 +56,7 @@ void ClassicQueue::step(std::span<AddressedCommand> commands, const Now& now, Qu
 void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
   if (has_requeued_) {
     has_requeued_ = false;
-    // Messages that expired while they were unacked must not be delivered again (amqp.md 8.6/243).
+    // Messages that expired while they were unacked must not be delivered again (docs/conformance.md, line 243).
     discard_expired(now.instant_ms, effects);
     deliver_ready(now, effects);
   }

@@ -51,7 +51,7 @@ struct ChannelConsumer {
   amqp::Table arguments;
 };
 
-// The consumer of direct replies (amqp.md 4.13).
+// The consumer of direct replies.
 struct ReplyConsumer {
   std::string tag;
   std::uint64_t secret = 0;  // part of its address

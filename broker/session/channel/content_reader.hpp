@@ -1,4 +1,4 @@
-// Receives the publishes of a channel: method, content header and body (amqp.md 1.12).
+// Receives the publishes of a channel: method, content header and body (docs/conformance.md, 8.1).
 #pragma once
 
 #include <cstdint>

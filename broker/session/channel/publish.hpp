@@ -24,7 +24,7 @@ namespace warren::broker::session {
 
 // Properties that affect routing or are invalid. Most messages have none.
 struct PublishExtras {
-  std::vector<std::string> extra_keys;  // CC and BCC (amqp.md 4.14)
+  std::vector<std::string> extra_keys;  // CC and BCC
   std::optional<ClientError> error;     // an invalid property, reported when the order of checks requires it
   bool is_undecodable = false;
 };

@@ -48,7 +48,7 @@ std::int64_t read_expiration(std::string_view text, PublishExtras& extras) {
   return value;
 }
 
-// Collects the routing keys of CC or BCC (amqp.md 4.14).
+// Collects the routing keys of CC or BCC.
 void collect_keys(const amqp::Table& headers, std::string_view name, PublishExtras& extras) {
   const amqp::Value* header = headers.find(name);
   if (header == nullptr) return;
@@ -63,7 +63,7 @@ void collect_keys(const amqp::Table& headers, std::string_view name, PublishExtr
 }
 
 // Whether the headers table may need changes: it has carbon copies, or an integer with the tag 'L', which is sent as
-// 'l' (amqp.md 1.9). Searches the encoded bytes; a match inside a value only costs the slow path.
+// 'l'. Searches the encoded bytes; a match inside a value only costs the slow path.
 bool may_need_changes(std::string_view headers) {
   constexpr std::string_view kNames[] = {
       "\x02"

@@ -1,5 +1,5 @@
-// Checks the properties of a publish, and rewrites those that the broker stores differently (amqp.md 1.8, 3.9). Other
-// properties keep their bytes: headers keep their order, as in RabbitMQ before 3.13.
+// Checks the properties of a publish, and rewrites those that the broker stores differently. Other properties keep
+// their bytes: headers keep their order, as in RabbitMQ before 3.13.
 #pragma once
 
 #include <memory>

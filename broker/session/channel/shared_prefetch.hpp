@@ -1,4 +1,5 @@
-// The prefetch limit of basic.qos with the global flag, which all consumers of a channel share fairly (amqp.md 3.13).
+// The prefetch limit of basic.qos with the global flag, which all consumers of a channel share fairly
+// (docs/conformance.md, 8.5).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Limits on the connections and channels of nodes, vhosts and users (amqp.md 2.4, 2.5).
+// Limits on the connections and channels of nodes, vhosts and users (docs/conformance.md, 8.1).
 #pragma once
 
 #include <optional>

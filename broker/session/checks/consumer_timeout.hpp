@@ -1,4 +1,4 @@
-// The time limit for acks (amqp.md 3.18).
+// The time limit for acks (docs/conformance.md, 8.5).
 #pragma once
 
 #include <cstdint>

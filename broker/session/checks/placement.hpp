@@ -1,4 +1,4 @@
-// Chooses the node of a new queue (clustering.md 3.1).
+// Chooses the node of a new queue.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// Separates the queues of a route that are available from those whose owner is down (clustering.md 3.3).
+// Separates the queues of a route that are available from those whose owner is down.
 #pragma once
 
 #include <span>

@@ -1,4 +1,5 @@
-// Checks before a method uses an exchange or a queue: permissions (amqp.md 6.1), existence and availability.
+// Checks before a method uses an exchange or a queue: permissions (docs/conformance.md, 8.7), existence and
+// availability.
 #pragma once
 
 #include <string_view>
@@ -12,14 +13,14 @@ namespace warren::broker::session {
 MethodError check_exchange_permission(MethodContext& ctx, Permission right, std::string_view exchange);
 MethodError check_queue_permission(MethodContext& ctx, Permission right, std::string_view queue);
 
-// Returns 403 if this is a topic exchange and the user may not write or read with the routing key (amqp.md 6.2).
+// Returns 403 if this is a topic exchange and the user may not write or read with the routing key.
 MethodError check_topic_permission(MethodContext& ctx, Permission right, const Exchange& exchange,
                                    std::string_view key);
 
-// Checks both ends of a bind or unbind in the order of amqp.md 3.7. Neither may be the default exchange.
+// Checks both ends of a bind or unbind in RabbitMQ's order. Neither may be the default exchange.
 MethodError check_binding_access(MethodContext& ctx, const Bind& bind);
 
-// Returns 404 if the queue's owner is down (clustering.md 3.3).
+// Returns 404 if the queue's owner is down.
 MethodError check_owner_up(const MethodContext& ctx, const QueueDefinition& queue);
 ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& queue);
 

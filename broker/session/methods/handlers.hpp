@@ -69,7 +69,7 @@ void on_pause_ok(MethodContext& ctx, const PauseOk& paused);
 void on_consumer_cancelled(MethodContext& ctx, const ConsumerCancelled& lost);
 void on_direct_reply(MethodContext& ctx, DirectReply& reply);
 
-// Sends basic.cancel for consumers whose queue was deleted or lost (amqp.md 3.11).
+// Sends basic.cancel for consumers whose queue was deleted or lost.
 void send_consumer_cancels(MethodContext& ctx);
 
 // ---- lost nodes and owner changes ----
@@ -96,7 +96,7 @@ MethodError retry_request(MethodContext& ctx, const NodeLoss& lost);
 
 // ---- shared by the handlers ----
 
-// The error for a late ack (amqp.md 3.18).
+// The error for a late ack.
 ClientError consumer_timeout_error(ChannelNumber channel, std::int64_t timeout_ms);
 
 // Ends the channel: cancels its consumers and requeues its unacked deliveries. Discards an uncommitted transaction, and

@@ -1,4 +1,4 @@
-// Queue and exchange names, and reply addresses (amqp.md 1.10, 3, 4.13).
+// Queue and exchange names, and reply addresses.
 #pragma once
 
 #include <optional>
@@ -15,8 +15,7 @@ inline constexpr std::string_view kReplyQueueName = "amq.rabbitmq.reply-to";
 // Removes carriage returns and line feeds, as RabbitMQ does when a name is declared, deleted or bound.
 std::string clean_name(std::string_view name);
 
-// Returns the name, or if it is empty the queue last declared on the channel (amqp.md 3). Fails with 404 if there is
-// none.
+// Returns the name, or if it is empty the queue last declared on the channel. Fails with 404 if there is none.
 Result<std::string, ClientError> queue_name_or_last(const MethodContext& ctx, std::string_view name);
 
 // 405: the queue is exclusive to another connection.

@@ -1,4 +1,4 @@
-// basic.ack, nack, reject and recover (amqp.md 3.14).
+// basic.ack, nack, reject and recover (docs/conformance.md, 8.5).
 #include <fmt/core.h>
 
 #include <utility>

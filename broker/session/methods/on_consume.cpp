@@ -1,4 +1,4 @@
-// basic.qos, consume, cancel and get (amqp.md 3.10 to 3.13).
+// basic.qos, consume, cancel and get (docs/conformance.md, 8.5).
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Methods of the class exchange (amqp.md 3.2, 3.3, 3.7).
+// Methods of the class exchange (docs/conformance.md, 8.2).
 #include <string>
 
 #include "broker/catalog/checks.hpp"
@@ -27,7 +27,7 @@ MethodError declare_passively(MethodContext& ctx, const std::string& name) {
   return exchange_not_found(name, ctx.session.vhost_name);
 }
 
-// Checks whether a new exchange may be created (amqp.md 3.2, from 4 on).
+// Checks whether a new exchange may be created.
 MethodError check_creation(MethodContext& ctx, const ExchangeDefinition& wanted) {
   if (MethodError failure = check_exchange_name_not_reserved(wanted.name)) return failure;
   if (MethodError failure = check_alternate_exchange(wanted, ctx.session.vhost_name)) return failure;

@@ -1,4 +1,4 @@
-// Handles lost nodes and owner changes in a channel (clustering.md 3.4, 4.8).
+// Handles lost nodes and owner changes in a channel.
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"

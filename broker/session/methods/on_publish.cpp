@@ -1,4 +1,4 @@
-// basic.publish, from the complete content to the queues (amqp.md 3.9, 4.1, 4.13).
+// basic.publish, from the complete content to the queues (docs/conformance.md, 8.4).
 #include <fmt/core.h>
 
 #include <memory>
@@ -29,7 +29,7 @@ MethodError check_size(const MethodContext& ctx, const IncomingPublish& publish)
                       fmt::format("message size {} is larger than configured max size {}", publish.body_bytes, most));
 }
 
-// Performs the checks of amqp.md 3.9 in their order, and sets `exchange`.
+// Performs the checks of a publish in RabbitMQ's order, and sets `exchange`.
 MethodError check_publish(MethodContext& ctx, const IncomingPublish& publish, const Exchange*& exchange) {
   const SessionState& session = ctx.session;
   if (MethodError failure = check_size(ctx, publish)) return failure;

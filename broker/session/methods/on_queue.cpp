@@ -1,4 +1,4 @@
-// Methods of the class queue (amqp.md 3.4 to 3.7).
+// Methods of the class queue (docs/conformance.md, 8.3).
 #include <string>
 #include <utility>
 
@@ -28,7 +28,7 @@ void reply_declared(MethodContext& ctx, const amqp::QueueDeclare& method, std::s
     ctx.reply(amqp::QueueDeclareOk{.queue = name, .message_count = ready, .consumer_count = consumers});
 }
 
-// Declaring the direct reply-to queue checks whether its consumer exists (amqp.md 4.13).
+// Declaring the direct reply-to queue checks whether its consumer exists.
 MethodError declare_reply_queue(MethodContext& ctx, const amqp::QueueDeclare& method, const std::string& name) {
   constexpr std::uint32_t kOneConsumer = 1;
   if (name == kReplyQueueName) {
@@ -243,7 +243,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDelete& method) {
   }
   Result<std::string, ClientError> name = queue_name_or_last(ctx, clean_name(method.queue));
   if (!name) return name.error();
-  // Deleting the direct reply-to queue does nothing (amqp.md 3.5).
+  // Deleting the direct reply-to queue does nothing.
   if (!name->starts_with(kReplyQueueName))
     if (MethodError failure = check_queue_permission(ctx, Permission::configure, *name)) return failure;
   if (ctx.step.catalog.find_queue(ctx.session.vhost, *name) == nullptr) {

@@ -1,4 +1,4 @@
-// Queue events for the client (deliveries and confirms), and the end of a channel (amqp.md 1.11, 3.16).
+// Queue events for the client (deliveries and confirms), and the end of a channel (docs/conformance.md, 8.1).
 #include <fmt/core.h>
 
 #include <algorithm>

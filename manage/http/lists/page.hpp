@@ -1,4 +1,4 @@
-// The parameters of lists that are divided into pages (management.md 1.4).
+// The parameters of lists that are divided into pages.
 #pragma once
 
 #include <cstddef>

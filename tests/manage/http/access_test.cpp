@@ -47,7 +47,7 @@ TEST_CASE_FIXTURE(AccessFixture, "a request needs a tag and permissions in the v
 
 namespace {
 
-// The tag that RabbitMQ requires (management.md 1.6). The first row that fits counts.
+// The tag that RabbitMQ requires. The first row that fits counts.
 struct Requirement {
   std::string_view method;  // empty: all others
   std::string_view path;    // the beginning

@@ -1,4 +1,4 @@
-"""Changes of policies and members while a queue is in use (clustering.md 4.2, 4.10, 4.11)."""
+"""Changes of policies and members while a queue is in use (docs/mirroring.md)."""
 
 import time
 

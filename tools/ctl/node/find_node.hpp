@@ -19,7 +19,7 @@ std::string resolve_node_name(const std::string& named, bool long_names, manage:
 // Returns the directory with the node's socket or pid file; empty: none.
 std::string find_run_directory(std::string_view node, const std::vector<std::string>& directories);
 
-// Returns the error text for an unreachable node, with all checks (clustering.md 2.13).
+// Returns the error text for an unreachable node, with all checks.
 std::string diagnostics(std::string_view node, std::string_view why, const std::vector<std::string>& directories);
 
 }  // namespace warren::ctl

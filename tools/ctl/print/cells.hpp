@@ -1,4 +1,4 @@
-// Formats values as cells of a table (management.md 3.2).
+// Formats values as cells of a table.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Formats the results of cluster_status and status as titled sections (clustering.md 2.11).
+// Formats the results of cluster_status and status as titled sections.
 #pragma once
 
 #include <string>

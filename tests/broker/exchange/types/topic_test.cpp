@@ -17,7 +17,7 @@ struct TopicRow {
   std::vector<std::string> others;
 };
 
-// Every row of amqp.md 4.5.
+// Patterns and keys, with the results that RabbitMQ gives.
 const std::vector<TopicRow> kTopicTable{
     {"#", {"", "a", "a.b"}, {}},
     {"*", {"a"}, {"", "a.b"}},
@@ -43,7 +43,7 @@ std::vector<std::string> split(const std::string& key) {
   return words;
 }
 
-// The rules of amqp.md 4.5, as a simple reference.
+// The rules of topic matching, as a simple reference.
 bool plain_match(const std::vector<std::string>& pattern, std::size_t p, const std::vector<std::string>& key,
                  std::size_t k) {
   if (p == pattern.size()) return k == key.size();

@@ -1,4 +1,4 @@
-// Deliveries, basic.get and acks: amqp.md 3.10 to 3.15.
+// Deliveries, basic.get and acks.
 #include <doctest/doctest.h>
 
 #include "base/limits.hpp"

@@ -1,4 +1,4 @@
-// Inspecting, purging, deleting and expiring queues, and confirms: amqp.md 3.4 to 3.8, 5.3.
+// Inspecting, purging, deleting and expiring queues, and confirms.
 #include <doctest/doctest.h>
 
 #include "tests/broker/queue/queue_fixture.hpp"

@@ -1,4 +1,4 @@
-// Limits on length and age, priorities, and reasons for dead-lettering: amqp.md 5.3 to 5.6.
+// Limits on length and age, priorities, and reasons for dead-lettering.
 #include <doctest/doctest.h>
 
 #include "tests/broker/queue/queue_fixture.hpp"

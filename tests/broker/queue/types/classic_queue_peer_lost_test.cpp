@@ -1,4 +1,4 @@
-// A queue whose clients are on another node, when that node goes down: clustering.md 3.4.
+// A queue whose clients are on another node, when that node goes down.
 #include <doctest/doctest.h>
 
 #include <cstdint>
