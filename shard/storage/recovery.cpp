@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "broker/catalog/catalog.hpp"
@@ -198,7 +199,10 @@ persist::IoResult Recovery::read() {
   if (persist::IoResult outcome = read_store(); !outcome) return outcome;
   Result<std::vector<std::uint32_t>, IoError> wals = persist::wal_shards(folder_);
   if (!wals) return std::move(wals.error());
-  for (const std::uint32_t shard : *wals)
+  // A shard may have a checkpoint and no files. Its WAL must continue there, or the next recovery would skip it.
+  std::set<std::uint32_t> shards(wals->begin(), wals->end());
+  for (const auto& [shard, checkpoint] : checkpoints_) shards.insert(shard);
+  for (const std::uint32_t shard : shards)
     if (persist::IoResult outcome = read_shard_wal(shard); !outcome) return outcome;
   if (const std::optional<std::string> record = catalog_image_->find_undecodable()) return undecodable_error(*record);
   if (const std::optional<std::string> record = find_undecodable(raft_state_)) return undecodable_error(*record);

@@ -6,6 +6,7 @@
 
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "cluster/controller/disc_rule.hpp"
+#include "persist/wal/format.hpp"
 #include "shard/storage/store_codec.hpp"
 #include "tests/shard/disk_node.hpp"
 
@@ -99,6 +100,20 @@ TEST_CASE("the number of shards can change repeatedly") {
   for (const ShardIndex shards : {1, 3, 2, 4, 1}) node.restart(shards);
   CHECK(take_bodies(node, "one") == kOne);
   CHECK(take_bodies(node, "two") == kTwo);
+}
+
+TEST_CASE("a WAL whose files are all gone continues at its checkpoint") {
+  DiskNode node(2);
+  fill_queues(node);
+  node.restart(1);
+  const std::vector<std::string> names = *node.folder.list();
+  for (const std::string& name : names)
+    if (const auto file = persist::parse_segment_file_name(name); file && file->shard == 1)
+      REQUIRE(node.folder.remove(name));
+  node.restart(2);
+  node.publish(node.connect(1), "two", "160");
+  node.restart(2);
+  CHECK(take_bodies(node, "two") == kTwo + " 160");
 }
 
 TEST_CASE("recovery erases chunks without live messages in the job that writes others at their positions") {
