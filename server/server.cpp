@@ -374,7 +374,10 @@ void Server::stop() {
 
 void Server::on_thread_ended() {
   asio::post(context_, [this] {
-    if (++stop_.ended_threads < threads_.size()) return;
+    // The controller's shard is the first to end.
+    if (++stop_.ended_threads == 1)
+      for (const std::unique_ptr<ShardThread>& thread : threads_) thread->on_controller_shard_ended();
+    if (stop_.ended_threads < threads_.size()) return;
     // Responses to operators are still sent. Idle connections are not waited for.
     signals_.cancel();
     shutdown_timer_.expires_after(kLastResponsesDelay);

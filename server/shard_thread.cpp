@@ -237,6 +237,13 @@ void ShardThread::shut_down() {
   });
 }
 
+void ShardThread::on_controller_shard_ended() {
+  asio::post(context_, [this] {
+    waits_for_controller_shard_ = false;
+    stop_if_idle();
+  });
+}
+
 void ShardThread::on_closed(SessionId session) {
   run_input(shard::ClientDisconnected{session});
   // The connection may be in the middle of a call: erase it later.
@@ -247,7 +254,8 @@ void ShardThread::on_closed(SessionId session) {
 }
 
 void ShardThread::stop_if_idle() {
-  if (!shutting_down_ || !connections_.empty() || !disk_.idle() || !shard_.can_stop(read_clocks().instant_ms)) return;
+  if (!shutting_down_ || waits_for_controller_shard_) return;
+  if (!connections_.empty() || !disk_.idle() || !shard_.can_stop(read_clocks().instant_ms)) return;
   std::int64_t none = 0;
   if (arriving_connections_.compare_exchange_strong(none, std::numeric_limits<std::int64_t>::min())) context_.stop();
 }

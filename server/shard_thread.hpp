@@ -41,6 +41,8 @@ class ShardThread final : public SessionThread {
   void post_batch(shard::ShardBatch batch);
   // Ends the loop when the shard has no more clients, or when its time is up.
   void shut_down();
+  // The other shards end after the controller's, which waits until their mirrored queues have new owners.
+  void on_controller_shard_ended();
   void abort() { context_.stop(); }
   std::size_t client_count() const { return client_count_.load(std::memory_order_relaxed); }
 
@@ -94,6 +96,7 @@ class ShardThread final : public SessionThread {
   bool is_running_input_ = false;
   bool sync_scheduled_ = false;
   bool shutting_down_ = false;
+  bool waits_for_controller_shard_ = index_ != shard::kControllerShard;
 };
 
 }  // namespace warren::server

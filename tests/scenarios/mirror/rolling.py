@@ -1,7 +1,10 @@
 """Rolling restarts under load."""
 
+import concurrent.futures
+
+from clients import confirming
 from load import Consumer, History, Publisher
-from mirrored import drained, mirrored, queue_nodes
+from mirrored import await_mirrors, confirmed, drained, mirrored, queue_nodes
 from nodes import same, wait_for
 
 
@@ -45,3 +48,23 @@ def rolling_restart_under_load(cluster):
 def rolling_kills_under_load(cluster):
     """three nodes that are killed and restarted one by one under load lose no message"""
     restarted(cluster, mirrored(cluster), lambda node: node.kill())
+
+
+def stop_transfers_the_queues_of_all_shards(cluster):
+    """while a node with three shards stops, no publish to one of its mirrored queues is rejected"""
+    a, b, _ = mirrored(cluster, options=("--shards", "3"))
+    queues = [f"m{number}" for number in range(6)]
+    for queue in queues:
+        a.declare(queue=queue, durable=True)
+        await_mirrors(b, "a", "bc", queue=queue)
+    publishers = {queue: confirming(b.channel()) for queue in queues}
+
+    def publish_until_stopped(queue):
+        while a.alive():
+            publishers[queue].publish(queue, b"x", delivery_mode=2)
+            assert confirmed(publishers[queue]), f"a publish to {queue} was rejected"
+
+    with concurrent.futures.ThreadPoolExecutor(len(queues)) as pool:
+        results = pool.map(publish_until_stopped, queues)
+        a.stop()
+        list(results)
