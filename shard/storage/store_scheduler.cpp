@@ -16,6 +16,8 @@ constexpr Instant kErasesWait_ms = 500;
 // Between two jobs with definitions. Until such a job, new definitions are only in the WAL, where one corrupt record
 // can lose them.
 constexpr Instant kDefinitionsWait_ms = 50;
+// So many definitions do not wait: LMDB keeps the memory of its largest transaction.
+constexpr std::size_t kDefinitionsPerJob = 500;
 constexpr Instant kRetry_ms = 250;
 constexpr Instant kReadRetry_ms = 100;
 
@@ -32,6 +34,7 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
   if (flushing_segment_ || wal_tracker_.should_flush_segment()) flush_oldest_segment(now, job);
   page_out(now, job);
   if (!erased_chunks_.empty()) flush_ms_ = std::min(flush_ms_, now.instant_ms + kErasesWait_ms);
+  if (wal_tracker_.definition_count() >= kDefinitionsPerJob) definitions_ms_ = now.instant_ms;
   if (wal_tracker_.has_definitions()) flush_ms_ = std::min(flush_ms_, std::max(now.instant_ms, definitions_ms_));
   if (job.empty() && erased_chunks_.size() < kErasesPerJobMin && flush_ms_ > now.instant_ms) return std::nullopt;
   broker::take_overlapping(erased_chunks_, job.writes, job.erased_chunks);

@@ -100,6 +100,7 @@ class WalTracker {
   // Writes a definition that a restart deletes anyway, so its sync may come late.
   void write_transient_definition(broker::DefinitionWrite write);
   bool has_definitions() const { return !definitions_.empty(); }
+  std::size_t definition_count() const { return definitions_.size(); }
   std::vector<broker::DefinitionWrite> take_definitions();
 
  private:

@@ -65,6 +65,14 @@ def idle_mb(node, _):
     return node.resident_mb()
 
 
+def memory_each(arguments):
+    def measure(node, seconds):
+        time.sleep(0.3)  # the first commit after a start copies the store, and its memory is not that of the objects
+        return load("resident_kb_each", arguments)(node, seconds)
+
+    return measure
+
+
 def drain(node, _):
     backlog = "--prefix backlog --durable --body 128 --count 1000000"
     node.load(f"{backlog} --consumers 0 --confirms 50000 --keep")
@@ -123,9 +131,9 @@ CONNECTIONS = "--idle-connections 1000 --duration 0.1"
 SCENARIOS = [
     Scenario("l", "start to first accept", "ms", start_ms, is_fresh=True),
     Scenario("idle", "resident memory when idle", "MB", idle_mb, is_fresh=True),
-    Scenario("j_mem", "memory per queue, of 10,000", "KiB", load("resident_kb_each", QUEUES), is_fresh=True),
-    Scenario("i_mem", "memory per connection, of 1,000", "KiB", load("resident_kb_each", CONNECTIONS), is_fresh=True),
-    Scenario("i_mem10k", "of 10,000", "KiB", load("resident_kb_each", "--idle-connections 10000 --duration 0.1"), is_fresh=True),
+    Scenario("j_mem", "memory per queue, of 10,000", "KiB", memory_each(QUEUES), is_fresh=True),
+    Scenario("i_mem", "memory per connection, of 1,000", "KiB", memory_each(CONNECTIONS), is_fresh=True),
+    Scenario("i_mem10k", "of 10,000", "KiB", memory_each("--idle-connections 10000 --duration 0.1"), is_fresh=True),
     delivered("a16", "16 B, auto-ack", "--body 16"),
     delivered("b16c", "16 B, acks of 100", f"{ACKED} --backlog 50000"),
     Scenario("b16_cpu", "the same, CPU time per message", "ns", cpu_per_message),
