@@ -25,6 +25,8 @@ else
 endif
 # GCC copies and clears short blocks with 'rep' instructions, whose start takes longer than a call of memcpy.
 add_project_arguments(cpp.get_supported_arguments('-mstringop-strategy=libcall'), language: 'cpp')
+# In a large group of sources GCC reaches its limit for inlining (40 % of growth) before it has inlined what messages pass through.
+message_path_args = cpp.get_id() == 'gcc' and get_option('optimization') == '3' ? ['--param=inline-unit-growth=200'] : []
 if get_option('mutants')
   add_project_arguments('-DWARREN_MUTANTS', language: 'cpp')
 endif
@@ -48,7 +50,7 @@ subdir('tests')
 # Defined here, so that the programs are built into the top of the build folder.
 # The linker keeps the first copy of an inline function, so the fully optimised libraries come first.
 executable('warren', server_main, dependencies: server_dep, install: true,
-  link_whole: [server_lib, shard_lib, mirror_lib, broker_lib, persist_lib, amqp_lib, base_lib])
+  link_whole: [amqp_lib, broker_lib, shard_lib, mirror_lib, server_lib, persist_lib, base_lib, catalog_lib])
 executable('warren-perf', perf_main, override_options: lightly_optimised, dependencies: perf_dep, install: true)
 executable('logdump', logdump_main, override_options: lightly_optimised, dependencies: logdump_dep, install: true)
 executable('warrenctl', ctl_main, override_options: lightly_optimised, dependencies: ctl_dep, install: true)
