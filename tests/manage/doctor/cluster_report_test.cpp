@@ -10,11 +10,11 @@ using namespace warren::manage;
 using namespace warren::manage::testing;
 
 TEST_CASE("queues are counted by what happens to them when their owner stops") {
-  MirroredAdminFixture rig;
-  for (const char* name : {"q1", "q2", "plain"}) rig.declare_on(NodeId(1), name, true);
-  rig.declare_on(NodeId(1), "transient", false);
-  rig.set_in_sync("q2", false);
-  auto node_queues = count_node_queues(rig.catalog);
+  MirroredAdminFixture fixture;
+  for (const char* name : {"q1", "q2", "plain"}) fixture.declare_on(NodeId(1), name, true);
+  fixture.declare_on(NodeId(1), "transient", false);
+  fixture.set_in_sync("q2", false);
+  auto node_queues = count_node_queues(fixture.catalog);
   CHECK(node_queues[NodeId(1)].failing_over == 1);
   CHECK(node_queues[NodeId(1)].unavailable == 2);
   CHECK(node_queues[NodeId(1)].deleted == 1);

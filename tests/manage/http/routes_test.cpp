@@ -54,8 +54,8 @@ TEST_CASE("a response names the nodes that did not answer: in a header, and for 
 }
 
 TEST_CASE("the counters of an exchange are added up over all shards, and others have counters of 0") {
-  const AdminFixture rig;
-  const RequestStep step = first_step(api_request("GET", "/api/exchanges"), admin_context(rig));
+  const AdminFixture fixture;
+  const RequestStep step = first_step(api_request("GET", "/api/exchanges"), admin_context(fixture));
   const auto* query = std::get_if<ShardQueryStep>(&step);
   REQUIRE(query != nullptr);
   CHECK(query->query.kind == QueryKind::exchange_counts);
@@ -65,7 +65,7 @@ TEST_CASE("the counters of an exchange are added up over all shards, and others 
   };
   const Rows rows{counted({}, 0), counted({{"vhost", "/"}, {"name", "amq.fanout"}}, 2), counted({}, 0),
                   counted({{"vhost", "/"}, {"name", "amq.fanout"}}, 3)};
-  const RequestStep last = next_step(*query, rows, admin_context(rig));
+  const RequestStep last = next_step(*query, rows, admin_context(fixture));
   const auto* result = std::get_if<AdminResult>(&last);
   REQUIRE(result != nullptr);
   REQUIRE(result->ok());

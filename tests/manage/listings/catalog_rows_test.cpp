@@ -16,10 +16,10 @@ ColumnNames all_columns(std::string_view operation) {
 }  // namespace
 
 TEST_CASE("every offered column of these listings has a value") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  for (const JsonValue& row : {exchange_rows(rig.catalog, "/", all_columns("list_exchanges"))[1],
-                               binding_rows(rig.catalog, "/", all_columns("list_bindings"))[0]})
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  for (const JsonValue& row : {exchange_rows(fixture.catalog, "/", all_columns("list_exchanges"))[1],
+                               binding_rows(fixture.catalog, "/", all_columns("list_bindings"))[0]})
     for (const auto& [name, value] : *row.if_object()) {
       CAPTURE(name);
       CHECK(value.is_null() == (name == "policy"));
@@ -27,22 +27,22 @@ TEST_CASE("every offered column of these listings has a value") {
 }
 
 TEST_CASE("exchanges are listed by name") {
-  AdminFixture rig;
-  const JsonList rows = exchange_rows(rig.catalog, "/", {"name", "type"});
+  AdminFixture fixture;
+  const JsonList rows = exchange_rows(fixture.catalog, "/", {"name", "type"});
   REQUIRE(rows.size() == 8);
   CHECK(to_json(rows[0]) == R"({"name":"","type":"direct"})");
   CHECK(to_json(rows[1]) == R"({"name":"amq.direct","type":"direct"})");
-  CHECK(exchange_rows(rig.catalog, "nowhere", {"name"}).empty());
+  CHECK(exchange_rows(fixture.catalog, "nowhere", {"name"}).empty());
 }
 
 TEST_CASE("bindings are listed, also those of every queue to the default exchange") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  const VhostId vhost = rig.catalog.find_vhost("/")->id;
-  rig.apply(broker::Bind{vhost, "amq.topic", broker::DestinationKind::queue, "q", "k", {}});
-  rig.apply(broker::Bind{vhost, "amq.topic", broker::DestinationKind::exchange, "amq.fanout", "k", {}});
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  const VhostId vhost = fixture.catalog.find_vhost("/")->id;
+  fixture.apply(broker::Bind{vhost, "amq.topic", broker::DestinationKind::queue, "q", "k", {}});
+  fixture.apply(broker::Bind{vhost, "amq.topic", broker::DestinationKind::exchange, "amq.fanout", "k", {}});
   CHECK(to_json(binding_rows(
-            rig.catalog, "/",
+            fixture.catalog, "/",
             {"source_name", "source_kind", "destination_name", "destination_kind", "routing_key", "arguments"})) ==
         R"([{"source_name":"","source_kind":"exchange","destination_name":"q","destination_kind":"queue",)"
         R"("routing_key":"q","arguments":{}},)"
@@ -50,7 +50,7 @@ TEST_CASE("bindings are listed, also those of every queue to the default exchang
         R"("destination_kind":"exchange","routing_key":"k","arguments":{}},)"
         R"({"source_name":"amq.topic","source_kind":"exchange","destination_name":"q","destination_kind":"queue",)"
         R"("routing_key":"k","arguments":{}}])");
-  CHECK(binding_rows(rig.catalog, "nowhere", {"source_name"}).empty());
+  CHECK(binding_rows(fixture.catalog, "nowhere", {"source_name"}).empty());
 }
 
 }  // namespace warren::manage::testing

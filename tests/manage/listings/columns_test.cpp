@@ -33,11 +33,11 @@ TEST_CASE("AMQP arguments are converted to JSON") {
 }
 
 TEST_CASE("nodes and vhosts have their names from the catalog") {
-  const AdminFixture rig;
-  CHECK(node_name(rig.catalog, NodeId(2)) == "b@h");
-  CHECK(node_name(rig.catalog, NodeId(9)) == "(unknown)");
-  CHECK(vhost_name(rig.catalog, rig.catalog.find_vhost("/")->id) == "/");
-  CHECK(vhost_name(rig.catalog, VhostId(99)).empty());
+  const AdminFixture fixture;
+  CHECK(node_name(fixture.catalog, NodeId(2)) == "b@h");
+  CHECK(node_name(fixture.catalog, NodeId(9)) == "(unknown)");
+  CHECK(vhost_name(fixture.catalog, fixture.catalog.find_vhost("/")->id) == "/");
+  CHECK(vhost_name(fixture.catalog, VhostId(99)).empty());
   CHECK(opaque_pid("a@h", 1, 2) == "<a@h.1.2.0>");
 }
 

@@ -10,9 +10,9 @@
 namespace warren::manage::testing {
 namespace {
 
-std::string single_row(const AdminFixture& rig, const ShardQuery& question) {
+std::string single_row(const AdminFixture& fixture, const ShardQuery& question) {
   Rows rows;
-  add_session_rows(question, {rig.catalog, rig.session}, rows);
+  add_session_rows(question, {fixture.catalog, fixture.session}, rows);
   REQUIRE(rows.size() == 1);
   return cells_text(rows[0]);
 }
@@ -28,24 +28,24 @@ TEST_CASE("every offered column of connections, channels and consumers has a val
 }
 
 TEST_CASE("a connection row has both addresses and the negotiated settings") {
-  AdminFixture rig;
-  rig.open_channel();
-  CHECK(single_row(rig, query_for(QueryKind::connections,
-                                  {"pid", "node", "host", "port", "peer_host", "peer_port", "state", "user", "vhost",
-                                   "channels", "timeout", "frame_max", "channel_max", "ssl", "auth_mechanism"})) ==
+  AdminFixture fixture;
+  fixture.open_channel();
+  CHECK(single_row(fixture, query_for(QueryKind::connections, {"pid", "node", "host", "port", "peer_host", "peer_port",
+                                                               "state", "user", "vhost", "channels", "timeout",
+                                                               "frame_max", "channel_max", "ssl", "auth_mechanism"})) ==
         R"({"pid":"<a@h.0.1.0>","node":"a@h","host":"127.0.0.1","port":5672,"peer_host":"127.0.0.1",)"
         R"("peer_port":41234,"state":"running","user":"guest","vhost":"/","channels":1,"timeout":30,)"
         R"("frame_max":131072,"channel_max":100,"ssl":false,"auth_mechanism":"PLAIN"})");
 }
 
 TEST_CASE("a connection that has not been opened is starting") {
-  AdminFixture rig;
-  CHECK(single_row(rig, query_for(QueryKind::connections, {"state", "user"}, "")) ==
+  AdminFixture fixture;
+  CHECK(single_row(fixture, query_for(QueryKind::connections, {"state", "user"}, "")) ==
         R"({"state":"starting","user":""})");
 }
 
 TEST_CASE("a connection row describes TLS and the client's certificate") {
-  const AdminFixture rig;
+  const AdminFixture fixture;
   const auto tls = std::make_shared<broker::session::ClientTls>(
       broker::session::ClientTls{"tlsv1.2", "ecdhe_rsa", "aes_128_cbc", "sha256", {}});
   const auto row = [&] {
@@ -55,7 +55,7 @@ TEST_CASE("a connection row describes TLS and the client's certificate") {
                                {"ssl", "ssl_protocol", "ssl_key_exchange", "ssl_cipher", "ssl_hash",
                                 "peer_cert_subject", "peer_cert_issuer", "peer_cert_validity"},
                                ""),
-                     {rig.catalog, session}, rows);
+                     {fixture.catalog, session}, rows);
     REQUIRE(rows.size() == 1);
     return cells_text(rows[0]);
   };
@@ -69,38 +69,38 @@ TEST_CASE("a connection row describes TLS and the client's certificate") {
 }
 
 TEST_CASE("a channel row has its mode and its pending messages") {
-  AdminFixture rig;
-  rig.open_channel();
-  rig.send_method("basic.qos prefetch-count=7");
-  rig.send_method("confirm.select");
-  CHECK(single_row(rig, query_for(QueryKind::channels,
-                                  {"pid", "connection", "name", "number", "confirm", "transactional", "prefetch_count",
-                                   "consumer_count", "messages_unacknowledged", "messages_uncommitted",
-                                   "acks_uncommitted", "messages_unconfirmed"})) ==
+  AdminFixture fixture;
+  fixture.open_channel();
+  fixture.send_method("basic.qos prefetch-count=7");
+  fixture.send_method("confirm.select");
+  CHECK(single_row(fixture, query_for(QueryKind::channels,
+                                      {"pid", "connection", "name", "number", "confirm", "transactional",
+                                       "prefetch_count", "consumer_count", "messages_unacknowledged",
+                                       "messages_uncommitted", "acks_uncommitted", "messages_unconfirmed"})) ==
         R"j({"pid":"<a@h.1.1.0>","connection":"<a@h.0.1.0>","name":"127.0.0.1:41234 -> 127.0.0.1:5672 (1)",)j"
         R"("number":1,"confirm":true,"transactional":false,"prefetch_count":7,"consumer_count":0,)"
         R"("messages_unacknowledged":0,"messages_uncommitted":0,"acks_uncommitted":0,"messages_unconfirmed":0})");
 }
 
 TEST_CASE("a consumer row has its queue and its settings") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "orders");
-  rig.open_channel();
-  rig.send_method("basic.qos prefetch-count=7");
-  rig.send_method("basic.consume queue='orders' consumer-tag='c' arguments={x-priority=5}");
-  CHECK(
-      single_row(rig, query_for(QueryKind::consumers, {"queue_name", "channel_pid", "consumer_tag", "ack_required",
-                                                       "prefetch_count", "active", "activity_status", "arguments"})) ==
-      R"({"queue_name":"orders","channel_pid":"<a@h.1.1.0>","consumer_tag":"c","ack_required":true,)"
-      R"("prefetch_count":7,"active":true,"activity_status":"up","arguments":{"x-priority":5}})");
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "orders");
+  fixture.open_channel();
+  fixture.send_method("basic.qos prefetch-count=7");
+  fixture.send_method("basic.consume queue='orders' consumer-tag='c' arguments={x-priority=5}");
+  CHECK(single_row(fixture,
+                   query_for(QueryKind::consumers, {"queue_name", "channel_pid", "consumer_tag", "ack_required",
+                                                    "prefetch_count", "active", "activity_status", "arguments"})) ==
+        R"({"queue_name":"orders","channel_pid":"<a@h.1.1.0>","consumer_tag":"c","ack_required":true,)"
+        R"("prefetch_count":7,"active":true,"activity_status":"up","arguments":{"x-priority":5}})");
 }
 
 TEST_CASE("a consumer of a queue with a single active consumer does not show whether it is active") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "single", true, {{{"x-single-active-consumer", amqp::Value(true)}}});
-  rig.open_channel();
-  rig.send_method("basic.consume queue='single' consumer-tag='c' no-ack=1");
-  CHECK(single_row(rig, query_for(QueryKind::consumers, {"ack_required", "active", "activity_status"})) ==
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "single", true, {{{"x-single-active-consumer", amqp::Value(true)}}});
+  fixture.open_channel();
+  fixture.send_method("basic.consume queue='single' consumer-tag='c' no-ack=1");
+  CHECK(single_row(fixture, query_for(QueryKind::consumers, {"ack_required", "active", "activity_status"})) ==
         R"({"ack_required":false,"active":null,"activity_status":null})");
 }
 

@@ -31,13 +31,13 @@ struct VerifyTextFixture : MirroredAdminFixture {
 }  // namespace
 
 TEST_CASE("equal mirrors are reported with the number of messages and the digest") {
-  const VerifyTextFixture rig;
-  CHECK(rig.message({{kMirror, VerifyState::same, 1234}}) ==
+  const VerifyTextFixture fixture;
+  CHECK(fixture.message({{kMirror, VerifyState::same, 1234}}) ==
         "Queue 'q' in vhost '/' is the same on every node: 1234 messages (digest 0000000000000abc)");
-  CHECK(rig.message({{kMirror, VerifyState::same, 1200}}) ==
+  CHECK(fixture.message({{kMirror, VerifyState::same, 1200}}) ==
         "Queue 'q' in vhost '/' is the same on every node: 1234 messages (digest 0000000000000abc)\n"
         "  node b@h: 1200 by content, 34 by position only");
-  const AdminResult answer = rig.verify_result({{kMirror, VerifyState::same, 1234}});
+  const AdminResult answer = fixture.verify_result({{kMirror, VerifyState::same, 1234}});
   REQUIRE(answer.ok());
   const JsonMap& map = *answer->if_object();
   CHECK(*map.if_contains("messages") == JsonValue(1234));
@@ -46,24 +46,24 @@ TEST_CASE("equal mirrors are reported with the number of messages and the digest
 }
 
 TEST_CASE("a queue without mirrors is reported as having one copy") {
-  const VerifyTextFixture rig;
-  CHECK(rig.message({}, "plain") ==
+  const VerifyTextFixture fixture;
+  CHECK(fixture.message({}, "plain") ==
         "Queue 'plain' in vhost '/' has no mirrors: 1234 messages (digest 0000000000000abc)");
 }
 
 TEST_CASE("a mirror that cannot be compared is reported, but is no difference") {
-  VerifyTextFixture rig;
-  CHECK(rig.message({{kMirror, VerifyState::not_in_sync}}) ==
+  VerifyTextFixture fixture;
+  CHECK(fixture.message({{kMirror, VerifyState::not_in_sync}}) ==
         "Queue 'q' in vhost '/' was not compared with any mirror: 1234 messages (digest 0000000000000abc)\n  node b@h: "
         "not in sync: not compared");
-  CHECK(rig.message({}).ends_with("\n  node b@h: not in sync: not compared"));
-  rig.apply(broker::NodeDown{kMirror, 8});
-  CHECK(rig.message({{kMirror, VerifyState::no_response}}).ends_with("\n  node b@h: not running: not compared"));
-  CHECK(rig.message({{kMirror, VerifyState::same, 1234}}).find("is the same on every node") != std::string::npos);
+  CHECK(fixture.message({}).ends_with("\n  node b@h: not in sync: not compared"));
+  fixture.apply(broker::NodeDown{kMirror, 8});
+  CHECK(fixture.message({{kMirror, VerifyState::no_response}}).ends_with("\n  node b@h: not running: not compared"));
+  CHECK(fixture.message({{kMirror, VerifyState::same, 1234}}).find("is the same on every node") != std::string::npos);
 }
 
 TEST_CASE("the first difference is reported as an error") {
-  const VerifyTextFixture rig;
+  const VerifyTextFixture fixture;
   const Position position = broker::first_position(Epoch(3)) + 16;
   const std::pair<VerifyDifferenceKind, std::string> faults[]{
       {VerifyDifferenceKind::missing, "only the owner has this message"},
@@ -71,7 +71,7 @@ TEST_CASE("the first difference is reported as an error") {
       {VerifyDifferenceKind::content, "the mirror has another message"}};
   for (const auto& [fault, words] : faults) {
     const AdminResult answer =
-        rig.verify_result({{kMirror, VerifyState::differs, 0, VerifyDifference{position, 18, fault}}});
+        fixture.verify_result({{kMirror, VerifyState::differs, 0, VerifyDifference{position, 18, fault}}});
     REQUIRE_FALSE(answer.ok());
     CHECK(answer.error().code == kUnavailable);
     CHECK(answer.error().kind == "copies_differ");
@@ -81,8 +81,8 @@ TEST_CASE("the first difference is reported as an error") {
 }
 
 TEST_CASE("an in-sync mirror that does not respond makes the comparison fail temporarily") {
-  const VerifyTextFixture rig;
-  const AdminResult answer = rig.verify_result({{kMirror, VerifyState::no_response}});
+  const VerifyTextFixture fixture;
+  const AdminResult answer = fixture.verify_result({{kMirror, VerifyState::no_response}});
   REQUIRE_FALSE(answer.ok());
   CHECK(answer.error().code == kTemporary);
   CHECK(answer.error().message.ends_with("\n  node b@h: no answer"));

@@ -10,11 +10,11 @@ using namespace warren::manage;
 using namespace warren::manage::testing;
 
 std::string reason(const char* exchange, const char* key, const amqp::Table& arguments, const RouteQuestion& question) {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  const VhostId vhost = rig.queue("q").vhost;
-  rig.apply(broker::Bind{vhost, exchange, broker::DestinationKind::queue, "q", key, arguments});
-  const JsonMap route = explain_route(rig.catalog, *rig.catalog.find_exchange(vhost, exchange), question);
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  const VhostId vhost = fixture.queue("q").vhost;
+  fixture.apply(broker::Bind{vhost, exchange, broker::DestinationKind::queue, "q", key, arguments});
+  const JsonMap route = explain_route(fixture.catalog, *fixture.catalog.find_exchange(vhost, exchange), question);
   return list_of(route, "queues").empty() ? text_in(list_of(route, "bindings").at(0).as_object(), "reason") : "routed";
 }
 

@@ -58,18 +58,18 @@ TEST_CASE("a node without clients and queues has all series with 0") {
 }
 
 TEST_CASE("a series names its object") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "a");
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "a");
   const broker::QueueStats stats{3, 2, 1, 300, 5000};
   MetricSamples per_object({MetricRegistry::per_object});
-  per_object.add(QueueListing{rig.catalog, rig.queue("a"), &stats});
+  per_object.add(QueueListing{fixture.catalog, fixture.queue("a"), &stats});
   per_object.add_node(example_node());
   const std::string text = written(std::move(per_object));
   CHECK(has_line(text, R"(rabbitmq_queue_messages{vhost="/",queue="a"} 5)"));
   CHECK(has_line(text, "rabbitmq_queues 1"));
   MetricSamples detailed({MetricRegistry::detailed, {"queue_coarse_metrics", "vhost_status"}});
-  detailed.add(QueueListing{rig.catalog, rig.queue("a"), &stats});
-  detailed.add(VhostStats{*rig.catalog.find_vhost("/")});
+  detailed.add(QueueListing{fixture.catalog, fixture.queue("a"), &stats});
+  detailed.add(VhostStats{*fixture.catalog.find_vhost("/")});
   detailed.add_node(example_node());
   const std::string families = written(std::move(detailed));
   CHECK(has_line(families, R"(rabbitmq_detailed_queue_messages{vhost="/",queue="a"} 5)"));
@@ -78,11 +78,11 @@ TEST_CASE("a series names its object") {
 
 TEST_CASE("long texts are written in pieces that join to the same text") {
   constexpr std::size_t kQueues = 2500;
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "a");
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "a");
   const broker::QueueStats stats;
   MetricSamples samples({MetricRegistry::detailed, {"queue_coarse_metrics"}});
-  for (std::size_t i = 0; i < kQueues; ++i) samples.add(QueueListing{rig.catalog, rig.queue("a"), &stats});
+  for (std::size_t i = 0; i < kQueues; ++i) samples.add(QueueListing{fixture.catalog, fixture.queue("a"), &stats});
   samples.add_node(example_node());
   Exposition exposition(std::move(samples));
   std::string text;

@@ -22,18 +22,18 @@ TEST_CASE("values of labels are escaped, and invalid UTF-8 is replaced") {
 }
 
 TEST_CASE("objects have RabbitMQ's labels") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "orders");
-  rig.open_channel();
-  CHECK(labels_of(QueueListing{rig.catalog, rig.queue("orders"), nullptr}) == R"(vhost="/",queue="orders")");
-  CHECK(labels_of(SessionListing{rig.catalog, rig.session}) ==
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "orders");
+  fixture.open_channel();
+  CHECK(labels_of(QueueListing{fixture.catalog, fixture.queue("orders"), nullptr}) == R"(vhost="/",queue="orders")");
+  CHECK(labels_of(SessionListing{fixture.catalog, fixture.session}) ==
         R"(channel="<a@h.0.1.0>",connection="127.0.0.1:41234 -> 127.0.0.1:5672")");
-  rig.session.for_each_channel([&](const broker::session::Channel& channel) {
-    CHECK(labels_of(ChannelListing{rig.catalog, rig.session, channel}) == R"(channel="<a@h.1.1.0>")");
+  fixture.session.for_each_channel([&](const broker::session::Channel& channel) {
+    CHECK(labels_of(ChannelListing{fixture.catalog, fixture.session, channel}) == R"(channel="<a@h.1.1.0>")");
   });
-  const broker::VhostDefinition& vhost = *rig.catalog.find_vhost("/");
+  const broker::VhostDefinition& vhost = *fixture.catalog.find_vhost("/");
   CHECK(labels_of(VhostStats{vhost}) == R"(vhost="/")");
-  CHECK(labels_of(ExchangeStats{rig.catalog, *rig.catalog.find_exchange(vhost.id, "amq.topic")}) ==
+  CHECK(labels_of(ExchangeStats{fixture.catalog, *fixture.catalog.find_exchange(vhost.id, "amq.topic")}) ==
         R"(vhost="/",exchange="amq.topic",type="topic")");
 }
 

@@ -17,11 +17,11 @@ const MetricSamples::Selected& selected(const MetricSamples& samples, std::strin
 }  // namespace
 
 TEST_CASE("the aggregated registry adds up all objects") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "a");
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "a");
   MetricSamples samples({MetricRegistry::aggregated});
   const broker::QueueStats stats{3, 2, 1, 300, 5000};
-  for (int i = 0; i < 2; ++i) samples.add(QueueListing{rig.catalog, rig.queue("a"), &stats});
+  for (int i = 0; i < 2; ++i) samples.add(QueueListing{fixture.catalog, fixture.queue("a"), &stats});
   const MetricSamples::Selected& ready = selected(samples, "queue_messages_ready");
   CHECK_FALSE(ready.is_listed);
   CHECK(samples.objects_of(ready).sums[ready.column] == 6);
@@ -29,12 +29,12 @@ TEST_CASE("the aggregated registry adds up all objects") {
 }
 
 TEST_CASE("the values of many objects are stored in pages") {
-  AdminFixture rig;
-  rig.declare_on(NodeId(1), "a");
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "a");
   MetricSamples samples({MetricRegistry::per_object});
   const broker::QueueStats stats{3, 2, 1, 300, 5000};
   for (std::size_t i = 0; i <= SamplePage::kObjectsMax; ++i)
-    samples.add(QueueListing{rig.catalog, rig.queue("a"), &stats});
+    samples.add(QueueListing{fixture.catalog, fixture.queue("a"), &stats});
   const MetricSamples::Selected& unacked = selected(samples, "queue_messages_unacked");
   const ObjectSamples& queues = samples.objects_of(unacked);
   CHECK(unacked.is_listed);

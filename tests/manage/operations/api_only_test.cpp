@@ -30,9 +30,9 @@ struct StepFixture : AdminFixture {
 };
 
 HttpResponse check_response(const std::string& check, const ProcessStatus& status) {
-  const AdminFixture rig;
+  const AdminFixture fixture;
   const ApiRequest request = api_request("GET", "/api/health/checks/" + check);
-  return respond(request, next_step(std::get<NodeCommandStep>(first_step(request, admin_context(rig))), status));
+  return respond(request, next_step(std::get<NodeCommandStep>(first_step(request, admin_context(fixture))), status));
 }
 
 ProcessStatus serving_node() {
@@ -129,23 +129,23 @@ TEST_CASE_FIXTURE(StepFixture, "the logins at a node are added up over its shard
 }
 
 TEST_CASE("a channel is looked up in its connection, and then its consumers") {
-  const AdminFixture rig;
+  const AdminFixture fixture;
   const ApiRequest request = api_request("GET", "/api/channels/1.2.3.4:5%20-%3E%201.2.3.4:6%20(7)");
-  const RequestStep first = first_step(request, admin_context(rig));
+  const RequestStep first = first_step(request, admin_context(fixture));
   const auto* channels = std::get_if<ShardQueryStep>(&first);
   REQUIRE(channels != nullptr);
   CHECK(channels->query.kind == QueryKind::channels);
   CHECK(channels->query.name == "1.2.3.4:5 -> 1.2.3.4:6");
   const std::string name = "1.2.3.4:5 -> 1.2.3.4:6 (7)";
   const RequestStep second =
-      next_step(*channels, {{"a", {{"name", "other"}}}, {"b", {{"name", name}}}}, admin_context(rig));
+      next_step(*channels, {{"a", {{"name", "other"}}}, {"b", {{"name", name}}}}, admin_context(fixture));
   const auto* consumers = std::get_if<ShardQueryStep>(&second);
   REQUIRE(consumers != nullptr);
   CHECK(consumers->query.kind == QueryKind::consumers);
   const RequestStep third = next_step(*consumers,
                                       {{"a", {{"consumer_tag", "x"}, {"channel_name", name}}},
                                        {"b", {{"consumer_tag", "y"}, {"channel_name", "other"}}}},
-                                      admin_context(rig));
+                                      admin_context(fixture));
   const auto* result = std::get_if<AdminResult>(&third);
   REQUIRE(result != nullptr);
   const auto object = read_json(respond(request, *result).body);

@@ -8,17 +8,17 @@ using namespace warren::manage;
 using namespace warren::manage::testing;
 
 TEST_CASE("doctor shows a monitoring user only the problems of permitted vhosts") {
-  AdminFixture rig;
-  rig.apply(broker::PutUser{{"watcher", "", {"monitoring"}}});
-  rig.apply(broker::SetVhostMetadata{"/", {.tracing = true}});
-  AdminContext facts = admin_context(rig);
+  AdminFixture fixture;
+  fixture.apply(broker::PutUser{{"watcher", "", {"monitoring"}}});
+  fixture.apply(broker::SetVhostMetadata{"/", {.tracing = true}});
+  AdminContext facts = admin_context(fixture);
   facts.user = "watcher";
   const auto shown = [&] {
     const RequestStep step = next_step(std::get<ShardQueryStep>(first_step({"doctor", {}}, facts)), {}, facts);
     return list_of(std::get<AdminResult>(step)->as_object(), "problems").size();
   };
   CHECK(shown() == 0);
-  rig.apply(broker::SetPermission{"/", "watcher", "", "", ""});
+  fixture.apply(broker::SetPermission{"/", "watcher", "", "", ""});
   CHECK(shown() == 1);
 }
 

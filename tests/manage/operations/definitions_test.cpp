@@ -13,58 +13,60 @@ JsonMap shovel(std::string value = "{}") {
 }  // namespace
 
 TEST_CASE("a parameter is set as JSON, listed and cleared") {
-  AdminFixture rig;
-  const auto set = catalog_command<broker::SetParameter>(rig, "set_parameter", shovel(R"( {"a" : 1} )"));
+  AdminFixture fixture;
+  const auto set = catalog_command<broker::SetParameter>(fixture, "set_parameter", shovel(R"( {"a" : 1} )"));
   CHECK(set.vhost == "/");
   CHECK(set.value == R"({"a":1})");
-  rig.apply(set);
-  CHECK(to_json(value(rig, "list_parameters", {})) == R"([{"component":"shovel","name":"s","value":"{\"a\":1}"}])");
+  fixture.apply(set);
+  CHECK(to_json(value(fixture, "list_parameters", {})) == R"([{"component":"shovel","name":"s","value":"{\"a\":1}"}])");
   const auto clear =
-      catalog_command<broker::ClearParameter>(rig, "clear_parameter", {{"component", "shovel"}, {"name", "s"}});
-  rig.apply(clear);
-  const AdminError unknown = request_error(rig, "clear_parameter", {{"component", "shovel"}, {"name", "s"}});
+      catalog_command<broker::ClearParameter>(fixture, "clear_parameter", {{"component", "shovel"}, {"name", "s"}});
+  fixture.apply(clear);
+  const AdminError unknown = request_error(fixture, "clear_parameter", {{"component", "shovel"}, {"name", "s"}});
   CHECK(unknown.message == "Parameter does not exist");
   CHECK(unknown.code == kUnavailable);
 }
 
 TEST_CASE("a global parameter has no component") {
-  AdminFixture rig;
-  rig.apply(catalog_command<broker::SetParameter>(rig, "set_global_parameter", {{"name", "g"}, {"value", "5"}}));
-  CHECK(to_json(value(rig, "list_global_parameters", {})) == R"([{"name":"g","value":"5"}])");
-  CHECK(to_json(value(rig, "list_parameters", {})) == "[]");
-  CHECK(catalog_command<broker::ClearParameter>(rig, "clear_global_parameter", {{"name", "g"}}).name == "g");
-  CHECK(request_error(rig, "clear_global_parameter", {{"name", "h"}}).kind == "no_such_parameter");
+  AdminFixture fixture;
+  fixture.apply(
+      catalog_command<broker::SetParameter>(fixture, "set_global_parameter", {{"name", "g"}, {"value", "5"}}));
+  CHECK(to_json(value(fixture, "list_global_parameters", {})) == R"([{"name":"g","value":"5"}])");
+  CHECK(to_json(value(fixture, "list_parameters", {})) == "[]");
+  CHECK(catalog_command<broker::ClearParameter>(fixture, "clear_global_parameter", {{"name", "g"}}).name == "g");
+  CHECK(request_error(fixture, "clear_global_parameter", {{"name", "h"}}).kind == "no_such_parameter");
 }
 
 TEST_CASE("invalid parameters are rejected with the texts of RabbitMQ") {
-  const AdminFixture rig;
-  CHECK(request_error(rig, "set_parameter", with(shovel(), {{"component", "bogus"}})).message ==
+  const AdminFixture fixture;
+  CHECK(request_error(fixture, "set_parameter", with(shovel(), {{"component", "bogus"}})).message ==
         "Validation failed\n\ncomponent bogus not found");
-  CHECK(request_error(rig, "set_parameter", shovel("{")).message.starts_with("JSON decoding error"));
-  CHECK(request_error(rig, "set_parameter", with(shovel(), {{"vhost", "gone"}})).kind == "no_such_vhost");
-  CHECK(request_error(rig, "set_global_parameter", {{"name", ""}, {"value", "1"}}).code == kUnavailable);
+  CHECK(request_error(fixture, "set_parameter", shovel("{")).message.starts_with("JSON decoding error"));
+  CHECK(request_error(fixture, "set_parameter", with(shovel(), {{"vhost", "gone"}})).kind == "no_such_vhost");
+  CHECK(request_error(fixture, "set_global_parameter", {{"name", ""}, {"value", "1"}}).code == kUnavailable);
 }
 
 TEST_CASE("definitions are exported as text, and imported by a node command") {
-  const AdminFixture rig;
-  const auto exported = [&rig](const JsonMap& arguments) {
-    const RequestStep step = request_step(rig, "export_definitions", arguments);
+  const AdminFixture fixture;
+  const auto exported = [&fixture](const JsonMap& arguments) {
+    const RequestStep step = request_step(fixture, "export_definitions", arguments);
     std::string text;
-    while (!std::holds_alternative<TextEnds>(std::get<TextStep>(step).source->step({}, admin_context(rig), text))) {}
+    while (!std::holds_alternative<TextEnds>(std::get<TextStep>(step).source->step({}, admin_context(fixture), text))) {
+    }
     return text;
   };
   CHECK(read_json(exported({})).ok());
   CHECK(exported({{"vhost", "/"}}).find("\"users\"") == std::string::npos);
-  const auto import = node_command<ImportFile>(rig, "import_definitions", {{"definitions", "{}"}, {"vhost", "/"}});
+  const auto import = node_command<ImportFile>(fixture, "import_definitions", {{"definitions", "{}"}, {"vhost", "/"}});
   CHECK(import.json == "{}");
   CHECK(import.vhost == "/");
 }
 
 TEST_CASE("an unknown vhost and a format other than JSON are rejected") {
-  const AdminFixture rig;
+  const AdminFixture fixture;
   for (const char* operation : {"import_definitions", "export_definitions"}) {
-    CHECK(request_error(rig, operation, {{"vhost", "gone"}}).kind == "no_such_vhost");
-    CHECK(request_error(rig, operation, {{"format", "erlang"}}).code == kUsage);
+    CHECK(request_error(fixture, operation, {{"vhost", "gone"}}).kind == "no_such_vhost");
+    CHECK(request_error(fixture, operation, {{"format", "erlang"}}).code == kUsage);
   }
 }
 

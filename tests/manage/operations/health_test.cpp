@@ -17,8 +17,8 @@ ClusterStatus cluster(std::vector<std::string> here, std::vector<std::string> th
 }
 
 AdminResult read(std::string_view operation, const ClusterStatus& facts, const JsonMap& arguments = {}) {
-  const AdminFixture rig;
-  const RequestStep needed = request_step(rig, operation, arguments);
+  const AdminFixture fixture;
+  const RequestStep needed = request_step(fixture, operation, arguments);
   const auto& command = std::get<NodeCommandStep>(needed);
   REQUIRE(std::holds_alternative<GetClusterStatus>(command.command));
   REQUIRE((command.select_result != nullptr));
@@ -48,18 +48,18 @@ TEST_CASE("an alarm of any node fails check_alarms, and only an own alarm fails 
 }
 
 TEST_CASE("is_running also answers while the broker is stopped") {
-  const AdminFixture rig;
-  CHECK(value(rig, "check_running", {}) == JsonValue("RabbitMQ on node a@h is fully booted and running"));
-  CHECK(value(rig, "is_running", {}) == JsonValue("RabbitMQ on node a@h is fully booted and running"));
-  CHECK(request_error(rig, "check_running", {}, false).code == kUnavailable);
-  const RequestStep stopped = request_step(rig, "is_running", {}, false);
+  const AdminFixture fixture;
+  CHECK(value(fixture, "check_running", {}) == JsonValue("RabbitMQ on node a@h is fully booted and running"));
+  CHECK(value(fixture, "is_running", {}) == JsonValue("RabbitMQ on node a@h is fully booted and running"));
+  CHECK(request_error(fixture, "check_running", {}, false).code == kUnavailable);
+  const RequestStep stopped = request_step(fixture, "is_running", {}, false);
   CHECK(std::get<AdminResult>(stopped).ok());
 }
 
 TEST_CASE("a node without a majority fails its checks and reports the missing members") {
-  const AdminFixture rig;
-  CHECK(value(rig, "check_majority", {}) == JsonValue("Node a@h reaches a majority of its cluster"));
-  AdminContext facts = admin_context(rig);
+  const AdminFixture fixture;
+  CHECK(value(fixture, "check_majority", {}) == JsonValue("Node a@h reaches a majority of its cluster"));
+  AdminContext facts = admin_context(fixture);
   facts.condition.no_majority = "1 of its 3 nodes can be reached; missing: b@h, c@h";
   for (const char* operation : {"check_majority", "check_running"}) {
     const RequestStep needed = first_step({operation, {}}, facts);
@@ -90,20 +90,20 @@ TEST_CASE("the listeners are those of the responding node") {
 }
 
 TEST_CASE("resource limits are changed as settings of the node") {
-  const AdminFixture rig;
-  const auto part = node_command<SetSetting>(rig, "set_vm_memory_high_watermark", JsonMap{{"limit", "0.4"}});
+  const AdminFixture fixture;
+  const auto part = node_command<SetSetting>(fixture, "set_vm_memory_high_watermark", JsonMap{{"limit", "0.4"}});
   CHECK(part.name == "vm_memory_high_watermark.relative");
   CHECK(part.value == "0.4");
-  const auto bytes =
-      node_command<SetSetting>(rig, "set_vm_memory_high_watermark", JsonMap{{"limit", "absolute"}, {"amount", "1GB"}});
+  const auto bytes = node_command<SetSetting>(fixture, "set_vm_memory_high_watermark",
+                                              JsonMap{{"limit", "absolute"}, {"amount", "1GB"}});
   CHECK(bytes.name == "vm_memory_high_watermark.absolute");
   CHECK(bytes.value == "1GB");
-  CHECK(node_command<SetSetting>(rig, "set_disk_free_limit", JsonMap{{"limit", "2GB"}}).name ==
+  CHECK(node_command<SetSetting>(fixture, "set_disk_free_limit", JsonMap{{"limit", "2GB"}}).name ==
         "disk_free_limit.absolute");
-  CHECK(node_command<SetSetting>(rig, "set_disk_free_limit", JsonMap{{"limit", "mem_relative"}, {"amount", "1.5"}})
+  CHECK(node_command<SetSetting>(fixture, "set_disk_free_limit", JsonMap{{"limit", "mem_relative"}, {"amount", "1.5"}})
             .name == "disk_free_limit.relative");
-  CHECK(request_error(rig, "set_disk_free_limit", JsonMap{{"limit", "1GB"}, {"amount", "1"}}).code == kUsage);
-  CHECK(request_error(rig, "set_vm_memory_high_watermark", JsonMap{{"limit", "absolute"}}).code == kUsage);
+  CHECK(request_error(fixture, "set_disk_free_limit", JsonMap{{"limit", "1GB"}, {"amount", "1"}}).code == kUsage);
+  CHECK(request_error(fixture, "set_vm_memory_high_watermark", JsonMap{{"limit", "absolute"}}).code == kUsage);
 }
 
 }  // namespace warren::manage::testing

@@ -10,8 +10,8 @@ JsonMap transfer(std::string queue, std::string member) {
   return with(queue_argument(std::move(queue)), {{"member", std::move(member)}});
 }
 
-ShardQueryStep shard_query(const AdminFixture& rig, std::string_view operation, const JsonMap& arguments) {
-  const RequestStep needed = request_step(rig, operation, arguments);
+ShardQueryStep shard_query(const AdminFixture& fixture, std::string_view operation, const JsonMap& arguments) {
+  const RequestStep needed = request_step(fixture, operation, arguments);
   const auto* found = std::get_if<ShardQueryStep>(&needed);
   REQUIRE(found != nullptr);
   return *found;
@@ -24,75 +24,75 @@ Rows outcome(QueueId queue, bool moved) {
 }  // namespace
 
 TEST_CASE("sync_queue starts the catch-up of mirrors, and cancel_sync_queue stops it") {
-  MirroredAdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  CHECK(value(rig, "sync_queue", queue_argument("q")).is_null());
-  rig.set_in_sync("q", false);
-  CHECK(value(rig, "cancel_sync_queue", queue_argument("q")) == JsonValue("not_syncing"));
-  const auto fill = catalog_command<broker::SyncMirrors>(rig, "sync_queue", queue_argument("q"));
+  MirroredAdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  CHECK(value(fixture, "sync_queue", queue_argument("q")).is_null());
+  fixture.set_in_sync("q", false);
+  CHECK(value(fixture, "cancel_sync_queue", queue_argument("q")) == JsonValue("not_syncing"));
+  const auto fill = catalog_command<broker::SyncMirrors>(fixture, "sync_queue", queue_argument("q"));
   CHECK(fill.on);
-  rig.apply(fill);
-  CHECK(to_json(value(rig, "sync_state", queue_argument("q"))) ==
+  fixture.apply(fill);
+  CHECK(to_json(value(fixture, "sync_state", queue_argument("q"))) ==
         R"([{"name":"q","node":"a@h","mirrors":1,"synchronised":0,"syncing":true}])");
-  CHECK_FALSE(catalog_command<broker::SyncMirrors>(rig, "cancel_sync_queue", queue_argument("q")).on);
+  CHECK_FALSE(catalog_command<broker::SyncMirrors>(fixture, "cancel_sync_queue", queue_argument("q")).on);
 }
 
 TEST_CASE("synchronisation requires an existing mirrored queue") {
-  MirroredAdminFixture rig;
-  rig.declare_on(NodeId(1), "plain");
+  MirroredAdminFixture fixture;
+  fixture.declare_on(NodeId(1), "plain");
   for (const char* operation : {"sync_queue", "cancel_sync_queue", "sync_state"}) {
     CAPTURE(operation);
-    CHECK(request_error(rig, operation, queue_argument("q")).message == "not_found");
-    CHECK(request_error(rig, operation, queue_argument("q")).code == kUnavailable);
-    CHECK(request_error(rig, operation, queue_argument("plain")).message == "not_mirrored");
-    CHECK(request_error(rig, operation, with(queue_argument("q"), {{"vhost", "w"}})).kind == "no_such_vhost");
+    CHECK(request_error(fixture, operation, queue_argument("q")).message == "not_found");
+    CHECK(request_error(fixture, operation, queue_argument("q")).code == kUnavailable);
+    CHECK(request_error(fixture, operation, queue_argument("plain")).message == "not_mirrored");
+    CHECK(request_error(fixture, operation, with(queue_argument("q"), {{"vhost", "w"}})).kind == "no_such_vhost");
   }
 }
 
 TEST_CASE("mirrors of a queue whose node is down cannot be synchronised") {
-  MirroredAdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  rig.set_in_sync("q", false);
-  rig.apply(broker::NodeDown{NodeId(1), 7});
-  CHECK(request_error(rig, "sync_queue", queue_argument("q")).kind == "queue_down");
+  MirroredAdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  fixture.set_in_sync("q", false);
+  fixture.apply(broker::NodeDown{NodeId(1), 7});
+  CHECK(request_error(fixture, "sync_queue", queue_argument("q")).kind == "queue_down");
 }
 
 TEST_CASE("a node that owns a mirrored queue without an in-sync mirror is critical") {
-  MirroredAdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  rig.declare_on(NodeId(2), "q of b");
-  rig.declare_on(NodeId(1), "plain");
+  MirroredAdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  fixture.declare_on(NodeId(2), "q of b");
+  fixture.declare_on(NodeId(1), "plain");
   constexpr const char* kCheck = "check_if_node_is_mirror_sync_critical";
-  CHECK(value(rig, kCheck, {}) ==
+  CHECK(value(fixture, kCheck, {}) ==
         JsonValue("Node a@h reported no classic mirrored queues without online synchronised mirrors"));
-  rig.set_in_sync("q of b", false);
-  CHECK(value(rig, kCheck, {}).if_string() != nullptr);
-  rig.set_in_sync("q", false);
-  const AdminError critical = request_error(rig, kCheck, {});
+  fixture.set_in_sync("q of b", false);
+  CHECK(value(fixture, kCheck, {}).if_string() != nullptr);
+  fixture.set_in_sync("q", false);
+  const AdminError critical = request_error(fixture, kCheck, {});
   CHECK(critical.code == kUnavailable);
   CHECK(critical.message ==
         "queue 'q' in vhost '/' would lose its only synchronised replica (master) if node a@h is stopped");
 }
 
 TEST_CASE("transfer_queue asks the queue's owner") {
-  MirroredAdminFixture rig;
-  const QueueRef queue = rig.declare_on(NodeId(1), "q");
-  const ShardQueryStep needed = shard_query(rig, "transfer_queue", transfer("q", "b@h"));
+  MirroredAdminFixture fixture;
+  const QueueRef queue = fixture.declare_on(NodeId(1), "q");
+  const ShardQueryStep needed = shard_query(fixture, "transfer_queue", transfer("q", "b@h"));
   CHECK(needed.query.kind == QueryKind::transfers);
   REQUIRE(needed.query.transfers.size() == 1);
   CHECK(needed.query.transfers[0].queue == queue.id);
   CHECK(needed.query.transfers[0].to == NodeId(2));
-  const RequestStep moved = needed.next_step(outcome(queue.id, true), needed.arguments, admin_context(rig));
+  const RequestStep moved = needed.next_step(outcome(queue.id, true), needed.arguments, admin_context(fixture));
   CHECK(**std::get_if<AdminResult>(&moved) == JsonValue("queue 'q' in vhost '/' is owned by node b@h now"));
-  const RequestStep late = needed.next_step(outcome(queue.id, false), needed.arguments, admin_context(rig));
+  const RequestStep late = needed.next_step(outcome(queue.id, false), needed.arguments, admin_context(fixture));
   CHECK(std::get<AdminResult>(late).error().code == kTemporary);
 }
 
 TEST_CASE("if the owner does not respond the controller changes it") {
-  MirroredAdminFixture rig;
-  const QueueRef queue = rig.declare_on(NodeId(1), "q");
-  const ShardQueryStep needed = shard_query(rig, "transfer_queue", transfer("q", "b@h"));
-  const RequestStep next = needed.next_step({}, needed.arguments, admin_context(rig));
+  MirroredAdminFixture fixture;
+  const QueueRef queue = fixture.declare_on(NodeId(1), "q");
+  const ShardQueryStep needed = shard_query(fixture, "transfer_queue", transfer("q", "b@h"));
+  const RequestStep next = needed.next_step({}, needed.arguments, admin_context(fixture));
   const auto& propose = std::get<ChangeCatalog>(std::get<NodeCommandStep>(next).command);
   const auto& command = std::get<broker::TransferOwner>(propose.command);
   CHECK(command.queue == queue.id);
@@ -101,48 +101,48 @@ TEST_CASE("if the owner does not respond the controller changes it") {
 }
 
 TEST_CASE("verify_queue asks the owner, with the requested time limit") {
-  MirroredAdminFixture rig;
-  const QueueRef queue = rig.declare_on(NodeId(1), "q");
-  const ShardQueryStep usual = shard_query(rig, "verify_queue", queue_argument("q"));
+  MirroredAdminFixture fixture;
+  const QueueRef queue = fixture.declare_on(NodeId(1), "q");
+  const ShardQueryStep usual = shard_query(fixture, "verify_queue", queue_argument("q"));
   CHECK(usual.query.kind == QueryKind::verification);
   CHECK(usual.query.queue == queue.id);
   CHECK(usual.query.timeout_ms == 10'000);
-  const ShardQueryStep needed = shard_query(rig, "verify_queue", with(queue_argument("q"), {{"within", "60"}}));
+  const ShardQueryStep needed = shard_query(fixture, "verify_queue", with(queue_argument("q"), {{"within", "60"}}));
   CHECK(needed.query.timeout_ms == 60'000);
   const Rows same = encode_verify_result(VerifyResult{1, 1, 7, {{NodeId(2), VerifyState::same, 1}}});
-  const RequestStep result = needed.next_step(same, needed.arguments, admin_context(rig));
+  const RequestStep result = needed.next_step(same, needed.arguments, admin_context(fixture));
   REQUIRE(std::get<AdminResult>(result).ok());
   CHECK(text_of(*std::get<AdminResult>(result)->if_object(), "message") ==
         "Queue 'q' in vhost '/' is the same on every node: 1 messages (digest 0000000000000007)");
-  const RequestStep silent = needed.next_step({}, needed.arguments, admin_context(rig));
+  const RequestStep silent = needed.next_step({}, needed.arguments, admin_context(fixture));
   CHECK(std::get<AdminResult>(silent).error().code == kTemporary);
-  rig.apply(broker::DeleteQueue{queue.id});
-  const RequestStep gone = needed.next_step(same, needed.arguments, admin_context(rig));
+  fixture.apply(broker::DeleteQueue{queue.id});
+  const RequestStep gone = needed.next_step(same, needed.arguments, admin_context(fixture));
   CHECK(std::get<AdminResult>(gone).error().message == "not_found");
 }
 
 TEST_CASE("verify_queue rejects a missing queue, one whose node is down, and an invalid time limit") {
-  MirroredAdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  CHECK(request_error(rig, "verify_queue", queue_argument("none")).message == "not_found");
-  CHECK(request_error(rig, "verify_queue", with(queue_argument("q"), {{"vhost", "w"}})).kind == "no_such_vhost");
+  MirroredAdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  CHECK(request_error(fixture, "verify_queue", queue_argument("none")).message == "not_found");
+  CHECK(request_error(fixture, "verify_queue", with(queue_argument("q"), {{"vhost", "w"}})).kind == "no_such_vhost");
   for (const char* bad : {"0", "-1", "601"})
-    CHECK(request_error(rig, "verify_queue", with(queue_argument("q"), {{"within", bad}})).code == kUsage);
-  rig.set_in_sync("q", false);
-  rig.apply(broker::NodeDown{NodeId(1), 7});
-  CHECK(request_error(rig, "verify_queue", queue_argument("q")).kind == "queue_down");
+    CHECK(request_error(fixture, "verify_queue", with(queue_argument("q"), {{"within", bad}})).code == kUsage);
+  fixture.set_in_sync("q", false);
+  fixture.apply(broker::NodeDown{NodeId(1), 7});
+  CHECK(request_error(fixture, "verify_queue", queue_argument("q")).kind == "queue_down");
 }
 
 TEST_CASE("a queue cannot move to an unknown node, a mirror that is not in sync, or a node in maintenance") {
-  MirroredAdminFixture rig;
-  rig.declare_on(NodeId(1), "q");
-  CHECK(request_error(rig, "transfer_queue", transfer("q", "x@h")).kind == "not_a_cluster_node");
-  CHECK(value(rig, "transfer_queue", transfer("q", "a@h")) ==
+  MirroredAdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  CHECK(request_error(fixture, "transfer_queue", transfer("q", "x@h")).kind == "not_a_cluster_node");
+  CHECK(value(fixture, "transfer_queue", transfer("q", "a@h")) ==
         JsonValue("queue 'q' in vhost '/' is owned by node a@h already"));
-  rig.apply(broker::SetDraining{NodeId(2), true});
-  CHECK(request_error(rig, "transfer_queue", transfer("q", "b@h")).kind == "draining");
-  rig.set_in_sync("q", false);
-  CHECK(request_error(rig, "transfer_queue", transfer("q", "b@h")).kind == "not_synchronised");
+  fixture.apply(broker::SetDraining{NodeId(2), true});
+  CHECK(request_error(fixture, "transfer_queue", transfer("q", "b@h")).kind == "draining");
+  fixture.set_in_sync("q", false);
+  CHECK(request_error(fixture, "transfer_queue", transfer("q", "b@h")).kind == "not_synchronised");
 }
 
 }  // namespace warren::manage::testing

@@ -6,8 +6,8 @@ namespace warren::manage::testing {
 namespace {
 
 AdminResult check_certificates_of(const JsonMap& arguments, std::int64_t expires_in_s) {
-  const AdminFixture rig;
-  const RequestStep step = request_step(rig, "check_certificate_expiration", arguments);
+  const AdminFixture fixture;
+  const RequestStep step = request_step(fixture, "check_certificate_expiration", arguments);
   ProcessStatus status;
   status.node = "a@h";
   status.time_s = 1'000'000;
@@ -17,8 +17,8 @@ AdminResult check_certificates_of(const JsonMap& arguments, std::int64_t expires
 }
 
 AdminResult check_health(const JsonMap& arguments, std::vector<std::string> alarms) {
-  const AdminFixture rig;
-  const RequestStep step = request_step(rig, "node_health_check", arguments);
+  const AdminFixture fixture;
+  const RequestStep step = request_step(fixture, "node_health_check", arguments);
   ClusterStatus status;
   status.node = "a@h";
   status.members.resize(2);
@@ -46,9 +46,9 @@ TEST_CASE("certificates must be valid for four weeks, or another time") {
 }
 
 TEST_CASE("an unknown unit and an invalid number are errors of usage") {
-  const AdminFixture rig;
-  CHECK(request_error(rig, "check_certificate_expiration", {{"unit", "hours"}}).code == kUsage);
-  CHECK(request_error(rig, "check_certificate_expiration", {{"within", "-1"}}).code == kUsage);
+  const AdminFixture fixture;
+  CHECK(request_error(fixture, "check_certificate_expiration", {{"unit", "hours"}}).code == kUsage);
+  CHECK(request_error(fixture, "check_certificate_expiration", {{"within", "-1"}}).code == kUsage);
 }
 
 TEST_CASE("a node with an alarm is not healthy, and neither is one that does not run") {

@@ -15,9 +15,9 @@ JsonMap policy(std::string definition, std::string pattern = "^q") {
 }  // namespace
 
 TEST_CASE("a policy is read from JSON, with its options") {
-  const AdminFixture rig;
+  const AdminFixture fixture;
   const auto set = catalog_command<broker::SetPolicy>(
-      rig, "set_policy",
+      fixture, "set_policy",
       with(policy(R"({"max-length":3,"overflow":"reject-publish"})"), {{"priority", "-7"}, {"apply_to", "queues"}}));
   CHECK(set.vhost == "/");
   CHECK(set.policy.kind == PolicyKind::user);
@@ -25,16 +25,16 @@ TEST_CASE("a policy is read from JSON, with its options") {
   CHECK(set.policy.priority == -7);
   CHECK(set.policy.apply_to == broker::ApplyTo::queues);
   CHECK(amqp::print(set.policy.definition) == "{max-length=3, overflow=reject-publish}");
-  const auto usual = catalog_command<broker::SetPolicy>(rig, "set_operator_policy", policy(R"({"max-length":3})"));
+  const auto usual = catalog_command<broker::SetPolicy>(fixture, "set_operator_policy", policy(R"({"max-length":3})"));
   CHECK(usual.policy.kind == PolicyKind::operators);
   CHECK(usual.policy.priority == 0);
   CHECK(usual.policy.apply_to == broker::ApplyTo::all);
 }
 
 TEST_CASE("invalid definitions are rejected with the codes and texts of RabbitMQ") {
-  const AdminFixture rig;
+  const AdminFixture fixture;
   const auto message = [&](JsonMap arguments) {
-    const AdminError refused = request_error(rig, "set_policy", arguments);
+    const AdminError refused = request_error(fixture, "set_policy", arguments);
     CHECK(refused.code == kUnavailable);
     return refused.message;
   };
@@ -52,27 +52,28 @@ TEST_CASE("invalid definitions are rejected with the codes and texts of RabbitMQ
 }
 
 TEST_CASE("a policy is set in an existing vhost, and only an existing one is cleared") {
-  AdminFixture rig;
-  CHECK(request_error(rig, "set_policy", with(policy(R"({"max-length":1})"), {{"vhost", "gone"}})).code == kDataError);
-  CHECK(request_error(rig, "clear_policy", with(named("p"), {{"vhost", "gone"}})).code == kDataError);
-  const AdminError unknown = request_error(rig, "clear_policy", named("p"));
+  AdminFixture fixture;
+  CHECK(request_error(fixture, "set_policy", with(policy(R"({"max-length":1})"), {{"vhost", "gone"}})).code ==
+        kDataError);
+  CHECK(request_error(fixture, "clear_policy", with(named("p"), {{"vhost", "gone"}})).code == kDataError);
+  const AdminError unknown = request_error(fixture, "clear_policy", named("p"));
   CHECK(unknown.message == "Parameter does not exist");
   CHECK(unknown.code == kUnavailable);
-  rig.apply(catalog_command<broker::SetPolicy>(rig, "set_policy", policy(R"({"max-length":1})")));
-  CHECK(catalog_command<broker::ClearPolicy>(rig, "clear_policy", named("p")).kind == PolicyKind::user);
-  CHECK(request_error(rig, "clear_operator_policy", named("p")).message == "Parameter does not exist");
+  fixture.apply(catalog_command<broker::SetPolicy>(fixture, "set_policy", policy(R"({"max-length":1})")));
+  CHECK(catalog_command<broker::ClearPolicy>(fixture, "clear_policy", named("p")).kind == PolicyKind::user);
+  CHECK(request_error(fixture, "clear_operator_policy", named("p")).message == "Parameter does not exist");
 }
 
 TEST_CASE("policies are listed by kind") {
-  AdminFixture rig;
-  rig.apply(catalog_command<broker::SetPolicy>(rig, "set_policy", policy(R"({"max-length":1})")));
-  CHECK(to_json(value(rig, "list_policies", {})) ==
+  AdminFixture fixture;
+  fixture.apply(catalog_command<broker::SetPolicy>(fixture, "set_policy", policy(R"({"max-length":1})")));
+  CHECK(to_json(value(fixture, "list_policies", {})) ==
         R"([{"vhost":"/","name":"p","pattern":"^q","apply-to":"all","definition":"{\"max-length\":1}","priority":0}])");
-  CHECK(to_json(value(rig, "list_operator_policies", {})) == "[]");
+  CHECK(to_json(value(fixture, "list_operator_policies", {})) == "[]");
 }
 
 TEST_CASE("the policies that match a name are listed, the effective one first") {
-  AdminFixture rig;
+  AdminFixture fixture;
   for (const char* name : {"any", "high", "other"}) {
     broker::PolicyDefinition policy;
     policy.name = name;
@@ -80,17 +81,17 @@ TEST_CASE("the policies that match a name are listed, the effective one first") 
     policy.priority = policy.name == "high" ? 5 : 0;
     policy.apply_to = policy.name == "high" ? broker::ApplyTo::queues : broker::ApplyTo::all;
     policy.definition.set("max-length", std::int64_t{3});
-    rig.apply(broker::SetPolicy{"/", policy});
+    fixture.apply(broker::SetPolicy{"/", policy});
   }
-  const auto names = [&rig](const JsonMap& arguments) {
+  const auto names = [&fixture](const JsonMap& arguments) {
     std::string text;
-    const JsonValue rows = value(rig, "list_policies_that_match", arguments);
+    const JsonValue rows = value(fixture, "list_policies_that_match", arguments);
     for (const JsonValue& row : *rows.if_array()) (text += text_of(*row.if_object(), "name")) += ' ';
     return text;
   };
   CHECK(names(JsonMap{{"name", "q1"}}) == "high any ");
   CHECK(names(JsonMap{{"name", "q1"}, {"object_type", "exchange"}}) == "any ");
-  CHECK(request_error(rig, "list_policies_that_match", JsonMap{{"name", "q"}, {"object_type", "x"}}).code ==
+  CHECK(request_error(fixture, "list_policies_that_match", JsonMap{{"name", "q"}, {"object_type", "x"}}).code ==
         kDataError);
 }
 

@@ -68,8 +68,8 @@ TEST_CASE("no route hides another one, and a path that changes something names o
 }
 
 TEST_CASE("an operation that only the HTTP API has is no command") {
-  const AdminFixture rig;
-  CHECK(request_error(rig, "whoami", {}).kind == "unknown_operation");
+  const AdminFixture fixture;
+  CHECK(request_error(fixture, "whoami", {}).kind == "unknown_operation");
 }
 
 TEST_CASE("arguments are checked by name, type and presence") {

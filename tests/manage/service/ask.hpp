@@ -13,28 +13,28 @@ inline JsonMap with(JsonMap arguments, const JsonMap& more) {
   return arguments;
 }
 
-inline AdminContext admin_context(const AdminFixture& rig, bool app_running = true) {
-  return {rig.catalog, "a@h", app_running, 1};
+inline AdminContext admin_context(const AdminFixture& fixture, bool app_running = true) {
+  return {fixture.catalog, "a@h", app_running, 1};
 }
 
-inline RequestStep request_step(const AdminFixture& rig, std::string_view operation, const JsonMap& arguments,
+inline RequestStep request_step(const AdminFixture& fixture, std::string_view operation, const JsonMap& arguments,
                                 bool app_running = true) {
   CAPTURE(operation);
   REQUIRE_FALSE(check_arguments(*find_operation(operation), arguments));
-  return first_step({std::string(operation), arguments}, admin_context(rig, app_running));
+  return first_step({std::string(operation), arguments}, admin_context(fixture, app_running));
 }
 
-inline AdminError request_error(const AdminFixture& rig, std::string_view operation, const JsonMap& arguments,
+inline AdminError request_error(const AdminFixture& fixture, std::string_view operation, const JsonMap& arguments,
                                 bool app_running = true) {
-  const RequestStep needed = request_step(rig, operation, arguments, app_running);
+  const RequestStep needed = request_step(fixture, operation, arguments, app_running);
   const AdminResult* answer = std::get_if<AdminResult>(&needed);
   REQUIRE(answer != nullptr);
   REQUIRE_FALSE(answer->ok());
   return answer->error();
 }
 
-inline JsonValue value(const AdminFixture& rig, std::string_view operation, const JsonMap& arguments) {
-  const RequestStep needed = request_step(rig, operation, arguments);
+inline JsonValue value(const AdminFixture& fixture, std::string_view operation, const JsonMap& arguments) {
+  const RequestStep needed = request_step(fixture, operation, arguments);
   const AdminResult* answer = std::get_if<AdminResult>(&needed);
   REQUIRE(answer != nullptr);
   REQUIRE(answer->ok());
@@ -52,9 +52,9 @@ inline ApiRequest api_request(std::string_view method, std::string_view target, 
 
 // The node command of the step.
 template <class Kind>
-Kind node_command(const AdminFixture& rig, std::string_view operation, const JsonMap& arguments,
+Kind node_command(const AdminFixture& fixture, std::string_view operation, const JsonMap& arguments,
                   bool app_running = true) {
-  const RequestStep needed = request_step(rig, operation, arguments, app_running);
+  const RequestStep needed = request_step(fixture, operation, arguments, app_running);
   const auto* command = std::get_if<NodeCommandStep>(&needed);
   REQUIRE(command != nullptr);
   const Kind* found = std::get_if<Kind>(&command->command);
@@ -64,8 +64,8 @@ Kind node_command(const AdminFixture& rig, std::string_view operation, const Jso
 
 // The catalog command that the step proposes.
 template <class Kind>
-Kind catalog_command(const AdminFixture& rig, std::string_view operation, const JsonMap& arguments) {
-  const auto propose = node_command<ChangeCatalog>(rig, operation, arguments);
+Kind catalog_command(const AdminFixture& fixture, std::string_view operation, const JsonMap& arguments) {
+  const auto propose = node_command<ChangeCatalog>(fixture, operation, arguments);
   const Kind* found = std::get_if<Kind>(&propose.command);
   REQUIRE(found != nullptr);
   return *found;

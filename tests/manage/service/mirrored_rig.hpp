@@ -1,4 +1,4 @@
-// A rig in which both nodes run and every queue is mirrored.
+// A fixture in which both nodes run and every queue is mirrored.
 #pragma once
 
 #include <string>

@@ -17,7 +17,7 @@ TEST_CASE("carriage returns and line feeds are removed from names") {
 }
 
 TEST_CASE("an empty queue name stands for the queue last declared on the channel") {
-  testing::SessionFixture around;
+  session::testing::SessionFixture around;
   SessionState core;
   Channel channel({1, 1});
   const MethodContext ctx{core, channel, around.context};
@@ -74,16 +74,16 @@ TEST_CASE("a modified reply address is invalid") {
 }
 
 TEST_CASE("a channel without a reply consumer has no address") {
-  testing::SessionFixture around;
+  session::testing::SessionFixture around;
   SessionState core;
-  core.self = testing::kSelf;
+  core.self = session::testing::kSelf;
   Channel channel({7, 3});
   const MethodContext ctx{core, channel, around.context};
   CHECK(own_reply_address(ctx).empty());
   channel.reply_consumer = std::make_unique<ReplyConsumer>(ReplyConsumer{"tag", 99});
   const auto address = read_reply_address(own_reply_address(ctx));
   REQUIRE(address.has_value());
-  CHECK(address->session == testing::kSelf);
+  CHECK(address->session == session::testing::kSelf);
   CHECK(address->channel == channel.ref);
   CHECK(address->secret == 99);
 }
