@@ -82,7 +82,7 @@ IoResult WalReader::read_batches() {
   return Done{};
 }
 
-// Mutant 8 needs to know whether the next batch is the last one.
+// The mutant drop_last_wal_batch needs to know whether the next batch is the last one.
 bool WalReader::next_is_last() {
   const auto batch = segment_reader_.batch_at(next_lsn_);
   return batch && !segment_reader_.batch_at(batch->end_lsn);
