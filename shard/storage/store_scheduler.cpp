@@ -16,7 +16,7 @@ constexpr Instant kErasesWait_ms = 500;
 // Between two jobs with definitions. Until such a job, new definitions are only in the WAL, where one corrupt record
 // can lose them.
 constexpr Instant kDefinitionsWait_ms = 50;
-// So many definitions do not wait: LMDB keeps the memory of its largest transaction.
+// This number of definitions does not wait, because LMDB keeps the memory of its largest transaction.
 constexpr std::size_t kDefinitionsPerJob = 500;
 constexpr Instant kRetry_ms = 250;
 constexpr Instant kReadRetry_ms = 100;

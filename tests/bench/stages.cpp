@@ -217,6 +217,7 @@ void print_stages() {
 
 // A counter that misses a function would find no allocations, so each is checked.
 void check_counter() {
+  pool::release(pool::allocate(1), 1);  // the first use in a thread allocates more
   const std::uint64_t before = allocations();
   ByteBuffer buffer;
   buffer.extend(1);

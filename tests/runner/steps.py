@@ -14,7 +14,7 @@ LANES = {
 SCENARIO_JOBS = 4
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
-# Seeds per simulator and mix. CI runs as many again that no earlier commit has run, and a twentieth with sanitizers.
+# Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
 SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80}
 BROWSER = "chromium chromium-driver python3-selenium fonts-inter fonts-dejavu-core"
 
@@ -58,7 +58,7 @@ def basic():
         scenarios("cluster"),
         live("conformance", "tests/conformance/run.py --shards 3"),
         live("pika", "tests/clients/run.py --no-install --only '^pika$'"),
-        seeds("seeds", "release", "build-simulators", options="--chosen"),
+        seeds("seeds", "release", "build-simulators", share=2, options="--chosen"),
         units("units", "release", "build-units"),
         Step("check", "tools/check", "compute", ("install",)),
         Step("corpus", "tests/fuzz/replay.sh build/release", "compute", ("build-simulators",)),
