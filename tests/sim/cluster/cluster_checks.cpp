@@ -164,7 +164,9 @@ void ClusterChecks::check_disc_node_alive(const Member& by, Micros disc_seen_at)
 
 void ClusterChecks::on_committed(std::size_t number, bool removal, const Member& by, Micros disc_seen_at) {
   Entity& entity = entities_[number];
-  const std::uint64_t generation = by.controller()->generation().id;
+  // While the reply goes to another shard, the controller may begin to follow another generation. The catalog is later.
+  const broker::GenerationHistory& history = by.shard->catalog().counters().generations;
+  const std::uint64_t generation = history.has_own_generation() ? history.ids.back() : by.controller()->generation().id;
   ++counts["definitions committed"];
   sim_.log("{} commits {} {}", by.identity.name, removal ? "the deletion of" : "", entity.name);
   check_disc_node_alive(by, disc_seen_at);

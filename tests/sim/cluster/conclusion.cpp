@@ -11,7 +11,7 @@ namespace {
 constexpr Micros kDetectionDelay = 800 * kMilli;
 constexpr Micros kSettleMax = 40 * kSecond;
 constexpr Micros kGrantMax = 2 * kSecond;
-constexpr Micros kDrainMax = 60 * kSecond;
+constexpr Micros kDrainMax = 240 * kSecond;  // one round trip per message, on a network that may be slow
 constexpr Micros kCheckEach = 200 * kMilli;
 constexpr Micros kQuickDisk = 30 * kMilli;
 

@@ -8,7 +8,7 @@ namespace warren::sim::multi_node {
 namespace {
 
 constexpr Micros kQuiet = 500 * kMilli;
-constexpr Micros kEqualMax = 15 * kSecond;
+constexpr Micros kEqualMax = 60 * kSecond;  // a slow disk may have to read thousands of chunks
 constexpr Micros kAnswerMax = 10 * kSecond;
 constexpr Micros kWaitEach = 200 * kMilli;
 constexpr int kMovesAtEnd = 12;
