@@ -260,6 +260,14 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
   if (!controller.begin_apply(item, now)) return actions;
   if (mutant("ignore_node_down") && std::holds_alternative<broker::NodeDown>(command) && self_ == NodeId(2))
     return actions;
+  // A forced recovery commits the rest of the log. This node must stay a member, because it is the only one to
+  // continue.
+  if (const auto* removal = std::get_if<broker::RemoveNode>(&command);
+      removal != nullptr && removal->node == self_ && controller.wants_forced_recovery()) {
+    controller.on_applied(
+        item, false, broker::ClientError{amqp::ReplyCode::precondition_failed, "the node has forced a recovery"}, now);
+    return actions;
+  }
   Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
   host.replies().on_applied(kControllerShard, catalog_.revision());
   if (!applied) {
