@@ -108,7 +108,10 @@ void Shard::deliver_session_events() {
   pending_.current_events.swap(pending_.session_events);
   for (broker::AddressedEvent& addressed : pending_.current_events) {
     const ShardAddress to{addressed.to.node, addressed.to.shard};
-    if (to.node != settings_.identity.self && !catalog().node_reachable(to.node)) {
+    // The session may be one of this node's former process, which had more shards.
+    const bool is_gone =
+        to.node == settings_.identity.self ? to.shard >= settings_.shards : !catalog().node_reachable(to.node);
+    if (is_gone) {
       const auto* dead = std::get_if<broker::Delivery>(&addressed.event);
       if (addressed.to.id == broker::kDeadLetterSession && dead != nullptr)
         queues_.publish_dead_letter(*dead, now_, rng_, host_effects());

@@ -38,6 +38,19 @@ TEST_CASE("a publish to a queue of another node goes there, and its confirm come
   CHECK(lone.sent_methods == "basic.ack");
 }
 
+TEST_CASE("a confirm for a shard that only the former process of this node had is dropped") {
+  SingleShard lone;
+  const ShardEffects published = lone.publish(lone.connect(), "far", "x");
+  const broker::Enqueue* enqueue = find_enqueue(published);
+  REQUIRE(enqueue != nullptr);
+  SessionRef former = enqueue->publisher;
+  former.shard = 1000;
+  const ShardEffects effects =
+      lone.step(event_from_peer(lone, {former, broker::PublishConfirmed{enqueue->channel, 1, 1}}));
+  CHECK(effects.shard_batches.empty());
+  CHECK(lone.sent_methods == "");
+}
+
 TEST_CASE("a batch with a newer catalog revision waits until this node has caught up") {
   SingleShard lone;
   const SessionId client = lone.connect();
