@@ -31,6 +31,8 @@ void ShardSender::send(ShardAddress to, mirror::ReplicationMessage message) {
   const auto* replicated = std::get_if<mirror::ReplicationBatch>(&message.content);
   if (replicated != nullptr && replicated->records != nullptr)
     use_credit(to, static_cast<std::int64_t>(replicated->records->size()));
+  // A node that ignores the start of a replication must count as stalled, or confirms would wait for it without end.
+  if (std::holds_alternative<mirror::StartReplication>(message.content)) use_credit(to, 1);
   batch(to).replication.push_back(std::move(message));
 }
 
