@@ -13,6 +13,7 @@ LANES = {
 }
 SCENARIO_JOBS = 4
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
+THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
 # Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
 SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80}
@@ -23,9 +24,9 @@ def build(name, kind, targets):
     return Step(name, f"tools/build {kind} {targets}", "build", limit_s=3600)
 
 
-def units(name, kind, needs):
-    programs = " ".join(f"build/{kind}/{program}" for program in UNIT_PROGRAMS)
-    return Step(name, f"tests/run_units.sh {programs}", "compute", (needs,), limit_s=1800)
+def units(name, kind, needs, programs=UNIT_PROGRAMS):
+    paths = " ".join(f"build/{kind}/{program}" for program in programs)
+    return Step(name, f"tests/run_units.sh {paths}", "compute", (needs,), limit_s=1800)
 
 
 def seeds(name, kind, needs, share=1, first=1, options=""):
@@ -94,14 +95,14 @@ def continuous():
 
 
 def remaining():
-    tsan = f"tools/build tsan warren warrenctl {' '.join(UNIT_PROGRAMS)}"
+    tsan = f"tools/build tsan warren warrenctl {' '.join(THREADED_PROGRAMS)}"
     return [
         build("build-mutants", "mutants", SIMULATORS),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", ("install",), 3600),
         Step("build-baseline", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
-        units("units-tsan", "tsan", "build-tsan"),
+        units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),
         live("conformance-tsan", "tests/conformance/run.py --bin build/tsan/warren --shards 2 --jobs 8", "build-tsan"),
         live("package", "tests/package/run.sh", "build-package"),
         live("upgrade", "CLUSTER_PATIENCE=5 tests/scenarios/care/upgrade/run.sh", "build-baseline"),
