@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/mutants.hpp"
 #include "cluster/raft/limits.hpp"
 
 namespace warren::cluster {
@@ -45,8 +46,7 @@ void FailureDetector::on(const ClusterMembers& input) {
   std::erase_if(committed_down_, [&](const auto& down) { return !contains(input.members, down.first); });
   for (const NodeId node : input.members) {
     if (peers_.size() + 1 >= limits::kMembersMax) break;
-    if (node != self_)
-      peers_.try_emplace(node, Peer{now_, false, 0, false, {}, {}, 0});  // a new member gets the full timeout
+    if (node != self_) peers_.try_emplace(node, Peer{.last_received_at = now_});  // a new member gets the full timeout
   }
 }
 
@@ -54,6 +54,7 @@ void FailureDetector::on(const MessageReceived& input) {
   const auto found = peers_.find(input.node);
   if (found == peers_.end()) return;
   found->second.last_received_at = now_;
+  found->second.has_sent = true;
   if (!found->second.is_unreachable) return;
   found->second.is_unreachable = false;
   effects_->became_reachable.push_back(input.node);
@@ -72,6 +73,7 @@ void FailureDetector::on(const ObserverReport& input) {
   Peer& peer = found->second;
   peer.reported_at = now_;
   peer.has_reported = true;
+  peer.reported_silent = input.silent;
   peer.reported_unreachable.clear();
   for (const NodeId node : input.unreachable)
     if (node != input.observer && (node == self_ || peers_.contains(node)) &&
@@ -128,6 +130,18 @@ bool FailureDetector::has_recent_report(const Peer& peer) const {
   return peer.has_reported && now_ - peer.reported_at <= settings_.down_after_ms;
 }
 
+bool FailureDetector::is_silent(const Peer& peer) const {
+  if (mutant("report_silent_node_as_reachable")) return false;
+  return !peer.is_unreachable && (!peer.has_sent || now_ - peer.last_received_at > settings_.silent_after_ms());
+}
+
+std::vector<NodeId> FailureDetector::silent_peers() const {
+  std::vector<NodeId> silent;
+  for (const auto& [id, peer] : peers_)
+    if (is_silent(peer)) silent.push_back(id);
+  return silent;
+}
+
 bool FailureDetector::is_unreachable(NodeId node) const {
   const auto found = peers_.find(node);
   return found != peers_.end() && found->second.is_unreachable;
@@ -144,12 +158,14 @@ Reachability FailureDetector::reachability(NodeId observer, NodeId node) const {
   if (observer == node) return Reachability::reachable;
   if (observer == self_) {
     const auto found = peers_.find(node);
-    if (found == peers_.end()) return Reachability::unknown;
+    if (found == peers_.end() || is_silent(found->second)) return Reachability::unknown;
     return found->second.is_unreachable ? Reachability::unreachable : Reachability::reachable;
   }
   const auto found = peers_.find(observer);
   if (found == peers_.end() || !has_recent_report(found->second)) return Reachability::unknown;
-  return contains(found->second.reported_unreachable, node) ? Reachability::unreachable : Reachability::reachable;
+  const Peer& peer = found->second;
+  if (contains(peer.reported_unreachable, node)) return Reachability::unreachable;
+  return is_silent(peer) || contains(peer.reported_silent, node) ? Reachability::unknown : Reachability::reachable;
 }
 
 std::vector<NodeId> FailureDetector::own_report() const {

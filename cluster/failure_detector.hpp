@@ -19,6 +19,9 @@ namespace warren::cluster {
 struct DetectorSettings {
   Instant heartbeat_ms = 100;
   Instant down_after_ms = 1000;  // without a message
+
+  // After this time without a message nothing shows any more that a peer runs, although it is not unreachable yet.
+  Instant silent_after_ms() const { return 3 * heartbeat_ms; }
 };
 
 // ---- inputs ----
@@ -35,10 +38,11 @@ struct MessageReceived {
 struct ProcessEnded {
   NodeId node;
 };
-// The nodes that an observer cannot reach. It sends a report with every heartbeat, and at once when it changes.
+// The nodes that an observer cannot reach, and those that are silent. It sends a report with every heartbeat.
 struct ObserverReport {
   NodeId observer;
   std::vector<NodeId> unreachable;
+  std::vector<NodeId> silent = {};
 };
 // The state that the controller has committed. The detector repeats a proposal until it is committed.
 struct NodeLiveness {
@@ -63,7 +67,8 @@ struct DetectorEffects {
   Instant wake_at = kNever;
 };
 
-// Whether an observer reaches a node; `unknown` if the observer's last report is too old.
+// Whether an observer reaches a node. `reachable` needs evidence: it is `unknown` while the node is silent for the
+// observer, or the observer for this node.
 enum class Reachability : std::uint8_t { unknown, reachable, unreachable };
 
 // One node's view of its peers, and the peers' own views. No clock and no network. After a stall of this process the
@@ -74,19 +79,24 @@ class FailureDetector {
 
   void step(const DetectorInput& input, Instant now, DetectorEffects& effects);
 
+  const DetectorSettings& settings() const { return settings_; }
   bool is_unreachable(NodeId node) const;
+  // The peers that are not unreachable yet, but have sent nothing recently, or nothing since this process started.
+  std::vector<NodeId> silent_peers() const;
   // Counts only observers with a recent report.
   std::size_t observers_reporting_unreachable(NodeId node) const;
   Reachability reachability(NodeId observer, NodeId node) const;
 
  private:
   struct Peer {
-    Instant last_received_at = 0;
+    Instant last_received_at = 0;  // or when it became a member
+    bool has_sent = false;
     bool is_unreachable = false;
     Instant reported_at = 0;
     bool has_reported = false;
-    std::vector<NodeId> reported_unreachable;
-    NodeLiveness last_proposal;
+    std::vector<NodeId> reported_unreachable = {};
+    std::vector<NodeId> reported_silent = {};
+    NodeLiveness last_proposal = {};
     Instant next_proposal_at = 0;
   };
 
@@ -102,6 +112,7 @@ class FailureDetector {
   void propose();
   bool majority_reports(NodeId node, bool down) const;
   bool has_recent_report(const Peer& peer) const;
+  bool is_silent(const Peer& peer) const;
   std::size_t majority() const { return (peers_.size() + 1) / 2 + 1; }
   std::vector<NodeId> own_report() const;
 

@@ -36,6 +36,7 @@ struct NodeDefinition {
   // The node is down, but its process may still run: its transient and exclusive queues are kept.
   bool may_return = false;
   FeatureLevel feature_level = kFirstFeatureLevel;  // as last announced; never below the committed level
+  Revision down_at = {};                            // of the catalog before the node was last marked down
 };
 
 // None: no limit.
@@ -175,11 +176,27 @@ struct CatalogVersion {
 // A log stores the ids of this many generations.
 inline constexpr std::size_t kGenerationsMax = 16;
 
+// The state of a log when a forced recovery began a generation from it.
+struct GenerationStart {
+  Revision revision = {};
+  Epoch epoch = {};    // the highest one
+  QueueId queue = {};  // the last id assigned
+  friend bool operator==(const GenerationStart&, const GenerationStart&) = default;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.revision.value);
+    visit.number(2, self.epoch.value);
+    visit.number(3, self.queue.value);
+  }
+};
+
 // The generations from which this log descends, and its own. Empty for the log that the cluster began with.
 struct GenerationHistory {
-  std::vector<std::uint64_t> ids = {};  // the last one is the log's own; only the latest are kept
-  Epoch floor = {};                     // epochs above it with this log's offset began in this generation
-  QueueId queues = {};                  // queues with higher ids were declared in this generation
+  std::vector<std::uint64_t> ids = {};       // the last one is the log's own; only the latest are kept
+  Epoch floor = {};                          // epochs above it with this log's offset began in this generation
+  QueueId queues = {};                       // queues with higher ids were declared in this generation
+  std::vector<GenerationStart> starts = {};  // of the last ids, in their order; an older version did not record them
   friend bool operator==(const GenerationHistory&, const GenerationHistory&) = default;
 
   bool has_own_generation() const { return !ids.empty(); }

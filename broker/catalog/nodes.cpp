@@ -144,6 +144,7 @@ CheckError Catalog::NodeCommands::execute(const NodeDown& command) {
   node->may_return = command.may_return;
   if (std::exchange(node->running, false)) {
     ++node->down_count;
+    node->down_at = catalog_.revision();
     changes_.push_back(NodeWentDown{node->id});
     Assigner(catalog_, changes_).remove_node(node->id, command.orderly ? NodeExit::shutdown : NodeExit::failure);
   }

@@ -14,7 +14,7 @@ Components::Components(const NodeIdentity& self, const ControllerSettings& setti
       membership(identity.known_nodes),
       announcements(identity.serves),
       liveness(identity.self, settings, now),
-      partitions(now),
+      partitions(settings.detector, now),
       recovery(stored.generation.value_or(LogGeneration{identity.generation, {}, {}})) {
   if (stored.applied) {
     proposals.restore(std::move(stored.applied->applied_proposals));

@@ -35,11 +35,13 @@ struct Heartbeat {
   static constexpr ControlTag kTag = ControlTag::heartbeat;
   std::vector<NodeId> unreachable;
   NodeStatus status = {};
+  std::vector<NodeId> silent = {};  // see FailureDetector::silent_peers
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.numbers(1, self.unreachable, limits::kMembersMax);
     visit.record(2, self.status);
+    visit.numbers(3, self.silent, limits::kMembersMax);
   }
 };
 

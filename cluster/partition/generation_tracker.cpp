@@ -34,7 +34,8 @@ void GenerationTracker::on_status(NodeId from, PartitionStatus status, const Log
   Peer& peer = found->second;
   peer.stamp = status.stamp;
   if (status.last_stamp < peer.unreachable_at) return;
-  if (status.generation.id == own.id) peer.was_unreachable = false;
+  // Nodes that start at the same time may begin to serve with different generations. They have seen that happen.
+  if (status.generation.id == own.id || !status.is_serving) peer.was_unreachable = false;
   track_since(peer.not_voter_since, !status.is_voter, now);
   peer.has_status = true;
   peer.status = std::move(status);
@@ -103,14 +104,16 @@ void GenerationTracker::choose_generation(const LocalView& own, Instant now, Par
       own_is_served ? std::nullopt : preferred_generation(own, true, own.is_paused, now);
   const bool all_reported =
       std::ranges::all_of(peers_, [&](const auto& peer) { return has_valid_status(peer.second, now); });
-  const bool looked = all_reported || own.is_rejoining || own.is_paused || now >= started_at_ + kDiscovery_ms;
+  const Instant look_for_ms = served ? kDiscovery_ms : std::max(kDiscovery_ms, down_after_ms_);
+  const bool looked = all_reported || own.is_rejoining || own.is_paused || now >= started_at_ + look_for_ms;
   must_wait_ = !own_is_served && (served || !looked);
   track_since(unserved_since_, own.is_rejoining && !own_is_served && !served, now);
   if (!served && !own_is_served && looked && !own.is_paused) served = preferred_generation(own, false, true, now);
   if (served && looked) {
     action.type = PartitionAction::Type::follow;
     action.generation = *std::move(served);
-  } else if (own.can_force_recovery && has_lasted(unserved_since_, kLeaderlessFor_ms + recovery_delay(own, now), now)) {
+  } else if (own.can_force_recovery &&
+             has_lasted(unserved_since_, down_after_ms_ + kLeaderlessFor_ms + recovery_delay(own, now), now)) {
     unserved_since_ = kNever;
     action.type = PartitionAction::Type::force_recovery;
   }
@@ -130,7 +133,7 @@ void GenerationTracker::check_own_partition(const LocalView& own, Instant now, P
   if (!own.can_force_recovery) return;
   const Instant later = recovery_delay(own, now);
   if (!has_lasted(majority_lost_since_, kRecoverAfter_ms + later, now) &&
-      !has_lasted(leaderless_since_, kLeaderlessFor_ms + later, now))
+      !has_lasted(leaderless_since_, down_after_ms_ + kLeaderlessFor_ms + later, now))
     return;
   majority_lost_since_ = leaderless_since_ = kNever;
   action.type = PartitionAction::Type::force_recovery;

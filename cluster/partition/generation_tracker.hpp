@@ -41,12 +41,14 @@ struct PartitionAction {
 
 class GenerationTracker {
  public:
-  // A starting node looks for nodes that serve clients for this time, before it serves clients with its own state.
+  // A starting node looks for nodes that serve clients for this time, before it follows one of them. Before it
+  // serves clients with its own state, it also waits until the nodes that have not answered are unreachable.
   static constexpr Instant kDiscovery_ms = 1000;
   // Added to the time after which a silent node is unreachable, so that a restart does not cause a forced recovery.
   static constexpr Instant kRecoverAfter_ms = 400;
-  // An election is over by then: without a leader the majority is lost.
-  static constexpr Instant kLeaderlessFor_ms = 3000;
+  // Added to the time after which a silent node is unreachable. An election is over by then: without a leader the
+  // majority is lost.
+  static constexpr Instant kLeaderlessFor_ms = 2400;
   // Additional delay for each disc node that should force the recovery first.
   static constexpr Instant kRecoveryStagger_ms = 1000;
   // A PartitionStatus expires after this time.
@@ -54,7 +56,7 @@ class GenerationTracker {
   // A joining node counts as a voter for this time, because it is promoted soon.
   static constexpr Instant kPromotedWithin_ms = 2000;
 
-  explicit GenerationTracker(Instant now) : started_at_(now) {}
+  GenerationTracker(Instant now, Instant down_after_ms) : started_at_(now), down_after_ms_(down_after_ms) {}
 
   void on_status(NodeId from, PartitionStatus status, const LogGeneration& own, Instant now);
   // The node has become unreachable.
@@ -87,7 +89,8 @@ class GenerationTracker {
     std::uint64_t unreachable_at =
         0;  // by this node's clock; a status that was sent before the peer received a newer stamp is outdated
     Instant not_voter_since = kNever;
-    bool was_unreachable = true;  // it was unreachable or unknown since it last had this node's generation
+    // It was unreachable or unknown since it last had this node's generation, or did not serve clients.
+    bool was_unreachable = true;
     bool is_partitioned = false;
     bool is_disc = false;
   };
@@ -106,6 +109,7 @@ class GenerationTracker {
 
   std::map<NodeId, Peer> peers_;
   const Instant started_at_;
+  const Instant down_after_ms_;
   bool must_wait_ = true;
   Instant majority_lost_since_ = kNever;
   Instant leaderless_since_ = kNever;

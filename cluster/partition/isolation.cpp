@@ -8,8 +8,9 @@
 namespace warren::cluster {
 namespace {
 
-// The isolation must last until the other partition has detected it, which then has another generation.
-constexpr Instant kIsolateAtMost_ms = 10'000;
+// The isolation must last until the other partition has detected it, which then has another generation. This
+// limit is added to the time after which a silent node is unreachable.
+constexpr Instant kIsolateAtMost_ms = 9000;
 constexpr Instant kIsolateAfterwards_ms = 1000;
 
 }  // namespace
@@ -32,10 +33,10 @@ void Isolation::step(const PartitionSurvey& survey, bool has_served, const Clust
     return;
   }
   if (partial_since_ == kNever) partial_since_ = now;
-  if (now < partial_since_ + kPartialFor_ms) return;
+  if (now < partial_since_ + partial_for_ms(view.detector.settings())) return;
   partial_since_ = kNever;
   ignored_ = partial->bridges;
-  ignored_until_ = now + kIsolateAtMost_ms;
+  ignored_until_ = now + view.detector.settings().down_after_ms + kIsolateAtMost_ms;
   generation_ = view.generation.id;
   effects.output.log_lines.push_back(
       {fmt::format("partition: isolating this node from all nodes that reach node {}", view.name_of(partial->node)),

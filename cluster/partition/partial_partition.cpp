@@ -5,6 +5,13 @@
 
 namespace warren::cluster {
 
+Instant partial_for_ms(const DetectorSettings& settings) {
+  // Above the longest pause between two attempts to connect.
+  constexpr Instant kConnectWithin_ms = 600;
+  // A third node reports an ended node as reachable until it is silent there, and the next heartbeat says so.
+  return kConnectWithin_ms + settings.silent_after_ms() + settings.heartbeat_ms;
+}
+
 std::vector<PartialPartition> find_partial_partitions(NodeId self, const std::vector<MemberView>& members,
                                                       const FailureDetector& detector) {
   std::vector<PartialPartition> partials;

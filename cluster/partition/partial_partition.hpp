@@ -25,8 +25,8 @@ struct PartialPartition {
 };
 
 // Minimum duration of a partial partition before this node reports it or acts on it: when a node ends, its peers notice
-// that at different times.
-inline constexpr Instant kPartialFor_ms = 1000;
+// that at different times, and when it starts, they connect to it at different times.
+Instant partial_for_ms(const DetectorSettings& settings);
 
 // The members and partial partitions at one moment.
 struct PartitionSurvey {

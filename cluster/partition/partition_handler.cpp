@@ -47,7 +47,7 @@ void PartitionHandler::report_partials(const PartitionSurvey& survey, const Clus
   });
   for (const PartialPartition& partial : survey.partials) {
     ReportedPartition& held = partials_.try_emplace(partial.node, ReportedPartition{now, false}).first->second;
-    if (now < held.since + kPartialFor_ms || std::exchange(held.is_reported, true)) continue;
+    if (now < held.since + partial_for_ms(view.detector.settings()) || std::exchange(held.is_reported, true)) continue;
     const std::string name = view.name_of(partial.node);
     effects.output.log_lines.push_back(
         {fmt::format("partition: partial partition: node {} unreachable here, but not from node {}", name,

@@ -32,7 +32,8 @@ struct SharePartitionStatus {
 
 class PartitionHandler {
  public:
-  explicit PartitionHandler(Instant started) : tracker_(started), updated_at_(started) {}
+  PartitionHandler(const DetectorSettings& settings, Instant started)
+      : pause_rule_(settings), tracker_(started, settings.down_after_ms), updated_at_(started) {}
 
   // `peers`: all other nodes of the cluster.
   PartitionSurvey survey(const std::vector<broker::NodeDefinition>& peers, const ClusterView& view) const;

@@ -12,7 +12,7 @@ bool PauseRule::update(const PartitionHandling& handling, const std::vector<Memb
   else if (partial_since_ == kNever)
     partial_since_ = now;
   const bool minority = handling.mode == PartitionMode::pause_minority;
-  if (minority && partial && now >= partial_since_ + kPartialFor_ms) paused_ = until_all_reachable_ = true;
+  if (minority && partial && now >= partial_since_ + partial_for_ms_) paused_ = until_all_reachable_ = true;
   if (lacks_required_members(handling, members)) {
     paused_ = true;
     reachable_since_ = kNever;

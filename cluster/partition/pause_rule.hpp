@@ -11,10 +11,10 @@ namespace warren::cluster {
 
 class PauseRule {
  public:
-  // Minimum duration of a partial partition: when a node ends, the reports of its peers differ for a moment.
-  static constexpr Instant kPartialFor_ms = 1000;
   // Peers must be reachable for this time before clients may return.
   static constexpr Instant kReachableFor_ms = 300;
+
+  explicit PauseRule(const DetectorSettings& settings = {}) : partial_for_ms_(partial_for_ms(settings)) {}
 
   // Returns whether this node should be paused now.
   bool update(const PartitionHandling& handling, const std::vector<MemberView>& members, bool partial, Instant now);
@@ -22,6 +22,7 @@ class PauseRule {
  private:
   bool lacks_required_members(const PartitionHandling& handling, const std::vector<MemberView>& members) const;
 
+  Instant partial_for_ms_;
   bool paused_ = false;
   bool until_all_reachable_ = false;  // resume only when all members are back
   Instant partial_since_ = kNever;

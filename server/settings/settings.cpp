@@ -116,6 +116,8 @@ std::string complete(Settings& settings) {
   complete_http_listeners(settings.management, settings.amqp_port, kManagementPort);
   complete_http_listeners(settings.prometheus, settings.amqp_port, kPrometheusPort);
   complete_log(settings.log, settings.name, settings.data_dir);
+  if (settings.cluster.down_after_ms < 2 * settings.cluster.heartbeat_ms)
+    return "cluster_down_after must be at least twice cluster_heartbeat_interval, or running nodes count as down";
   return settings.cluster.tls.check();
 }
 

@@ -118,6 +118,24 @@ TEST_CASE("a lost connection between two of three nodes marks neither as down") 
   CHECK(watch.collected.proposals.empty());
 }
 
+TEST_CASE("a node that has just started does not report a peer as reachable before its first message") {
+  DetectorFixture watch;
+  CHECK(watch.detector.silent_peers() == std::vector<NodeId>{kNodeB, kNodeC});
+  watch.advance(100, false, {});
+  CHECK(watch.detector.silent_peers() == std::vector<NodeId>{kNodeC});
+  CHECK(reachability_matrix_text(watch.detector, {kNodeA, kNodeC}) == "1: 1 ?\n3: ? 1\n");
+}
+
+TEST_CASE("a peer is silent after three missed heartbeats, and its last report no longer shows whom it reaches") {
+  DetectorFixture watch;
+  watch.advance(100, true, {});
+  watch.advance(300, false, {});
+  CHECK(watch.detector.reachability(kNodeC, kNodeB) == Reachability::reachable);
+  watch.advance(100, false, {});
+  CHECK(watch.detector.silent_peers() == std::vector<NodeId>{kNodeC});
+  CHECK(watch.detector.reachability(kNodeC, kNodeB) == Reachability::unknown);
+}
+
 TEST_CASE("outdated reports do not count") {
   DetectorFixture watch;
   watch.advance(200, true, {kNodeC});

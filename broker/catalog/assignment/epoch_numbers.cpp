@@ -38,7 +38,9 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   GenerationHistory& generations = counters_.generations;
   generations.floor = counters_.epoch_floor = std::max(last_epoch(), generation.unreported_epoch);
   generations.ids.push_back(generation.id);
+  generations.starts.push_back({counters_.revision, generations.floor, counters_.queue});
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
+  if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());
   if (!mutant("repeat_epochs_after_fork")) {
     counters_.epoch_offset = next_epoch_offset(counters_.epoch_offset, generation.founder);
     counters_.queue.value += 1 + generation.id % kQueuesSkippedMax;

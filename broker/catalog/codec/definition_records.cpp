@@ -27,6 +27,7 @@ void fields(IsOne<NodeDefinition> auto& node, Visitor& visit) {
   visit.number(8, node.down_count);
   visit.flag(9, node.may_return);
   visit.level(10, node.feature_level);
+  visit.number(11, node.down_at.value);
 }
 
 template <class Visitor>
@@ -174,6 +175,7 @@ void fields(IsOne<CatalogCounters> auto& counters, Visitor& visit) {
   visit.number(10, counters.generations.floor.value);
   visit.number(11, counters.generations.queues.value);
   visit.number(12, counters.feature_level);
+  visit.records(13, counters.generations.starts, kGenerationsMax);
 }
 
 template <class Definition>

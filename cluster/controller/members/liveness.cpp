@@ -21,7 +21,8 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
   }
   own_status_.serves = view.is_serving && !view.is_shutting_down;
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
-  for (const NodeId to : found.heartbeats) effects.send(to, Heartbeat{unreachable, own_status_});
+  for (const NodeId to : found.heartbeats)
+    effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers()});
   if (!view.is_leader()) return;
   for (const NodeLiveness& liveness : found.proposals) {
     const broker::NodeDefinition* node = view.catalog.node(liveness.node);
@@ -60,7 +61,8 @@ void Liveness::step(Received<Heartbeat> heartbeat, const ClusterView& view, Inst
   if (const broker::NodeDefinition* peer = changed == 0 ? nullptr : view.catalog.node(from))
     for (std::string& line : alarm_log_lines(peer->name, changed, alarms))
       effects.output.log_lines.push_back({std::move(line), LogLevel::warning});
-  step(ObserverReport{from, std::move(heartbeat.message.unreachable)}, view, now, effects);
+  step(ObserverReport{from, std::move(heartbeat.message.unreachable), std::move(heartbeat.message.silent)}, view, now,
+       effects);
 }
 
 void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, StepEffects& effects) {

@@ -57,7 +57,7 @@ struct TestView {
   LogGeneration generation{7, {}, {}};
   cluster::FailureDetector detector{NodeId(1), {}, 0};
   Outages outages{60'000};
-  GenerationTracker tracker{0};
+  GenerationTracker tracker{0, 1000};
   LocalProposals proposals;
   DefinitionLimits definition_limits;
 };

@@ -11,6 +11,8 @@ namespace {
 const LogGeneration kRoot{1, {}, ""};
 const LogGeneration kOfA{10, {1}, "a@h"};
 const LogGeneration kOfB{20, {1}, "b@h"};
+constexpr Instant kDownAfter_ms = 600;
+constexpr Instant kLeaderlessFor_ms = kDownAfter_ms + GenerationTracker::kLeaderlessFor_ms;
 using ActionType = PartitionAction::Type;
 
 PartitionStatus status_of(const LogGeneration& generation, bool settled = true) {
@@ -24,11 +26,11 @@ PartitionStatus status_of(const LogGeneration& generation, bool settled = true) 
 
 // Node 1 of three disc nodes.
 struct TrackerFixture {
-  GenerationTracker tracker{0};
+  GenerationTracker tracker;
   LocalView local{NodeId(1), kRoot};
   Instant now = 0;
 
-  TrackerFixture() {
+  explicit TrackerFixture(Instant down_after_ms = kDownAfter_ms) : tracker(0, down_after_ms) {
     tracker.set_members({NodeId(2), NodeId(3)}, {NodeId(2), NodeId(3)});
     local.is_serving = local.can_force_recovery = true;
     local.last = {1, 10};
@@ -124,8 +126,8 @@ TEST_CASE("a majority without a leader forces a recovery after a while, but neve
   TrackerFixture one;
   one.local.has_no_leader = true;
   CHECK(one.update(0).type == ActionType::none);
-  CHECK(one.update(GenerationTracker::kLeaderlessFor_ms - 1).type == ActionType::none);
-  CHECK(one.update(GenerationTracker::kLeaderlessFor_ms).type == ActionType::force_recovery);
+  CHECK(one.update(kLeaderlessFor_ms - 1).type == ActionType::none);
+  CHECK(one.update(kLeaderlessFor_ms).type == ActionType::force_recovery);
   TrackerFixture ram;
   ram.local.has_no_leader = ram.local.has_lost_majority = true;
   ram.local.can_force_recovery = false;
@@ -168,6 +170,32 @@ TEST_CASE("a starting node that finds no serving node continues with its own gen
   CHECK_FALSE(one.tracker.must_wait());
 }
 
+TEST_CASE("a starting node serves with its own generation only when the silent nodes are unreachable") {
+  TrackerFixture one(5000);
+  one.local.is_serving = false;
+  CHECK(one.update(4900).type == ActionType::none);
+  CHECK(one.tracker.must_wait());
+  CHECK(one.update(5000).type == ActionType::none);
+  CHECK_FALSE(one.tracker.must_wait());
+}
+
+TEST_CASE("a node without a leader forces no recovery before the silent nodes are unreachable") {
+  TrackerFixture one(10'000);
+  one.local.has_no_leader = true;
+  CHECK(one.update(0).type == ActionType::none);
+  CHECK(one.update(10'000).type == ActionType::none);
+  CHECK(one.update(10'000 + GenerationTracker::kLeaderlessFor_ms).type == ActionType::force_recovery);
+}
+
+TEST_CASE("a node that begins to serve with another generation while it is in contact is not partitioned") {
+  TrackerFixture one;
+  one.on_status(2, status_of(kOfB, false));
+  one.on_status(2, status_of(kOfB));
+  const PartitionAction decision = one.update(100);
+  CHECK(decision.began.empty());
+  CHECK(decision.type == ActionType::follow);
+}
+
 TEST_CASE("nodes that start together all choose the newest generation") {
   TrackerFixture one;
   one.local.is_serving = false;
@@ -199,7 +227,7 @@ TEST_CASE("a node forces a recovery if the winner that it follows is gone") {
   CHECK(one.update(100).type == ActionType::none);
   one.tracker.on_unreachable(NodeId(2), one.now);
   CHECK(one.update(200).type == ActionType::none);
-  CHECK(one.update(200 + GenerationTracker::kLeaderlessFor_ms).type == ActionType::force_recovery);
+  CHECK(one.update(200 + kLeaderlessFor_ms).type == ActionType::force_recovery);
 }
 
 TEST_CASE("a node without a vote counts for a limited time") {

@@ -42,7 +42,7 @@ TEST_CASE("a lasting partial partition pauses a node until all members are back;
   CHECK_FALSE(rule.update(kMinority, majority, true, 0));
   CHECK_FALSE(rule.update(kMinority, majority, false, 500));
   CHECK_FALSE(rule.update(kMinority, majority, true, 600));
-  CHECK(rule.update(kMinority, majority, true, 600 + PauseRule::kPartialFor_ms));
+  CHECK(rule.update(kMinority, majority, true, 600 + partial_for_ms({})));
   CHECK(rule.update(kMinority, majority, false, 5000));
   CHECK(rule.update(kMinority, members_with_reachability({true, true, true}), false, 6000));
   CHECK_FALSE(
