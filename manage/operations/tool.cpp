@@ -17,6 +17,13 @@ const Operation kToolOperations[] = {
      .app = AppState::any,
      .shape = ResultShape::text,
      .run = kRunByTool},
+    {.name = "eval",
+     .meaning =
+         "Answers the few Erlang expressions that deployment tools use, such as 'node().'; another one lists them",
+     .arguments = {{"expression"}},
+     .app = AppState::any,
+     .shape = ResultShape::text,
+     .run = kRunByTool},
     {.name = "hash_password",
      .meaning = "Shows the hash of a password, for a definitions file or add_user --pre-hashed-password",
      .arguments = {{"password"}},

@@ -7,6 +7,7 @@
 #include "manage/protocol/json.hpp"
 #include "tools/ctl/banner.hpp"
 #include "tools/ctl/print/cells.hpp"
+#include "tools/ctl/print/erlang.hpp"
 #include "tools/ctl/print/rows.hpp"
 #include "tools/ctl/print/sections.hpp"
 
@@ -129,6 +130,10 @@ void CommandRun::print(const JsonValue& value) {
     return environment_.out(manage::to_json(value) + '\n');
   }
   if (invocation_.operation->shape == ResultShape::tables && common.format != Format::json) return print_tables(value);
+  if (common.format == Format::erlang && value.is_object()) {
+    const bool is_cluster = invocation_.operation->shape == ResultShape::cluster_status;
+    return environment_.out((is_cluster ? erlang_cluster_status(value.get_object()) : erlang_term(value)) + '\n');
+  }
   if (common.format != Format::json) return print_plain(value);
   environment_.out(manage::to_json(value.if_object() != nullptr ? value : JsonValue(JsonMap{{"result", "ok"}})) + '\n');
 }

@@ -38,6 +38,7 @@ class CommandRun {
   int stream_log();
   int await_spare_majority();
   int report();
+  int eval();
 
   // Replaces the error of a listing that some nodes did not answer with the other rows, and prints a warning.
   void accept_incomplete(manage::AdminResult& result);

@@ -6,6 +6,7 @@
 
 #include "tools/ctl/command.hpp"
 #include "tools/ctl/commands.hpp"
+#include "tools/ctl/eval.hpp"
 #include "tools/ctl/print/cells.hpp"
 #include "tools/ctl/print/sizes.hpp"
 
@@ -51,6 +52,7 @@ std::optional<int> CommandRun::run_diagnostics() {
   if (is("log_tail_stream")) return stream_log();
   if (is("await_online_quorum_plus_one")) return await_spare_majority();
   if (is("report")) return report();
+  if (is("eval")) return eval();
   return std::nullopt;
 }
 
@@ -75,6 +77,21 @@ int CommandRun::print_from_status() {
     if (as_json) return environment_.out(manage::to_json(manage::list_of(*status, "log_files")) + '\n'), manage::kOk;
     for (const JsonValue& file : manage::list_of(*status, "log_files")) environment_.out(cell(file) + '\n');
   }
+  return manage::kOk;
+}
+
+int CommandRun::eval() {
+  std::optional<ConnectError> lost;
+  const auto run_command = [&](const manage::AdminRequest& request) -> manage::AdminResult {
+    auto answer = client_.send_request(request, remaining_ms());
+    if (answer) return *std::move(answer);
+    lost = answer.error();
+    return manage::AdminError{lost->why, manage::kUnavailable, "unreachable", {}};
+  };
+  const manage::AdminResult term = evaluate(manage::text_of(invocation_.arguments, "expression"), run_command);
+  if (lost) return print_error(*lost);
+  if (!term) return print_error(term.error());
+  print_plain(*term);
   return manage::kOk;
 }
 

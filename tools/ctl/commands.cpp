@@ -37,7 +37,7 @@ std::string_view why_unsupported(std::string_view name) {
       {"Warren runs no shovels and federation links",
        {"shovel_status", "delete_shovel", "restart_shovel", "federation_status", "restart_federation_link"}},
       {"Warren does not run on Erlang",
-       {"eval", "eval_file", "exec", "remote_shell", "observer", "erlang_cookie_hash", "erlang_cookie_sources"}},
+       {"eval_file", "exec", "remote_shell", "observer", "erlang_cookie_hash", "erlang_cookie_sources"}},
       {"Warren reads no encrypted settings", {"encode", "decode", "encrypt_conf_value", "decrypt_conf_value"}},
       {"bind a queue to the exchange amq.rabbitmq.event instead", {"consume_event_stream"}},
       {"use DELETE /api/reset of the HTTP API instead", {"reset_stats_db"}},

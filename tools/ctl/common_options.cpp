@@ -15,7 +15,7 @@ constexpr double kTimeoutMax_s = 1e9;
 std::optional<Format> format_named(std::string_view name) {
   for (const auto& [known, format] :
        {std::pair{"table", Format::table}, std::pair{"pretty_table", Format::pretty_table},
-        std::pair{"json", Format::json}, std::pair{"csv", Format::csv}})
+        std::pair{"json", Format::json}, std::pair{"csv", Format::csv}, std::pair{"erlang", Format::erlang}})
     if (name == known) return format;
   return std::nullopt;
 }
@@ -50,7 +50,7 @@ const std::vector<manage::Option>& common_options() {
       {"timeout", 't', "seconds", "how long to wait; 0 does not wait at all"},
       {"quiet", 'q', "", "no line that announces the operation"},
       {"silent", 's', "", "neither that line nor the names of columns"},
-      {"formatter", 0, "format", "table, pretty_table, json or csv"},
+      {"formatter", 0, "format", "table, pretty_table, json, csv or erlang"},
       {"no_table_headers", 0, "", "no names of columns"},
       {"longnames", 'l', "", "a node name without a host gets this machine's full host name"},
       {"printer", 0, "printer", "stdio, or file with --file"},
@@ -90,7 +90,7 @@ std::optional<std::string> set_common(const manage::Option& option, const std::s
     if (!common.timeout_s) return fmt::format("--timeout takes a number of seconds, not '{}'", value);
   } else if (option.name == "formatter") {
     const std::optional<Format> format = format_named(value);
-    if (!format) return fmt::format("--formatter takes table, pretty_table, json or csv, not '{}'", value);
+    if (!format) return fmt::format("--formatter takes table, pretty_table, json, csv or erlang, not '{}'", value);
     common.format = *format;
   }
   return std::nullopt;

@@ -85,7 +85,7 @@ _warrenctl() {
 {cases}  esac
   case $previous in
   -p | --vhost) words= kind=vhosts ;;
-  --formatter) words='table pretty_table json csv' kind= ;;
+  --formatter) words='table pretty_table json csv erlang' kind= ;;
   esac
   case $kind in
   queues) names=$("$tool" -s -t 5 -p "$vhost" list_queues name 2>/dev/null </dev/null) ;;

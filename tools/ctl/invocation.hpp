@@ -13,7 +13,7 @@
 
 namespace warren::ctl {
 
-enum class Format : std::uint8_t { table, pretty_table, json, csv };
+enum class Format : std::uint8_t { table, pretty_table, json, csv, erlang };
 
 // Options that every command accepts.
 struct CommonOptions {

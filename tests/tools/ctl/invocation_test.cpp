@@ -69,7 +69,7 @@ TEST_CASE("unknown options and missing values are rejected with the usage") {
   CHECK(usage_error("list_users -n").text.find("-n needs a value") != std::string::npos);
   CHECK(usage_error("list_users --quiet=yes").text.find("takes no value") != std::string::npos);
   CHECK(usage_error("list_users -t soon").text.find("number of seconds") != std::string::npos);
-  CHECK(usage_error("list_users --formatter erlang").text.find("pretty_table") != std::string::npos);
+  CHECK(usage_error("list_users --formatter yaml").text.find("pretty_table") != std::string::npos);
   for (const char* line : {"list_users --bogus", "list_users -n", "list_users -t -1", "list_users --formatter x"})
     CHECK(usage_error(line).code == 64);
 }

@@ -5,6 +5,7 @@
 
 #include "manage/protocol/json.hpp"
 #include "tools/ctl/print/cells.hpp"
+#include "tools/ctl/print/erlang.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -105,6 +106,7 @@ std::string pretty(const std::vector<Line>& lines) {
 std::string print_rows(const JsonList& rows, Format format, bool headers) {
   switch (format) {
     case Format::json: return json_lines(rows);
+    case Format::erlang: return erlang_term(rows) + '\n';
     case Format::csv: return csv(lines_of(rows, headers));
     case Format::pretty_table: return pretty(lines_of(rows, headers));
     case Format::table: break;

@@ -1,0 +1,87 @@
+#include "tools/ctl/print/erlang.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <vector>
+
+namespace warren::ctl {
+namespace {
+
+using Terms = std::vector<std::string>;
+
+std::string term_list(const Terms& terms) { return fmt::format("[{}]", fmt::join(terms, ",")); }
+
+std::string term_pair(std::string_view name, std::string_view term) {
+  return fmt::format("{{{},{}}}", erlang_atom(name), term);
+}
+
+std::string in_erlang_quotes(std::string_view text, char quote) {
+  std::string out(1, quote);
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (c == quote || c == '\\') out += '\\';
+    out += byte < ' ' || c == '\x7f' ? fmt::format("\\{:03o}", byte) : std::string(1, c);
+  }
+  return out += quote;
+}
+
+std::string alarms_of_node(const manage::JsonMap& status, std::string_view node) {
+  Terms resources;
+  for (const manage::JsonValue& alarm : manage::list_of(status, "alarms"))
+    if (const manage::JsonMap* map = alarm.if_object(); map != nullptr && manage::text_of(*map, "node") == node)
+      resources.push_back(erlang_atom(manage::text_of(*map, "resource")));
+  return term_pair(node, term_list(resources));
+}
+
+}  // namespace
+
+std::string erlang_atom(std::string_view name) {
+  const auto is_plain = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '@'; };
+  const bool is_bare =
+      !name.empty() && name.front() >= 'a' && name.front() <= 'z' && std::ranges::all_of(name, is_plain);
+  return is_bare ? std::string(name) : in_erlang_quotes(name, '\'');
+}
+
+std::string erlang_atoms(const manage::JsonList& names) {
+  Terms atoms;
+  for (const manage::JsonValue& name : names)
+    if (const auto* text = name.if_string()) atoms.push_back(erlang_atom(*text));
+  return term_list(atoms);
+}
+
+std::string erlang_term(const manage::JsonValue& value) {
+  if (value.is_null()) return "undefined";
+  if (const auto* text = value.if_string())
+    return text->empty() ? "<<>>" : fmt::format("<<{}>>", in_erlang_quotes(*text, '"'));
+  Terms terms;
+  if (const manage::JsonList* list = value.if_array())
+    for (const manage::JsonValue& element : *list) terms.push_back(erlang_term(element));
+  else if (const manage::JsonMap* map = value.if_object())
+    for (const auto& [name, element] : *map) terms.push_back(term_pair(name, erlang_term(element)));
+  else
+    return manage::to_json(value);
+  return term_list(terms);
+}
+
+std::string erlang_cluster_status(const manage::JsonMap& status) {
+  // To RabbitMQ's tools, a witness is a node without definitions on its disk.
+  manage::JsonList in_memory = manage::list_of(status, "ram_nodes");
+  for (const manage::JsonValue& witness : manage::list_of(status, "witness_nodes")) in_memory.push_back(witness);
+  Terms by_type{term_pair("disc", erlang_atoms(manage::list_of(status, "disk_nodes")))};
+  if (!in_memory.empty()) by_type.push_back(term_pair("ram", erlang_atoms(in_memory)));
+  Terms partitions;
+  for (const auto& [node, others] : manage::map_of(status, "partitions"))
+    if (const manage::JsonList* names = others.if_array()) partitions.push_back(term_pair(node, erlang_atoms(*names)));
+  const manage::JsonList& running = manage::list_of(status, "running_nodes");
+  Terms alarms;
+  for (const manage::JsonValue& node : running)
+    if (const auto* name = node.if_string()) alarms.push_back(alarms_of_node(status, *name));
+  const Terms parts{term_pair("nodes", term_list(by_type)), term_pair("running_nodes", erlang_atoms(running)),
+                    term_pair("cluster_name", erlang_term(manage::JsonValue(manage::text_of(status, "cluster_name")))),
+                    term_pair("partitions", term_list(partitions)), term_pair("alarms", term_list(alarms))};
+  return fmt::format("[{}]", fmt::join(parts, ",\n "));
+}
+
+}  // namespace warren::ctl

@@ -1,0 +1,20 @@
+// Formats results as Erlang terms, for `--formatter erlang` and `eval`.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "manage/protocol/json.hpp"
+
+namespace warren::ctl {
+
+// rabbit@host, or 'rabbit@a-b' if the name needs quotes.
+std::string erlang_atom(std::string_view name);
+// A list of texts as [a,b].
+std::string erlang_atoms(const manage::JsonList& names);
+// A text is a binary, an object a list of {name,Value}, and null is undefined.
+std::string erlang_term(const manage::JsonValue& value);
+// The result of cluster_status in the shape that RabbitMQ has kept for scripts since 3.7.
+std::string erlang_cluster_status(const manage::JsonMap& status);
+
+}  // namespace warren::ctl
