@@ -74,7 +74,11 @@ constexpr Redirect kRedirects[] = {{"/api", "/api/index.html"}, {"/cli", "/cli/i
 
 constexpr std::string_view kToolsText =
     "<p>The program <code>warrenctl --url http://USER:PASSWORD@HOST:PORT</code> administers this node over HTTP. "
-    "<code>rabbitmqadmin</code> works too; it is not served here.</p>";
+    "RabbitMQ's <a href=\"rabbitmqadmin\">rabbitmqadmin</a> works too.</p>";
+constexpr std::string_view kNoRabbitmqadmin =
+    "rabbitmqadmin is not part of Warren. Get it from "
+    "https://raw.githubusercontent.com/rabbitmq/rabbitmq-server/v3.13.7/deps/rabbitmq_management/bin/rabbitmqadmin. "
+    "To serve it here, set management.rabbitmqadmin to the path of that file";
 
 HttpResponse page(std::string_view title, std::string_view content) {
   HttpResponse response;
@@ -107,6 +111,7 @@ std::optional<HttpResponse> find_page(std::span<const Route> routes, std::string
   if (path.empty()) return HttpResponse{.status = 301, .location = "/"};
   if (path == "/api/index.html") return page("HTTP API", reference(routes));
   if (path == "/cli/index.html") return page("Command-line tools", kToolsText);
+  if (path == kRabbitmqadminPath) return error_response(404, "not_found", kNoRabbitmqadmin);
   if (path.ends_with('/')) path.remove_suffix(1);
   for (const Redirect& redirect : kRedirects)
     if (path == redirect.from) return HttpResponse{.status = 301, .location = std::string(redirect.to)};

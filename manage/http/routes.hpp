@@ -31,6 +31,9 @@ struct Route {
   const Operation* operation = nullptr;  // set by routes_of()
 };
 
+// From where tools download RabbitMQ's script. Unless the server has it, find_route() says where to get it.
+inline constexpr std::string_view kRabbitmqadminPath = "/cli/rabbitmqadmin";
+
 // The routes of the operations, in the order of their paths. A fixed segment comes before a {name}, and so wins over
 // it. Requires: the operations outlive the result.
 std::vector<Route> routes_of(std::span<const Operation> operations);

@@ -135,6 +135,9 @@ std::optional<manage::HttpResponse> HttpConnection::check_header() {
   const std::string& prefix = site_->settings.path_prefix;
   if (!target.starts_with(prefix)) return manage::not_found();
   target.remove_prefix(prefix.size());
+  const bool is_read = request().method() == http::verb::get || request().method() == http::verb::head;
+  if (is_read && target == manage::kRabbitmqadminPath && !site_->rabbitmqadmin.empty())
+    return manage::HttpResponse{.body = site_->rabbitmqadmin, .content_type = "application/octet-stream"};
   auto found = manage::find_route(site_->routes, request().method_string(), target);
   if (!found) {
     // A page outside the API has moved.

@@ -1,11 +1,30 @@
 #include "server/http/http_server.hpp"
 
+#include <fmt/core.h>
+
 #include <boost/asio/post.hpp>
+#include <filesystem>
+#include <fstream>
 #include <utility>
 
 #include "server/log.hpp"
 
 namespace warren::server {
+namespace {
+
+constexpr std::uintmax_t kScriptBytesMax = 1 << 20;
+
+// Empty: the file cannot be read, or is too long.
+std::string read_script(const std::string& path) {
+  std::error_code error;
+  const std::uintmax_t bytes = std::filesystem::file_size(path, error);
+  if (error || bytes > kScriptBytesMax) return {};
+  std::string text(bytes, '\0');
+  std::ifstream file(path, std::ios::binary);
+  return file.read(text.data(), static_cast<std::streamsize>(bytes)) ? text : std::string();
+}
+
+}  // namespace
 
 HttpServer::HttpServer(boost::asio::io_context& context) : context_(context), work_(context.get_executor()) {}
 
@@ -16,6 +35,12 @@ HttpServer::~HttpServer() {
 
 std::vector<std::string> HttpServer::add(HttpSite site, const std::string& section) {
   std::vector<std::string> errors;
+  if (const std::string& path = site.settings.rabbitmqadmin_file; !path.empty()) {
+    site.rabbitmqadmin = read_script(path);
+    if (site.rabbitmqadmin.empty())
+      errors.push_back(fmt::format("admin: management.rabbitmqadmin: {} is not a readable file of 1 to {} bytes", path,
+                                   kScriptBytesMax));
+  }
   const auto shared = std::make_shared<const HttpSite>(std::move(site));
   for (const ListenerSettings& where : shared->settings.listeners)
     if (std::string why = open(shared, where, section); !why.empty()) errors.push_back(std::move(why));

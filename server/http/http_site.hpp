@@ -42,6 +42,7 @@ struct HttpSite {
   bool needs_login = true;                        // otherwise requests may have no credentials
   std::string_view accepts = "application/json";  // clients that refuse this type get status 406; empty: not checked
   bool starts_on_loopback = false;                // until HttpServer::leave_loopback()
+  std::string rabbitmqadmin = {};                 // the content of settings.rabbitmqadmin_file
 };
 
 }  // namespace warren::server

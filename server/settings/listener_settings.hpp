@@ -51,6 +51,7 @@ struct HttpListenerSettings {
       "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";  // csp.policy
   std::string transport_security;                                                         // hsts.policy; empty: none
   std::map<std::string, std::string> headers;  // headers.*, by the name of the HTTP header
+  std::string rabbitmqadmin_file;              // is served as /cli/rabbitmqadmin; empty: none
 };
 
 // Other keys of prometheus.*.

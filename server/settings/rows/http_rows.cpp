@@ -147,6 +147,8 @@ constexpr SettingRow kHttpRows[] = {
     rejected("definitions.*", kFileOnly),
     {"management.path_prefix", "path", "in front of all paths of the HTTP API: /rabbit",
      [](V v, S s) { return parse_path_prefix(v.text, s.management.path_prefix); }},
+    {"management.rabbitmqadmin", "file", "RabbitMQ's script, which Puppet and Chef download from /cli/rabbitmqadmin",
+     [](V v, S s) { return parse_text(v.text, s.management.rabbitmqadmin_file); }},
     {"management.http.max_body_size", "bytes", "longest request body (20000000)",
      [](V v, S s) { return parse_number(v.text, std::size_t{1}, kBodyBytesCeiling, s.management.body_bytes_max); }},
     ignored("management.http.hide_allow_header", kHttpTimes),
