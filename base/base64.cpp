@@ -15,7 +15,9 @@ const unsigned char* bytes_of(std::string_view text) { return reinterpret_cast<c
 
 }  // namespace
 
-std::optional<std::string> decode_base64(std::string_view text) {
+std::optional<std::string> decode_base64(std::string_view wrapped) {
+  std::string text(wrapped);
+  std::erase_if(text, [](char c) { return c == '\n' || c == '\r' || c == ' ' || c == '\t'; });
   if (text.empty()) return std::string();
   if (text.size() % 4 != 0 || text.size() > kBytesMax) return std::nullopt;
   std::string decoded(text.size() / 4 * 3, '\0');

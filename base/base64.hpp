@@ -7,8 +7,8 @@
 
 namespace warren {
 
-// Returns none for invalid text.
-std::optional<std::string> decode_base64(std::string_view text);
+// Ignores white space, with which `base64` and MIME wrap lines. Returns none for invalid text.
+std::optional<std::string> decode_base64(std::string_view wrapped);
 std::string encode_base64(std::string_view bytes);
 
 }  // namespace warren

@@ -2,11 +2,12 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cstdint>
 
-#include "base/bytes.hpp"
-#include "base/hash.hpp"
+#include "base/base64.hpp"
+#include "manage/listings/erlang_hash.hpp"
 #include "manage/protocol/url_encoding.hpp"
 
 namespace warren::manage {
@@ -22,18 +23,24 @@ std::string quote(std::string_view text) {
   return quoted;
 }
 
-std::uint32_t hash_of(amqp::Table arguments) {
+// Equal to RabbitMQ's, because tools such as Terraform store the key as the identity of a binding.
+std::string hash_of(amqp::Table arguments) {
   arguments.sort_and_dedupe();
-  ByteBuffer bytes;
-  amqp::encode_table(arguments, bytes);
-  return static_cast<std::uint32_t>(broker::hash_text(bytes.view()));
+  const std::uint32_t hash = erlang_hash(arguments);
+  std::string bytes;
+  for (const int shift : {24, 16, 8, 0}) bytes += static_cast<char>(hash >> shift);
+  std::string text = encode_base64(bytes);
+  std::erase(text, '=');
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return text;
 }
 
 }  // namespace
 
 std::string properties_key(std::string_view routing_key, const amqp::Table& arguments) {
   if (arguments.empty()) return routing_key.empty() ? "~" : quote(routing_key);
-  return fmt::format("{}~{:08X}", quote(routing_key), hash_of(arguments));
+  return fmt::format("{}~{}", quote(routing_key), hash_of(arguments));
 }
 
 bool is_same_key(std::string_view key, std::string_view wanted) { return key == wanted || decode_form(key) == wanted; }

@@ -1,5 +1,7 @@
 #include "manage/listings/count_cells.hpp"
 
+#include <fmt/chrono.h>
+
 #include <algorithm>
 #include <iterator>
 #include <string_view>
@@ -115,6 +117,12 @@ JsonMap size_counts(const broker::MessageSizes& sizes) {
   JsonList counts;
   for (const std::uint64_t count : sizes.counts) counts.emplace_back(count);
   return {{"counts", std::move(counts)}, {"bytes", sizes.total_bytes}};
+}
+
+JsonValue idle_since(const LastUse& use) {
+  if (use.last == 0 || use.now <= use.last + 1) return {};
+  const auto end_s = static_cast<std::time_t>((WallSeconds{use.last} + 1) * broker::kStatsInterval_s);
+  return JsonValue(fmt::format("{:%Y-%m-%dT%H:%M:%S}.000+00:00", fmt::gmtime(end_s)));
 }
 
 void add_cells(JsonValue& sum, const JsonValue& more) {

@@ -51,4 +51,12 @@ JsonMap size_counts(const broker::MessageSizes& sizes);
 // `sum` is null.
 void add_cells(JsonValue& sum, const JsonValue& more);
 
+// When a queue or a channel was last used. Both are 0 where no history is kept.
+struct LastUse {
+  broker::StatsInterval last = 0;
+  broker::StatsInterval now = 0;
+};
+// The end of the last use, as "2026-01-31T09:05:00.000+00:00". Null until a whole interval has passed without use.
+JsonValue idle_since(const LastUse& use);
+
 }  // namespace warren::manage

@@ -169,6 +169,7 @@ const Column<QueueListing> kColumns[] = {
     {kActiveConsumer, active_consumer},
     {"memory", count<&broker::QueueStats::footprint_bytes>},
     {"state", state},
+    {"idle_since", [](const QueueListing& listing) { return idle_since(listing.use); }},
     {"type", [](const QueueListing& listing) { return JsonValue(broker::queue_type_name(listing.definition.type)); }},
     // Only quorum queues have these.
     {"leader", nothing},

@@ -12,6 +12,7 @@
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
 #include "manage/listings/columns.hpp"
+#include "manage/listings/count_cells.hpp"
 #include "manage/service/shard_query.hpp"
 
 namespace warren::manage {
@@ -28,6 +29,7 @@ struct QueueListing {
   SampleRanges samples = {};
   const broker::Queue* queue = nullptr;     // null: not on this shard
   broker::MessageBreakdown breakdown = {};  // if needs_breakdown()
+  LastUse use = {};
 };
 
 std::span<const Column<QueueListing>> queue_columns();

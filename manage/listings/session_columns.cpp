@@ -63,7 +63,7 @@ JsonValue vhost(const Listing& listing) {
 }
 
 JsonValue state(const SessionListing& listing) {
-  if (!listing.session.running()) return session_state(listing).vhost_name.empty() ? "starting" : "closing";
+  if (!listing.session.running()) return "closing";
   if (listing.session.blocked()) return "blocked";
   return listing.has_alarm ? "blocking" : "running";
 }
@@ -159,6 +159,11 @@ JsonValue peer_port(const Listing& listing) {
   return address_in(session_state(listing).client.name, true).port;
 }
 
+JsonValue channel_idle_since(const ChannelListing& listing) {
+  const broker::session::Channel& channel = listing.channel;
+  return idle_since({channel.counts == nullptr ? channel.opened_in : channel.counts->interval(), listing.now});
+}
+
 const Column<ChannelListing> kChannelRows[] = {
     {"pid", channel_pid<ChannelListing>},
     {"connection", connection_pid<ChannelListing>},
@@ -168,6 +173,7 @@ const Column<ChannelListing> kChannelRows[] = {
     {"name", channel_name<ChannelListing>},
     {"node", node<ChannelListing>},
     {"state", [](const ChannelListing& listing) { return listing.channel.closing ? "closing" : "running"; }},
+    {"idle_since", channel_idle_since},
     {"number", [](const ChannelListing& listing) { return listing.channel.ref.number; }},
     {"user", user<ChannelListing>},
     {"vhost", vhost<ChannelListing>},

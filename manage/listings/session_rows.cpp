@@ -14,9 +14,9 @@ std::string sort_key_of(const SessionListing& listing, ChannelNumber channel = 0
 
 void add_channel_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows) {
   listing.session.for_each_channel([&](const Channel& channel) {
-    rows.push_back(
-        {sort_key_of(listing, channel.ref.number),
-         select_columns(channel_columns(), query.columns, {listing.catalog, listing.session, channel, query.samples})});
+    rows.push_back({sort_key_of(listing, channel.ref.number),
+                    select_columns(channel_columns(), query.columns,
+                                   {listing.catalog, listing.session, channel, query.samples, listing.now})});
   });
 }
 
@@ -45,8 +45,12 @@ std::string consumer_key(const SessionRef& session, ChannelNumber channel, broke
                      consumer.value);
 }
 
+bool is_listed(const broker::session::SessionState& session) {
+  return !session.client.internal && !session.vhost_name.empty();
+}
+
 bool matches_query(const ShardQuery& query, const broker::session::SessionState& session) {
-  return !session.client.internal && (query.vhost.empty() || session.vhost_name == query.vhost) &&
+  return is_listed(session) && (query.vhost.empty() || session.vhost_name == query.vhost) &&
          (query.user.empty() || session.user == query.user) &&
          (query.name.empty() || session.client.name == query.name || is_pid_of(query.name, session.self));
 }

@@ -17,12 +17,14 @@ struct SessionListing {
   SampleRanges samples = {};
   std::int64_t consumer_timeout_ms = 0;  // of the node; 0: none
   bool has_alarm = false;                // the next publish blocks the connection
+  broker::StatsInterval now = 0;
 };
 struct ChannelListing {
   const broker::Catalog& catalog;
   const broker::session::Session& session;
   const broker::session::Channel& channel;
   SampleRanges samples = {};
+  broker::StatsInterval now = 0;
 };
 struct ConsumerListing {
   const broker::Catalog& catalog;
@@ -43,6 +45,8 @@ std::span<const Column<SessionListing>> connection_columns();
 std::span<const Column<ChannelListing>> channel_columns();
 std::span<const Column<ConsumerListing>> consumer_columns();
 
+// Whether the session counts as a connection: it is a client's, and its handshake has opened a vhost.
+bool is_listed(const broker::session::SessionState& session);
 // Whether the query includes this session.
 bool matches_query(const ShardQuery& query, const broker::session::SessionState& session);
 // Adds the rows of a session. Requires: the query is for connections, channels or consumers.

@@ -201,7 +201,8 @@ const ColumnSpecs kChannelColumns = {
     {"peer_host", "connection_details.peer_host"}, {"peer_port", "connection_details.peer_port"},
     "name", "node", "state", "number", "user", "vhost", "transactional", "confirm", "consumer_count",
     "messages_unacknowledged", "messages_uncommitted", "acks_uncommitted", "messages_unconfirmed",
-    "prefetch_count", "global_prefetch_count", "message_stats", api_only({"user", "user_who_performed_action"})};
+    "prefetch_count", "global_prefetch_count", "message_stats", api_only({"user", "user_who_performed_action"}),
+    api_only(unless_null("idle_since"))};
 // clang-format on
 
 const Operation kClientOperations[] = {

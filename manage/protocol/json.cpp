@@ -111,6 +111,12 @@ JsonReader::~JsonReader() = default;
 
 bool JsonReader::write(std::string_view part) {
   if (parser_->error) return false;
+  // Editors and PowerShell on Windows write it.
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  if (parser_->bytes == 0 && part.starts_with(kByteOrderMark)) {
+    part.remove_prefix(kByteOrderMark.size());
+    parser_->bytes = kByteOrderMark.size();
+  }
   const std::string_view read = part.substr(0, parser_->parser.write(part.data(), part.size(), parser_->error));
   parser_->bytes += read.size();
   parser_->line += static_cast<std::size_t>(std::ranges::count(read, '\n'));

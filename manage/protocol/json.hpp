@@ -23,8 +23,8 @@ inline constexpr std::size_t kJsonDepthMax = 80;
 void write_json(const JsonValue& value, std::string& out);
 std::string to_json(const JsonValue& value);
 
-// Reads one value, which only white space may surround. The last of several equal names wins. The error is text for
-// people.
+// Reads one value, which only white space may surround and a byte order mark precede. The last of several equal names
+// wins. The error is text for people.
 Result<JsonValue, std::string> read_json(std::string_view text);
 
 // Reads one value from a text in parts, because reading all of it at once would take too long.

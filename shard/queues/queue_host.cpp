@@ -58,6 +58,7 @@ void QueueHost::create(const broker::QueueDefinition& definition, std::optional<
   hosted->policy = std::move(policy);
   if (contents) hosted->queue->messages().load(*std::move(contents));
   paging_.lists().update(hosted->paged);
+  hosted->last_used = statistics_.interval();
   statistics_.begin_call(nullptr);
   statistics_.end_call(hosted->traffic, *hosted->queue);
   schedule(*hosted);
@@ -136,6 +137,7 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
   if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
   broker::QueueEffects out = queue_effects(*hosted, effects);
   hosted->queue->step(commands, now, out);
+  hosted->last_used = statistics_.interval();
   if (hosted->traffic == nullptr) statistics_.end_call(hosted->traffic, *hosted->queue);
   mark_dirty(*hosted);
   return true;

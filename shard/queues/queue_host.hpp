@@ -176,6 +176,8 @@ class QueueHost {
     const LocalQueue* hosted = find(id);
     return hosted == nullptr ? nullptr : hosted->traffic.get();
   }
+  // The last interval in which the queue got a command, or was created. Requires: it is here.
+  broker::StatsInterval last_used(QueueId id) const { return find(id)->last_used; }
   const QueueStatistics& statistics() const { return statistics_; }
   // Requires: it is here.
   const broker::Queue& queue(QueueId id) const { return *(*queues_.find(id))->queue; }
@@ -203,8 +205,9 @@ class QueueHost {
     Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
     Instant scheduled_ms = kNever;
     std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
-    bool dirty = false;              // has had input in this batch
-    bool is_pending = false;         // is in pending_
+    broker::StatsInterval last_used = 0;
+    bool dirty = false;       // has had input in this batch
+    bool is_pending = false;  // is in pending_
   };
 
   LocalQueue* find(QueueId id);

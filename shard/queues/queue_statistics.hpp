@@ -49,6 +49,7 @@ class QueueStatistics {
 
   // ---- for listings ----
 
+  broker::StatsInterval interval() const { return interval_; }
   const broker::Tracked<broker::QueueHostCounts>& counts() const { return host_counts_; }
   const broker::Tracked<broker::QueueDepth>& depth() const { return depth_; }
   // Null: no queue of the vhost has had messages here.

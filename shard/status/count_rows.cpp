@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "manage/listings/count_cells.hpp"
+#include "manage/listings/session_rows.hpp"
 
 namespace warren::shard {
 namespace {
@@ -23,7 +24,7 @@ void add_objects(manage::JsonMap& cells, const QueueHost& queues, const SessionH
   std::size_t connections = 0;
   std::size_t channels = 0;
   sessions.inspect([&](const broker::session::Session& session) {
-    if (session.session_state().client.internal) return;
+    if (!manage::is_listed(session.session_state())) return;
     ++connections;
     channels += session.channels();
   });

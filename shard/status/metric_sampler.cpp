@@ -94,7 +94,7 @@ void MetricSampler::find_objects(const Shard& shard, const manage::MetricSamples
   if (samples.wants<manage::SessionListing>() || samples.wants<manage::ChannelListing>())
     shard.sessions().inspect([&](const broker::session::Session& session) {
       const broker::session::SessionState& state = session.session_state();
-      if (!state.client.internal) sessions_.push_back(state.self.id);
+      if (manage::is_listed(state)) sessions_.push_back(state.self.id);
     });
 }
 

@@ -25,6 +25,7 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
   const std::optional<std::uint64_t> synced = replicator == nullptr ? std::nullopt : replicator->catch_up_progress();
   manage::QueueListing listing{catalog,       *queue,           &stats, synced, false, queues.traffic(id),
                                query.samples, &queues.queue(id)};
+  listing.use = {queues.last_used(id), queues.statistics().interval()};
   if (manage::needs_breakdown(query.columns)) listing.breakdown = queues.queue(id).breakdown();
   if (manage::matches_query(query, listing)) rows.push_back(manage::queue_row(query, listing));
 }
@@ -95,7 +96,9 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
     } else if (!listing.sessions.empty()) {
       if (const broker::session::Session* session = sessions.session(listing.sessions.back()))
         manage::add_session_rows(
-            listing.query, {catalog, *session, {}, sessions.consumer_timeout_ms(), sessions.has_alarm()}, listing.rows);
+            listing.query,
+            {catalog, *session, {}, sessions.consumer_timeout_ms(), sessions.has_alarm(), sessions.counts().interval()},
+            listing.rows);
       listing.sessions.pop_back();
     } else {
       listing.problems.append_rows(listing.rows);

@@ -143,6 +143,7 @@ struct Channel {
   std::unique_ptr<ReplyConsumer> reply_consumer;  // null: none
 
   std::unique_ptr<Tracked<MessageCounts>> counts;  // null: no message yet
+  StatsInterval opened_in = 0;
 
   bool has_reply_tag(std::string_view tag) const { return reply_consumer && reply_consumer->tag == tag; }
   bool has_reply_secret(std::uint64_t secret) const { return reply_consumer && reply_consumer->secret == secret; }

@@ -44,7 +44,9 @@ std::optional<ProtocolError> ChannelLifecycle::open(const amqp::Frame& frame) {
   if (std::optional<std::string> reason = check_channels(session_, context_))
     return ProtocolError{ReplyCode::not_allowed, *std::move(reason)};
   ++context_.counts.churn().channel_created;
-  channels_.insert(std::make_unique<Channel>(ChannelRef{++session_.channels_opened, frame.channel}));
+  auto opened = std::make_unique<Channel>(ChannelRef{++session_.channels_opened, frame.channel});
+  opened->opened_in = context_.counts.interval();
+  channels_.insert(std::move(opened));
   session_.send(frame.channel, amqp::ChannelOpenOk{});
   return {};
 }
@@ -71,6 +73,7 @@ std::optional<ProtocolError> ChannelLifecycle::reopen(Channel& closed, Ring<Defe
   if (id != amqp::ChannelOpen::id) return ProtocolError{ReplyCode::channel_error, "expected 'channel.open'", id};
   ++context_.counts.churn().channel_created;
   auto opened = std::make_unique<Channel>(ChannelRef{++session_.channels_opened, closed.ref.number});
+  opened->opened_in = context_.counts.interval();
   opened->content = std::move(closed.content);
   opened->deferred = std::move(later);
   channels_.remove(closed);

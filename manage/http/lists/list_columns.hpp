@@ -14,6 +14,7 @@ inline const ColumnSpecs kQueueColumns = {
     "message_bytes", "message_bytes_ready", "message_bytes_unacknowledged", "head_message_timestamp",
     command_only("disk_reads"), command_only("disk_writes"), "message_stats",
     "consumers", "consumer_utilisation", "consumer_capacity", "memory", "state", "type",
+    api_only(unless_null("idle_since")),
     command_only("leader"), command_only("members"), command_only("online"),
     command_only("slave_pids"), command_only("synchronised_slave_pids"),
     unless_null("slave_nodes"), unless_null("synchronised_slave_nodes"), "vhost", "node"};

@@ -38,10 +38,11 @@ TEST_CASE("a connection row has both addresses and the negotiated settings") {
         R"("frame_max":131072,"channel_max":100,"ssl":false,"auth_mechanism":"PLAIN"})");
 }
 
-TEST_CASE("a connection that has not been opened is starting") {
-  AdminFixture fixture;
-  CHECK(single_row(fixture, query_for(QueryKind::connections, {"state", "user"}, "")) ==
-        R"({"state":"starting","user":""})");
+TEST_CASE("a connection that has not been opened is not listed") {
+  const AdminFixture fixture;
+  Rows rows;
+  add_session_rows(query_for(QueryKind::connections, {"state"}, ""), {fixture.catalog, fixture.session}, rows);
+  CHECK(rows.empty());
 }
 
 TEST_CASE("a connection row describes TLS and the client's certificate") {
@@ -50,14 +51,10 @@ TEST_CASE("a connection row describes TLS and the client's certificate") {
       broker::session::ClientTls{"tlsv1.2", "ecdhe_rsa", "aes_128_cbc", "sha256", {}});
   const auto row = [&] {
     const broker::session::Session session({}, {"client", true, "127.0.0.1", tls}, {}, {});
-    Rows rows;
-    add_session_rows(query_for(QueryKind::connections,
-                               {"ssl", "ssl_protocol", "ssl_key_exchange", "ssl_cipher", "ssl_hash",
-                                "peer_cert_subject", "peer_cert_issuer", "peer_cert_validity"},
-                               ""),
-                     {fixture.catalog, session}, rows);
-    REQUIRE(rows.size() == 1);
-    return cells_text(rows[0]);
+    return to_json(select_columns(connection_columns(),
+                                  {"ssl", "ssl_protocol", "ssl_key_exchange", "ssl_cipher", "ssl_hash",
+                                   "peer_cert_subject", "peer_cert_issuer", "peer_cert_validity"},
+                                  SessionListing{fixture.catalog, session}));
   };
   const std::string without_certificate =
       R"({"ssl":true,"ssl_protocol":"tlsv1.2","ssl_key_exchange":"ecdhe_rsa","ssl_cipher":"aes_128_cbc",)"

@@ -15,19 +15,23 @@ class RabbitMQ:
     """A node with the plugins of operators. It is started at once, and stopped with the cluster."""
 
     address = "127.0.0.1"
+    programs = (INSTALLED / "rabbitmq/bin", INSTALLED / "erlang/bin")  # the last one has erl
+    plugins = ("rabbitmq_management",)
+    erlang_flags = ""
 
     def __init__(self, cluster, name="old", settings=""):
-        if not (INSTALLED / "erlang/bin/erl").exists():
+        if not (self.programs[-1] / "erl").exists():
             raise nodes.Unsupported("Debian's packages of RabbitMQ and Erlang cannot be downloaded")
         self.cluster = cluster
         self.folder = cluster.folder / name
         self.folder.mkdir()
         self.config, self.cookie = self.folder / "rabbitmq.conf", self.folder / ".erlang.cookie"
         self.config.write_text(f"log.console.level = warning\n{settings}")
-        (self.folder / "plugins").write_text("[rabbitmq_management].\n")
+        (self.folder / "plugins").write_text(f"[{','.join(self.plugins)}].\n")
         self.environment = {
             **os.environ,
-            "PATH": f"{INSTALLED}/rabbitmq/bin:{INSTALLED}/erlang/bin:{os.environ['PATH']}",
+            "PATH": ":".join([*map(str, self.programs), os.environ["PATH"]]),
+            "ERL_FLAGS": self.erlang_flags,
             "HOME": str(self.folder),
             "RABBITMQ_MNESIA_BASE": str(self.folder / "data"),
             "RABBITMQ_LOG_BASE": str(self.folder / "logs"),
