@@ -15,7 +15,7 @@ using FeatureLevel = std::uint16_t;
 // The level of the first version. It never changes.
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
 // The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
-inline constexpr FeatureLevel kFeatureLevel = 1;
+inline constexpr FeatureLevel kFeatureLevel = 2;
 
 struct Feature {
   std::string_view name;
@@ -24,7 +24,8 @@ struct Feature {
 };
 
 inline constexpr Feature kStoredQueueType{"stored_queue_type", 1, "the type of a queue is part of its definition"};
-inline constexpr Feature kFeatures[] = {kStoredQueueType};
+inline constexpr Feature kResigningVoters{"resigning_voters", 2, "nodes that stop in order can leave the voters"};
+inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters};
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
 // phrase.

@@ -11,6 +11,7 @@ cluster_sources = files(
   'controller/members/liveness.cpp',
   'controller/members/membership.cpp',
   'controller/members/outages.cpp',
+  'controller/members/resignation.cpp',
   'controller/proposals/applied.cpp',
   'controller/proposals/command_kind.cpp',
   'controller/proposals/definition_limits.cpp',

@@ -291,7 +291,7 @@ CatalogActions CatalogReplica::start_generation(std::uint64_t id, ControllerHost
   broker::CatalogChanges applied =
       catalog_.start_generation({self_, id, controller.unreported_epochs(), controller.excluded_nodes()});
   host.replies().on_applied(kControllerShard, catalog_.revision());
-  host.write_counters();
+  host.on_generation_started();
   on_committed(applied, host, now, actions);
   actions.push_back(PublishChanges{std::move(applied), std::nullopt, ""});
   return actions;

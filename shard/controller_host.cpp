@@ -184,6 +184,15 @@ void ControllerHost::on_catalog_ready() {
   write_manifest();
 }
 
+// The definitions replace the manifest in the WAL batch that begins the new log, so a crash leaves one of the two.
+void ControllerHost::on_generation_started() {
+  if (keeps_definitions()) return write({broker::counters_write(catalog_)});
+  has_become_disc_node_ = true;
+  write(manifest_->erase());
+  manifest_.reset();
+  write(broker::all_definition_writes(catalog_));
+}
+
 std::vector<broker::DefinitionWrite> ControllerHost::select_writes(std::vector<broker::DefinitionWrite> writes) {
   if (!stores_definitions()) return {};
   if (keeps_definitions()) return writes;

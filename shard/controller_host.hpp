@@ -89,8 +89,8 @@ class ControllerHost {
   void on_catalog_restored(const broker::RestoreReport& report, LogLines& log);
   // The catalog is up to date for the first time.
   void on_catalog_ready();
-  // The generation of the catalog has changed.
-  void write_counters() { write({broker::counters_write(catalog_)}); }
+  // This node has started a generation of the catalog. A ram node is a disc node from now on.
+  void on_generation_started();
   raft::SnapshotBytes snapshot() const;
   // Gives Raft a snapshot if it wants one, or if a new node needs changes that the log lacks. Requires: all committed
   // items are applied.
@@ -110,7 +110,7 @@ class ControllerHost {
     WriteNumber write = 0;
   };
 
-  bool keeps_definitions() const { return settings_.identity.kind == broker::NodeKind::disc; }
+  bool keeps_definitions() const { return settings_.identity.kind == broker::NodeKind::disc || has_become_disc_node_; }
   // A ram node that starts receives old log entries first. Until it has caught up, its disk keeps the former manifest,
   // which has the queues of the messages on the disk.
   bool stores_definitions() const { return settings_.storage.enabled && (keeps_definitions() || catalog_ready_); }
@@ -138,6 +138,7 @@ class ControllerHost {
   raft::Index last_stored_index_ = 0;  // log entries up to this one may be on disk
   raft::LogId applied_;
   raft::Index unlogged_after_ = 0;  // changes that neither log nor snapshot has follow this entry; 0: none
+  bool has_become_disc_node_ = false;
   bool catalog_ready_ = false;
   bool peers_changed_ = false;
   bool nodes_changed_ = false;

@@ -17,9 +17,17 @@ bool ClusterView::reaches(NodeId node) const {
   return !handling.keeps_partitions_separate() || tracker.is_voter_in(node, generation.id, tracked_at).value_or(true);
 }
 
+bool ClusterView::is_stopping(NodeId node) const {
+  if (node == identity.self) return is_shutting_down;
+  const NodeStatus* status = peer_statuses.find(node);
+  return status != nullptr && status->is_stopping;
+}
+
 bool ClusterView::has_live_disc_member() const {
   return std::ranges::any_of(raft.configuration.members(), [this](const raft::Member& member) {
-    return member.kind == kDiscMember && member.voter && reaches(member.id);
+    // A peer that has announced its stop may end at any moment, and its disk would lack the next definition.
+    const bool ends = member.id != identity.self && is_stopping(member.id) && !catalog.node_running(member.id);
+    return member.kind == kDiscMember && member.voter && reaches(member.id) && !ends;
   });
 }
 

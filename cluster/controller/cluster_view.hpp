@@ -9,6 +9,7 @@
 #include "cluster/controller/identity.hpp"
 #include "cluster/controller/members/outages.hpp"
 #include "cluster/controller/proposals/local_proposals.hpp"
+#include "cluster/controller/status/peer_statuses.hpp"
 #include "cluster/failure_detector.hpp"
 #include "cluster/partition/generation_tracker.hpp"
 #include "cluster/raft/raft.hpp"
@@ -25,6 +26,7 @@ struct ClusterView {
   const LogGeneration& generation;
   const FailureDetector& detector;
   const Outages& outages;
+  const PeerStatuses& peer_statuses;
   const GenerationTracker& tracker;
   Instant tracked_at = 0;  // time of the tracker's last update
   const LocalProposals& proposals;
@@ -55,6 +57,8 @@ struct ClusterView {
   bool is_only_member() const { return raft.configuration.members().size() == 1; }
   // Whether the node is reachable and in this node's generation, so that it counts towards a majority.
   bool reaches(NodeId node) const;
+  // Whether the last known process of the node has begun to stop in order.
+  bool is_stopping(NodeId node) const;
   bool has_live_disc_member() const;
   bool is_majority_reachable() const;
 };

@@ -31,6 +31,7 @@ ClusterView Components::view() const {
           .generation = recovery.generation(),
           .detector = liveness.detector(),
           .outages = liveness.outages(),
+          .peer_statuses = liveness.peer_statuses(),
           .tracker = partitions.tracker(),
           .tracked_at = partitions.updated_at(),
           .proposals = proposals.pending(),

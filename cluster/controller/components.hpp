@@ -27,7 +27,7 @@ struct Components {
   // Whether the cluster has other nodes.
   bool has_peers() const { return membership.has_peers(catalog, identity.self); }
 
-  const NodeIdentity identity;
+  NodeIdentity identity;  // only its kind changes: to disc, with a forced recovery
   const PartitionHandling handling;
   const DefinitionLimits definition_limits;
   const broker::Catalog& catalog;

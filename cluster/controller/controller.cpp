@@ -38,7 +38,10 @@ void Controller::on_admin_request(AdminRequestId number, std::string user, broke
 
 void Controller::set_serving(bool on, Instant now) { dispatcher_.step(parts_.announcements, ServeClients{on}, now); }
 
-void Controller::shut_down(Instant now) { dispatcher_.step(parts_.announcements, ProcessStops{}, now); }
+void Controller::shut_down(Instant now) {
+  dispatcher_.step(parts_.liveness, ProcessStops{}, now);
+  dispatcher_.step(parts_.announcements, ProcessStops{}, now);
+}
 
 void Controller::on_stall(Instant now) { dispatcher_.step(parts_.announcements, ProcessStalled{}, now); }
 

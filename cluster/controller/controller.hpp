@@ -82,7 +82,7 @@ class Controller {
   void start_generation(raft::SnapshotBytes snapshot, Instant now) {
     dispatcher_.start_generation(std::move(snapshot), now);
   }
-  // An operator confirms that the other members will not return with their state.
+  // An operator confirms that the other members will not return with their state. A ram node becomes a disc node.
   void force_recovery(Instant now);
   const LogGeneration& generation() const { return parts_.recovery.generation(); }
 

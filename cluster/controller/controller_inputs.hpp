@@ -17,6 +17,9 @@ struct Received {
 // Periodic, and soon after an event that may have changed something.
 struct Update {};
 
+// The process ends in order.
+struct ProcessStops {};
+
 // The catalog's list of nodes, or the state of one of them, has changed.
 struct NodesChanged {};
 

@@ -141,6 +141,7 @@ void Dispatcher::update_partitions(Instant now) {
 // ---- forced recovery ----
 
 void Dispatcher::start_generation(raft::SnapshotBytes snapshot, Instant now) {
+  parts_.identity.kind = broker::NodeKind::disc;
   parts_.recovery.start_generation(parts_.identity, parts_.raft_driver.seed());
   raft::Persist first = parts_.raft_driver.start_log(parts_.recovery.generation().id, std::move(snapshot), now);
   on_log_replaced(LogReplaced{}, now);

@@ -60,6 +60,16 @@ CommittedItem committed_item(const raft::Entry& entry) {
   return noop;
 }
 
+// The disk of a ram node names no user (decision 16). Only the process that proposed a command reads its user.
+void erase_users(raft::LogTail& tail) {
+  for (raft::Entry& entry : tail.entries) {
+    LogCommand logged;
+    if (entry.type != kTopology || !decode(entry.command, logged) || logged.user.empty()) continue;
+    logged.user.clear();
+    entry.command = encode(logged);
+  }
+}
+
 }  // namespace
 
 RaftDriver::RaftDriver(const NodeIdentity& identity, const raft::RaftSettings& settings, StoredRaftState& stored,
@@ -98,7 +108,10 @@ RaftReports RaftDriver::step(raft::Input input, Instant now, StepEffects& effect
       reports.events, [](const raft::RaftEvent& event) { return std::holds_alternative<raft::SnapshotDue>(event); });
   for (const raft::OutboundMessage& outbound : step.messages)
     effects.send(outbound.to, EncodedRaftMessage{raft::encode(outbound.message)});
-  for (raft::Persist& persist : step.writes) effects.output.raft_writes.push_back(std::move(persist));
+  for (raft::Persist& persist : step.writes) {
+    erase_users(persist.state.tail);
+    effects.output.raft_writes.push_back(std::move(persist));
+  }
   for (raft::StateMachineInput& item : step.state_machine_inputs) {
     if (const auto* apply = std::get_if<raft::Apply>(&item))
       effects.output.committed.push_back(committed_item(apply->entry));
@@ -146,6 +159,9 @@ void RaftDriver::commit_log(std::vector<CommittedItem>& committed) const {
 
 raft::Persist RaftDriver::start_log(std::uint64_t generation, raft::SnapshotBytes snapshot, Instant now) {
   applied_configuration_ = only_member(identity_);
+  // A ram node has become a disc node.
+  if (std::exchange(settings_.storage, raft::LogStorage::disk) != raft::LogStorage::disk)
+    settings_.election_delay_ms = 0;
   raft::InitialState start;
   start.state =
       raft::founding_state(applied_configuration_, identity_.self, identity_.boot_id, log_storage(identity_.kind));

@@ -50,7 +50,7 @@ class RaftDriver {
   // Treats the whole log as committed and emits what is not applied yet.
   void commit_log(std::vector<CommittedItem>& committed) const;
   // Starts another log with this node as its only member, after the entries of the present one. Returns its first
-  // write.
+  // write. Requires: the identity is that of a disc node by now.
   raft::Persist start_log(std::uint64_t generation, raft::SnapshotBytes snapshot, Instant now);
   // Drops the log. The other nodes admit this one again, under a member id derived from `incarnation`.
   void drop_log(std::uint64_t generation, std::uint64_t incarnation, Instant now);

@@ -89,7 +89,7 @@ void MembershipOperations::run(std::uint64_t request, const ChangeNodeType& comm
   const auto reply = [&](MembershipReply text) { effects.replies.push_back({request, std::move(text)}); };
   if (view.controller().serves()) return reply(membership_error(app_running));
   if (!view.is_clustered()) return reply(membership_error(not_clustered));
-  if (command.kind == self_.kind) return reply(Done{});
+  if (command.kind == view.kind()) return reply(Done{});
   if (view.is_only_disc_node()) return reply(membership_error(resetting_only_disc_node));
   if (view.find_running_peer() == nullptr) return reply(membership_error(no_online_cluster_nodes));
   if (rejects_queue_loss(request, command.accept_loss, view, effects)) return;
@@ -101,17 +101,22 @@ void MembershipOperations::run(std::uint64_t request, const ChangeNodeType& comm
 void MembershipOperations::run(std::uint64_t request, const ForgetNode& command, const MembershipView& view,
                                MembershipEffects& effects) {
   const auto reply = [&](MembershipReply text) { effects.replies.push_back({request, std::move(text)}); };
-  if (command.offline && view.is_app_running()) return reply(membership_error(online_node_offline_flag));
+  // The node that stopped last starts its broker alone, before an operator can run this command.
+  const bool is_alone = view.unreachable_peers().size() == view.controller().peers().size();
+  const bool stopped_last = is_alone && view.controller().status().configuration.has_resigned_members();
+  if (command.offline && view.is_app_running() && !stopped_last)
+    return reply(membership_error(online_node_offline_flag));
   if (!command.offline && !view.is_app_running()) return reply(membership_error(offline_node_no_offline_flag));
   const broker::NodeDefinition* node = view.catalog().find_node(command.member);
   if (node == nullptr) return reply(membership_error(not_a_cluster_node));
-  const bool is_last = self_.kind == broker::NodeKind::disc && !view.controller().is_majority_reachable();
+  const bool has_majority = view.controller().is_majority_reachable();
+  const bool is_last = view.kind() == broker::NodeKind::disc && (!has_majority || stopped_last);
   if (command.offline && !is_last) return reply(membership_error(removing_node_from_offline_node));
   if (!command.offline && node->id == self_.self) return reply(membership_error(still_running, node->name));
   std::vector<QueueName> queues = view.durable_queues_of(node->id);
   if (!queues.empty() && !command.accept_loss) return reply(queues_would_be_lost(node->name, std::move(queues)));
-  // The removal needs a committed log entry, and this node cannot reach a majority: force a recovery first.
-  effects.force_recovery = command.offline;
+  // The removal needs a committed log entry. The node that stopped last is a majority by itself.
+  effects.force_recovery = command.offline && !has_majority;
   effects.proposals.push_back({request, broker::RemoveNode{node->id, node->incarnation}});
 }
 

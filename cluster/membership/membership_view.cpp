@@ -2,7 +2,25 @@
 
 #include <fmt/core.h>
 
+#include <tuple>
+
 namespace warren::cluster {
+namespace {
+
+// Names the missing voters if others have resigned: then a majority of the nodes is not enough.
+std::string describe_resignations(const ClusterView& view) {
+  std::string needed;
+  std::string resigned;
+  for (const raft::Member& member : view.raft.configuration.members()) {
+    if (!member.has_resigned && (!member.voter || view.reaches(member.id))) continue;
+    std::string& names = member.has_resigned ? resigned : needed;
+    names += (names.empty() ? "" : ", ") + view.name_of(member.id);
+  }
+  if (needed.empty() || resigned.empty()) return {};
+  return fmt::format("; {} must start first, because the cluster last ran without {}", needed, resigned);
+}
+
+}  // namespace
 
 bool MembershipView::is_app_running() const {
   const broker::NodeDefinition* self = catalog_.node(self_.self);
@@ -16,7 +34,7 @@ bool MembershipView::is_only_disc_node() const {
   });
   // The catalog does not list a node that was removed or has just joined.
   const bool is_listed = catalog_.node(self_.self) != nullptr;
-  return is_clustered() && is_listed && self_.kind == broker::NodeKind::disc && !others;
+  return is_clustered() && is_listed && kind() == broker::NodeKind::disc && !others;
 }
 
 bool MembershipView::is_up_to_date() const {
@@ -48,6 +66,39 @@ std::vector<QueueName> MembershipView::durable_queues_of(NodeId node) const {
   return queues;
 }
 
+const broker::NodeDefinition* MembershipView::most_current_node() const {
+  const ClusterView view = controller_.view();
+  const broker::NodeDefinition* best = nullptr;
+  std::tuple<bool, raft::LogId, bool> best_rank;
+  catalog_.for_each_node([&](const broker::NodeDefinition& node) {
+    const bool is_self = node.id == self_.self;
+    const NodeStatus* status = view.peer_statuses.find(node.id);
+    if (is_self ? !view.has_definitions() : status == nullptr || view.detector.is_unreachable(node.id)) return;
+    const raft::LogId last = is_self ? view.raft.last : status->last_log;
+    const bool is_disc = node.kind == broker::NodeKind::disc;
+    if (!is_disc && (node.kind != broker::NodeKind::ram || last == raft::LogId{})) return;
+    const std::tuple rank(is_disc, last, is_self);
+    if (best == nullptr || rank > best_rank) best = &node, best_rank = rank;
+  });
+  return best;
+}
+
+// A disc node is the operator's choice: it may have been restored from a backup on purpose.
+std::string MembershipView::force_boot_refusal() const {
+  if (kind() == broker::NodeKind::disc) return {};
+  const broker::NodeDefinition* best = most_current_node();
+  if (best != nullptr && best->id == self_.self) return {};
+  if (best == nullptr && kind() == broker::NodeKind::witness)
+    return "this node is a witness: run force_boot on a disc node";
+  if (best == nullptr)
+    return "this node is no disc node and has not received the definitions since its start: run force_boot on a disc "
+           "node";
+  if (best->kind == broker::NodeKind::disc)
+    return fmt::format("this node is no disc node, and the disc node {} runs: run force_boot on a disc node",
+                       best->name);
+  return fmt::format("node {} is the most current ram node: run force_boot there", best->name);
+}
+
 std::string MembershipView::no_majority() const {
   if (controller_.is_majority_reachable()) return {};
   const std::vector<broker::NodeDefinition> others = controller_.peers();
@@ -60,7 +111,8 @@ std::string MembershipView::no_majority() const {
       missing += (missing.empty() ? "" : ", ") + peer.name;
   // The controller has not admitted this node yet.
   if (missing.empty()) return {};
-  return fmt::format("{} of its {} nodes can be reached; missing: {}", reachable, others.size() + 1, missing);
+  return fmt::format("{} of its {} nodes can be reached; missing: {}{}", reachable, others.size() + 1, missing,
+                     describe_resignations(controller_.view()));
 }
 
 std::string MembershipView::waits_for() const {

@@ -20,6 +20,8 @@ class MembershipView {
   const broker::Catalog& catalog() const { return catalog_; }
   const Controller& controller() const { return controller_; }
 
+  // A forced recovery may have changed it since the start.
+  broker::NodeKind kind() const { return controller_.view().identity.kind; }
   // The broker runs, and the cluster knows it.
   bool is_app_running() const;
   bool is_clustered() const { return !controller_.peers().empty(); }
@@ -30,6 +32,12 @@ class MembershipView {
   const broker::NodeDefinition* find_running_peer() const;
   std::vector<NodeId> unreachable_peers() const;
   std::vector<QueueName> durable_queues_of(NodeId node) const;
+
+  // The reachable node on which a forced recovery loses least: the disc node with the most current log, or without one
+  // such a ram node. Of equal ones this node. Null: none has the definitions.
+  const broker::NodeDefinition* most_current_node() const;
+  // Returns why this node must not force a recovery, as a sentence; empty: it may.
+  std::string force_boot_refusal() const;
 
   // Returns the missing nodes as part of a sentence; empty: a majority of the cluster is reachable.
   std::string no_majority() const;

@@ -27,6 +27,8 @@ bool other_voters_ended(const ClusterView& view) {
 // have served clients since its start, otherwise it may lack entries.
 bool may_continue_alone(const ClusterView& view) {
   const raft::Configuration& configuration = view.raft.configuration;
+  // With resigned members the cluster is larger than two. And the peer of a stopping node may be the only voter by now.
+  if (configuration.has_resigned_members() || view.is_shutting_down) return false;
   const raft::Member* self = configuration.find(view.identity.self);
   // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
   // Peers::commit_index).
@@ -45,13 +47,12 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
     return;
   }
   if (isolated_since_ == kNever) isolated_since_ = now;
-  effects.forces_recovery =
-      now >= isolated_since_ + kRecoverAfter_ms || (other_voters_ended(view) && !view.is_shutting_down);
+  effects.forces_recovery = now >= isolated_since_ + kRecoverAfter_ms || other_voters_ended(view);
 }
 
 void ForcedRecovery::step(const BeginRecovery&, const ClusterView& view, Instant, StepEffects& effects) {
   // The other nodes would follow the new generation, and lose their definitions.
-  if (!view.has_definitions()) return;
+  if (!view.has_definitions() || view.identity.kind == broker::NodeKind::witness) return;
   if (std::exchange(is_pending_, true)) return;
   effects.output.log_lines.push_back({"raft: forced recovery: continuing as the only member, in a new generation",
                                       LogLevel::warning, LogCategory::raft});

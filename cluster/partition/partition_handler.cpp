@@ -63,7 +63,12 @@ void PartitionHandler::update_pause(const PartitionSurvey& survey, const Cluster
   // A starting node does not pause: it serves no clients before it is announced.
   const bool is_up = view.has_registered() && view.is_serving && !view.is_shutting_down;
   if (!is_up && !is_paused_) return;
-  const bool wanted = pause_rule_.update(view.handling, survey.members, !survey.partials.empty(), now);
+  // Members that have resigned cannot form the other side of a partition.
+  std::vector<MemberView> members = survey.members;
+  std::erase_if(members, [&](const MemberView& member) {
+    return member.id != view.identity.self && view.raft.configuration.has_resigned(member.id);
+  });
+  const bool wanted = pause_rule_.update(view.handling, members, !survey.partials.empty(), now);
   if (wanted == is_paused_ || (is_paused_ && view.proposals.contains(pause_))) return;
   is_paused_ = wanted;
   effects.output.node_events.emplace_back(PauseChange{wanted});
@@ -160,11 +165,12 @@ std::vector<NodeId> PartitionHandler::partitioned_from(NodeId observer, const Cl
   return status->partitioned;
 }
 
-// In a partition with less than half of the nodes the failure detector never has enough observers. Here a majority of
-// the voters decides.
+// In a partition with less than half of the nodes, and after voters have resigned, the failure detector may never have
+// enough observers. Here a majority of the voters decides.
 void PartitionHandler::propose_down_nodes(const ClusterView& view, StepEffects& effects) {
-  if (!view.handling.every_partition_runs() || !view.is_leader()) return;
   const raft::Configuration& group = view.raft.configuration;
+  if (!view.is_leader() || view.is_recovering) return;
+  if (!view.handling.every_partition_runs() && !group.has_resigned_members()) return;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (!node.running || view.reaches(node.id) || view.proposals.has_down_proposal(node.id)) return;
     if (!view.detector.is_unreachable(node.id) && !view.tracker.partitioned(node.id)) return;
@@ -182,7 +188,7 @@ void PartitionHandler::propose_down_nodes(const ClusterView& view, StepEffects& 
 
 void PartitionHandler::step(const SharePartitionStatus& input, const ClusterView& view, Instant now,
                             StepEffects& effects) {
-  if (!input.survey.compares_generations) return;
+  if (!input.survey.compares_generations) return propose_down_nodes(view, effects);
   if (view.handling.uses_autoheal()) run_autoheal(input.survey, view, now, effects);
   PartitionStatus status = local_status(input.survey, view);
   status.stamp = static_cast<std::uint64_t>(now);

@@ -48,6 +48,13 @@ std::size_t Configuration::voter_count(MemberKind kind) const {
       std::count_if(members_.begin(), members_.end(), [kind](auto& m) { return m.voter && m.kind == kind; }));
 }
 
+bool Configuration::has_resigned(NodeId id) const {
+  const Member* member = find(id);
+  return member != nullptr && member->has_resigned;
+}
+
+bool Configuration::has_resigned_members() const { return std::ranges::any_of(members_, &Member::has_resigned); }
+
 Result<Configuration, MembershipError> Configuration::with_change(const MembershipChange& change,
                                                                   MemberKind required) const {
   using What = MembershipChange::Op;
@@ -65,12 +72,17 @@ Result<Configuration, MembershipError> Configuration::with_change(const Membersh
   if (change.op == What::promote) {
     if (member->voter) return MembershipError::already_voter;
     member->voter = true;
+    member->has_resigned = false;
     return next;
   }
   if (change.op == What::rejoin) {
     if (member->member_id == change.member_id) return MembershipError::same_member_id;
     member->voter = false;
     member->member_id = change.member_id;
+  } else if (change.op == What::resign) {
+    if (!member->voter) return MembershipError::not_a_voter;
+    member->voter = false;
+    member->has_resigned = true;
   } else {
     next.members_.erase(next.members_.begin() + (member - next.members_.data()));
   }

@@ -16,6 +16,7 @@ struct Member {
   MemberKind kind = MemberKind::none;
   bool voter = false;  // otherwise a learner, which gets all entries but does not vote
   MemberId member_id = 0;
+  bool has_resigned = false;  // a learner that was a voter, until it is promoted again
   friend bool operator==(const Member&, const Member&) = default;
 
   template <class Self, class Visitor>
@@ -24,6 +25,7 @@ struct Member {
     visit.choice(2, self.kind, MemberKind::last);
     visit.flag(3, self.voter);
     visit.number(4, self.member_id);
+    visit.flag(5, self.has_resigned);
   }
 };
 
@@ -32,7 +34,8 @@ struct MembershipChange {
     add,      // as a learner
     promote,  // a learner becomes a voter
     rejoin,   // a member that lost its state becomes a learner under a new member id
-    remove
+    remove,
+    resign  // a voter other than the leader becomes a learner under its member id
   };
   Op op = Op::add;
   NodeId member;
@@ -49,6 +52,7 @@ enum class MembershipError : std::uint8_t {
   last_required_voter,  // the commit rule needs at least one
   same_member_id,       // a rejoin needs a new member id
   invalid_kind,
+  not_a_voter,
 };
 
 class Configuration {
@@ -64,6 +68,8 @@ class Configuration {
   std::size_t majority() const { return voter_count() / 2 + 1; }
   std::size_t voter_count() const;
   std::size_t voter_count(MemberKind kind) const;
+  bool has_resigned(NodeId id) const;
+  bool has_resigned_members() const;
 
   // This configuration after one change, which adds or removes at most one voter. The last voter of the required kind
   // stays.

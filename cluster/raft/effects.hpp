@@ -18,7 +18,7 @@ struct OutboundMessage {
 };
 
 // Must be persisted atomically and in order of the numbers, then confirmed with `Persisted`. Volatile members only
-// write `state`, without a sync.
+// write `state`, and sync only the final one and the first one after it.
 struct Persist {
   std::uint64_t sequence = 0;
   bool sync = false;

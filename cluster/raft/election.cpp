@@ -12,7 +12,8 @@ bool Raft::has_live_leader() const {
 
 // A volatile member without all entries that it acknowledged before a crash would have to reject its own vote request.
 bool Raft::can_campaign() const {
-  return state_.promoted && configuration().is_voter(self(), state_.member_id) && log().last() >= min_log_for_vote();
+  return state_.promoted && !state_.is_final && configuration().is_voter(self(), state_.member_id) &&
+         log().last() >= min_log_for_vote();
 }
 
 // A candidate's last log id must reach this one. Entries that a volatile member acknowledged before a crash count as if
@@ -74,11 +75,39 @@ void Raft::handle(const MessageHeader& header, VoteRequest& request) {
     state_.vote = header.from;
     reset_election_timer();
   }
-  send_after_persist(header.from, VoteResponse{request.pre_vote, granted});
+  VoteResponse response{request.pre_vote, granted};
+  if (request.pre_vote && allowed && !granted && !can_campaign()) response.tail = tail_for(request);
+  send_after_persist(header.from, std::move(response));
   if (request.pre_vote && !has_live_leader()) send_committed(header.from, request.commit);
 }
 
+// A member that can neither campaign nor vote for a shorter log might block every election, so it hands its entries to
+// the candidate.
+LogTail Raft::tail_for(const VoteRequest& request) const {
+  const auto tail_of = [&](const Log& source) -> LogTail {
+    const Index before =
+        source.contains(request.last) ? request.last.index : std::max(request.commit, source.base().index);
+    if (before >= source.last_index()) return {};
+    return {{*source.term_at(before), before},
+            source.slice(before + 1, limits::kAppendBytesMax, limits::kAppendEntriesMax)};
+  };
+  return log_incomplete_ ? tail_of(Log(state_.tail.prev_log, state_.tail.entries)) : tail_of(log());
+}
+
+// The log stays a prefix of some leader's log. Only entries from the leader of the current term may replace others:
+// its own message could have arrived this late. Ordinary elections come first, because the entries may have a
+// configuration whose voters do not run.
+bool Raft::append_tail(LogTail& tail) {
+  constexpr Instant kElectionsFirst = 4;
+  if (now_ < leader_seen_at_ + kElectionsFirst * settings_.election_ms) return false;
+  if (tail.entries.empty() || leader_ || role_ == Role::candidate || !log().contains(tail.prev_log)) return false;
+  if (tail.prev_log != log().last() && tail.entries.back().id.term != state_.term) return false;
+  append_received(tail.entries);
+  return true;
+}
+
 void Raft::handle(const MessageHeader& header, VoteResponse& response) {
+  if (append_tail(response.tail)) return become_follower(state_.term, {});
   const Role requested_as = response.pre_vote ? Role::pre_candidate : Role::candidate;
   // A member that lost its state has another member id: its vote does not count.
   if (role_ != requested_as || !configuration().is_voter(header.from, header.member_id)) return;

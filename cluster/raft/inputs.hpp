@@ -62,7 +62,12 @@ struct SnapshotTaken {
   SnapshotBytes bytes;
 };
 
+// The process of a volatile member ends. It syncs its state, and from then on neither votes nor acknowledges entries.
+struct Stop {
+  bool stores_tail = false;  // also store the entries after the last guarded command: no disk may have them
+};
+
 using Input = std::variant<Receive, Tick, Propose, Persisted, RequiredMemberAlive, ChangeMembership, TransferLeadership,
-                           SnapshotTaken>;
+                           SnapshotTaken, Stop>;
 
 }  // namespace warren::raft

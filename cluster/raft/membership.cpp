@@ -22,7 +22,9 @@ void Raft::on(ChangeMembership& input) {
   }
   // The remaining voters must have the committed entries without the removed member. Otherwise they could never commit
   // its removal, nor anything else. A member that lost its state must rejoin before a needed one is removed.
-  if (input.change.op == MembershipChange::Op::remove && !peers_.has_quorum(*next, commit_))
+  const bool resigns = input.change.op == MembershipChange::Op::resign;
+  if (resigns && input.change.member == self()) return deny(ProposalError::not_allowed);
+  if ((resigns || input.change.op == MembershipChange::Op::remove) && !peers_.has_quorum(*next, commit_))
     return deny(ProposalError::not_caught_up);
   const Index index = append_new(EntryType::configuration, encode(*next));
   pending_proposals_.add(input.proposal_id, index, true);

@@ -25,6 +25,10 @@ bool are_consistent(LogId before, const std::vector<Entry>& entries, Term term) 
   return before.term <= term;
 }
 
+bool is_consistent(const VoteResponse& response, Term term) {
+  return are_consistent(response.tail.prev_log, response.tail.entries, term);
+}
+
 bool is_consistent(const AppendEntries& append, Term term) {
   return are_consistent(append.prev_log, append.entries, term);
 }

@@ -51,11 +51,16 @@ struct VoteResponse {
   static constexpr RaftMessageTag kTag = RaftMessageTag::vote_response;
   bool pre_vote = false;
   bool granted = false;
+  // With a refused pre-vote: entries that the candidate lacks, from a member that cannot campaign itself.
+  LogTail tail = {};
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.flag(1, self.pre_vote);
     visit.flag(2, self.granted);
+    visit.number(3, self.tail.prev_log.term);
+    visit.number(4, self.tail.prev_log.index);
+    visit.records(5, self.tail.entries, limits::kAppendEntriesMax);
   }
 };
 

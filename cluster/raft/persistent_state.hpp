@@ -6,6 +6,7 @@
 
 #include "base/record_tags.hpp"
 #include "cluster/raft/configuration.hpp"
+#include "cluster/raft/limits.hpp"
 #include "cluster/raft/types.hpp"
 
 namespace warren::raft {
@@ -18,6 +19,10 @@ struct HardState {
   std::uint64_t boot_id = 0;  // volatile: boot id of the operating system that wrote this
   MemberId member_id = 0;     // member id that this node has or requests
   bool promoted = false;      // a committed or stored configuration made it a voter under this id
+  // Volatile: the process has synced this as its last write, so it is valid after a reboot, too.
+  bool is_final = false;
+  // Volatile: the end of the log of a process that has stopped, until the log has these entries again.
+  LogTail tail = {};
   friend bool operator==(const HardState&, const HardState&) = default;
 
   template <class Self, class Visitor>
@@ -28,6 +33,10 @@ struct HardState {
     visit.number(4, self.boot_id);
     visit.number(5, self.member_id);
     visit.flag(6, self.promoted);
+    visit.flag(7, self.is_final);
+    visit.number(8, self.tail.prev_log.term);
+    visit.number(9, self.tail.prev_log.index);
+    visit.records(10, self.tail.entries, limits::kAppendEntriesMax);
   }
 };
 

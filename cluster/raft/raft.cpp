@@ -1,6 +1,7 @@
 #include "cluster/raft/raft.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.hpp"
 #include "base/mutants.hpp"
@@ -12,9 +13,10 @@ namespace {
 constexpr LogId kFoundingLogId{1, 1};
 
 HardState recovered_state(const InitialState& start) {
-  const bool trusted = start.state && (start.settings.storage == LogStorage::disk ||
+  const bool trusted = start.state && (start.settings.storage == LogStorage::disk || start.state->is_final ||
                                        start.state->boot_id == start.boot_id || mutant("raft_trust_ram_after_reboot"));
   HardState state = trusted ? *start.state : HardState{};
+  if (std::exchange(state.is_final, false)) state.boot_id = start.boot_id;
   if (trusted) return state;
   // A write without a sync may have been lost in the reboot. Only the term of an older state is safe to use.
   state.term = start.state ? start.state->term : 0;
@@ -42,6 +44,7 @@ Raft::Raft(InitialState start, Instant now)
       persisted_state_(start.state),
       log_(std::move(start.snapshot), std::move(start.entries)),
       outbox_(log().last_index()),
+      leader_seen_at_(now),
       commit_(std::max(snapshot().last.index, start.applied)),
       applied_(start.applied),
       peers_(start.self, state_.member_id, settings_.rule),
@@ -77,13 +80,15 @@ Status Raft::status() const {
           log().last(),
           snapshot().last.index,
           configuration(),
-          static_cast<bool>(transfer_.to)};
+          static_cast<bool>(transfer_.to),
+          0,
+          state_.is_final && outbox_.is_durable()};
 }
 
 void Raft::on(Receive& input) { receive(input.message); }
 
 void Raft::receive(RaftMessage& message) {
-  if (message.header.generation != header_.generation) return;
+  if (message.header.generation != header_.generation || state_.is_final) return;
   if (!check_term(message)) return;
   std::visit([&](auto& body) { handle(message.header, body); }, message.body);
 }
@@ -132,6 +137,12 @@ void Raft::on(Tick&) {
 
 void Raft::on(Persisted& input) { outbox_.on_persisted(input.sequence); }
 
+void Raft::on(Stop& input) {
+  if (!is_volatile() || std::exchange(state_.is_final, true)) return;
+  become_follower(state_.term, {});
+  if (input.stores_tail && !log_incomplete_) state_.tail = log().unguarded_tail();
+}
+
 // Ends every step, in this order: update `last_acked` to cover the entries about to be acknowledged; persist all
 // changes as one write; send the messages whose state is durable; apply entries that are committed and durable.
 void Raft::persist_and_send() {
@@ -139,13 +150,15 @@ void Raft::persist_and_send() {
     if (!state_.promoted && configuration().is_voter(self(), state_.member_id)) state_.promoted = true;
     log_incomplete_ = log_incomplete_ && log().last() < state_.last_acked;
     if (is_volatile() && !log_incomplete_) state_.last_acked = log().last();
+    if (!log_incomplete_ && !state_.is_final) state_.tail = {};
     const bool changed = persisted_state_ != state_ || log_.has_changes();
     Persist persist;
     persist.sequence = outbox_.end_step(changed, log().last_index());
     if (changed) {
-      persist.sync = !is_volatile();
+      // A reboot must not bring a final state back after this process has voted.
+      persist.sync = !is_volatile() || state_.is_final || (persisted_state_ && persisted_state_->is_final);
       persist.state = state_;
-      if (persist.sync)
+      if (!is_volatile())
         log_.take_changes(persist);
       else
         log_.drop_changes();

@@ -50,6 +50,7 @@ struct Status {
   Configuration configuration;
   bool transferring_leadership = false;
   std::int64_t commit_latency_ms = 0;  // of the last entry that the driver has timed
+  bool has_stopped = false;            // the state that Stop wrote is durable
 };
 
 HardState founding_state(const Configuration& founders, NodeId self, std::uint64_t boot, LogStorage storage);
@@ -81,6 +82,7 @@ class Raft {
   void on(Receive& input);
   void on(Tick& input);
   void on(Persisted& input);
+  void on(Stop& input);
   void on(RequiredMemberAlive& input) { required_member_alive_ = input.alive; }
   void receive(RaftMessage& message);
   bool check_term(const RaftMessage& message);
@@ -109,6 +111,8 @@ class Raft {
   void campaign(bool leadership_transfer);
   void become_leader();
   void handle(const MessageHeader& header, VoteRequest& request);
+  LogTail tail_for(const VoteRequest& request) const;
+  bool append_tail(LogTail& tail);
   void handle(const MessageHeader& header, VoteResponse& response);
   void handle(const MessageHeader& header, TimeoutNow& now);
 

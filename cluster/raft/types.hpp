@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/ids.hpp"
 
@@ -50,6 +51,13 @@ struct Entry {
     visit.choice(3, self.type, EntryType::command);
     visit.text(4, self.command);
   }
+};
+
+// Consecutive entries of a log, up to its end or a limit of one message.
+struct LogTail {
+  LogId prev_log = {};  // the entry before the first one
+  std::vector<Entry> entries = {};
+  friend bool operator==(const LogTail&, const LogTail&) = default;
 };
 
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader };

@@ -35,10 +35,10 @@ class ClusterRules {
         std::ranges::any_of(members, [](const MemberStatus& one) { return one.kind == "disc" && one.is_reachable; });
     const auto disc = std::ranges::find(members, "disc", &MemberStatus::kind);
     if (!has_disc_node && disc != members.end())
-      problems_.add("no_disc_node", Severity::critical, [&] {
-        return Problem{"No disc node is running, so definitions cannot be changed.", {start_node(*disc)}};
-      });
+      problems_.add("no_disc_node", Severity::critical, [&] { return no_disc_node(*disc); });
     if (!cluster_.no_majority.empty()) problems_.add("no_majority", Severity::critical, [&] { return no_majority(); });
+    if (has_disc_node && cluster_.no_majority.empty() && cluster_.leader.empty() && !cluster_.waits_for.empty())
+      problems_.add("no_leader", Severity::critical, [&] { return no_leader(); });
     for (const MemberStatus& member : members) {
       if (member.is_reachable ||
           std::ranges::any_of(members, [&](const MemberStatus& other) { return reaches(other, member); }))
@@ -155,15 +155,47 @@ class ClusterRules {
   }
   const NodeQueues& held_by(const MemberStatus& member) const { return node_queues_.at(definition(member).id); }
 
+  // Null if the most current node has another kind.
+  const broker::NodeDefinition* most_current(broker::NodeKind kind) const {
+    const broker::NodeDefinition* node = catalog_.find_node(cluster_.most_current);
+    return node != nullptr && node->kind == kind ? node : nullptr;
+  }
+
+  Problem no_disc_node(const MemberStatus& disc) const {
+    Problem problem{"No disc node is running, so definitions cannot be changed.", {start_node(disc)}};
+    if (const broker::NodeDefinition* ram = most_current(broker::NodeKind::ram))
+      problem.remedies.push_back(
+          {"Only if all disc nodes are lost for good, turn the most current ram node into a disc node. Do not stop its "
+           "process before: the definitions are only in memory. Its clients must reconnect.",
+           {ctl_command({"-n", ram->name, "stop_app"}), ctl_command({"-n", ram->name, "force_boot"}),
+            ctl_command({"-n", ram->name, "start_app"})},
+           "the definitions and messages that only the missing nodes have",
+           ram->name});
+    return problem;
+  }
+
+  Problem no_leader() const {
+    Problem problem{fmt::format("Node {} reaches a majority, but it has elected no leader. Ram nodes that were killed "
+                                "may have lost changes that no disc node has.",
+                                cluster_.node),
+                    {{"Start the missing nodes, if there are any. An election takes a few seconds."}}};
+    if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
+      problem.remedies.push_back(
+          {"If all nodes run and this lasts, continue with the most current disc node.",
+           {ctl_command({"-n", disc->name, "force_boot"})},
+           "the failovers since that node stopped, and the messages that only the new owners have",
+           disc->name});
+    return problem;
+  }
+
   Problem no_majority() const {
     Problem problem{
         fmt::format("Node {} has no majority: {}. Definitions cannot be changed, and queues do not fail over.",
                     cluster_.node, cluster_.no_majority),
         {{"Start the missing nodes, or repair the network."}}};
-    const broker::NodeDefinition* self = catalog_.find_node(cluster_.node);
-    if (self != nullptr && self->kind == broker::NodeKind::disc)
+    if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
       problem.remedies.push_back({"Only if they are lost for good and do not run, continue without them.",
-                                  {ctl_command({"-n", cluster_.node, "force_boot"})},
+                                  {ctl_command({"-n", disc->name, "force_boot"})},
                                   "the definitions and messages that only the missing nodes have"});
     return problem;
   }

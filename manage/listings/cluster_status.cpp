@@ -59,6 +59,7 @@ ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majo
     status.leader = leader->name;
   status.waits_for = view.waits_for();
   status.no_majority = view.no_majority();
+  if (const broker::NodeDefinition* node = view.most_current_node()) status.most_current = node->name;
   const cluster::PartitionMode mode = view.controller().view().handling.mode;
   status.pauses_minority =
       mode == cluster::PartitionMode::pause_minority || mode == cluster::PartitionMode::pause_if_all_down;

@@ -40,7 +40,7 @@ RequestStep change_kind(const JsonMap& arguments, const AdminContext&) {
 RequestStep forget(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view member = text_of(arguments, "member");
   const bool offline = flag_of(arguments, "offline");
-  if (context.app_running && offline)
+  if (context.app_running && offline && context.condition.unreachable.empty())
     return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::online_node_offline_flag)));
   if (!context.app_running && !offline)
     return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::offline_node_no_offline_flag)));
@@ -194,7 +194,8 @@ const Operation kClusterOperations[] = {
      .banner = "Forcefully resetting node {node} ...",
      .run = reset_node<true>},
     {.name = "force_boot",
-     .meaning = "Lets a node without a majority of its cluster continue without the missing nodes",
+     .meaning = "Lets a node without a majority of its cluster continue without the missing nodes; as a last resort, "
+                "turns the most current ram node into a disc node",
      .app = AppState::any,
      .run = force_boot},
     {.name = "set_cluster_name",

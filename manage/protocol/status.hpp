@@ -36,9 +36,10 @@ struct ClusterStatus {
   std::string node;    // the responding node
   std::string leader;  // of the controller, as far as the responding node knows; empty: none
   std::vector<MemberStatus> members;
-  std::string waits_for = {};    // why the responding node does not serve clients yet; empty: it does
-  std::string no_majority = {};  // missing members, as text; empty: the responding node reaches a majority
-  bool pauses_minority = false;  // cluster_partition_handling may pause a node without a majority
+  std::string waits_for = {};     // why the responding node does not serve clients yet; empty: it does
+  std::string no_majority = {};   // missing members, as text; empty: the responding node reaches a majority
+  bool pauses_minority = false;   // cluster_partition_handling may pause a node without a majority
+  std::string most_current = {};  // the reachable node on which force_boot loses least; empty: none has the definitions
 };
 
 // "Memory alarm on node w1@localhost"

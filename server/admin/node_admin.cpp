@@ -158,14 +158,23 @@ void NodeAdmin::on(manage::StopProcess&, Requester& from) {
 
 void NodeAdmin::on(manage::ForceBoot&, Requester& from) {
   if (app_running() && view().controller().is_majority_reachable()) return from.answer(manage::app_must_stop());
-  if (!view().controller().view().has_definitions())
-    return from.answer(manage::AdminError{
-        "this node is no disc node and has not received the definitions since its start: run force_boot on a disc node",
-        manage::kUnavailable,
-        "no_definitions",
-        {}});
+  if (std::string refusal = view().force_boot_refusal(); !refusal.empty())
+    return from.answer(manage::AdminError{std::move(refusal), manage::kUnavailable, "no_definitions", {}});
+  const bool is_disc = view().kind() == broker::NodeKind::disc;
   threads_.front()->run_input(shard::ForceRecovery{});
-  from.answer(Done{});
+  if (is_disc) return from.answer(Done{});
+  conversion_ = hold(std::move(from));
+}
+
+// A node leads only after its log is durable, and with it the definitions.
+void NodeAdmin::finish_conversion() {
+  if (view().kind() != broker::NodeKind::disc || !view().controller().view().is_leader()) return;
+  const std::uint64_t request = std::exchange(conversion_, 0);
+  if (const Result<Done, std::string> stored = write_disc_identity(settings_.data_dir); !stored)
+    return reply(request, manage::AdminError{stored.error(), manage::kUnavailable, "failed", {}});
+  const std::string text = fmt::format("node {} is a disc node now, and has stored the definitions", identity_.name);
+  log({"controller: " + text, LogLevel::warning});
+  reply(request, text);
 }
 
 void NodeAdmin::on(manage::SetMaintenance& request, Requester& from) {
@@ -281,6 +290,7 @@ void NodeAdmin::schedule_check() {
     membership_check_.step(view(), read_clocks().instant_ms, effects);
     apply_effects(std::move(effects));
     if (is_restoring()) continue_restore();
+    if (conversion_ != 0) finish_conversion();
     schedule_check();
   });
 }

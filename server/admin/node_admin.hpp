@@ -133,6 +133,7 @@ class NodeAdmin {
   // The node has the data of a backup, and has not served since.
   bool is_restoring() const;
   void continue_restore();
+  void finish_conversion();
   void schedule_check();
   void apply_effects(cluster::MembershipCheckEffects effects);
   void apply_effects(cluster::FormationServiceEffects effects);
@@ -155,6 +156,7 @@ class NodeAdmin {
   cluster::FormationService formation_service_;
   boost::asio::steady_timer check_timer_;
   bool has_logged_restore_wait_ = false;
+  std::uint64_t conversion_ = 0;  // the force_boot that turns this ram node into a disc node; zero: none
 };
 
 }  // namespace warren::server

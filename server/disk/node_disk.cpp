@@ -75,6 +75,14 @@ void distrust_backup(const std::string& folder, shard::RecoveredNode& recovered)
   if (const auto written = write_identity(folder, *stored); !written) throw std::runtime_error(written.error());
 }
 
+// Only a disc node stores an applied state. A ram node has one if it ended in the middle of its force_boot.
+void finish_conversion(const std::string& folder, const shard::RecoveredNode& recovered) {
+  if (!recovered.raft_state.contains(raft::record_key(RaftStateTag::applied))) return;
+  const std::optional<IdentityOnDisk> stored = read_identity(folder);
+  if (!stored || stored->identity.kind != broker::NodeKind::ram) return;
+  if (const auto written = write_disc_identity(folder); !written) throw std::runtime_error(written.error());
+}
+
 }  // namespace
 
 NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
@@ -110,6 +118,7 @@ shard::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
 shard::RecoveredNode NodeDisk::recover(ShardIndex shards) {
   shard::RecoveredNode recovered =
       or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks()));
+  finish_conversion(settings_.data_dir, recovered);
   if (std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker))
     distrust_backup(settings_.data_dir, recovered);
   return recovered;

@@ -162,6 +162,15 @@ Result<Done, std::string> write_identity(const std::string& data_dir, const Stor
   return Done{};
 }
 
+Result<Done, std::string> write_disc_identity(const std::string& data_dir) {
+  const std::string path = identity_path(data_dir);
+  const FileCopy copy = read_copy(path);
+  if (copy.text.empty()) return fmt::format("the file {} is corrupt or missing", path);
+  StoredIdentity stored = parse_identity(copy.text, path);
+  stored.identity.kind = broker::NodeKind::disc;
+  return write_identity(data_dir, stored);
+}
+
 void erase_data_files(const std::string& data_dir) {
   for (const char* part : {"/journal", "/store"}) {
     std::error_code error;

@@ -23,6 +23,8 @@ struct IdentityOnDisk : StoredIdentity {
 std::optional<IdentityOnDisk> read_identity(const std::string& data_dir);
 // Replaces both copies, each atomically, and syncs them. Returns an error for the operator.
 Result<Done, std::string> write_identity(const std::string& data_dir, const StoredIdentity& stored);
+// Changes the stored identity to that of a disc node. Requires: the data directory has the definitions.
+Result<Done, std::string> write_disc_identity(const std::string& data_dir);
 
 // Deletes the WALs and the store. The identity stays.
 void erase_data_files(const std::string& data_dir);

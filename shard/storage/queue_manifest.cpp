@@ -58,6 +58,12 @@ QueueManifest::Writes QueueManifest::replace(const broker::Catalog& catalog) {
   return writes;
 }
 
+QueueManifest::Writes QueueManifest::erase() {
+  Writes writes;
+  for (const auto& [key, value] : std::exchange(stored_, {})) writes.push_back({key, {}, true});
+  return writes;
+}
+
 void QueueManifest::put_queue(const broker::QueueDefinition& queue, const broker::Catalog& catalog, Writes& kept) {
   if (!queue.survives_restart()) return;
   broker::QueueDefinition entry = queue;

@@ -29,6 +29,8 @@ class QueueManifest {
   Writes filter(const Writes& writes, const broker::Catalog& catalog);
   // Returns the writes that turn the stored manifest into that of the catalog. They must become durable together.
   Writes replace(const broker::Catalog& catalog);
+  // Returns the writes that erase the stored manifest.
+  Writes erase();
 
  private:
   using Records = std::map<std::string, std::string, std::less<>>;

@@ -8,6 +8,7 @@ cluster_tests = files(
   'controller/members/liveness_test.cpp',
   'controller/members/membership_test.cpp',
   'controller/members/outages_test.cpp',
+  'controller/members/resignation_test.cpp',
   'controller/proposals/command_kind_test.cpp',
   'controller/proposals/definition_limits_test.cpp',
   'controller/proposals/local_proposals_test.cpp',

@@ -34,6 +34,7 @@ bool is_epoch_of(const CatalogCounters& counters, Epoch epoch) {
 
 CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   Changes changes;
+  if (NodeDefinition* founder = node_record(generation.founder)) founder->kind = NodeKind::disc;
   // New epochs must be above those of every queue.
   GenerationHistory& generations = counters_.generations;
   generations.floor = counters_.epoch_floor = std::max(last_epoch(), generation.unreported_epoch);

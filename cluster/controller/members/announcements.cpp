@@ -4,13 +4,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/controller/members/resignation.hpp"
+
 namespace warren::cluster {
 namespace {
 
 // If the catalog does not list this node as running, it announces itself again after this time.
 constexpr Instant kAnnounceEach_ms = 500;
-// A stopping node waits this long for its announcement to be applied.
+// A stopping node waits this long for its announcement to be applied, and for voters to resign.
 constexpr Instant kLeaveAtMost_ms = 1000;
+// And this long for the last write of a node that keeps its log in memory.
+constexpr Instant kLastWriteAtMost_ms = 1000;
 // Without a leader, a node trusts its own state again after this time.
 constexpr Instant kStallCheckAtMost_ms = 2000;
 // A stopping node stays for this time after its queues have moved.
@@ -42,7 +46,7 @@ bool has_queues_to_transfer(const ClusterView& view) {
 void transfer_leadership(const ClusterView& view, StepEffects& effects) {
   const auto& members = view.raft.configuration.members();
   const auto successor = std::ranges::find_if(members, [&](const raft::Member& member) {
-    return member.voter && member.kind == kDiscMember && member.id != view.identity.self && view.reaches(member.id);
+    return member.id != view.identity.self && is_staying_disc_voter(member, view);
   });
   if (view.is_leader() && successor != members.end())
     effects.raft_inputs.emplace_back(raft::TransferLeadership{0, successor->id});
@@ -69,6 +73,7 @@ std::vector<broker::CatalogProposal> Announcements::take_admitted(const ClusterV
 
 void Announcements::step(const AnnounceAgain& input, const ClusterView& view, Instant now, StepEffects& effects) {
   if (input.at_once) announced_at_ = 0;
+  effects.updates_soon = is_shutting_down_;
   announce_up(view, now, effects);
 }
 
@@ -140,11 +145,26 @@ void Announcements::announce_down(const ClusterView& view, Instant now, StepEffe
   down_ = effects.propose({broker::NodeDown{identity.self, identity.incarnation, true}});
 }
 
+// Without a majority there is nothing to wait for. With one, the other voters may need this one to resign.
+bool Announcements::may_leave(const ClusterView& view, Instant now) const {
+  if (!is_shutting_down_) return false;
+  if (now >= leave_by_ || !view.is_majority_reachable() || view.self() == nullptr) return true;
+  return !view.self()->running && !(view.is_voter() && plan_resignations(view));
+}
+
+bool Announcements::has_left(const ClusterView& view, Instant now) const {
+  if (view.identity.kind == broker::NodeKind::disc) return may_leave(view, now);
+  return is_shutting_down_ && (view.raft.has_stopped || now >= leave_by_ + kLastWriteAtMost_ms);
+}
+
 // ---- both ----
 
 void Announcements::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
   announce_up(view, now, effects);
   announce_down(view, now, effects);
+  if (view.identity.kind == broker::NodeKind::disc || !may_leave(view, now)) return;
+  const auto stays = [&](const raft::Member& member) { return is_staying_disc_voter(member, view); };
+  effects.raft_inputs.emplace_back(raft::Stop{std::ranges::none_of(view.raft.configuration.members(), stays)});
 }
 
 void Announcements::step(const LogReplaced& input, const ClusterView& view, Instant, StepEffects&) {

@@ -15,8 +15,6 @@ namespace warren::cluster {
 struct ServeClients {
   bool on = true;
 };
-// The process ends. Transfers leadership, too.
-struct ProcessStops {};
 // This process was stalled, and other nodes may have replaced it meanwhile. It proposes an entry, and its queues pause
 // until that is committed, or until a short timeout if there is no leader.
 struct ProcessStalled {};
@@ -57,14 +55,14 @@ class Announcements {
   bool may_be_replaced(const LocalProposals& proposals, Instant now) const {
     return stall_check_ != 0 && now < stall_check_until_ && proposals.is_unapplied(stall_check_);
   }
-  // The catalog lists this node as stopped, or the wait for that has timed out.
-  bool has_left(const ClusterView& view, Instant now) const {
-    return is_shutting_down_ && (now >= leave_by_ || !view.catalog.node_running(view.identity.self));
-  }
+  // The process may end: the catalog lists this node as stopped and the other voters do not need it, or the wait for
+  // that has timed out.
+  bool has_left(const ClusterView& view, Instant now) const;
 
  private:
   void announce_up(const ClusterView& view, Instant now, StepEffects& effects);
   void announce_down(const ClusterView& view, Instant now, StepEffects& effects);
+  bool may_leave(const ClusterView& view, Instant now) const;
   bool must_announce_first(const ClusterView& view) const;
 
   bool serves_;

@@ -20,6 +20,7 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
     update_quorum(view, now, effects);
   }
   own_status_.serves = view.is_serving && !view.is_shutting_down;
+  own_status_.last_log = view.has_definitions() ? view.raft.last : raft::LogId{};
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats)
     effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers()});
@@ -90,6 +91,17 @@ void Liveness::step(const ProcessConnected& input, const ClusterView& view, Inst
   const broker::NodeDefinition* known = view.catalog.node(input.node);
   if (known != nullptr && known->running && known->incarnation != input.incarnation)
     outages_.on_process_ended(input.node, known->incarnation, now);
+}
+
+void Liveness::step(const ProcessStops&, const ClusterView& view, Instant, StepEffects& effects) {
+  own_status_.is_stopping = true;
+  own_status_.serves = false;
+  Heartbeat heartbeat{{}, own_status_, detector_.silent_peers()};
+  for (const auto& [node, since] : unreachable_since_)
+    if (detector_.is_unreachable(node)) heartbeat.unreachable.push_back(node);
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.id != self_) effects.send(node.id, heartbeat);
+  });
 }
 
 // The leader marks processes as ended when that is known, or after they were down for too long.

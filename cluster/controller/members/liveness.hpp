@@ -39,6 +39,8 @@ class Liveness {
   void step(Received<Heartbeat> heartbeat, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const IncarnationEnded& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects& effects);
+  // Tells the other nodes at once, so that nodes that stop together do not count on each other.
+  void step(const ProcessStops& input, const ClusterView& view, Instant now, StepEffects& effects);
   // Updates which nodes can commit, and marks ended processes.
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const GroupChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
@@ -54,6 +56,7 @@ class Liveness {
 
   const FailureDetector& detector() const { return detector_; }
   const Outages& outages() const { return outages_; }
+  const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
   // Nodes that the catalog lists as running, but that have been unreachable for too long or whose process has ended.
   // Requests to them fail at once: a new process serves clients only after the catalog lists it.

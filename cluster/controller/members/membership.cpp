@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "cluster/controller/members/resignation.hpp"
+
 namespace warren::cluster {
 namespace {
 
@@ -22,6 +24,12 @@ bool may_be_member(const broker::NodeDefinition& node, const ClusterView& view) 
 bool is_successor(const raft::Member& member, const ClusterView& view) {
   return member.voter && member.id != view.identity.self && view.catalog.node(member.id) != nullptr &&
          !view.detector.is_unreachable(member.id);
+}
+
+// A leader that stops last has made the other members resign, even those that still run.
+bool may_be_promoted(const raft::Member& member, const ClusterView& view) {
+  if (member.voter || view.detector.is_unreachable(member.id) || view.is_stopping(member.id)) return false;
+  return !member.has_resigned || !view.is_shutting_down || view.self() == nullptr;
 }
 
 void send_node_list(NodeId to, const ClusterView& view, StepEffects& effects) {
@@ -110,7 +118,12 @@ void Membership::step(const Update&, const ClusterView& view, Instant now, StepE
   const bool can_retire = std::ranges::any_of(view.raft.configuration.members(),
                                               [&](const raft::Member& member) { return is_successor(member, view); });
   if (view.self() == nullptr && can_retire) return transfer_leadership(view, effects);
-  prefer_connected_leader(view, now, effects);
+  const ResignationPlan plan = plan_resignations(view);
+  if (!plan.next.empty() && plan.leader != view.identity.self) {
+    if (!view.raft.transferring_leadership) effects.raft_inputs.emplace_back(raft::TransferLeadership{0, plan.leader});
+    return;
+  }
+  if (!plan) prefer_connected_leader(view, now, effects);
   tried_.clear();
   if (!is_change_pending_) propose_next_change(view, effects);
 }
@@ -151,7 +164,8 @@ bool Membership::is_untried(Op op, NodeId node) const {
   return std::ranges::find(tried_, std::pair(op, node)) == tried_.end();
 }
 
-// In this order: removes members that left the catalog, adds nodes that request membership, promotes learners.
+// In this order: removes members that left the catalog, adds nodes that request membership, promotes learners, makes
+// voters resign.
 raft::MembershipChange Membership::next_change(const ClusterView& view) {
   const raft::Configuration& group = view.raft.configuration;
   for (const raft::Member& member : group.members())
@@ -166,8 +180,11 @@ raft::MembershipChange Membership::next_change(const ClusterView& view) {
     return {member == nullptr ? Op::add : Op::rejoin, node, member_kind(definition->kind), member_id};
   }
   for (const raft::Member& member : group.members())
-    if (!member.voter && !view.detector.is_unreachable(member.id) && is_untried(Op::promote, member.id))
+    if (may_be_promoted(member, view) && is_untried(Op::promote, member.id))
       return {Op::promote, member.id, raft::MemberKind::none, 0};
+  if (const ResignationPlan plan = plan_resignations(view); plan.leader == view.identity.self)
+    for (const NodeId node : plan.next)
+      if (is_untried(Op::resign, node)) return {Op::resign, node, raft::MemberKind::none, 0};
   return {};
 }
 

@@ -1,5 +1,5 @@
 // The members of the controller's Raft group, which follow the catalog's list of nodes: the leader adds, promotes and
-// removes them, and a node that is not a member asks for it.
+// removes them and makes them resign, and a node that is not a member asks for it.
 #pragma once
 
 #include <algorithm>

@@ -7,6 +7,7 @@
 
 #include "broker/session/connection_counts.hpp"
 #include "cluster/controller/status/client_totals.hpp"
+#include "cluster/raft/types.hpp"
 
 namespace warren::cluster {
 
@@ -34,6 +35,8 @@ struct NodeStatus {
   std::vector<ListenerInfo> listeners = {};
   broker::session::ClientTotals connections = {};  // of vhosts and users with a limit
   bool serves = false;                             // accepts clients (start_app)
+  bool is_stopping = false;                        // the process ends within seconds
+  raft::LogId last_log = {};                       // end of its log; zero: it has no definitions
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -42,6 +45,8 @@ struct NodeStatus {
     visit.records(3, self.listeners, kListenersMax);
     visit.records(4, self.connections, kClientCountsMax);
     visit.flag(5, self.serves);
+    visit.flag(6, self.is_stopping);
+    visit.record(7, self.last_log);
   }
 };
 

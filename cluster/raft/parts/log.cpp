@@ -46,6 +46,15 @@ std::vector<Entry> Log::slice(Index first, std::size_t bytes_max, std::size_t co
   return entries;
 }
 
+LogTail Log::unguarded_tail() const {
+  Index before = last_index();
+  for (std::size_t bytes = 0; before > base_.index && last_index() - before < limits::kAppendEntriesMax; --before) {
+    bytes += at(before).command.size();
+    if (at(before).type == EntryType::guarded_command || bytes > limits::kAppendBytesMax) break;
+  }
+  return {{*term_at(before), before}, slice(before + 1, limits::kAppendBytesMax, limits::kAppendEntriesMax)};
+}
+
 void Log::append(Entry entry) {
   WARREN_CHECK(entry.id.index == last_index() + 1, "a log has no gaps");
   WARREN_CHECK(entry.id.term >= last().term, "terms never decrease in a log");

@@ -33,6 +33,9 @@ class Log {
   // Entries from `first` on within the limits, but at least one if there is any. Requires: first > base().index.
   std::vector<Entry> slice(Index first, std::size_t bytes_max, std::size_t count_max) const;
 
+  // The last entries, back to the last guarded command and within the limits of one message.
+  LogTail unguarded_tail() const;
+
   // Requires: the entry follows the last one.
   void append(Entry entry);
   // Deletes the entries after `index`. Requires: index >= base().index.

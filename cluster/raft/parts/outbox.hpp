@@ -25,6 +25,8 @@ class Outbox {
   // Takes the next message whose writes are durable; false if there is none.
   bool take(OutboundMessage& letter);
 
+  // Whether every write so far is confirmed.
+  bool is_durable() const { return pending_writes_.empty(); }
   Index durable_index() const { return durable_index_; }
   // The entries after `index` were deleted: they no longer count as durable.
   void on_truncated(Index index);

@@ -51,7 +51,8 @@ class ControllerCluster {
       if (number == 1) continue;
       AdminRequestId request = 1000 + number;
       const std::string name = "n" + std::to_string(number);
-      node(1).controller->on_admin_request(request, {}, broker::AddNode{name, kinds[number - 1], "h", 1}, now);
+      const broker::AddNode add{name, kinds[number - 1], "h", 1, 0, node(number).identity.feature_level};
+      node(1).controller->on_admin_request(request, {}, add, now);
       advance(3000);
     }
   }
@@ -115,7 +116,7 @@ class ControllerCluster {
     fresh->identity.feature_level = std::max(feature_levels[number], kFirstFeatureLevel);
     raft::SnapshotBytes snapshot;
     if (number == 1) {
-      (void)fresh->catalog->apply(broker::AddNode{"n1", kind, "h", 1});
+      (void)fresh->catalog->apply(broker::AddNode{"n1", kind, "h", 1, 0, fresh->identity.feature_level});
       snapshot = std::make_shared<const std::string>(
           encode(ControllerSnapshot{{}, broker::catalog_snapshot(*fresh->catalog)}));
     } else {

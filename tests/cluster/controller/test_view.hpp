@@ -42,6 +42,7 @@ struct TestView {
             .generation = generation,
             .detector = detector,
             .outages = outages,
+            .peer_statuses = peer_statuses,
             .tracker = tracker,
             .proposals = proposals,
             .definition_limits = definition_limits,
@@ -58,6 +59,7 @@ struct TestView {
   cluster::FailureDetector detector{NodeId(1), {}, 0};
   Outages outages{60'000};
   GenerationTracker tracker{0, 1000};
+  PeerStatuses peer_statuses;
   LocalProposals proposals;
   DefinitionLimits definition_limits;
 };

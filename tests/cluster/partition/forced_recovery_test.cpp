@@ -101,4 +101,22 @@ TEST_CASE("an isolated node of two recovers after a short time, unless its confi
   }
 }
 
+TEST_CASE("one of two voters forces no recovery if a third has resigned, nor while it stops") {
+  for (const std::uint32_t nodes : {2u, 3u}) {
+    TestView cluster(nodes);
+    if (nodes == 3)
+      cluster.applied = cluster.raft.configuration =
+          *cluster.applied.with_change({raft::MembershipChange::Op::resign, NodeId(3), raft::MemberKind::none, 0});
+    cluster.isolate();
+    ClusterView view = cluster.view();
+    view.is_shutting_down = nodes == 2;
+    ForcedRecovery recovery(cluster.generation);
+    for (const Instant now : {5000, 9000}) {
+      StepEffects effects(0);
+      recovery.step(Update{}, view, now, effects);
+      CHECK_FALSE(effects.forces_recovery);
+    }
+  }
+}
+
 }  // namespace warren::forced_recovery_test

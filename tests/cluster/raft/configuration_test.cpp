@@ -34,6 +34,17 @@ TEST_CASE("only voters count for a majority") {
   CHECK(Configuration().majority() == 1);
 }
 
+TEST_CASE("a voter that resigns stays marked until it is promoted, and the last disc voter cannot resign") {
+  const Configuration next = *sample().with_change({Op::resign, kC, MemberKind::none, 0}, kDisc);
+  CHECK(next.voter_count() == 1);
+  CHECK(next.has_resigned(kC));
+  CHECK_FALSE(next.has_resigned(kB));
+  CHECK((*next.with_change({Op::rejoin, kC, MemberKind::none, 77})).has_resigned(kC));
+  CHECK(*next.with_change({Op::promote, kC, MemberKind::none, 0}) == sample());
+  CHECK(change_error(sample(), {Op::resign, kB, MemberKind::none, 0}) == MembershipError::not_a_voter);
+  CHECK(change_error(sample(), {Op::resign, kA, MemberKind::none, 0}) == MembershipError::last_required_voter);
+}
+
 TEST_CASE("each change adds or removes at most one voter") {
   Configuration next = *sample().with_change({Op::add, NodeId(9), kWitness, 5});
   CHECK(next.find(NodeId(9))->member_id == 5);

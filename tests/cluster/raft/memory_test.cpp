@@ -1,6 +1,8 @@
 // Members that keep their log in memory.
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "tests/cluster/raft/group.hpp"
 
 namespace warren::memory_test {
@@ -127,6 +129,60 @@ TEST_CASE("a ram member without all entries that it acknowledged does not campai
   group.isolate(3);
   group.run(10'000);
   CHECK(group.status(2).role == Role::follower);
+}
+
+TEST_CASE("ram members that stopped after the disc member hand it the entries that no disk has, also after a reboot") {
+  for (const bool in_order : {true, false}) {
+    RaftGroup group({kDisc, kRam, kRam});
+    REQUIRE(group.elect(1));
+    group.set_disc_alive(true);
+    group.propose(1, EntryType::guarded_command, "definition");
+    group.run_until_idle();
+    group.crash(1);
+    group.run(10'000);
+    group.propose(group.status(2).role == Role::leader ? 2 : 3, EntryType::command, "failover");
+    group.run_until_idle();
+    for (const int ram : {2, 3}) {
+      if (in_order) group.step(ram, Stop{true});
+      group.complete_writes(ram);
+      CHECK(group.status(ram).has_stopped == in_order);
+      CHECK(std::ranges::count(group.node(ram).disk.state->tail.entries, "definition", &Entry::command) == 0);
+      in_order ? group.reboot(ram) : group.crash(ram);
+    }
+    for (const int member : {1, 2, 3}) group.start(member);
+    group.run(20'000);
+    REQUIRE((group.status(1).role == Role::leader) == in_order);
+    if (!in_order) continue;
+    CHECK(group.applied(1) == std::vector<std::string>{"definition", "failover"});
+    CHECK(*group.node(2).disk.state == HardState{group.status(1).term, group.node(2).disk.state->vote,
+                                                 group.log(1).last(), group.node(2).disk.state->boot_id,
+                                                 group.status(2).member_id, true});
+  }
+}
+
+TEST_CASE("a ram member that has stopped acknowledges nothing, because its last write must stay the last") {
+  RaftGroup group({kDisc, kRam});
+  REQUIRE(group.elect(1));
+  group.step(2, Stop{});
+  group.propose(1, EntryType::command, "a");
+  group.run(300);
+  CHECK(group.applied(1).empty());
+}
+
+TEST_CASE("a voter that has its resignation, which the leader lost with its power, does not block the election") {
+  RaftGroup group({kDisc, kDisc});
+  REQUIRE(group.elect(1));
+  group.set_disc_alive(true);
+  group.step(1, ChangeMembership{1, {MembershipChange::Op::resign, NodeId(2), kDisc, 0}});
+  group.deliver(1, 2);
+  group.complete_writes(2);
+  REQUIRE(group.status(2).configuration.has_resigned(NodeId(2)));
+  group.crash(1);
+  group.drop_all();
+  group.start(1);
+  REQUIRE_FALSE(group.status(1).configuration.has_resigned(NodeId(2)));
+  group.run(20'000);
+  CHECK(group.status(1).role == Role::leader);
 }
 
 TEST_CASE("disc members campaign first, then ram members, then witnesses") {

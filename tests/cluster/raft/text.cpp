@@ -13,9 +13,9 @@ constexpr std::array<const char*, 4> kRoles = {"follower", "pre-candidate", "can
 constexpr std::array<const char*, 8> kProposalErrors = {"not leader",    "no required member", "handing over",
                                                         "too much",      "too large",          "change pending",
                                                         "not caught up", "not allowed"};
-constexpr std::array<const char*, 8> kMembershipErrors = {"known already",    "not a member", "voter already",
+constexpr std::array<const char*, 9> kMembershipErrors = {"known already",    "not a member", "voter already",
                                                           "too many members", "last voter",   "last required",
-                                                          "same admission",   "not a kind"};
+                                                          "same admission",   "not a kind",   "not a voter"};
 
 template <class Names, class Value>
 const char* name_in(const Names& names, Value value) {

@@ -98,6 +98,27 @@ def only_disc_node_down(cluster):
     repair(b, "no_disc_node")
 
 
+def only_disc_node_lost(cluster):
+    """a ram node becomes a disc node, and forgets the lost one"""
+    a, b, c = healthy(cluster, "disc", "ram", "ram")
+    a.kill()
+    cluster.await_running(b, c)
+    follow(b, "no_disc_node", 1, loses=True)
+    cluster.await_running(b, c)
+    repair(b, "node_down", 1)
+
+
+def ram_nodes_killed_after_the_disc_node(cluster):
+    """the nodes elect no leader, and the disc node continues without the lost changes"""
+    a, b, c = healthy(cluster, "disc", "ram", "ram")
+    a.kill()
+    cluster.await_running(b, c)
+    b.kill(), c.kill()
+    for node in (b, c, a):
+        node.launch().await_operators()
+    repair(b, "no_leader", 1, loses=True)
+
+
 def single_disc_node(cluster):
     """a ram node becomes a disc node"""
     a, _, _ = healthy(cluster, "disc", "ram", "ram")

@@ -124,6 +124,31 @@ def ram_node_stores_no_definitions(cluster):
     same([word for word in ("guest", "whiledown-user", secrets[-1]) if word.encode() not in stored], [], "what the disc node lacks")
 
 
+def only_disc_node_is_lost(cluster):
+    """force_boot turns a ram node into a disc node only when no disc node runs; the other ram node stays a member"""
+    a, b, c = cluster.form("disc", "ram", "ram")
+    a.ctl("add_user", "kept", "password")
+    for node in (b, c):
+        channel = confirming(node.channel())
+        channel.call("queue.declare", queue=node.short, durable=True)
+        channel.publish_confirmed(node.short, b"kept", delivery_mode=2)
+    b.ctl("stop_app")
+    b.ctl("force_boot", exit_code=69, output=f"the disc node {a.name} runs")
+    a.kill()
+    wait_for(lambda: c.running() == "c", what="the disc node is marked down")
+    wait_for(lambda: b.ctl_code("force_boot") == 0, what="the ram node has the last entry, and becomes a disc node")
+    b.ctl("start_app")
+    check_types(cluster.await_running(b, c), "ab", "c")
+    b.ctl("forget_cluster_node", a.name)
+    c.stop()
+    b.kill()
+    b.start()
+    c.start()
+    check_types(cluster.await_running(b, c), "b", "c")
+    c.ctl("authenticate_user", "kept", "password")
+    same([c.channel().drain(queue) for queue in "bc"], [[b"kept"]] * 2, "the messages")
+
+
 def former_disc_node_and_witness_store_no_definitions(cluster):
     """a node that was changed to ram, and a witness, have no definitions on their disks"""
     a, b = cluster.form("disc", "disc")

@@ -101,19 +101,24 @@ def row_19_last_to_stop_starts_alone(cluster):
 
 
 def row_26_start_in_reverse_order(cluster):
-    """nodes that were stopped one after another start in the opposite order"""
+    """the last node to stop works alone, and starts alone; then each of the others starts before the next one"""
     a, b, c = cluster.form("disc", "disc", "disc")
-    for node in (a, b, c):
-        node.stop()
-    c.launch()
-    b.start()
+    a.stop()
+    b.stop()
+    c.declare(queue="declared alone", durable=True)
+    c.restart().ctl("check_running")
+    c.declare(queue="after the restart", durable=True)
     a.start()
-    c.await_serving()
-    cluster.await_running(a, b, c)
+    b.start()
+    for node in cluster.await_running(a, b, c):
+        same(node.queues(), ["after the restart", "declared alone"], f"the queues that {node.name} lists")
+        assert "forced recovery" not in node.log(), node.log()
+    c.kill()
+    await_definition_change(a)
 
 
 def row_27_start_in_stop_order(cluster):
-    """one of three nodes waits; two are a majority and start without the last one to stop (RabbitMQ: both time out)"""
+    """nodes that stopped earlier wait for the last one to stop, and name it"""
     a, b, c = cluster.form("disc", "disc", "disc")
     a.stop()
     cluster.await_running(b, c)
@@ -121,15 +126,48 @@ def row_27_start_in_stop_order(cluster):
     b.stop()
     c.stop()
     a.launch()
-    expect_waiting(a)
-    b.start()
-    a.await_serving()
-    cluster.await_running(a, b)
-    a.channel().call("exchange.declare", exchange="x", type="fanout", durable=True)
+    b.launch()
+    for node in (a, b):
+        node.await_operators()
+        wait_for(lambda node=node: f"{c.name} must start first" in node.rows("status")["waits_for"], what=f"{node.name} names c")
+    expect_waiting(a, 0.5)
     c.start()
-    cluster.await_running(a, b, c)
-    for node in (a, b, c):
+    for node in cluster.await_running(a, b, c):
         wait_for(lambda node=node: node.queues() == ["unknown to a"], what=f"{node.name} lists the queue")
+
+
+def all_nodes_stop_at_once(cluster):
+    """after a signal to all nodes at once, they start again without a forced recovery"""
+    members = cluster.form("disc", "ram", "disc")
+    members[1].declare(queue="q", durable=True)
+    for node in members:
+        node.process.terminate()
+    for node in members:
+        same(node.process.wait(nodes.WITHIN), 0, f"the exit code of {node.name}")
+    for node in members:
+        node.launch()
+    for node in cluster.await_running(*members):
+        same(node.queues(), ["q"], f"the queues that {node.name} lists")
+        assert "forced recovery" not in node.log(), node.log()
+
+
+def disc_node_stops_before_the_ram_nodes(cluster):
+    """failovers after the stop of the only disc node survive the restart of all nodes, and so do their messages"""
+    a, b, c = cluster.form("disc", "ram", "ram")
+    a.ctl("set_policy", "ha", "^q$", '{"ha-mode":"all"}')
+    a.declare(queue="q", durable=True)
+    bodies = []
+    for stopping, publisher in ((None, a), (a, b), (b, c)):
+        if stopping:
+            stopping.stop()
+        bodies.append(publisher.short.encode())
+        confirming(publisher.channel()).publish_confirmed("q", bodies[-1], delivery_mode=2)
+    c.stop()
+    for node in (a, b, c):
+        node.launch()
+    cluster.await_running(a, b, c)
+    same(a.await_serving().channel().drain("q"), bodies, "the messages")
+    assert "forced recovery" not in a.log(), a.log()
 
 
 def row_28_stop_order_with_force_boot(cluster):

@@ -135,7 +135,10 @@ void ClusterChecks::check_disk_of_ram_node(const Member& member, const shard::Re
   std::vector<std::string> warnings;
   const bool has_entry =
       std::ranges::any_of(recovered.raft_state, [](const auto& record) { return cluster::is_entry_key(record.first); });
-  if (has_entry || cluster::read_raft_state(recovered.raft_state, warnings).applied) fail("a Raft log");
+  const cluster::StoredRaftState state = cluster::read_raft_state(recovered.raft_state, warnings);
+  if (has_entry || state.applied) fail("a Raft log");
+  if (state.hard_state && std::ranges::count(state.hard_state->tail.entries, cluster::kDefinitions, &raft::Entry::type))
+    fail("a log entry with a definition");
   broker::Catalog stored;
   (void)recovered.catalog_image->restore(stored);
   // The first write is a complete manifest, and every catalog has a node.

@@ -28,16 +28,9 @@ void World::check_end() {
   heal();
   run_until(sim_.now + kDetectionDelay);
   if (mix_ == Mix::membership && !reunite()) return;
+  if (!converge_or_recover()) return;
+  if (mix_ != Mix::membership && rng_.one_in(3) && !restart_in_order()) return;
   std::string why;
-  if (!converge(&why)) {
-    if (sim_.failed()) return;
-    log_state();
-    if (!has_lost_majority(members_[anchor_]->identity.generation))
-      return sim_.fail("the cluster converges", "{}", why);
-    ++checks_.counts["majority lost for good"];
-    if (!force_recovery()) return;
-    if (!converge(&why)) return sim_.failed() ? void() : sim_.fail("a forced recovery restores the cluster", "{}", why);
-  }
   check_new_definitions();
   if (!sim_.failed()) check_operators_answered();
   if (sim_.failed()) return;
@@ -81,6 +74,18 @@ bool World::converge(std::string* why) {
     run_until(sim_.now + kCheckEach);
   }
   return !sim_.failed() && has_converged(why);
+}
+
+bool World::converge_or_recover() {
+  std::string why;
+  if (converge(&why) || sim_.failed()) return !sim_.failed();
+  log_state();
+  if (!has_lost_majority(members_[anchor_]->identity.generation))
+    return sim_.fail("the cluster converges", "{}", why), false;
+  ++checks_.counts["majority lost for good"];
+  if (!force_recovery()) return false;
+  if (!converge(&why) && !sim_.failed()) sim_.fail("a forced recovery restores the cluster", "{}", why);
+  return !sim_.failed();
 }
 
 // The controller has lost its majority for good, and an operator forces a recovery. The disc node with the newest

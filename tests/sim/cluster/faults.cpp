@@ -129,9 +129,9 @@ void World::start(Member& member) {
   settings.raft_state = recovered->raft_state;
   std::vector<std::string> warnings;
   const cluster::StoredRaftState agreement = cluster::read_raft_state(settings.raft_state, warnings);
-  member.last_acked = agreement.hard_state && agreement.hard_state->boot_id == member.identity.boot_id
-                          ? agreement.hard_state->last_acked
-                          : raft::LogId{};
+  const std::optional<raft::HardState>& state = agreement.hard_state;
+  const bool is_valid = state && (state->is_final || state->boot_id == member.identity.boot_id);
+  member.last_acked = is_valid ? state->last_acked : raft::LogId{};
   if (!warnings.empty()) sim_.fail("the Raft state can be decoded", "{}", warnings.front());
   const raft::Index applied = agreement.applied ? agreement.applied->log_id.index : 0;
   sim_.log("{} starts with {} shards as node {}, incarnation {}; last applied {}, {} entries in its log",
@@ -238,6 +238,7 @@ void World::one_fault(Member& member) {
     case 8: return network_.slow_down(member.index, any().index, random(300 * kMilli));
     case 9: return toggle_serving(member);
     case 10:
+      if (rng_.one_in(4)) return stop_several();
       if (member.up() && !member.leaving && rng_.one_in(2)) stop(member);
       return;
     case 11:

@@ -14,6 +14,7 @@ sim_sources += files(
   'membership/operators.cpp',
   'membership/processes.cpp',
   'network.cpp',
+  'orderly_stops.cpp',
   'threads.cpp',
   'traffic.cpp',
   'work.cpp',

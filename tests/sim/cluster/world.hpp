@@ -183,6 +183,12 @@ class World {
   void one_fault(Member& member);
   void isolate_one_node();
 
+  // orderly_stops.cpp
+  void stop_several();
+  bool restart_in_order();
+  bool stop_and_keep_down(const std::vector<Member*>& members);
+  bool check_works_alone(Member& last, std::string_view when);
+
   // work.cpp
   void define(Member& at);
   void undefine(Member& at);
@@ -285,6 +291,7 @@ class World {
   DiskSettings quick_disk() const;
   bool has_converged(std::string* why) const;
   bool converge(std::string* why);
+  bool converge_or_recover();
   bool force_recovery();
   void log_state();
   bool has_disc_member(std::uint64_t generation) const;

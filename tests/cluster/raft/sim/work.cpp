@@ -44,7 +44,8 @@ MembershipChange Simulation::random_change(const Configuration& configuration) {
   }
   const std::size_t other = random_node();
   Node& node = nodes_[other];
-  if (configuration.find(node.id) != nullptr) return {chance(30) ? What::remove : What::promote, node.id, node.kind, 0};
+  if (configuration.find(node.id) != nullptr)
+    return {chance(30) ? What::remove : chance(30) ? What::resign : What::promote, node.id, node.kind, 0};
   if (!node.running) start(other);
   return {What::add, node.id, node.kind, node.raft->status().member_id};
 }

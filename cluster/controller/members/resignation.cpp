@@ -1,0 +1,55 @@
+#include "cluster/controller/members/resignation.hpp"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "base/features.hpp"
+#include "cluster/controller/disc_rule.hpp"
+
+namespace warren::cluster {
+namespace {
+
+// The present leader if it stays, otherwise any disc voter that does. If all of them stop, the first by name stops
+// last, because orchestrators start that one first.
+NodeId remaining_disc_voter(const ClusterView& view) {
+  const broker::NodeDefinition* best = nullptr;
+  const auto rank = [&](const broker::NodeDefinition& node) {
+    const bool stops = view.is_stopping(node.id);
+    return std::tuple<bool, bool, const std::string&>(stops, stops || node.id != view.raft.leader, node.name);
+  };
+  for (const raft::Member& member : view.raft.configuration.members()) {
+    const broker::NodeDefinition* node = view.catalog.node(member.id);
+    if (node == nullptr || !member.voter || member.kind != kDiscMember || !view.reaches(member.id)) continue;
+    if (best == nullptr || rank(*node) < rank(*best)) best = node;
+  }
+  return best == nullptr ? NodeId{} : best->id;
+}
+
+}  // namespace
+
+bool is_staying_disc_voter(const raft::Member& member, const ClusterView& view) {
+  return member.voter && member.kind == kDiscMember && view.reaches(member.id) && !view.is_stopping(member.id);
+}
+
+ResignationPlan plan_resignations(const ClusterView& view) {
+  const raft::Configuration& group = view.raft.configuration;
+  if (view.catalog.feature_level() < kResigningVoters.level || group.voter_count() < 2) return {};
+  std::vector<NodeId> gone;
+  std::vector<NodeId> stopping;
+  std::vector<NodeId> staying;
+  for (const raft::Member& member : group.members())
+    if (member.voter)
+      (!view.reaches(member.id) ? gone : view.is_stopping(member.id) ? stopping : staying).push_back(member.id);
+  if (staying.size() >= group.majority() || staying.size() + stopping.size() < group.majority()) return {};
+  const NodeId leader = remaining_disc_voter(view);
+  if (!leader) return {};
+  std::erase(stopping, leader);
+  if (std::ranges::any_of(stopping, [&](NodeId node) { return view.catalog.node_running(node); })) return {leader};
+  // In this order every configuration has a majority that runs. Staying voters are left only if the leader stops and
+  // they are no disc nodes: without it they would have no majority anyway.
+  return {leader, std::move(!gone.empty() ? gone : !stopping.empty() ? stopping : staying)};
+}
+
+}  // namespace warren::cluster
