@@ -67,6 +67,7 @@ manage_sources = files(
   'definitions/initial.cpp',
   'definitions/line_index.cpp',
   'definitions/object_reader.cpp',
+  'definitions/warnings.cpp',
   'service/balance.cpp',
   'service/request_step.cpp',
   'service/verify_result.cpp',

@@ -94,6 +94,7 @@ void AmqpListener::listen() {
   if (error) return listen_later(error);
   // Otherwise each new client would wake this thread too.
   listening_.emplace(acceptor_.release());
+  is_listening_ = true;
   handler_.on_listening();
 }
 
@@ -116,6 +117,7 @@ void AmqpListener::close() {
   if (!std::exchange(is_open_, false)) return;
   if (listening_) ::shutdown(listening_->number(), SHUT_RDWR);
   listening_.reset();
+  is_listening_ = false;
   error_code ignored;
   acceptor_.close(ignored);
   retry_timer_.cancel();

@@ -37,7 +37,8 @@ class AmqpListener {
   // Accepts clients, or no longer. If another process has taken the port meanwhile, tries again.
   void open();
   void close();
-  bool is_listening() const { return listening_.has_value(); }
+  // Callable from any thread.
+  bool is_listening() const { return is_listening_; }
   // Differs from the configured port if the node may choose another one. Callable from any thread.
   std::uint16_t port() const { return port_; }
   const ListenerSettings& settings() const { return options_.where; }
@@ -56,6 +57,7 @@ class AmqpListener {
   boost::asio::steady_timer retry_timer_;
   PortClaim port_claim_;  // if the node chooses the port
   std::atomic<std::uint16_t> port_;
+  std::atomic<bool> is_listening_ = false;  // whether `listening_` is set
   bool is_open_ = false;
 };
 

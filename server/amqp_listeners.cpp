@@ -47,9 +47,10 @@ bool is_ipv4(const ListenerSettings& listener) {
 }  // namespace
 
 AmqpListeners::AmqpListeners(asio::io_context& context, const Settings& settings,
-                             const std::vector<std::unique_ptr<ShardThread>>& threads)
+                             const std::vector<std::unique_ptr<ShardThread>>& threads, std::function<void()> on_change)
     : settings_(settings),
       threads_(threads),
+      on_change_(std::move(on_change)),
       tls_(open_tls(context, settings)),
       handshakes_(context, settings.amqp, read_proxy_networks(settings),
                   [this](AcceptedClient client) { pass_to_shard(std::move(client)); }) {
@@ -86,11 +87,13 @@ void AmqpListeners::close() {
   is_open_ = false;
   for (const std::unique_ptr<AmqpListener>& listener : listeners_) listener->close();
   handshakes_.close();
+  on_change_();
 }
 
 void AmqpListeners::suspend() {
   is_suspended_ = true;
   for (const std::unique_ptr<AmqpListener>& listener : listeners_) listener->close();
+  on_change_();
 }
 
 void AmqpListeners::resume() {
@@ -102,6 +105,7 @@ void AmqpListeners::reload_certificates() {
 }
 
 void AmqpListeners::on_listening(const AmqpListener& listener) const {
+  on_change_();
   std::string line = fmt::format(
       "warren {} listens for AMQP{} on port {} ({}), data in {}; stop it with Ctrl-C or SIGTERM", settings_.name,
       listener.settings().tls ? " over TLS" : "", listener.port(), listener.settings().address, settings_.data_dir);
@@ -128,7 +132,8 @@ void AmqpListeners::pass_to_shard(AcceptedClient client) {
 std::vector<ListenerSettings> AmqpListeners::addresses() const {
   std::vector<ListenerSettings> all;
   for (const std::unique_ptr<AmqpListener>& listener : listeners_)
-    all.push_back({listener->settings().address, listener->port(), listener->settings().tls});
+    if (listener->is_listening())
+      all.push_back({listener->settings().address, listener->port(), listener->settings().tls});
   return all;
 }
 

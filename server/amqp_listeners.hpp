@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -21,9 +22,10 @@ class ShardThread;
 class AmqpListeners {
  public:
   // Takes the ports and reads the TLS files, but does not listen yet. Throws std::runtime_error with a message for the
-  // operator.
-  AmqpListeners(boost::asio::io_context& context, const Settings& settings,
-                const std::vector<std::unique_ptr<ShardThread>>& threads);
+  // operator. `on_change` is called when addresses() has changed.
+  AmqpListeners(
+      boost::asio::io_context& context, const Settings& settings,
+      const std::vector<std::unique_ptr<ShardThread>>& threads, std::function<void()> on_change = [] {});
 
   // Accepts clients, or no longer.
   void open();
@@ -38,7 +40,7 @@ class AmqpListeners {
   // Clients are rejected, because no file descriptors are left for them.
   bool lacks_descriptors() { return descriptors_.exhausted(lowest_free_descriptor()); }
 
-  // The addresses, with the ports that are in use. Callable from any thread.
+  // The addresses that accept clients, with the ports that are in use. Callable from any thread.
   std::vector<ListenerSettings> addresses() const;
   // Null: no listener uses TLS. Callable from any thread.
   const TlsServer* tls() const { return tls_.get(); }
@@ -53,6 +55,7 @@ class AmqpListeners {
 
   const Settings& settings_;
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
+  const std::function<void()> on_change_;
   DescriptorLimit descriptors_{raise_descriptor_limit()};
   std::shared_ptr<TlsServer> tls_;  // null: no listener uses TLS
   ClientHandshakes handshakes_;

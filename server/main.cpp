@@ -1,5 +1,6 @@
 // warren: runs one node of the broker.
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstdio>
@@ -11,12 +12,10 @@
 #include <optional>
 #include <sstream>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "manage/local/run_directory.hpp"
 #include "server/descriptor_limit.hpp"
-#include "server/log.hpp"
 #include "server/server.hpp"
 #include "server/settings/settings.hpp"
 
@@ -28,7 +27,9 @@ constexpr int kUnavailable = 69;
 
 std::optional<std::string> read_file(const std::string& path) {
   std::ifstream file(path);
-  if (!file) return std::nullopt;
+  std::error_code ignored;
+  // A container gets a folder in place of a mounted file that does not exist.
+  if (!file || std::filesystem::is_directory(path, ignored)) return std::nullopt;
   std::ostringstream text;
   text << file.rdbuf();
   return text.str();
@@ -43,6 +44,12 @@ std::vector<std::string> list_folder(const std::string& path) {
 }
 
 const char* environment(const char* name) { return std::getenv(name); }
+
+std::vector<std::string> list_variables() {
+  std::vector<std::string> names;
+  for (char** at = environ; *at != nullptr; ++at) names.emplace_back(*at, std::strcspn(*at, "="));
+  return names;
+}
 
 int report_error(const std::string& message, int code) {
   fmt::print(stderr, "warren: {}\n", message);
@@ -65,7 +72,7 @@ int main(int argc, char** argv) {
     if (argument == "--version") return fmt::print("warren {}\n", WARREN_VERSION), 0;
   }
   const auto read_settings = [&arguments] {
-    return warren::server::read_settings(arguments, {read_file, list_folder, environment},
+    return warren::server::read_settings(arguments, {read_file, list_folder, environment, list_variables},
                                          warren::manage::default_node_name());
   };
   auto settings = read_settings();
@@ -74,15 +81,15 @@ int main(int argc, char** argv) {
   // A closed log pipe or terminal must not end the broker.
   std::signal(SIGPIPE, SIG_IGN);
   warren::server::reserve_descriptors();
+  int code = 0;
   try {
     using warren::server::Server;
     for (auto reason = Server::StopReason::restart; reason == Server::StopReason::restart;) {
       std::signal(SIGHUP, SIG_IGN);  // a running server reloads its configuration
       Server server(*settings, read_settings);
-      for (const std::string& notice : std::exchange(settings->notices, {}))
-        warren::server::log({"settings: " + notice, warren::LogLevel::warning});
       reason = server.run();
     }
-  } catch (const std::exception& error) { return report_error(error.what(), kUnavailable); }
-  return 0;
+  } catch (const std::exception& error) { code = report_error(error.what(), kUnavailable); }
+  warren::manage::remove_own_pid(settings->pid_file);
+  return code;
 }

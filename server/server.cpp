@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "manage/local/run_directory.hpp"
+#include "server/admin/open_listeners.hpp"
 #include "server/clocks.hpp"
 #include "server/definitions_files.hpp"
 #include "server/host_resources.hpp"
@@ -50,10 +51,6 @@ Settings with_stored_name(Settings settings) {
   return settings;
 }
 
-std::string interface_of(const std::string& address) {
-  return address.find(':') != std::string::npos ? "[" + address + "]" : address;
-}
-
 }  // namespace
 
 Server::Server(Settings settings, ReadSettings read_settings)
@@ -66,9 +63,13 @@ Server::Server(Settings settings, ReadSettings read_settings)
       file_import_(settings_.definitions_file.empty() ? FileImportState::done : FileImportState::pending),
       cluster_tls_(read_tls(context_, settings_.cluster.tls)) {
   const ShardIndex shards = settings_.shards != 0 ? settings_.shards : default_shards();
+  for (const std::string& notice : settings_.notices) log({"settings: " + notice, LogLevel::warning});
   auto startup = std::make_unique<StartupSocket>(settings_, run_dir_);
   disk_ = std::make_unique<NodeDisk>(settings_);
-  amqp_listeners_ = std::make_unique<AmqpListeners>(context_, settings_, threads_);
+  // After the lock of the data directory, so that a second process does not replace the file.
+  if (!settings_.pid_file.empty() && !manage::write_pid(settings_.pid_file))
+    add_notice(fmt::format("RABBITMQ_PID_FILE has no effect: cannot write {}", settings_.pid_file));
+  amqp_listeners_ = std::make_unique<AmqpListeners>(context_, settings_, threads_, [this] { publish_listeners(); });
   process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_);
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
   ClusterEntry entry(context_, settings_, run_dir_,
@@ -122,7 +123,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.keeps_history = settings_.keeps_history;
   of_shard.controller.detector = {settings_.cluster.heartbeat_ms, settings_.cluster.down_after_ms};
   of_shard.controller.ended_after_ms = settings_.cluster.ended_after_s * 1000;
-  of_shard.controller.status = {.version = WARREN_VERSION, .listeners = listeners()};
+  of_shard.controller.status = {.version = WARREN_VERSION};
   of_shard.controller.partition = settings_.cluster.partition;
   of_shard.controller.definition_limits = settings_.definition_limits;
   of_shard.stalled_after_ms = settings_.cluster.publish_timeout_ms;
@@ -207,10 +208,13 @@ void Server::open_http() {
   site.starts_on_loopback = !site.settings.listeners.empty() && !site.settings.has_address && !has_remote_user();
   if (site.starts_on_loopback) {
     log("admin: HTTP API: listens on loopback only, until a user may log in from another host");
-    peer_driver_->watch_catalog([this] { return has_remote_user() && (http_server_->leave_loopback(), true); });
+    peer_driver_->watch_catalog([this] {
+      if (!has_remote_user()) return false;
+      http_server_->leave_loopback([this] { asio::post(context_, [this] { publish_listeners(); }); });
+      return true;
+    });
   }
-  for (std::string& error : http_server_->add(std::move(site), "management.ssl"))
-    log({std::move(error), LogLevel::error});
+  for (std::string& error : http_server_->add(std::move(site), "management.ssl")) add_notice(std::move(error));
   open_metrics(run_in_gateway);
   http_server_->start();
 }
@@ -233,27 +237,19 @@ void Server::open_metrics(HttpRequestHandler log_in) {
         metrics_->collect(std::move(request), std::move(done));
       },
       std::move(log_in));
-  for (std::string& error : http_server_->add(std::move(site), "prometheus.ssl"))
-    log({std::move(error), LogLevel::error});
+  for (std::string& error : http_server_->add(std::move(site), "prometheus.ssl")) add_notice(std::move(error));
 }
 
 // ---- status ----
 
-// Returns the addresses on which this node accepts clients and peers.
-std::vector<cluster::ListenerInfo> Server::listeners() const {
-  std::vector<cluster::ListenerInfo> addresses{{interface_of(settings_.cluster.listen_address), settings_.cluster.port,
-                                                "clustering", "inter-node and CLI tool communication"}};
-  if (identity_.kind != broker::NodeKind::witness)
-    for (const ListenerSettings& one : amqp_listeners_->addresses())
-      addresses.push_back({interface_of(one.address), one.port, one.tls ? "amqp/ssl" : "amqp",
-                           one.tls ? "AMQP 0-9-1 over TLS" : "AMQP 0-9-1"});
-  for (const ListenerSettings& one : settings_.management.listeners)
-    addresses.push_back(
-        {interface_of(one.address), one.port, one.tls ? "https" : "http", one.tls ? "HTTP API over TLS" : "HTTP API"});
-  for (const ListenerSettings& one : settings_.prometheus.listeners)
-    addresses.push_back({interface_of(one.address), one.port, one.tls ? "https/prometheus" : "http/prometheus",
-                         one.tls ? "Prometheus exporter API over TLS" : "Prometheus exporter API over HTTP"});
-  return addresses;
+// Requires: the shards do not run yet.
+void Server::add_notice(std::string notice) {
+  log({notice, LogLevel::error});
+  settings_.notices.push_back(std::move(notice));
+}
+
+void Server::publish_listeners() {
+  threads_.front()->post_input(shard::SetListeners{open_listeners(settings_, *amqp_listeners_, *http_server_)});
 }
 
 const TlsServer* Server::tls_of(const manage::Listener& listener) const {
@@ -273,7 +269,7 @@ manage::ProcessStatus Server::process_status() const {
   status.log_file = settings_.log.file;
   status.shards = static_cast<ShardIndex>(threads_.size());
   resources_->describe(status);
-  for (const cluster::ListenerInfo& listener : listeners())
+  for (const cluster::ListenerInfo& listener : open_listeners(settings_, *amqp_listeners_, *http_server_))
     status.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   status.connection_limit = settings_.session.connection_max;
   status.has_suspended_listeners = amqp_listeners_->is_suspended();
@@ -281,6 +277,7 @@ manage::ProcessStatus Server::process_status() const {
   for (const manage::Listener& listener : status.listeners)
     if (const TlsServer* tls = tls_of(listener)) status.certificates.push_back(tls->expiries(listener));
   if (file_import_ != FileImportState::done) status.waits_for = "the import of " + settings_.definitions_file;
+  status.setting_notices = settings_.notices;
   status.time_s = std::time(nullptr);
   return status;
 }
@@ -292,6 +289,7 @@ Server::StopReason Server::run() {
   const std::chrono::microseconds poll_time(threads_.size() < cores() ? settings_.poll_time_us : 0);
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->start(poll_time, [this] { on_thread_ended(); });
   resources_->start();
+  publish_listeners();
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) signals_.add(signal);
   await_signal();
   context_.run();

@@ -68,7 +68,10 @@ class Server {
   bool has_remote_user() const;
   const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics(HttpRequestHandler log_in);
-  std::vector<cluster::ListenerInfo> listeners() const;
+  // Logs that a setting has failed, and keeps that for doctor.
+  void add_notice(std::string notice);
+  // Passes the open listeners to the controller, which sends them to the other nodes.
+  void publish_listeners();
   manage::ProcessStatus process_status() const;
   void await_signal();
   void reload();

@@ -47,6 +47,7 @@ class ControllerHost {
     controller_->on_admin_request(input.request, std::move(input.user), std::move(input.command), now);
   }
   void on(const SetServing& input, Instant now) { controller_->set_serving(input.on, now); }
+  void on(const SetListeners& input, Instant) { controller_->set_listeners(input.listeners); }
   void on(const ForceRecovery&, Instant now) { controller_->force_recovery(now); }
 
   // ---- effects ----

@@ -16,6 +16,7 @@
 #include "broker/session/output.hpp"
 #include "broker/session/session.hpp"
 #include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/status/node_status.hpp"
 #include "cluster/membership/membership_service.hpp"
 #include "manage/service/shard_query.hpp"
 #include "shard/shard_batch.hpp"
@@ -168,6 +169,11 @@ struct RefuseClients {
 // state.
 struct ForceRecovery {};
 
+// The sockets on which the node listens at present, for its heartbeats.
+struct SetListeners {
+  std::vector<cluster::ListenerInfo> listeners;
+};
+
 // A query about this shard's queues or sessions. The shard responds with a QueryResult. For every shard.
 struct RunQuery {
   std::uint64_t query_id = 0;
@@ -179,7 +185,7 @@ using ShardInput =
     std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, SessionMoved,
                  BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth, StoreJobDone,
                  ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected, RpcReceived,
-                 AdminProposal, SetServing, RefuseClients, ForceRecovery, RunQuery>;
+                 AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery>;
 
 // ---- effects ----
 

@@ -45,6 +45,7 @@ class Controller {
   void set_serving(bool on, Instant now);
   // This node's alarms (a set of broker::session::Alarm).
   void set_alarms(std::uint8_t alarms) { parts_.liveness.set_alarms(alarms); }
+  void set_listeners(std::vector<ListenerInfo> listeners) { parts_.liveness.set_listeners(std::move(listeners)); }
   // This node's client connections by vhost.
   void set_connections(broker::session::ClientTotals counts) { parts_.liveness.set_connections(std::move(counts)); }
   void set_client_count(std::uint64_t connections) { parts_.partitions.set_client_count(connections); }

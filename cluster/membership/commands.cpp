@@ -60,8 +60,8 @@ MembershipError membership_error(MembershipErrorKind kind, std::string_view node
 }
 
 MembershipError queues_would_be_lost(std::string_view node, std::vector<QueueName> queues) {
-  std::string message = fmt::format(
-      "this would destroy {} durable queue(s) with messages that exist only on node {}:", queues.size(), node);
+  std::string message =
+      fmt::format("this would destroy {} durable queue(s) that exist only on node {}:", queues.size(), node);
   return {would_lose, std::move(message), std::string(node), std::move(queues)};
 }
 

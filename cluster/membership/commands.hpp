@@ -16,7 +16,7 @@ namespace warren::cluster {
 struct JoinCluster {
   std::string member;
   broker::NodeKind kind = broker::NodeKind::disc;
-  // Accept the loss of durable queues with messages that exist only here; otherwise: MembershipErrorKind::would_lose.
+  // Accept the loss of durable queues that exist only here; otherwise: MembershipErrorKind::would_lose.
   bool accept_loss = false;
 };
 struct Reset {

@@ -220,8 +220,12 @@ class ImportReader::Reader {
     ObjectReader& fields = object.has("metadata") ? nested : object;
     const broker::VhostDefinition* existing = catalog_.find_vhost(name);
     const bool was_traced = existing != nullptr && existing->metadata.tracing;
-    const broker::VhostMetadata metadata{fields.text("description", {}), fields.words("tags"),
-                                         fields.text("default_queue_type", {}), object.flag("tracing", was_traced)};
+    broker::VhostMetadata metadata{fields.text("description", {}), fields.words("tags"),
+                                   fields.text("default_queue_type", {}), object.flag("tracing", was_traced)};
+    // Exports have the type in the metadata, beside it, or in both places.
+    const std::string type_beside = object.text("default_queue_type", {});
+    fail_if(object, broker::check_vhost_metadata({.default_queue_type = type_beside}));
+    if (metadata.default_queue_type.empty()) metadata.default_queue_type = type_beside;
     if (object.has("metadata") && !nested.error().empty()) object.fail(nested.error());
     fail_if(object, broker::check_vhost_metadata(metadata));
     vhosts_.insert(name);

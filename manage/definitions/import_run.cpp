@@ -7,6 +7,7 @@
 
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/placement.hpp"
+#include "manage/definitions/warnings.hpp"
 
 namespace warren::manage {
 
@@ -24,6 +25,7 @@ std::vector<broker::Command> ImportRun::take(const broker::Catalog& catalog) {
       continue;
     }
     stage_ = command.stage;
+    if (std::string warning = warning_about(command.command); !warning.empty()) add_warning(std::move(warning));
     taken.push_back(std::move(command.command));
     command = {};  // a large import frees memory while it runs
     ++next_;
@@ -40,6 +42,13 @@ void ImportRun::on_reply(const std::optional<broker::ClientError>& error) {
 void ImportRun::fail(const std::string& reason) {
   if (error_.empty()) error_ = fmt::format("the import stopped, and earlier definitions stay: {}", reason);
   next_ = commands_.size();
+}
+
+void ImportRun::add_warning(std::string warning) {
+  constexpr std::size_t kShownMax = 20;
+  if (++warning_count_ <= kShownMax) return warnings_.push_back(std::move(warning));
+  warnings_.resize(kShownMax);
+  warnings_.push_back(fmt::format("{} more parameter(s) have no effect", warning_count_ - kShownMax));
 }
 
 bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) {

@@ -37,9 +37,12 @@ class ImportRun {
   bool is_finished() const { return pending_ == 0 && next_ == commands_.size(); }
   // Why the import stopped; empty: no error. The commands before it stay in effect.
   const std::string& error() const { return error_; }
+  // About the commands so far (warnings.hpp). Beyond a limit, the last one counts the rest.
+  const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
   void fail(const std::string& reason);
+  void add_warning(std::string warning);
   // Sets the vhost's id. Returns false if there is nothing to do.
   bool prepare(ImportCommand& command, const broker::Catalog& catalog);
 
@@ -51,6 +54,8 @@ class ImportRun {
   ImportStage stage_ = ImportStage::users;  // of the pending commands
   ShardIndex next_shard_ = 0;
   std::string error_;
+  std::vector<std::string> warnings_;
+  std::size_t warning_count_ = 0;
 };
 
 }  // namespace warren::manage

@@ -93,7 +93,7 @@ void examine_vhost(const broker::Catalog& catalog, const broker::VhostDefinition
     });
   for (const auto& entry : catalog.parameters(vhost.id)) {
     const broker::ParameterDefinition& parameter = entry.second;
-    if (parameter.component != "shovel" && parameter.component != "federation-upstream") continue;
+    if (parameter.component != "shovel" && !parameter.component.starts_with("federation")) continue;
     problems.add("parameter_without_effect", Severity::warning, [&] {
       Problem found =
           problem(fmt::format("defines the {} '{}', which Warren does not run", parameter.component, parameter.name),

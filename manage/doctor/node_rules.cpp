@@ -100,6 +100,16 @@ void examine_certificates(const ProcessStatus& process, ProblemList& problems) {
     });
 }
 
+// One problem names all settings, so that the limit per rule hides none.
+void examine_settings(const ProcessStatus& process, ProblemList& problems) {
+  if (process.setting_notices.empty()) return;
+  problems.add("setting_without_effect", Severity::notice, [&] {
+    return Problem{
+        fmt::format("Node {} has settings without effect: {}.", process.node, fmt::join(process.setting_notices, "; ")),
+        {{"Remove or replace them, and restart the node.", {"systemctl restart warren"}, {}, process.node}}};
+  });
+}
+
 }  // namespace
 
 void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems) {
@@ -107,6 +117,7 @@ void find_node_problems(const ProcessStatus& process, const broker::Catalog& cat
   examine_alarms(process, problems);
   examine_limits(process, problems);
   examine_certificates(process, problems);
+  examine_settings(process, problems);
   if (process.app_running && catalog.node_count() < process.target_cluster_size)
     problems.add("cluster_too_small", Severity::warning, [&] {
       return Problem{fmt::format("Node {} expects {} members, but its cluster has {}.", process.node,

@@ -170,7 +170,7 @@ HttpResponse respond_done(const ApiRequest&, const AdminResult& result) {
 
 HttpResponse respond_whole_object(const ApiRequest& request, const AdminResult& result) {
   ApiRequest whole = request;
-  whole.query.clear();
+  whole.query.erase("columns");
   return respond_object(whole, result);
 }
 

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <cstdio>
 #include <fstream>
 #include <memory>
 
@@ -88,6 +89,19 @@ std::optional<std::int64_t> read_pid(const std::string& path) {
   std::int64_t pid = 0;
   if (!(file >> pid) || pid <= 0) return std::nullopt;
   return pid;
+}
+
+// Renames a complete file into place, so that readers never see a partial number.
+bool write_pid(const std::string& path) {
+  const std::string draft = path + ".new";
+  std::ofstream file(draft, std::ios::trunc);
+  file << ::getpid() << '\n';
+  file.close();
+  return file.good() && std::rename(draft.c_str(), path.c_str()) == 0;
+}
+
+void remove_own_pid(const std::string& path) {
+  if (read_pid(path) == ::getpid()) ::unlink(path.c_str());
 }
 
 bool is_process_running(std::int64_t pid) {

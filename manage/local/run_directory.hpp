@@ -40,6 +40,10 @@ std::vector<std::string> nodes_in(const std::string& directory);
 
 // Returns none if the file does not exist or has no pid.
 std::optional<std::int64_t> read_pid(const std::string& path);
+// Writes the pid of this process. Returns false if that fails.
+bool write_pid(const std::string& path);
+// Removes the file if it has the pid of this process.
+void remove_own_pid(const std::string& path);
 // Whether the process runs. A zombie does not.
 bool is_process_running(std::int64_t pid);
 

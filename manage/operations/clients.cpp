@@ -90,8 +90,14 @@ RequestStep close_connection(const JsonMap& arguments, const AdminContext& conte
   return step;
 }
 
-RequestStep report_closed(const Rows& rows, const JsonMap&, const AdminContext&) {
-  return AdminResult(JsonValue(fmt::format("Closed {} connections", rows.size())));
+RequestStep report_closed(const Rows& rows, const JsonMap&, const AdminContext& context) {
+  std::string text = fmt::format("Closed {} connections", rows.size());
+  for (const MemberStatus& member : context.cluster_status().members) {
+    const broker::NodeDefinition* node = context.catalog.find_node(member.name);
+    if (!member.is_reachable && node != nullptr && (node->running || node->may_return))
+      text += fmt::format("\nNode {} did not answer, and may still have some", member.name);
+  }
+  return AdminResult(JsonValue(text));
 }
 
 RequestStep close_all_connections(const JsonMap& arguments, const AdminContext&) {

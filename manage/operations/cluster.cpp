@@ -89,8 +89,7 @@ RequestStep reset_node(const JsonMap& arguments, const AdminContext&) {
 }
 
 // Without this option the node rejects operations that would destroy messages without another copy.
-constexpr Option kAcceptLoss{.name = "accept_loss",
-                             .meaning = "destroy durable queues with messages that exist only on that node"};
+constexpr Option kAcceptLoss{.name = "accept_loss", .meaning = "destroy durable queues that exist only on that node"};
 
 const Operation kClusterOperations[] = {
     {.name = "ping",

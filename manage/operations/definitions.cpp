@@ -8,6 +8,7 @@
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "manage/definitions/export.hpp"
+#include "manage/definitions/warnings.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
@@ -23,7 +24,9 @@ constexpr std::string_view kComponents[] = {"federation-upstream", "federation-u
 RequestStep propose_parameter(broker::SetParameter parameter, const JsonValue& value) {
   parameter.value = to_json(value);
   if (const auto error = broker::check_parameter(parameter)) return AdminResult(admin_error(*error));
-  return propose(std::move(parameter));
+  const std::string warning = warning_about(parameter);
+  if (warning.empty()) return propose(std::move(parameter));
+  return propose(std::move(parameter), JsonMap{{kWarnings, JsonList{JsonValue(warning)}}});
 }
 
 RequestStep propose_clear(const broker::Parameters& parameters, broker::ClearParameter parameter) {

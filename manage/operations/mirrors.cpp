@@ -160,9 +160,19 @@ std::optional<bool> transfer_outcome(const Rows& rows, QueueId queue) {
   return std::nullopt;
 }
 
+// The commands of RabbitMQ answer with one word, for which scripts search. This command has no such scripts.
+std::optional<AdminError> check_transferable(const JsonMap& arguments, const AdminContext& context) {
+  std::optional<AdminError> error = check_mirrored_queue(arguments, context);
+  const std::string queue = fmt::format("queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments));
+  if (error && error->kind == "not_found") error->message = "there is no " + queue;
+  if (error && error->kind == "not_mirrored")
+    error->message = queue + " is not mirrored, and only an in-sync mirror can take over: set a policy with ha-mode";
+  return error;
+}
+
 // The owner was asked to transfer the queue. If it did not respond, the controller changes the owner.
 RequestStep on_transferred(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
-  if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
+  if (auto error = check_transferable(arguments, context)) return AdminResult(std::move(*error));
   const QueueDefinition& queue = *queue_in(arguments, context);
   const NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
   if (node == nullptr)
@@ -178,7 +188,7 @@ RequestStep on_transferred(const Rows& rows, const JsonMap& arguments, const Adm
 }
 
 RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context) {
-  if (auto error = check_mirrored_queue(arguments, context)) return AdminResult(std::move(*error));
+  if (auto error = check_transferable(arguments, context)) return AdminResult(std::move(*error));
   const QueueDefinition& queue = *queue_in(arguments, context);
   const NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
   if (node == nullptr)

@@ -78,7 +78,10 @@ RequestStep delete_vhost(const JsonMap& arguments, const AdminContext& context) 
 RequestStep put_vhost(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view name = text_of(arguments, "name");
   // The arguments have the names of a definitions file.
-  JsonMap definitions{{"vhosts", JsonList{arguments}}};
+  JsonMap vhost = arguments;
+  // RabbitMQ's web interface sends this spelling.
+  if (const JsonValue* type = arguments.if_contains("defaultqueuetype")) vhost.emplace("default_queue_type", *type);
+  JsonMap definitions{{"vhosts", JsonList{JsonValue(std::move(vhost))}}};
   if (context.catalog.find_vhost(name) == nullptr)
     definitions["permissions"] = JsonList{
         JsonMap{{"user", context.user}, {"vhost", name}, {"configure", ".*"}, {"write", ".*"}, {"read", ".*"}}};
@@ -131,6 +134,7 @@ const Operation kVhostOperations[] = {
      .arguments = {{"name"},
                    {"description", Presence::optional},
                    {"default_queue_type", Presence::optional},
+                   {"defaultqueuetype", Presence::optional},
                    {"tracing", Presence::optional, ValueType::boolean},
                    {"tags", Presence::rest}},
      .is_command = false,

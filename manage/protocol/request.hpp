@@ -45,6 +45,8 @@ inline bool is_for_other_node(const AdminRequest& request, std::string_view self
 inline constexpr const char* kIncomplete = "incomplete";
 // Turns a list into an error of that kind if nodes did not answer. Other results stay as they are.
 AdminResult mark_incomplete(AdminResult result, const std::vector<std::string>& unanswered);
+// The only key of the result of a change that has succeeded, but may not do what the operator expects: a list of texts.
+inline constexpr std::string_view kWarnings = "warnings";
 std::string encode_result(const AdminResult& result);
 Result<AdminResult, std::string> decode_result(std::string_view line);
 

@@ -92,6 +92,7 @@ struct ProcessStatus {
   std::vector<ListenerCertificates> certificates = {};
   std::int64_t time_s = 0;  // Unix time of this status
   bool has_suspended_listeners = false;
+  std::vector<std::string> setting_notices = {};  // of the start: what has no effect, and why
 };
 
 JsonValue value_of(const ProcessStatus& status);

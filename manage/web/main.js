@@ -52,7 +52,7 @@ function navigate() {
   const [first, ...names] = segments();
   current = permitted().find((section) => section.path === first) ?? SECTIONS[0];
   const page = current.one?.length === names.length ? current.one(...names) : current.list();
-  Object.assign(state, { page, isLoaded: false, error: "" });
+  Object.assign(state, { page, isLoaded: false, error: "", unanswered: "" });
   document.title = `${text(page.title)} · Warren`;
   visits += 1;
   scrollTo(0, 0);
@@ -127,7 +127,8 @@ function pageView(page) {
   const oncreate = (/** @type {{dom: HTMLElement}} */ { dom }) => dom.focus({ preventScroll: true });
   return m("main[tabindex=-1]", { key: visits, oncreate, "aria-busy": `${!state.isLoaded}` },
     m("h1", name(page.title)),
-    m("[role=alert]", state.error && m("p.banner", text(state.error), state.isLoaded && " The data below may be outdated.")),
+    m("[role=alert]", state.error && m("p.banner", text(state.error), state.isLoaded && " The data below may be outdated."),
+      state.unanswered && m("p.banner", `This page is incomplete: no answer from ${text(state.unanswered)}.`)),
     state.isLoaded && page.view());
 }
 

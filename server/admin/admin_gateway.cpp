@@ -105,12 +105,15 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
     const auto text = std::make_shared<LongText>(LongText{std::move(source->source), found->second.user});
     return produce_part(text, {}, [this, id, text](Result<std::string, manage::AdminError> part, bool is_last) {
       if (!part) return run_step(id, manage::AdminResult(std::move(part.error())));
-      if (is_last) return run_step(id, manage::AdminResult(manage::JsonValue(*part)));
       const auto request = pending_.find(id);
       if (request == pending_.end()) return;
+      request->second.unanswered = text->unanswered;
+      if (is_last) return run_step(id, manage::AdminResult(manage::JsonValue(*part)));
       const HttpResultHandler answer = std::move(request->second.answer);
       pending_.erase(request);
-      answer({.result = manage::JsonValue(*part), .rest = reader_of(text)});
+      answer({.result = manage::JsonValue(*part),
+              .rest = reader_of(text),
+              .unanswered = {text->unanswered.begin(), text->unanswered.end()}});
     });
   }
   if (auto* rows = std::get_if<manage::ShardQueryStep>(&step)) return run_query(id, std::move(*rows));
@@ -151,7 +154,8 @@ void AdminGateway::produce_part(const std::shared_ptr<LongText>& text, manage::R
   if (const auto* wanted = std::get_if<manage::TextQuery>(&progress)) {
     // A long list shows the queues of a node that does not answer as unreachable.
     const auto on_rows = [this, text, on_part = std::move(on_part)](manage::Rows found,
-                                                                    const std::vector<std::string>& = {}) {
+                                                                    const std::vector<std::string>& unanswered = {}) {
+      text->unanswered.insert(unanswered.begin(), unanswered.end());
       produce_part(text, std::move(found), on_part);
     };
     return wanted->local_only ? admin_.run_local(wanted->query, on_rows) : admin_.run(wanted->query, on_rows);

@@ -56,7 +56,8 @@ class AdminGateway {
   struct LongText {
     std::shared_ptr<manage::TextSource> source;
     std::string user;
-    std::string part = {};  // not yet passed on
+    std::string part = {};                  // not yet passed on
+    std::set<std::string> unanswered = {};  // nodes whose rows are missing so far
   };
   using PartHandler = std::function<void(Result<std::string, manage::AdminError> part, bool is_last)>;
   // Runs steps until there is enough text for a part. Other work of the thread comes between the steps.

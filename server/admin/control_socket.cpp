@@ -4,8 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cstdio>
-#include <fstream>
 #include <memory>
 #include <utility>
 
@@ -29,15 +27,6 @@ bool is_listening(asio::io_context& context, const std::string& path) {
   error_code error;
   probe.connect(stream_protocol::endpoint(path), error);
   return !error;
-}
-
-// Renames a complete file into place, so that readers never see a partial number.
-bool write_pid(const std::string& path) {
-  const std::string draft = path + ".new";
-  std::ofstream file(draft, std::ios::trunc);
-  file << ::getpid() << '\n';
-  file.close();
-  return file.good() && std::rename(draft.c_str(), path.c_str()) == 0;
 }
 
 }  // namespace
@@ -67,7 +56,7 @@ std::string ControlSocket::open(const std::string& directory, const std::string&
   if (std::string why = listen(path); !why.empty()) return why;
   path_ = path;
   pid_path_ = manage::pid_path(directory, node);
-  if (!write_pid(pid_path_)) {
+  if (!manage::write_pid(pid_path_)) {
     close();
     return fmt::format("cannot write the pid file beside {}", path);
   }

@@ -10,6 +10,7 @@
 
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/membership/restored_member.hpp"
+#include "manage/definitions/warnings.hpp"
 #include "manage/listings/cluster_status.hpp"
 #include "manage/service/errors.hpp"
 #include "persist/disk/backup.hpp"
@@ -98,6 +99,8 @@ void NodeAdmin::reply(std::uint64_t request, manage::NodeReply reply) {
 void NodeAdmin::propose(std::uint64_t request, broker::Command command) {
   const auto held = pending_replies_.find(request);
   std::string user = held == pending_replies_.end() ? std::string() : held->second.user;
+  if (const std::string warning = manage::warning_about(command); !warning.empty())
+    log({"admin: " + warning, LogLevel::warning});
   threads_.front()->run_input(shard::AdminProposal{request, std::move(user), std::move(command)});
 }
 
@@ -147,8 +150,10 @@ void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {
   if (!import->run.is_finished() || !import->from.answer) return;
   const ReplyHandler answer = std::exchange(import->from.answer, nullptr);
   const std::string& error = import->run.error();
-  if (error.empty()) return answer(Done{});
-  answer(manage::AdminError{error, manage::kUnavailable, "import_failed", {}});
+  if (!error.empty()) return answer(manage::AdminError{error, manage::kUnavailable, "import_failed", {}});
+  const std::vector<std::string>& warnings = import->run.warnings();
+  if (warnings.empty()) return answer(Done{});
+  answer(manage::JsonReply{manage::JsonMap{{manage::kWarnings, manage::JsonList(warnings.begin(), warnings.end())}}});
 }
 
 void NodeAdmin::on(manage::StopProcess&, Requester& from) {
@@ -203,9 +208,6 @@ manage::ProcessStatus NodeAdmin::process_status() const {
     status.waits_for =
         cluster::restored_member_waits_for(catalog(), cluster::hand_over_roles(catalog(), identity_.self));
   status.app_running = app_running() && status.waits_for.empty();
-  // The broker accepts AMQP clients only while it runs.
-  if (!status.app_running)
-    std::erase_if(status.listeners, [](const auto& listener) { return listener.protocol.starts_with("amqp"); });
   status.paused = view().controller().is_paused();
   status.draining = self != nullptr && self->draining;
   status.alarms = cluster::alarm_names(shard().own_alarms());

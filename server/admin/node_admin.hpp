@@ -44,7 +44,7 @@ class NodeAdmin {
  public:
   using ReplyHandler = std::function<void(manage::NodeReply)>;
   using RowsHandler = std::function<void(manage::Rows)>;
-  // `unanswered`: the names of running nodes that are unreachable, or did not answer in time.
+  // `unanswered`: the names of nodes that may run but are unreachable, or did not answer in time.
   using ClusterRowsHandler = std::function<void(manage::Rows, std::vector<std::string> unanswered)>;
 
   NodeAdmin(const Settings& settings, std::string run_dir, const cluster::NodeIdentity& identity,

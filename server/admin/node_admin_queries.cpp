@@ -28,9 +28,11 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
   std::vector<const broker::NodeDefinition*> others;
   const std::set<NodeId> owners = owners_of(query.only, catalog());
   catalog().for_each_node([&](const broker::NodeDefinition& node) {
-    const bool has_rows = node.running || query.kind == manage::QueryKind::problems;
+    // A node that is down, but whose process may still run, may also have clients.
+    const bool is_silent = view().controller().detector().is_unreachable(node.id);
+    const bool has_rows = node.running || (node.may_return && is_silent) || query.kind == manage::QueryKind::problems;
     if (node.id == identity_.self || !has_rows || (!query.only.empty() && !owners.contains(node.id))) return;
-    if (view().controller().detector().is_unreachable(node.id))
+    if (is_silent)
       gathering.unanswered.push_back(node.name);
     else
       others.push_back(&node);

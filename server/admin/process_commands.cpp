@@ -35,7 +35,7 @@ JsonValue settings_rows(const Settings& settings) {
 }
 
 bool is_secret(std::string_view variable) {
-  return std::ranges::any_of(std::initializer_list<std::string_view>{"PASS", "COOKIE", "SECRET"},
+  return std::ranges::any_of(std::initializer_list<std::string_view>{"PASS", "COOKIE", "SECRET", "pass", "cookie"},
                              [variable](std::string_view part) { return variable.find(part) != variable.npos; });
 }
 
@@ -46,8 +46,10 @@ JsonValue environment_rows() {
     if (!variable.starts_with("RABBITMQ_") && !variable.starts_with("WARREN_")) continue;
     const std::size_t equals = std::min(variable.find('='), variable.size());
     const std::string_view name = variable.substr(0, equals);
-    rows.emplace_back(
-        named_value(name, is_secret(name) ? "(hidden)" : variable.substr(std::min(equals + 1, variable.size()))));
+    // Arguments for Erlang may have the cookie and passwords.
+    rows.emplace_back(named_value(name, is_secret(name.ends_with("_ARGS") ? variable : name)
+                                            ? "(hidden)"
+                                            : variable.substr(std::min(equals + 1, variable.size()))));
   }
   std::ranges::sort(rows, {}, [](const JsonValue& row) { return row.at("name").as_string(); });
   return rows;

@@ -36,6 +36,7 @@ StartupSocket::StartupSocket(const Settings& settings, std::string run_dir)
       cluster_name_(settings.session.cluster_name),
       data_dir_(settings.data_dir),
       config_file_(settings.config_file),
+      pid_file_(settings.pid_file),
       run_dir_(std::move(run_dir)),
       started_ms_(read_clocks().instant_ms),
       control_socket_(context_, [this](const manage::AdminRequest& request, const ResultHandler& answer) {
@@ -75,6 +76,7 @@ void StartupSocket::end_process() {
   control_socket_.close();
   unregister_node(run_dir_, name_);
   ::unlink(manage::pid_path(run_dir_, name_).c_str());
+  manage::remove_own_pid(pid_file_);
   std::_Exit(0);
 }
 

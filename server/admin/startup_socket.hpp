@@ -43,6 +43,7 @@ class StartupSocket {
   const std::string cluster_name_;
   const std::string data_dir_;
   const std::string config_file_;
+  const std::string pid_file_;
   const std::string run_dir_;
   const Instant started_ms_;
   std::mutex status_mutex_;  // guards the status for operators

@@ -9,6 +9,7 @@
 #include <mutex>
 
 #include "persist/wal/format.hpp"
+#include "server/disk/folder_checks.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {
@@ -88,6 +89,11 @@ void BackupRunner::start(std::string folder, const Shards& shards, std::function
 }
 
 Result<std::uint64_t, persist::IoError> BackupRunner::write(const std::string& folder, const Shards& shards) {
+  if (is_in_private_tmp(folder))
+    return persist::IoError{persist::IoErrorKind::failed,
+                            fmt::format("{} is in the private temporary folder of the service, which systemd deletes "
+                                        "when the service stops; use a folder such as /var/backups/warren",
+                                        folder)};
   auto backup = persist::BackupWriter::create(data_dir_, folder, is_cancelled_);
   if (!backup) return backup.error();
   const auto logs = std::make_shared<std::promise<persist::IoResult>>();

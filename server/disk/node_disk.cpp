@@ -14,6 +14,7 @@
 
 #include "cluster/raft/persistent_state.hpp"
 #include "server/clocks.hpp"
+#include "server/disk/folder_checks.hpp"
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
 #include "shard/storage/log_entries.hpp"
@@ -39,6 +40,19 @@ void make_folder(const std::string& path) {
   if (made) throw std::runtime_error(fmt::format("cannot create the data folder {}: {}", path, made.message()));
   if (::access(path.c_str(), W_OK | X_OK) != 0)
     throw std::runtime_error(fmt::format("the data folder {} is not writable: {}", path, std::strerror(errno)));
+}
+
+// A new node in place of RabbitMQ would look healthy, although it has none of its queues and users.
+void refuse_rabbitmq_data(const Settings& settings) {
+  std::error_code ignored;
+  if (std::filesystem::exists(settings.data_dir + "/node", ignored)) return;
+  const bool is_in_base = settings.data_dir == fmt::format("{}/{}", settings.data_base_dir, settings.name);
+  const std::string found = find_rabbitmq_data(is_in_base ? settings.data_base_dir : settings.data_dir);
+  if (found.empty()) return;
+  throw std::runtime_error(
+      fmt::format("{} has data of RabbitMQ, which Warren neither reads nor changes. Give Warren an empty folder or "
+                  "volume, and move the definitions and messages as docs/migration.md describes",
+                  found));
 }
 
 std::uint64_t random_seed() {
@@ -87,7 +101,11 @@ void finish_conversion(const std::string& folder, const shard::RecoveredNode& re
 
 NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   const std::string& folder = settings.data_dir;
+  refuse_rabbitmq_data(settings);
   make_folder(folder);
+  if (is_in_private_tmp(folder))
+    log({fmt::format("storage: systemd deletes the data folder {} when the service stops (PrivateTmp)", folder),
+         LogLevel::warning});
   lock_ = std::make_unique<persist::FolderLock>(or_throw(persist::FolderLock::take(folder)));
   if (const std::optional<IdentityOnDisk> stored = read_identity(folder)) {
     if (!stored->error.empty()) log({stored->error, LogLevel::error});

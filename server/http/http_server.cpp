@@ -49,14 +49,14 @@ std::vector<std::string> HttpServer::add(HttpSite site, const std::string& secti
 
 std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const ListenerSettings& where,
                              const std::string& section) {
-  SiteListener added{where, {}, {}, {}};
+  SiteListener added{where, {}, {}, {}, section, site->starts_on_loopback ? "127.0.0.1" : where.address};
   if (where.tls) {
     auto opened = TlsServer::open(context_, site->settings.tls, section);
     if (!opened) return std::move(opened.error());
     added.tls = *std::move(opened);
   }
   added.listener = std::make_unique<HttpListener>(context_, site, added.tls);
-  std::string why = added.listener->open(site->starts_on_loopback ? "127.0.0.1" : where.address, where.port);
+  std::string why = added.listener->open(added.open_address, where.port);
   if (!why.empty()) return why;
   if (site->starts_on_loopback) {
     added.ipv6_loopback = std::make_unique<HttpListener>(context_, site, added.tls);
@@ -66,15 +66,27 @@ std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const 
   return {};
 }
 
-void HttpServer::leave_loopback() {
-  boost::asio::post(context_, [this] {
+void HttpServer::leave_loopback(std::function<void()> done) {
+  boost::asio::post(context_, [this, done = std::move(done)] {
     for (SiteListener& one : listeners_) {
       if (std::exchange(one.ipv6_loopback, nullptr) == nullptr) continue;
       one.listener->close();
-      if (std::string why = one.listener->open(one.where.address, one.where.port); !why.empty())
-        log({std::move(why), LogLevel::error});
+      const std::string why = one.listener->open(one.where.address, one.where.port);
+      if (!why.empty()) log({why, LogLevel::error});
+      const std::lock_guard lock(mutex_);
+      one.open_address = why.empty() ? one.where.address : "";
     }
+    done();
   });
+}
+
+std::vector<ListenerSettings> HttpServer::addresses(std::string_view section) const {
+  const std::lock_guard lock(mutex_);
+  std::vector<ListenerSettings> all;
+  for (const SiteListener& one : listeners_)
+    if (one.section == section && !one.open_address.empty())
+      all.push_back({one.open_address, one.where.port, one.where.tls});
+  return all;
 }
 
 void HttpServer::start() {
@@ -86,6 +98,8 @@ void HttpServer::close() {
     for (SiteListener& one : listeners_) {
       one.listener->close();
       one.ipv6_loopback.reset();
+      const std::lock_guard lock(mutex_);
+      one.open_address.clear();
     }
   });
 }

@@ -3,7 +3,9 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+#include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -31,8 +33,11 @@ class HttpServer {
   void reload_certificates();
   // The certificates of the listener on this port; null: it does not use TLS.
   const TlsServer* tls_at(std::uint16_t port) const;
-  // Moves the listeners of sites with `starts_on_loopback` to their configured addresses.
-  void leave_loopback();
+  // Moves the listeners of sites with `starts_on_loopback` to their configured addresses. Then calls `done`, on
+  // the server's thread.
+  void leave_loopback(std::function<void()> done = [] {});
+  // The addresses on which the site that was added with this section listens at present.
+  std::vector<ListenerSettings> addresses(std::string_view section) const;
 
  private:
   struct SiteListener {
@@ -40,6 +45,8 @@ class HttpServer {
     std::shared_ptr<TlsServer> tls;  // null: in plain text
     std::unique_ptr<HttpListener> listener;
     std::unique_ptr<HttpListener> ipv6_loopback;  // set while `listener` has the loopback address of IPv4
+    std::string section = {};
+    std::string open_address = {};  // of `listener`; empty: it is closed. Guarded by `mutex_`
   };
 
   // Returns an error text; empty: the listener is open.
@@ -49,6 +56,7 @@ class HttpServer {
   boost::asio::io_context& context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   std::vector<SiteListener> listeners_;
+  mutable std::mutex mutex_;
   std::thread thread_;
 };
 

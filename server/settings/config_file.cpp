@@ -2,34 +2,16 @@
 
 #include <fmt/core.h>
 
-#include <compare>
-#include <cstring>
-#include <map>
+#include <algorithm>
+#include <filesystem>
 #include <utility>
 
-#include "server/settings/setting_row.hpp"
-#include "server/settings/settings.hpp"
+#include "server/settings/assignments.hpp"
+#include "server/settings/erlang/term_settings.hpp"
 #include "server/settings/values.hpp"
 
 namespace warren::server {
 namespace {
-
-struct LinePosition {
-  std::size_t file = 0;
-  int line = 0;
-  auto operator<=>(const LinePosition&) const = default;
-};
-using ConfigErrors = std::map<LinePosition, std::string>;
-
-struct Assignment {
-  std::string value;
-  LinePosition position;
-};
-// Items of a list are in the order of their numbers, and a list follows the setting that disables it.
-struct NumbersInOrder {
-  bool operator()(const std::string& a, const std::string& b) const { return ::strverscmp(a.c_str(), b.c_str()) < 0; }
-};
-using Assignments = std::map<std::string, Assignment, NumbersInOrder>;
 
 std::string_view without_comment(std::string_view text) { return trimmed(text.substr(0, text.find('#'))); }
 
@@ -41,76 +23,78 @@ std::string_view value_of(std::string_view text) {
   return quoted ? text.substr(1, end - 1) : without_comment(text);
 }
 
-void read_lines(std::string_view text, std::size_t file, Assignments& assignments, ConfigErrors& errors) {
-  for (int number = 1; !text.empty(); ++number) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    const std::string_view content = without_comment(line);
-    if (content.empty()) continue;
-    const std::string_view name = trimmed(content.substr(0, content.find('=')));
-    if (name.empty() || name.size() == content.size()) {
-      errors.emplace(LinePosition{file, number}, "expected 'name = value'");
-      continue;
+// Returns the pattern of a line "include PATTERN"; empty for other lines.
+std::string_view included_pattern(std::string_view line) {
+  constexpr std::string_view kInclude = "include";
+  if (!line.starts_with(kInclude) || line.find_first_of(" \t") != kInclude.size()) return {};
+  const std::string_view pattern = trimmed(line.substr(kInclude.size()));
+  return pattern.starts_with('=') ? std::string_view() : pattern;
+}
+
+// Reads files, and those that they include. Requires: the constructor's references outlive it.
+class ConfigReader {
+ public:
+  ConfigReader(const SettingsSource& source, Assignments& out) : source_(source), out_(out) {}
+
+  void read(const std::string& file, std::string_view text) {
+    text = without_byte_order_mark(text);
+    const std::size_t first = text.find_first_not_of(" \t\r\n");
+    if (first == std::string_view::npos) return;
+    if (text[first] == '[' || text[first] == '%') return assign_terms(file, text, out_);
+    open_files_.push_back(file);
+    for (int number = 1; !text.empty(); ++number) {
+      const std::size_t end = std::min(text.find('\n'), text.size());
+      read_line(text.substr(0, end), fmt::format("{}:{}", file, number));
+      text.remove_prefix(std::min(end + 1, text.size()));
     }
-    const std::string_view value = value_of(line.substr(line.find('=') + 1));
-    assignments.insert_or_assign(std::string(name), Assignment{std::string(value), {file, number}});
+    open_files_.pop_back();
   }
-}
 
-// 'list = none' disables all items of the list. An absolute limit takes precedence over a relative one.
-void drop_overridden(Assignments& assignments, std::vector<std::string>& notices) {
-  constexpr std::string_view kRelative = ".relative";
-  std::string disabled;
-  for (auto at = assignments.begin(); at != assignments.end();) {
-    const std::string& name = at->first;
-    const std::string absolute =
-        name.ends_with(kRelative) ? name.substr(0, name.size() - kRelative.size()) + ".absolute" : "";
-    const bool has_absolute = assignments.contains(absolute);
-    if (has_absolute) notices.push_back(fmt::format("{} has no effect: {} takes precedence", name, absolute));
-    if (at->second.value == "none") disabled = name + ".";
-    const bool is_disabled = !disabled.empty() && name.starts_with(disabled);
-    at = has_absolute || is_disabled ? assignments.erase(at) : std::next(at);
-  }
-}
+ private:
+  static constexpr std::size_t kOpenFilesMax = 16;
 
-// Returns an error message, or an empty text.
-std::string apply_value(Settings& settings, std::string_view name, std::string_view value, const SettingRow*& last) {
-  const std::optional<FoundSetting> found = find_setting(name);
-  if (!found) {
-    const std::string similar = similar_setting(name);
-    return fmt::format("unknown setting '{}'{}", name, similar.empty() ? "" : fmt::format("; similar: {}", similar));
+  void read_line(std::string_view line, const std::string& place) {
+    const std::string_view content = without_comment(line);
+    if (content.empty()) return;
+    if (const std::string_view pattern = included_pattern(content); !pattern.empty())
+      return include(path_beside(open_files_.back(), pattern), place);
+    const std::string_view name = trimmed(content.substr(0, content.find('=')));
+    if (name.empty() || name.size() == content.size()) return out_.add_error(place, "expected 'name = value'");
+    out_.set({std::string(name), std::string(value_of(line.substr(line.find('=') + 1))), place, true});
   }
-  const SettingRow& row = *found->row;
-  const bool first = std::exchange(last, &row) != &row;
-  if (row.use == SettingRow::Use::rejected) return fmt::format("{}: {}", name, row.description);
-  if (row.use == SettingRow::Use::ignored) {
-    if (value != "infinity")  // Warren has no limit where RabbitMQ may have one
-      settings.notices.push_back(fmt::format("{} has no effect: {}", name, row.description));
-    return {};
+
+  void include(const std::string& pattern, const std::string& place) {
+    for (const std::string& path : has_wildcard(pattern) ? source_.matching_files(pattern) : std::vector{pattern}) {
+      if (is_open(path) || open_files_.size() == kOpenFilesMax)
+        out_.add_error(place, fmt::format("{} includes itself, or is more than {} levels deep", path, kOpenFilesMax));
+      else if (const std::optional<std::string> text = source_.read_file(path))
+        read(path, *text);
+      else
+        out_.add_error(place, fmt::format("cannot read the included file {}", path));
+    }
   }
-  if (value.starts_with("encrypted:"))
-    return fmt::format("{}: Warren cannot decrypt values; write the plain text", name);
-  if (row.parse({value, found->item, first}, settings)) return {};
-  return fmt::format("'{}' is not a valid value of {}: expected {}", value, name, row.kind);
-}
+
+  bool is_open(const std::string& path) const {
+    const auto normal = [](const std::string& one) { return std::filesystem::path(one).lexically_normal(); };
+    return std::ranges::any_of(open_files_, [&](const std::string& open) { return normal(open) == normal(path); });
+  }
+
+  const SettingsSource& source_;
+  Assignments& out_;
+  std::vector<std::string> open_files_;  // each includes the next
+};
 
 }  // namespace
 
-Result<Done, std::string> apply_config(const std::vector<ConfigFile>& files, Settings& settings) {
+Result<Done, std::string> apply_config(const std::vector<ConfigFile>& files, Settings& settings,
+                                       const SettingsSource& source) {
   Assignments assignments;
-  ConfigErrors errors;
-  for (std::size_t file = 0; file < files.size(); ++file) read_lines(files[file].text, file, assignments, errors);
-  drop_overridden(assignments, settings.notices);
-  const SettingRow* last = nullptr;
-  for (const auto& [name, assignment] : assignments)
-    if (std::string error = apply_value(settings, name, assignment.value, last); !error.empty())
-      errors.emplace(assignment.position, std::move(error));
-  if (errors.empty()) return Done{};
-  std::string text;
-  for (const auto& [position, error] : errors)
-    text += fmt::format("{}{}:{}: {}", text.empty() ? "" : "\n", files[position.file].name, position.line, error);
-  return text;
+  for (const ConfigFile& file : files)
+    if (file.format == ConfigFile::Format::erlang_arguments)
+      assign_erlang_arguments(file.name, file.text, assignments);
+    else
+      ConfigReader(source, assignments).read(file.name, file.text);
+  return assignments.apply(source, settings);
 }
 
 Result<Done, std::string> apply_setting(Settings& settings, std::string_view name, std::string_view value) {

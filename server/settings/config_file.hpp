@@ -1,25 +1,35 @@
-// Configuration files: 'name = value' lines as in rabbitmq.conf, comments after '#'.
+// Configuration files: 'name = value' lines as in rabbitmq.conf with comments after '#', or Erlang terms.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/result.hpp"
+#include "server/settings/source.hpp"
 
 namespace warren::server {
 
 struct Settings;
 
 struct ConfigFile {
+  enum class Format : std::uint8_t {
+    by_content,        // as RabbitMQ decides: terms if the text begins like a term, otherwise lines
+    erlang_arguments,  // "-rabbit heartbeat 10": the value of the variable `name`
+  };
+
   std::string name;
   std::string text;
+  Format format = Format::by_content;
 };
 
-// Applies the settings of all files. A later line takes precedence over an earlier one for the same setting. Settings
-// without effect add a line to Settings::notices. The error has a line for each invalid line, with its file, its number
+// Applies the settings of all files. A later line takes precedence over an earlier one for the same setting. `source`
+// has the files that lines include, and the variables that they name. Settings without effect add a line to
+// Settings::notices, also if there is an error. The error has a line for each invalid line, with its file, its number
 // and the reason.
-Result<Done, std::string> apply_config(const std::vector<ConfigFile>& files, Settings& settings);
+Result<Done, std::string> apply_config(const std::vector<ConfigFile>& files, Settings& settings,
+                                       const SettingsSource& source = {});
 
 // Sets one setting by its name. Returns an error message.
 Result<Done, std::string> apply_setting(Settings& settings, std::string_view name, std::string_view value);

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "server/settings/settings.hpp"
+#include "server/settings/shell_file.hpp"
 #include "server/settings/values.hpp"
 
 namespace warren::server {
@@ -36,9 +37,13 @@ constexpr VariableRow kDefaultVariables[] = {
     {"NODE_IP_ADDRESS", [](std::string_view v, Settings& s) { return parse_address(v, s.listen_address); }},
     {"DIST_PORT",
      [](std::string_view v, Settings& s) { return s.cluster.port_given = true, parse_port(v, s.cluster.port); }},
-    {"MNESIA_BASE", [](std::string_view v, Settings& s) { return s.data_dir = fmt::format("{}/{}", v, s.name), true; }},
+    {"MNESIA_BASE",
+     [](std::string_view v, Settings& s) {
+       return s.data_dir = fmt::format("{}/{}", v, s.name), parse_text(v, s.data_base_dir);
+     }},
     {"MNESIA_DIR", [](std::string_view v, Settings& s) { return parse_text(v, s.data_dir); }},
     {"LOG_BASE", [](std::string_view v, Settings& s) { return s.log.file = fmt::format("{}/", v), true; }},
+    {"PID_FILE", [](std::string_view v, Settings& s) { return parse_text(v, s.pid_file); }},
 };
 
 constexpr VariableRow kOverridingVariables[] = {
@@ -52,14 +57,9 @@ constexpr VariableRow kOverridingVariables[] = {
        return true;
      }},
     {"LOG", parse_log_levels},
-    {"ERLANG_COOKIE",
-     [](std::string_view, Settings& s) {
-       s.notices.emplace_back("RABBITMQ_ERLANG_COOKIE has no effect: nodes read their secret from a file");
-       return true;
-     }},
 };
 
-std::string apply_variables(std::span<const VariableRow> rows, const Environment& environment, Settings& settings) {
+std::string apply_variables(std::span<const VariableRow> rows, Environment& environment, Settings& settings) {
   for (const VariableRow& row : rows) {
     const std::string value = environment.value(row.name);
     if (!value.empty() && !row.parse(value, settings))
@@ -68,53 +68,82 @@ std::string apply_variables(std::span<const VariableRow> rows, const Environment
   return {};
 }
 
+// Kubernetes and Docker describe a service named "rabbitmq" to all containers.
+bool describes_service(std::string_view name, std::string_view value) {
+  const auto has = [name](std::string_view part) { return name.find(part) != std::string_view::npos; };
+  return has("_SERVICE_HOST") || has("_SERVICE_PORT") || (has("_PORT_") && has("_TCP")) ||
+         (name.ends_with("_PORT") && value.starts_with("tcp://"));
+}
+
+std::string_view reason_against_variable(std::string_view name) {
+  if (name.ends_with("ERLANG_COOKIE")) return "nodes read their secret from a file";
+  if (name.find("ERL_") != std::string_view::npos) return "Warren does not run on Erlang";
+  return "Warren does not read this variable";
+}
+
 }  // namespace
 
 void Environment::read_file(std::string_view text, std::string_view file_name, std::vector<std::string>& notices) {
-  constexpr std::string_view kExport = "export ";
-  for (int number = 1; !text.empty(); ++number) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = trimmed(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.starts_with(kExport)) line = trimmed(line.substr(kExport.size()));
-    const std::size_t equals = line.find('=');
-    if (line.starts_with('#') || equals == std::string_view::npos) continue;
-    std::string_view name = line.substr(0, equals);
-    if (name.starts_with(kVariablePrefix)) name.remove_prefix(kVariablePrefix.size());
-    std::string_view value = line.substr(equals + 1);
-    const char quote = value.empty() ? '\0' : value.front();
-    if (quote == '"' || quote == '\'')
-      value = value.substr(1, value.find(quote, 1) - 1);
-    else
-      value = value.substr(0, value.find_first_of(" \t;"));
-    if (quote != '\'' && value.find_first_of("$`") != std::string_view::npos)
-      // The value may be a password.
-      notices.push_back(fmt::format("{}:{}: {} has no effect: Warren does not evaluate variables and commands",
-                                    file_name, number, name));
-    else
-      from_file_.insert_or_assign(std::string(name), std::string(value));
-  }
+  const auto get = [this](const std::string& name) -> std::optional<std::string> {
+    used_.insert(name);
+    if (const auto found = from_file_.find(name); found != from_file_.end()) return found->second.value;
+    const char* const value = source_.environment(name.c_str());
+    return value == nullptr ? std::nullopt : std::optional<std::string>(value);
+  };
+  const auto set = [&](const std::string& name, std::string value, int line) {
+    used_.erase(name);
+    from_file_[name] = {std::move(value), fmt::format("{}:{}", file_name, line)};
+  };
+  for (const std::string& notice : read_shell_file(text, {get, set}))
+    notices.push_back(fmt::format("{}:{}", file_name, notice));
 }
 
-std::string Environment::value(std::string_view name) const {
-  if (const char* const value = get_(std::string(kVariablePrefix).append(name).c_str());
-      value != nullptr && *value != '\0')
-    return value;
-  const auto found = from_file_.find(name);
-  return found == from_file_.end() ? std::string() : found->second;
+std::string Environment::value(std::string_view name) {
+  const char* const value = find(std::string(kVariablePrefix).append(name));
+  return value == nullptr ? "" : value;
 }
 
-std::string Environment::apply_defaults(Settings& settings) const {
-  if (const std::string name = value("NODENAME"); !name.empty() && !settings.name_given) {
+const char* Environment::find(const std::string& full_name) {
+  // The file may omit the prefix.
+  const std::string short_name = full_name.substr(full_name.starts_with(kVariablePrefix) ? kVariablePrefix.size() : 0);
+  used_.insert({full_name, short_name});
+  const char* const value = source_.environment(full_name.c_str());
+  if (value != nullptr && *value != '\0') return value;
+  for (const std::string& name : {full_name, short_name})
+    if (const auto found = from_file_.find(name); found != from_file_.end()) return found->second.value.c_str();
+  return value;
+}
+
+std::string Environment::apply_defaults(Settings& settings) {
+  const std::string name = value("NODENAME");
+  const bool has_host = settings.name_given || name.find('@') != std::string::npos;
+  if (!name.empty() && !settings.name_given) {
     settings.name_given = true;
-    settings.name =
-        name.find('@') != std::string::npos ? name : fmt::format("{}@{}", name, cluster::host_of_node(settings.name));
+    settings.name = has_host ? name : fmt::format("{}@{}", name, cluster::host_of_node(settings.name));
   }
+  // A host that is given may always have dots.
+  if (const std::string wanted = value("USE_LONGNAME"); !has_host && !wanted.empty() && wanted != "false")
+    settings.notices.emplace_back(
+        "RABBITMQ_USE_LONGNAME has no effect: write the full name of the host in RABBITMQ_NODENAME");
   return apply_variables(kDefaultVariables, *this, settings);
 }
 
-std::string Environment::apply_overrides(Settings& settings) const {
+std::string Environment::apply_overrides(Settings& settings) {
   return apply_variables(kOverridingVariables, *this, settings);
+}
+
+void Environment::report_unused(std::vector<std::string>& notices) const {
+  std::vector<std::string> names = source_.list_variables();
+  std::ranges::sort(names);
+  for (const std::string& name : names) {
+    if (!name.starts_with(kVariablePrefix) || used_.contains(name)) continue;
+    const char* const value = source_.environment(name.c_str());
+    if (value != nullptr && *value != '\0' && !describes_service(name, value))
+      notices.push_back(fmt::format("{} has no effect: {}", name, reason_against_variable(name)));
+  }
+  for (const auto& [name, variable] : from_file_)
+    if (!used_.contains(name) && !variable.value.empty())
+      notices.push_back(fmt::format("{}: {} has no effect: {}", variable.place, name, reason_against_variable(name)));
 }
 
 }  // namespace warren::server

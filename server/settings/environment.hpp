@@ -3,36 +3,51 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "server/settings/source.hpp"
 
 namespace warren::server {
 
 struct Settings;
 
-// Names are given without the prefix RABBITMQ_.
+// Names are given without the prefix RABBITMQ_, unless noted otherwise. Records which variables were asked for, so that
+// all other ones can be reported.
 class Environment {
  public:
-  // `get` is std::getenv or a replacement.
-  explicit Environment(const char* (*get)(const char* name)) : get_(get) {}
+  explicit Environment(SettingsSource source) : source_(std::move(source)) {}
 
-  // Reads a file of NAME=value lines. The environment takes precedence over it. Lines that a shell would have to
-  // evaluate add a notice, and have no effect.
+  // Reads a file of NAME=value lines. The environment takes precedence over it. Lines that only a shell could evaluate
+  // add a notice, and have no effect.
   void read_file(std::string_view text, std::string_view file_name, std::vector<std::string>& notices);
 
   // Returns an empty text if the variable is not set.
-  std::string value(std::string_view name) const;
+  std::string value(std::string_view name);
+  // As std::getenv with the full name of any variable, but also for those of the file. The result is valid until the
+  // next read_file().
+  const char* find(const std::string& full_name);
 
   // Sets what configuration files may change. The node's name is changed only if the operator has not given it. Returns
   // an error message, or an empty text.
-  std::string apply_defaults(Settings& settings) const;
+  std::string apply_defaults(Settings& settings);
   // Sets what takes precedence over configuration files.
-  std::string apply_overrides(Settings& settings) const;
+  std::string apply_overrides(Settings& settings);
+
+  // Adds a notice for each variable that is set, but was not asked for.
+  void report_unused(std::vector<std::string>& notices) const;
 
  private:
-  const char* (*get_)(const char* name);
-  std::map<std::string, std::string, std::less<>> from_file_;
+  struct FileVariable {
+    std::string value;
+    std::string place;  // "file:line"
+  };
+
+  SettingsSource source_;
+  std::map<std::string, FileVariable> from_file_;  // by the name as it is written
+  std::set<std::string> used_;                     // full names
 };
 
 }  // namespace warren::server

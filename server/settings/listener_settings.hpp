@@ -29,7 +29,7 @@ struct AmqpListenerSettings {
   enum class CertificateName : std::uint8_t { distinguished_name, common_name, subject_alternative_name };
   CertificateName user_from = CertificateName::distinguished_name;
   // ssl_cert_login_san_type and ssl_cert_login_san_index: which of the alternative names, counted within its type
-  enum class AlternativeName : std::uint8_t { dns, ip, email, uri };
+  enum class AlternativeName : std::uint8_t { dns, ip, email, uri, other_name };
   AlternativeName alternative_name = AlternativeName::dns;
   std::size_t alternative_name_index = 0;
 };

@@ -1,12 +1,12 @@
 #include "server/settings/settings.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <tuple>
 #include <utility>
 
-#include "server/settings/environment.hpp"
+#include "server/settings/config_sources.hpp"
 #include "server/settings/options.hpp"
 #include "server/settings/setting_row.hpp"
 
@@ -16,63 +16,6 @@ namespace {
 constexpr std::uint16_t kAmqpPort = 5672;
 constexpr std::uint16_t kManagementPort = 15672;
 constexpr std::uint16_t kPrometheusPort = 15692;
-
-// Returns the path of a file beside another one.
-std::string beside(std::string_view path, std::string_view name) {
-  const std::size_t slash = path.rfind('/');
-  return std::string(path.substr(0, slash == std::string_view::npos ? 0 : slash + 1)).append(name);
-}
-
-// Reads the variables of rabbitmq-server. Their file may name the configuration file.
-Environment read_environment(const SettingsSource& source, Settings& settings) {
-  Environment environment(source.environment);
-  if (settings.config_file.empty()) settings.config_file = environment.value("CONFIG_FILE");
-  std::string path = environment.value("CONF_ENV_FILE");
-  if (path.empty() && !settings.config_file.empty()) path = beside(settings.config_file, "rabbitmq-env.conf");
-  const std::optional<std::string> text = path.empty() ? std::nullopt : source.read_file(path);
-  if (text) environment.read_file(*text, path, settings.notices);
-  if (settings.config_file.empty()) settings.config_file = environment.value("CONFIG_FILE");
-  return environment;
-}
-
-// Returns the paths of the files that overlay the main one, in their order.
-std::vector<std::string> overlay_paths(const SettingsSource& source, const Environment& environment,
-                                       const std::string& main_path) {
-  constexpr std::string_view kPattern = "/*.conf";
-  std::string folder = environment.value("CONFIG_FILES");
-  if (folder.empty() && main_path.empty()) return {};
-  if (folder.empty()) folder = beside(main_path, "conf.d");
-  if (folder.ends_with(kPattern)) folder.resize(folder.size() - kPattern.size());
-  std::vector<std::string> paths = source.list_folder(folder);
-  std::erase_if(paths, [](const std::string& path) { return !path.ends_with(".conf"); });
-  std::sort(paths.begin(), paths.end());
-  return paths;
-}
-
-// Reads the main configuration file and those that overlay it.
-Result<std::vector<ConfigFile>, std::string> read_files(const SettingsSource& source, const Environment& environment,
-                                                        Settings& settings) {
-  std::vector<ConfigFile> files;
-  std::vector<std::string> overlays = overlay_paths(source, environment, settings.config_file);
-  if (std::string& path = settings.config_file; !path.empty()) {
-    std::optional<std::string> text = source.read_file(path);
-    if (!text && (text = source.read_file(path + ".conf"))) path += ".conf";
-    if (!text && overlays.empty()) return fmt::format("cannot read the configuration file {}", path);
-    if (text) files.push_back({path, *std::move(text)});
-  }
-  for (std::string& path : overlays) {
-    std::optional<std::string> text = source.read_file(path);
-    if (!text) return fmt::format("cannot read the configuration file {}", path);
-    files.push_back({std::move(path), *std::move(text)});
-  }
-  std::string advanced = environment.value("ADVANCED_CONFIG_FILE");
-  if (advanced.empty() && !settings.config_file.empty()) advanced = beside(settings.config_file, "advanced.config");
-  if (!advanced.empty() && source.read_file(advanced))
-    settings.notices.push_back(fmt::format("{} has no effect: Warren reads no Erlang terms", advanced));
-  return files;
-}
-
-// ---- values that depend on others ----
 
 // Without a configured listener, AMQP clients connect to the default port. A single listener without TLS is described
 // by listen_address and amqp_port alone. Returns false if there is no listener.
@@ -118,7 +61,29 @@ std::string complete(Settings& settings) {
   complete_log(settings.log, settings.name, settings.data_dir);
   if (settings.cluster.down_after_ms < 2 * settings.cluster.heartbeat_ms)
     return "cluster_down_after must be at least twice cluster_heartbeat_interval, or running nodes count as down";
+  const broker::FirstUser usual;
+  if (!settings.definitions_file.empty() &&
+      (settings.first_user.name != usual.name || settings.first_user.password.reveal() != usual.password.reveal()))
+    settings.notices.emplace_back(
+        "default_user and default_pass have no effect: with load_definitions, a new cluster has only the users of the "
+        "definitions");
   return settings.cluster.tls.check();
+}
+
+// Applies the environment and the files. Continues after an invalid value, to report all of them.
+std::vector<std::string> apply_sources(const SettingsSource& source, Settings& settings) {
+  Environment environment = read_environment(source, settings);
+  std::vector<std::string> errors{environment.apply_defaults(settings)};
+  const Result<std::vector<ConfigFile>, std::string> files = read_config_files(source, environment, settings);
+  if (!files) return {files.error()};
+  SettingsSource with_file_variables = source;
+  with_file_variables.environment = [&environment](const char* name) { return environment.find(name); };
+  if (auto applied = apply_config(*files, settings, with_file_variables); !applied) errors.push_back(applied.error());
+  errors.push_back(environment.apply_overrides(settings));
+  check_plugins(source, environment, settings);
+  environment.report_unused(settings.notices);
+  std::erase(errors, "");
+  return errors;
 }
 
 }  // namespace
@@ -140,17 +105,15 @@ Result<Settings, std::string> read_settings(const std::vector<std::string>& argu
   settings.name = given.name_given ? given.name : default_name;
   settings.name_given = given.name_given;
   settings.config_file = given.config_file;
-  const Environment environment = read_environment(source, settings);
-  if (std::string error = environment.apply_defaults(settings); !error.empty()) return error;
-  const Result<std::vector<ConfigFile>, std::string> files = read_files(source, environment, settings);
-  if (!files) return files.error();
-  if (auto applied = apply_config(*files, settings); !applied) return applied.error();
-  if (std::string error = environment.apply_overrides(settings); !error.empty()) return error;
+  std::vector<std::string> errors = apply_sources(source, settings);
   const std::string config_file = settings.config_file;
   if (auto applied = apply_options(*options, settings); !applied) return applied.error();
   settings.config_file = config_file;
-  if (std::string error = complete(settings); !error.empty()) return error;
-  return settings;
+  if (errors.empty())
+    if (std::string error = complete(settings); !error.empty()) errors.push_back(std::move(error));
+  if (errors.empty()) return settings;
+  if (settings.checks_config) errors.insert(errors.end(), settings.notices.begin(), settings.notices.end());
+  return fmt::format("{}", fmt::join(errors, "\n"));
 }
 
 std::string usage() {

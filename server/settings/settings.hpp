@@ -22,6 +22,7 @@ struct Settings {
   std::string name = "warren@localhost";
   bool name_given = false;  // otherwise the node keeps the name stored with its data
   std::string data_dir = "./var";
+  std::string data_base_dir;  // RABBITMQ_MNESIA_BASE: has a data directory for each name of a node; empty: not set
   std::string listen_address = "::";
   std::uint16_t amqp_port = 5672;
   std::uint16_t shards = 0;        // 0: one per two CPU cores
@@ -29,6 +30,7 @@ struct Settings {
   bool has_shard_affinity = true;  // sessions move to the shards of their queues
   bool port_auto = false;          // if a port is taken, use a free one
   std::string config_file;
+  std::string pid_file;          // RABBITMQ_PID_FILE; empty: only that of the run directory
   bool checks_config = false;    // only checks the configuration
   std::string definitions_file;  // load_definitions: a file or a folder
   bool skips_unchanged_definitions = false;
@@ -57,18 +59,8 @@ struct Settings {
 // Renames the node, and the cluster if it has the default name.
 void set_node_name(Settings& settings, const std::string& name);
 
-// Where settings are read from.
-struct SettingsSource {
-  // Returns nothing if the file cannot be read.
-  std::optional<std::string> (*read_file)(const std::string& path);
-  // Returns the paths of the files in a folder; none if there is no such folder.
-  std::vector<std::string> (*list_folder)(const std::string& path);
-  // As std::getenv.
-  const char* (*environment)(const char* name);
-};
-
 // Reads the command line (without the program's name), the environment and the configuration files. `default_name` is
-// the node's name if none is given. The error may have several lines.
+// the node's name if none is given. The error may have several lines; for --check-config it ends with the notices.
 Result<Settings, std::string> read_settings(const std::vector<std::string>& arguments, const SettingsSource& source,
                                             const std::string& default_name = "warren@localhost");
 

@@ -21,6 +21,8 @@ inline constexpr std::int64_t kForever_ms = std::numeric_limits<std::int64_t>::m
 
 // Returns the text without blanks around it.
 std::string_view trimmed(std::string_view text);
+// Editors of Windows begin a file with one.
+std::string_view without_byte_order_mark(std::string_view text);
 
 template <class Number>
 bool parse_number(std::string_view text, Number least, Number most, Number& out) {

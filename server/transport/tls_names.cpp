@@ -81,6 +81,7 @@ int general_name_type(AlternativeName kind) {
     case AlternativeName::ip: return GEN_IPADD;
     case AlternativeName::email: return GEN_EMAIL;
     case AlternativeName::uri: return GEN_URI;
+    case AlternativeName::other_name: return GEN_OTHERNAME;
   }
   return GEN_DNS;
 }
@@ -94,6 +95,13 @@ std::string address_text(const ASN1_OCTET_STRING* address) {
   return ::inet_ntop(family, ASN1_STRING_get0_data(address), text, sizeof text) != nullptr ? text : "";
 }
 
+// The value may have any type, but only text can name a user.
+std::string other_name_text(const ASN1_TYPE* value) {
+  const int type = ASN1_TYPE_get(value);
+  const bool is_text = type == V_ASN1_UTF8STRING || type == V_ASN1_IA5STRING || type == V_ASN1_PRINTABLESTRING;
+  return is_text ? to_utf8(value->value.asn1_string) : "";
+}
+
 std::string alternative_name(const X509* certificate, AlternativeName kind, std::size_t index) {
   const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
       static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
@@ -101,6 +109,7 @@ std::string alternative_name(const X509* certificate, AlternativeName kind, std:
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
     if (name->type != general_name_type(kind) || index-- > 0) continue;
+    if (kind == AlternativeName::other_name) return other_name_text(name->d.otherName->value);
     return kind == AlternativeName::ip ? address_text(name->d.iPAddress) : to_utf8(name->d.ia5);
   }
   return {};

@@ -75,6 +75,7 @@ int CommandRun::run() {
   if (is("check_port_connectivity")) return check_port_connectivity();
   if (is("export_definitions")) return export_definitions();
   if (is("import_definitions")) return import_definitions();
+  if (is("backup")) return backup();
   if (const std::optional<int> code = run_diagnostics()) return *code;
   return request_and_print();
 }
@@ -101,6 +102,7 @@ int CommandRun::request_and_print() {
       failure = {"Queue not found", manage::kUsage, "not_found", {}};
     return print_error(failure);
   }
+  print_warnings(**answer);
   print(**answer);
   const JsonMap* report = invocation_.operation->shape == ResultShape::report ? (*answer)->if_object() : nullptr;
   return report != nullptr && manage::flag_of(*report, "failed") ? manage::kUnavailable : manage::kOk;
@@ -110,6 +112,14 @@ void CommandRun::accept_incomplete(manage::AdminResult& result) {
   if (result || result.error().kind != manage::kIncomplete || !result.error().details.is_object()) return;
   environment_.err(fmt::format("Warning: {}\n", result.error().message));
   result = JsonValue(manage::list_of(result.error().details.get_object(), "rows"));
+}
+
+void CommandRun::print_warnings(JsonValue& result) {
+  const JsonMap* map = result.if_object();
+  if (map == nullptr || map->size() != 1 || !map->contains(manage::kWarnings)) return;
+  for (const JsonValue& warning : manage::list_of(*map, manage::kWarnings))
+    environment_.err(fmt::format("Warning: {}\n", cell(warning)));
+  result = JsonValue();
 }
 
 void CommandRun::print_banner() {

@@ -31,6 +31,7 @@ class CommandRun {
   int check_port_connectivity();
   int export_definitions();
   int import_definitions();
+  int backup();
   int await_end(std::int64_t process);
   // Runs the commands of command_diagnostics.cpp; nullopt: it is none of them.
   std::optional<int> run_diagnostics();
@@ -42,6 +43,8 @@ class CommandRun {
 
   // Replaces the error of a listing that some nodes did not answer with the other rows, and prints a warning.
   void accept_incomplete(manage::AdminResult& result);
+  // Prints the warnings of a result that has nothing else, and removes them.
+  void print_warnings(manage::JsonValue& result);
   void print_banner();
   // Prints a progress line, unless --quiet is set.
   void print_progress(std::string_view line);

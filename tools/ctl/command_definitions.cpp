@@ -1,4 +1,4 @@
-// Commands that read or write a file with definitions.
+// Commands that read or write files: definitions and backups.
 #include <fmt/core.h>
 
 #include "tools/ctl/command.hpp"
@@ -33,6 +33,32 @@ int CommandRun::import_definitions() {
   auto answer = client_.send_request({"import_definitions", std::move(arguments)}, timeout_ms());
   if (!answer) return print_error(answer.error());
   if (!*answer) return print_error(answer->error());
+  print_warnings(**answer);
+  return manage::kOk;
+}
+
+// The node resolves the path. On this host it may still see other folders than the tool, as a service or container.
+int CommandRun::backup() {
+  const std::string folder(manage::text_of(invocation_.arguments, "directory"));
+  const bool is_on_this_host = client_.pid().has_value();
+  const auto sees_backup = [&] { return environment_.read_file(folder + "/manifest").has_value(); };
+  if (is_on_this_host && sees_backup())
+    return print_error(manage::AdminError{fmt::format("the node has written no backup: {} is not empty", folder),
+                                          manage::kUnavailable,
+                                          "backup_failed",
+                                          {}});
+  auto answer = client_.send_request({"backup", invocation_.arguments}, timeout_ms());
+  if (!answer) return print_error(answer.error());
+  if (!*answer) return print_error(answer->error());
+  if (is_on_this_host && !sees_backup())
+    return print_error(manage::AdminError{
+        fmt::format("there is no backup in {0}: the node has written it to its own {0}, which this command does not "
+                    "see, and which may end with the node's service or container. Use a folder that both see",
+                    folder),
+        manage::kUnavailable,
+        "backup_failed",
+        {}});
+  print(**answer);
   return manage::kOk;
 }
 

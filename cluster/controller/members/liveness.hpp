@@ -2,6 +2,7 @@
 // that each node sends with its heartbeats.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <vector>
@@ -52,6 +53,10 @@ class Liveness {
 
   // The next heartbeat sends them.
   void set_alarms(std::uint8_t alarms) { own_status_.alarms = alarms; }
+  void set_listeners(std::vector<ListenerInfo> listeners) {
+    listeners.resize(std::min(listeners.size(), kListenersMax));  // peers decode no more
+    own_status_.listeners = std::move(listeners);
+  }
   void set_connections(broker::session::ClientTotals counts) { own_status_.connections = std::move(counts); }
 
   const FailureDetector& detector() const { return detector_; }

@@ -11,6 +11,12 @@ export class ApiError extends Error {
   }
 }
 
+/**
+ * The nodes that did not answer since this was last cleared.
+ * @type {Set<string>}
+ */
+export const unanswered = new Set();
+
 export const hasLogin = () => sessionStorage.getItem(LOGIN) !== null;
 export const forgetLogin = () => sessionStorage.removeItem(LOGIN);
 
@@ -43,6 +49,7 @@ export async function request(method, target, body) {
   };
   const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body })
     .catch(() => Promise.reject(new Error("The node does not respond.")));
+  response.headers.get("x-unanswered-nodes")?.split(", ").forEach((node) => unanswered.add(node));
   if (!response.ok) throw new ApiError(response.status, await valueOf(response));
   return response;
 }

@@ -1,6 +1,6 @@
 // The state that all pages share, and the loading of the current page.
 import m from "mithril";
-import { ApiError, forgetLogin, get, path } from "./api.js";
+import { ApiError, forgetLogin, get, path, unanswered } from "./api.js";
 
 const REFRESH_MS = 5000;
 
@@ -11,6 +11,7 @@ export const state = {
   /** @type {Page | null} */ page: null,
   isLoaded: false,
   /** Why the page shows no data, or outdated data. */ error: "",
+  /** The nodes whose data the page lacks. */ unanswered: "",
   /**
    * The result of the user's last action.
    * @type {{text: string, isError: boolean} | null}
@@ -61,10 +62,12 @@ export async function refresh() {
   if (loading === page) return refreshAfter(0);
   loading = page;
   delayMs = REFRESH_MS;
+  unanswered.clear();
   const error = await page.load().then(() => null, (thrown) => thrown);
   if (page !== state.page) return;
   loading = null;
   state.error = error ? reasonOf(error) : "";
+  state.unanswered = [...unanswered].join(", ");
   if (!error) state.isLoaded = true;
   if (error instanceof ApiError && error.kind === "not_authorized") logOut();
   timer = setTimeout(() => document.hidden || refresh(), delayMs);

@@ -25,8 +25,11 @@ bool parse_certificate_name(std::string_view text, AmqpListenerSettings::Certifi
 
 bool parse_alternative_name(std::string_view text, AmqpListenerSettings::AlternativeName& out) {
   using Name = AmqpListenerSettings::AlternativeName;
-  constexpr std::pair<std::string_view, Name> kNames[] = {
-      {"dns", Name::dns}, {"ip", Name::ip}, {"email", Name::email}, {"uri", Name::uri}};
+  constexpr std::pair<std::string_view, Name> kNames[] = {{"dns", Name::dns},
+                                                          {"ip", Name::ip},
+                                                          {"email", Name::email},
+                                                          {"uri", Name::uri},
+                                                          {"other_name", Name::other_name}};
   for (const auto& [name, value] : kNames)
     if (text == name) return out = value, true;
   return false;
@@ -57,7 +60,8 @@ constexpr SettingRow kListenerRows[] = {
     {"ssl_cert_login_from", "distinguished_name, common_name or subject_alternative_name",
      "the user name in a client's certificate, for EXTERNAL (distinguished_name)",
      [](V v, S s) { return parse_certificate_name(v.text, s.amqp.user_from); }},
-    {"ssl_cert_login_san_type", "dns, ip, email or uri", "type of the alternative name that names the user (dns)",
+    {"ssl_cert_login_san_type", "dns, ip, email, uri or other_name",
+     "type of the alternative name that names the user (dns)",
      [](V v, S s) { return parse_alternative_name(v.text, s.amqp.alternative_name); }},
     {"ssl_cert_login_san_index", "integer", "its place among the names of this type (0)",
      [](V v, S s) { return parse_number<std::size_t>(v.text, 0, 1000, s.amqp.alternative_name_index); }},

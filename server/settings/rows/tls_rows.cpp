@@ -19,6 +19,13 @@ bool is_tls_version(std::string_view text) {
   return text == "tlsv1.3" || text == "tlsv1.2" || text == "tlsv1.1" || text == "tlsv1" || text == "sslv3";
 }
 
+// With best_effort, RabbitMQ too accepts a certificate for which it has no list.
+bool parse_revocation_check(const SettingValue& value, Settings& settings) {
+  if (value.text == "best_effort")
+    settings.notices.emplace_back("crl_check = best_effort has no effect: Warren reads no revocation lists");
+  return value.text == "false" || value.text == "best_effort";
+}
+
 constexpr std::string_view kInline = "Warren reads certificates and keys from files only";
 constexpr std::string_view kOpenSsl = "OpenSSL's default is used";
 
@@ -46,7 +53,7 @@ constexpr SettingRow kTlsRows[] = {
     {"honor_cipher_order", "true or false", "prefers the first cipher of the list, not the client's (true)",
      [](V v, S s) { return parse_flag(v.text, kOf(s).honor_cipher_order); }},
     {"dhfile", "file", "Diffie-Hellman parameters in PEM", [](V v, S s) { return parse_text(v.text, kOf(s).dh_file); }},
-    {"crl_check", "false: Warren reads no revocation lists", {}, [](V v, S) { return v.text == "false"; }},
+    {"crl_check", "false or best_effort: Warren reads no revocation lists", {}, parse_revocation_check},
     ignored("honor_ecc_order", kOpenSsl),
     ignored("client_renegotiation", "clients cannot renegotiate"),
     ignored("secure_renegotiate", "clients cannot renegotiate"),

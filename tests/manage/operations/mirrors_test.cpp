@@ -137,6 +137,7 @@ TEST_CASE("a queue cannot move to an unknown node, a mirror that is not in sync,
   MirroredAdminFixture fixture;
   fixture.declare_on(NodeId(1), "q");
   CHECK(request_error(fixture, "transfer_queue", transfer("q", "x@h")).kind == "not_a_cluster_node");
+  CHECK(request_error(fixture, "transfer_queue", transfer("x", "b@h")).message == "there is no queue 'x' in vhost '/'");
   CHECK(value(fixture, "transfer_queue", transfer("q", "a@h")) ==
         JsonValue("queue 'q' in vhost '/' is owned by node a@h already"));
   fixture.apply(broker::SetDraining{NodeId(2), true});

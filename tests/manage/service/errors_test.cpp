@@ -38,7 +38,7 @@ TEST_CASE("the error about queues that would be lost has their number, node and 
   CHECK(failure.kind == "would_lose");
   CHECK(failure.code == 69);
   CHECK(failure.details.if_array()->size() == 1);
-  CHECK(failure.message == "this would destroy 1 durable queue(s) with messages that exist only on node a@h:");
+  CHECK(failure.message == "this would destroy 1 durable queue(s) that exist only on node a@h:");
 }
 
 TEST_CASE("queues that would be lost are listed with their message counts") {

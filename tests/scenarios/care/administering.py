@@ -1,11 +1,13 @@
 """Requests of operators that overlap, or that a node does not answer."""
 
 import concurrent.futures
+import contextlib
+import json
 import subprocess
 
 import nodes
-from api import Api, single
-from nodes import same
+from api import Api, quote, single
+from nodes import same, wait_for
 from operated import operated
 
 
@@ -20,6 +22,52 @@ def listings_name_nodes_that_do_not_answer(cluster):
     words = [nodes.programs / "warrenctl", "-n", a.name, "-s", "list_connections", "user"]
     done = subprocess.run(words, env=a.environment, capture_output=True, text=True, timeout=60, check=True)
     same((done.stdout, done.stderr), ("guest\n", f"Warning: the listing is incomplete: no answer from {b.name}\n"))
+
+
+def a_node_that_is_down_is_named_while_it_may_run(cluster):
+    """listings, also of queues, name a frozen node after it is marked as down, until its process has ended"""
+    a, b, _ = operated(cluster, ("a", "b", "c"))
+    b.declare(queue="q", durable=True)
+    b.freeze()
+    wait_for(lambda: a.running() == "ac", what="b is down")
+    for path in ("connections", "queues"):
+        same(Api(a).send("GET", path, status=200).headers["x-unanswered-nodes"], b.name, path)
+    a.ctl("close_all_connections", "test", output=f"Node {b.name} did not answer")
+    b.kill()
+    wait_for(lambda: Api(a).send("GET", "connections", status=200).headers["x-unanswered-nodes"] is None)
+
+
+def stored_shovels_cause_warnings(cluster):
+    """a shovel or upstream that is set or imported causes a warning of the command, and in the log"""
+    node = cluster.node("a").start()
+    upstream = {"vhost": "/", "component": "federation-upstream", "name": "u", "value": {}}
+    (cluster.folder / "d.json").write_text(json.dumps({"parameters": [upstream]}))
+    for words, name in ((("set_parameter", "shovel", "s", "{}"), "s"), (("import_definitions", cluster.folder / "d.json"), "u")):
+        done = node.run_ctl(nodes.programs, words, 60)
+        warning = f"'{name}' in vhost '/' is stored, but has no effect"
+        same((done.returncode, warning in done.stderr), (0, True), done.stderr)
+        wait_for(lambda warning=warning: warning in node.log())
+
+
+def no_path_makes_quorum_the_default(cluster):
+    """a vhost with default_queue_type = quorum is refused by commands, requests and imports"""
+    api, quorum = single(cluster), {"default_queue_type": "quorum"}
+    api.node.ctl("add_vhost", "v", "--default-queue-type", "quorum", exit_code=69, output="not supported")
+    api.node.ctl("update_vhost_metadata", "/", "--default-queue-type", "quorum", exit_code=69, output="not supported")
+    for body in (quorum, {"defaultqueuetype": "quorum"}):
+        api.put("vhosts/v", body, 400)
+    for fields in (quorum, {"metadata": quorum}, {**quorum, "metadata": {"description": "x"}}):
+        api.post("definitions", {"vhosts": [{"name": "v", **fields}]}, 400)
+    same([vhost["name"] for vhost in api.get("vhosts")], ["/"])
+
+
+def a_connection_has_samples(cluster):
+    """the request of a connection's chart gets its samples"""
+    api = single(cluster)
+    with contextlib.closing(api.node.connect()):
+        (name,) = [one["name"] for one in api.get("connections")]
+        found = api.get(f"connections/{quote(name)}?data_rates_age=60&data_rates_incr=5")
+    same(len(found["recv_oct_details"]["samples"]), 13)
 
 
 def events_of_an_import_name_its_user(cluster):

@@ -1,11 +1,12 @@
 """Backups of running nodes, and their restoration."""
 
 import shutil
+import subprocess
 
 from inspecting import PAGED, backlog, depth
 from load import History, Publisher
 from mirrored import await_mirrors, await_owner, declared, drained, fill, mirrored, numbered, policy, queue_nodes
-from nodes import same, wait_for
+from nodes import Unsupported, same, wait_for
 from operated import operated
 
 
@@ -124,3 +125,19 @@ def a_backup_from_before_the_cluster_stays_alone(cluster):
     restore(a, cluster.folder / "backup").start()
     cluster.await_running(b, c)
     same((drained(b), a.running(), a.queues()), ([b"x"], "a", []))
+
+
+def a_backup_that_the_operator_cannot_see_fails(cluster):
+    """a backup into a folder that only the node sees is not reported as complete"""
+    if subprocess.run(["unshare", "--mount", "true"], check=False).returncode != 0:
+        raise Unsupported("needs a mount namespace")
+    hidden, private, own = (cluster.folder / name for name in ("hidden", "tmp", "systemd-private-1"))
+    for folder in (hidden, private, own):
+        folder.mkdir()
+    node = cluster.node("a")
+    script = f'mount -t tmpfs none {hidden} && mount --bind {own} {private} && exec "$@"'
+    node.prefix = ("unshare", "--mount", "sh", "-c", script, "sh")
+    node.start()
+    node.ctl("backup", hidden / "b", exit_code=69, output="which this command does not see")
+    node.ctl("backup", private / "b", exit_code=69, output="private temporary folder")
+    same(list(own.iterdir()), [], "what the node has written")

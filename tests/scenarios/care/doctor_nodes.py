@@ -228,3 +228,10 @@ def partition_ignored(cluster):
     with cut((a, b), (a, c)):
         await_both_sides(a, b, c)
     repair(b, "partitioned", loses=True)
+
+
+def setting_without_effect(cluster):
+    """the setting is removed, and the node restarted"""
+    (a,) = healthy(cluster, settings="hipe_compile = true\n")
+    assert "hipe_compile" in find(a, "setting_without_effect")[0]["text"]
+    repair(a, "setting_without_effect", by_hand=lambda: (cluster.folder / "care.conf").write_text(""))

@@ -192,7 +192,7 @@ def row_33_unknown_files(cluster):
     node = cluster.node("a")
     data = node.folder / "data"
     data.mkdir()
-    (data / "schema.DAT").write_bytes(b"\x00bad schema")
+    (data / "schema.BAK").write_bytes(b"\x00bad schema")
     (data / "rabbitmq.schema").write_text("{mapping, \"bad")
     node.start()
     node.declare(queue="q", durable=True)

@@ -89,8 +89,47 @@ def line_113_environment(cluster):
 
 
 def line_114_advanced_config(cluster):
-    """a node with an advanced.config starts, and logs that it ignores the file"""
-    await_log(configured(cluster, "", ADVANCED_CONFIG_FILE=("advanced.config", "[].")).start(), "advanced.config")
+    """the terms of advanced.config take effect, or the log says that they do not"""
+    terms = '[{rabbit, [{default_user, <<"ann">>}, {fhc_read_buffering, false}]}].'
+    node = configured(cluster, "", ADVANCED_CONFIG_FILE=("advanced.config", terms)).start()
+    same([row["user"] for row in node.rows("list_users")], ["ann"])
+    await_log(node, "advanced.config:1: rabbit.fhc_read_buffering has no effect")
+
+
+def the_pid_file_exists_while_the_node_runs(cluster):
+    """RABBITMQ_PID_FILE names a file for `wait`, which a stop removes"""
+    node = configured(cluster, "", PID_FILE=("pid", ""))
+    (node.folder / "pid").unlink()
+    node.launch().ctl("wait", node.folder / "pid")
+    same(int((node.folder / "pid").read_text()), node.process.pid)
+    node.stop()
+    assert not (node.folder / "pid").exists()
+
+
+def only_open_sockets_are_listeners(cluster):
+    """a port that is taken and suspended listeners are not reported, and a listener on loopback has that address"""
+    with socket.create_server(("", 0)) as taken:
+        node = configured(cluster, f"prometheus.tcp.port = {taken.getsockname()[1]}\nmanagement.tcp.port = {free_port()}").start()
+    same(protocols(node), {"clustering", "amqp", "http"})
+    node.ctl("check_protocol_listener", "http/prometheus", exit_code=69)
+    node.ctl("doctor", output="cannot open port")
+    assert re.search(r"127.0.0.1, port: \d+, protocol: http,", node.ctl("listeners"))
+    node.ctl("add_user", "remote", "secret")
+    wait_for(lambda: "127.0.0.1" not in node.ctl("listeners"), what="HTTP has left loopback")
+    node.ctl("suspend_listeners")
+    node.ctl("check_port_listener", node.port, exit_code=69)
+    node.ctl("resume_listeners")
+    node.ctl("check_port_listener", node.port)
+
+
+def data_of_rabbitmq_stops_the_start(cluster):
+    """a node does not begin empty in RabbitMQ's data directory, and leaves that unchanged"""
+    node = cluster.node("a")
+    (node.folder / "data").mkdir()
+    (node.folder / "data" / "schema.DAT").touch()
+    same(node.launch().process.wait(WITHIN), 69)
+    await_log(node, "has data of RabbitMQ")
+    same([path.name for path in (node.folder / "data").iterdir()], ["schema.DAT"])
 
 
 def line_115_systemd(cluster):

@@ -2,9 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include <cstring>
-
 #include "server/settings/settings.hpp"
+#include "tests/server/settings/fake_host.hpp"
 
 namespace warren::environment_test {
 
@@ -12,8 +11,8 @@ using namespace warren::server;
 
 namespace {
 
-const char* nothing(const char*) { return nullptr; }
-const char* one_name(const char* name) { return std::strcmp(name, "RABBITMQ_NODENAME") == 0 ? "a@env" : nullptr; }
+const SettingsSource nothing;
+using Texts = std::vector<std::string>;
 
 // The variables of a file, applied as before and after configuration files.
 Settings settings_of(std::string_view file) {
@@ -33,7 +32,7 @@ TEST_CASE("a file of variables has the syntax of a shell") {
   std::vector<std::string> notices;
   environment.read_file(
       "# NODE_PORT=1\n\nNODENAME=rabbit@a # first\n export RABBITMQ_LOG_BASE=\"/var/my "
-      "log\"\nDEFAULT_PASS='$x'\nnoise\n",
+      "log\"\nDEFAULT_PASS='$x'\n",
       "env", notices);
   CHECK(environment.value("NODENAME") == "rabbit@a");
   CHECK(environment.value("LOG_BASE") == "/var/my log");
@@ -47,11 +46,60 @@ TEST_CASE("text that a shell would have to evaluate has no effect, and causes a 
   CHECK(settings.name == "warren@host1");
   CHECK(settings.data_dir == "./var");
   REQUIRE(settings.notices.size() == 2);
-  CHECK(settings.notices[0] == "env:1: NODENAME has no effect: Warren does not evaluate variables and commands");
+  CHECK(settings.notices[0] == "env:1: NODENAME has no effect: Warren runs no commands");
+  CHECK(settings.notices[1] == "env:2: MNESIA_BASE has no effect: the variable HOME is not set");
+}
+
+TEST_CASE("a value may have variables, escapes and several lines") {
+  const FakeHost host{{}, {{"HOST", "h"}}};
+  Environment environment(host.source());
+  Texts notices;
+  environment.read_file(R"(A=r@$HOST; B="${A}.x ${NONE:-y} \"q\" \d"
+ARGS="$ARGS one \
+two"
+export A
+export ARGS="$ARGS"' $three'
+)",
+                        "env", notices);
+  CHECK(environment.value("B") == R"(r@h.x y "q" \d)");
+  CHECK(environment.value("ARGS") == " one two $three");
+  CHECK(notices.empty());
+}
+
+TEST_CASE("every statement that is not an assignment causes a notice without its value") {
+  const Settings settings =
+      settings_of("ulimit -n 9\nDEFAULT_PASS=my secret\nX=`a\nb`\n. /x\nDEFAULT_USER=ann\nY=\"open");
+  CHECK(settings.first_user.name == "ann");
+  CHECK(settings.first_user.password.reveal() == "guest");
+  Texts beginnings;
+  for (const std::string& notice : settings.notices) beginnings.push_back(notice.substr(0, notice.find(" has no")));
+  CHECK(beginnings == Texts{"env:1: ulimit", "env:2: DEFAULT_PASS", "env:3: X", "env:5: this line", "env:7: Y"});
+}
+
+TEST_CASE("every variable that nothing reads causes a notice") {
+  const FakeHost host{{{"/c/rabbitmq.conf", "default_user = $(RABBITMQ_USER)"},
+                       {"/c/rabbitmq-env.conf", "BASE=/b\nPID_FILE=$BASE/pid\nIO_THREAD_POOL_SIZE=9"}},
+                      {{"RABBITMQ_USER", "ann"},
+                       {"RABBITMQ_PASSWORD", "secret"},
+                       {"RABBITMQ_EMPTY", ""},
+                       {"RABBITMQ_PORT", "tcp://10.0.0.1:5672"},
+                       {"RABBITMQ_PORT_5672_TCP_ADDR", "10.0.0.1"},
+                       {"RABBITMQ_SERVICE_HOST", "10.0.0.1"},
+                       {"PATH", "/bin"}}};
+  CHECK(host.settings().pid_file == "/b/pid");
+  CHECK(host.settings().notices ==
+        Texts{"RABBITMQ_PASSWORD has no effect: Warren does not read this variable",
+              "/c/rabbitmq-env.conf:3: IO_THREAD_POOL_SIZE has no effect: Warren does not read this variable"});
+}
+
+TEST_CASE("long names cause a notice only if the host is not given") {
+  CHECK(settings_of("USE_LONGNAME=true\nNODENAME=r@a.example").notices.empty());
+  CHECK(settings_of("USE_LONGNAME=true\nNODENAME=r").notices.size() == 1);
 }
 
 TEST_CASE("the environment takes precedence over the file") {
-  Environment environment(one_name);
+  const FakeHost host{{}, {{"RABBITMQ_NODENAME", "a@env"}}};
+  Environment environment(host.source());
   std::vector<std::string> notices;
   environment.read_file("NODENAME=a@file\nNODE_PORT=1", "env", notices);
   CHECK(environment.value("NODENAME") == "a@env");

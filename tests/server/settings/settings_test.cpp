@@ -10,6 +10,7 @@
 #include <string>
 
 #include "server/settings/setting_row.hpp"
+#include "tests/server/settings/fake_host.hpp"
 
 namespace warren::settings_test {
 
@@ -17,35 +18,8 @@ using namespace warren::server;
 
 namespace {
 
-// Replaces files and environment. A file's folder needs no entry.
-std::map<std::string, std::string> files;
-std::map<std::string, std::string> variables;
-
-std::optional<std::string> read_file(const std::string& path) {
-  const auto found = files.find(path);
-  return found == files.end() ? std::nullopt : std::optional(found->second);
-}
-std::vector<std::string> list_folder(const std::string& path) {
-  std::vector<std::string> paths;
-  for (const auto& [name, text] : files)
-    if (name.starts_with(path + "/")) paths.insert(paths.begin(), name);
-  return paths;
-}
-const char* environment(const char* name) {
-  const auto found = variables.find(name);
-  return found == variables.end() ? nullptr : found->second.c_str();
-}
-constexpr SettingsSource kSource{read_file, list_folder, environment};
-
-struct Host {
-  std::map<std::string, std::string> files = {};
-  std::map<std::string, std::string> variables = {};
-};
-
-Result<Settings, std::string> started(Host host, const std::vector<std::string>& arguments) {
-  files = std::move(host.files);
-  variables = std::move(host.variables);
-  return read_settings(arguments, kSource, "warren@host1");
+Result<Settings, std::string> started(const FakeHost& host, const std::vector<std::string>& arguments) {
+  return host.read(arguments);
 }
 
 Settings with_file(const std::string& text, std::vector<std::string> arguments = {}) {
@@ -101,13 +75,6 @@ TEST_CASE("a missing configuration file is an error") {
   CHECK(settings.error() == "cannot read the configuration file gone");
 }
 
-TEST_CASE("advanced.config beside the main file causes a notice") {
-  const auto settings = started({{{"/c/main.conf", ""}, {"/c/advanced.config", "[]."}}}, {"--config", "/c/main.conf"});
-  REQUIRE(settings.ok());
-  CHECK(settings->notices ==
-        std::vector<std::string>{"/c/advanced.config has no effect: Warren reads no Erlang terms"});
-}
-
 TEST_CASE("the environment of rabbitmq-server names the files, and its name needs no suffix") {
   const auto settings = started({{{"/r/rabbitmq.conf", "heartbeat = 9\ndefault_user = a"},
                                   {"/r/rabbitmq-env.conf", "NODENAME=r@h\nMNESIA_BASE=/data"},
@@ -126,7 +93,8 @@ TEST_CASE("the environment of rabbitmq-server names the files, and its name need
 }
 
 TEST_CASE("the command line overrides the environment") {
-  const Host host{{}, {{"RABBITMQ_NODENAME", "r@h"}, {"RABBITMQ_MNESIA_BASE", "/data"}, {"RABBITMQ_NODE_PORT", "1"}}};
+  const FakeHost host{{},
+                      {{"RABBITMQ_NODENAME", "r@h"}, {"RABBITMQ_MNESIA_BASE", "/data"}, {"RABBITMQ_NODE_PORT", "1"}}};
   const auto settings = started(host, {"--name", "a@h", "--amqp-port", "2"});
   REQUIRE(settings.ok());
   CHECK(settings->name == "a@h");
@@ -215,6 +183,19 @@ TEST_CASE("TLS between nodes needs all three files or none") {
 TEST_CASE("the configuration can be checked without starting the node") {
   CHECK(started({{{"c", ""}}}, {"--check-config", "c"})->checks_config);
   CHECK_FALSE(started({{{"c", "x = 1"}}}, {"--check-config", "c"}).ok());
+}
+
+TEST_CASE("a check reports all errors, and the settings without effect too") {
+  const FakeHost host{{{"c", "x = 1\nhipe_compile = true"}}, {{"RABBITMQ_NODE_PORT", "amqp"}}};
+  const std::string errors = "'amqp' is not a valid value of RABBITMQ_NODE_PORT\nc:1: unknown setting 'x'";
+  CHECK(host.read({"--config", "c"}).error() == errors);
+  CHECK(host.read({"--check-config", "c"}).error() ==
+        errors + "\nhipe_compile has no effect: Warren does not run on Erlang");
+}
+
+TEST_CASE("a first user that definitions replace causes a notice") {
+  CHECK(with_file("load_definitions = /d.json").notices.empty());
+  CHECK(with_file("load_definitions = /d.json\ndefault_pass = x").notices.size() == 1);
 }
 
 TEST_CASE("the help lists options and settings with their meaning") {

@@ -85,6 +85,16 @@ TEST_CASE("the user name comes from the part of the certificate that the setting
   CHECK(user() == "urn:x");
 }
 
+TEST_CASE("an other name is the user if it is text") {
+  const NamedCertificate certificate(Entries{}, "otherName:1.2.3;UTF8:ann,otherName:1.2.3;BOOLEAN:TRUE");
+  Settings settings;
+  settings.user_from = Settings::CertificateName::subject_alternative_name;
+  settings.alternative_name = Settings::AlternativeName::other_name;
+  CHECK(certificate_user(certificate.x509.get(), settings) == "ann");
+  settings.alternative_name_index = 1;
+  CHECK(certificate_user(certificate.x509.get(), settings).empty());
+}
+
 TEST_CASE("a certificate without the wanted name has no user") {
   const NamedCertificate certificate(Entries{{"O", "company"}}, "DNS:one.example");
   Settings settings;

@@ -166,7 +166,7 @@ TEST_CASE("a command that would destroy messages lists the queues and the option
   error.details.at(0).as_object()["messages"] = 20;
   node.command_reply = error;
   check(node, "reset", 69, "Resetting node a@h ...\n",
-        "Error:\nthis would destroy 1 durable queue(s) with messages that exist only on node a@h:\n  queue 'orders' in "
+        "Error:\nthis would destroy 1 durable queue(s) that exist only on node a@h:\n  queue 'orders' in "
         "vhost '/' with 20 messages\nNothing was changed. Use --accept-loss to confirm the loss.\n");
 }
 

@@ -1,0 +1,56 @@
+#include "server/disk/folder_checks.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <sstream>
+#include <system_error>
+
+namespace warren::server {
+namespace {
+
+bool has_rabbitmq_data(const std::filesystem::path& folder) {
+  // A node that uses Khepri has no schema of Mnesia.
+  constexpr const char* kMarkers[] = {"schema.DAT", "cluster_nodes.config", "msg_stores"};
+  std::error_code ignored;
+  return std::ranges::any_of(kMarkers, [&](const char* name) { return exists(folder / name, ignored); });
+}
+
+}  // namespace
+
+std::string find_rabbitmq_data(const std::string& folder) {
+  if (has_rabbitmq_data(folder)) return folder;
+  for (const std::string& base : {folder, folder + "/mnesia"}) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(base, error), end; !error && at != end; at.increment(error))
+      if (has_rabbitmq_data(at->path())) return at->path();
+  }
+  return {};
+}
+
+bool is_in_private_tmp(const std::string& path) {
+  std::ifstream file("/proc/self/mountinfo");
+  std::error_code ignored;
+  return is_in_private_tmp(
+      std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored).string(),
+      std::string(std::istreambuf_iterator<char>(file), {}));
+}
+
+bool is_in_private_tmp(std::string_view path, const std::string& mounts) {
+  const std::string folder = std::string(path).append("/");
+  std::size_t longest = 0;
+  bool is_private = false;
+  std::istringstream lines(mounts);
+  for (std::string line; std::getline(lines, line);) {
+    std::string id, parent, device, root, point;
+    std::istringstream(line) >> id >> parent >> device >> root >> point;
+    // The innermost and latest mount counts.
+    if (point.size() < longest || !folder.starts_with(point + "/")) continue;
+    longest = point.size();
+    is_private = root.find("/systemd-private-") != std::string::npos && point.ends_with("/tmp");
+  }
+  return is_private;
+}
+
+}  // namespace warren::server

@@ -1,0 +1,65 @@
+// Collects the values that the sources of a configuration assign to settings, in any format. Each assignment ends
+// as a change of the settings, a notice or an error, unless a later one replaces it.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+#include "server/settings/source.hpp"
+
+namespace warren::server {
+
+struct SettingRow;
+struct Settings;
+
+struct Assignment {
+  std::string name;  // as in rabbitmq.conf
+  std::string value;
+  std::string place;           // "file:line", or the name of a variable
+  bool has_variables = false;  // "$(NAME)" in the value stands for another setting, or a variable of the environment
+};
+
+class Assignments {
+ public:
+  // Replaces an earlier assignment to the same name.
+  void set(Assignment assignment);
+  // Removes the earlier assignments to the name, and to the names below it.
+  void erase(std::string_view name);
+  void add_error(std::string_view place, std::string_view why);
+  void add_notice(std::string notice) { notices_.push_back(std::move(notice)); }
+
+  // Applies the valid assignments and adds the notices, also if there are errors. The error has a line for each, in the
+  // order of the sources. Call it once.
+  Result<Done, std::string> apply(const SettingsSource& source, Settings& settings);
+
+ private:
+  struct Entry {
+    Assignment assignment;
+    std::size_t order = 0;
+  };
+  // Items of a list are in the order of their numbers, and a list follows the setting that disables it.
+  struct NumbersInOrder {
+    bool operator()(const std::string& a, const std::string& b) const;
+  };
+
+  void substitute_variables(const SettingsSource& source);
+  // Returns an error message, or an empty text. `depth`: of settings that name settings.
+  std::string append_value(const Assignment& assignment, const SettingsSource& source, int depth,
+                           std::string& out) const;
+  void drop_overridden();
+
+  std::map<std::string, Entry, NumbersInOrder> by_name_;
+  std::map<std::size_t, std::string> errors_;  // by order
+  std::vector<std::string> notices_;
+  std::size_t next_order_ = 0;
+};
+
+// Sets one setting. `last`: the row of the previous call, to recognise the first item of a list. Returns an error
+// message, or an empty text.
+std::string apply_value(Settings& settings, std::string_view name, std::string_view value, const SettingRow*& last);
+
+}  // namespace warren::server

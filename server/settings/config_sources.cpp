@@ -1,0 +1,126 @@
+#include "server/settings/config_sources.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "manage/protocol/plugins.hpp"
+#include "server/settings/erlang/term.hpp"
+#include "server/settings/settings.hpp"
+#include "server/settings/values.hpp"
+
+namespace warren::server {
+namespace {
+
+// Returns the file that the variable names, or else the one with the usual name beside the main file; empty: none.
+std::string companion_path(Environment& environment, std::string_view variable, std::string_view usual_name,
+                           const Settings& settings) {
+  const std::string named = environment.value(variable);
+  return !named.empty() || settings.config_file.empty() ? named : path_beside(settings.config_file, usual_name);
+}
+
+void add_missing_file_notice(std::string_view variable, std::string_view path, Settings& settings) {
+  settings.notices.push_back(fmt::format("RABBITMQ_{} has no effect: there is no file {}", variable, path));
+}
+
+// Without a suffix, the name may also be that of a folder.
+bool has_config_suffix(const std::string& path) { return path.ends_with(".conf") || path.ends_with(".config"); }
+
+// The main file may be named without its suffix, and may exist in both formats.
+std::vector<std::string> main_paths(const std::string& named) {
+  if (named.empty()) return {};
+  if (named.ends_with(".config")) return {named.substr(0, named.size() - 2), named};
+  if (named.ends_with(".conf")) return {named, named + "ig"};
+  return {named, named + ".conf", named + ".config"};
+}
+
+// Returns the files of conf.d. The variable has a folder, a file or a pattern.
+std::vector<std::string> overlay_paths(const SettingsSource& source, Environment& environment, Settings& settings) {
+  const std::string place = companion_path(environment, "CONFIG_FILES", "conf.d", settings);
+  if (place.empty()) return {};
+  std::vector<std::string> paths =
+      source.matching_files(has_wildcard(place) || place.ends_with(".conf") ? place : place + "/*.conf");
+  if (paths.empty() && !environment.value("CONFIG_FILES").empty())
+    add_missing_file_notice("CONFIG_FILES", "in " + place, settings);
+  return paths;
+}
+
+void check_plugin(std::string_view plugin, std::string_view place, Settings& settings) {
+  if (std::ranges::find(manage::kBuiltInPlugins, plugin) == std::end(manage::kBuiltInPlugins))
+    settings.notices.push_back(fmt::format("{}: {} has no effect: Warren does not have this plugin", place, plugin));
+}
+
+}  // namespace
+
+Environment read_environment(const SettingsSource& source, Settings& settings) {
+  Environment environment(source);
+  if (settings.config_file.empty()) settings.config_file = environment.value("CONFIG_FILE");
+  const std::string path = companion_path(environment, "CONF_ENV_FILE", "rabbitmq-env.conf", settings);
+  if (const std::optional<std::string> text = path.empty() ? std::nullopt : source.read_file(path))
+    environment.read_file(without_byte_order_mark(*text), path, settings.notices);
+  else if (!path.empty() && source.has_file(path))
+    settings.notices.push_back(path + " has no effect: it cannot be read");
+  else if (!environment.value("CONF_ENV_FILE").empty())
+    add_missing_file_notice("CONF_ENV_FILE", path, settings);
+  if (const std::string named = environment.value("CONFIG_FILE"); settings.config_file.empty())
+    settings.config_file = named;
+  else if (!named.empty() && std::ranges::count(main_paths(named), settings.config_file) == 0)
+    settings.notices.push_back("RABBITMQ_CONFIG_FILE has no effect: the configuration file is " + settings.config_file);
+  return environment;
+}
+
+Result<std::vector<ConfigFile>, std::string> read_config_files(const SettingsSource& source, Environment& environment,
+                                                               Settings& settings) {
+  const std::vector<std::string> mains = main_paths(settings.config_file);
+  const std::vector<std::string> overlays = overlay_paths(source, environment, settings);
+  const std::string advanced = companion_path(environment, "ADVANCED_CONFIG_FILE", "advanced.config", settings);
+  std::vector<std::string> paths = overlays;
+  if (!mains.empty()) {
+    // The last of them has terms, which follow all lines.
+    paths.insert(paths.begin(), mains.begin(), mains.end() - 1);
+    paths.insert(paths.end(), {mains.back(), path_beside(settings.config_file, "rabbitmq.config")});
+  }
+  if (!advanced.empty()) paths.insert(paths.end(), {advanced, advanced + ".config"});
+  std::vector<ConfigFile> files;
+  const auto is_read = [&](const std::string& path) { return std::ranges::count(files, path, &ConfigFile::name) != 0; };
+  for (const std::string& path : paths) {
+    if (is_read(path)) continue;
+    if (std::optional<std::string> text = source.read_file(path))
+      files.push_back({path, *std::move(text)});
+    else if (has_config_suffix(path) && source.has_file(path))
+      return fmt::format("cannot read the configuration file {}", path);
+  }
+  const auto main_path = std::ranges::find_if(mains, is_read);
+  if (!mains.empty() && main_path == mains.end() && overlays.empty())
+    return fmt::format("cannot read the configuration file {}", settings.config_file);
+  if (main_path != mains.end() && !is_read(settings.config_file)) settings.config_file = *main_path;
+  if (!environment.value("ADVANCED_CONFIG_FILE").empty() && !is_read(advanced) && !is_read(advanced + ".config"))
+    add_missing_file_notice("ADVANCED_CONFIG_FILE", advanced, settings);
+  for (const char* name : {"SERVER_ERL_ARGS", "SERVER_ADDITIONAL_ERL_ARGS", "SERVER_START_ARGS"})
+    files.push_back({fmt::format("RABBITMQ_{}", name), environment.value(name), ConfigFile::Format::erlang_arguments});
+  return files;
+}
+
+void check_plugins(const SettingsSource& source, Environment& environment, Settings& settings) {
+  constexpr std::string_view kSeparators = ", ";
+  const std::string named = environment.value("ENABLED_PLUGINS");
+  for (std::size_t at = 0; (at = named.find_first_not_of(kSeparators, at)) != std::string::npos;) {
+    const std::string plugin = named.substr(at, named.find_first_of(kSeparators, at) - at);
+    check_plugin(plugin, "RABBITMQ_ENABLED_PLUGINS", settings);
+    at += plugin.size();
+  }
+  const std::string path = companion_path(environment, "ENABLED_PLUGINS_FILE", "enabled_plugins", settings);
+  if (path.empty()) return;
+  const std::optional<std::string> text = source.read_file(path);
+  if (!text && source.has_file(path)) settings.notices.push_back(path + " has no effect: it cannot be read");
+  if (!text) return;
+  const Result<erlang::Term, erlang::SyntaxError> plugins = erlang::parse_list_file(without_byte_order_mark(*text));
+  if (!plugins)
+    return settings.notices.push_back(
+        fmt::format("{}:{}: the file has no effect: {}", path, plugins.error().line, plugins.error().why));
+  for (const erlang::Term& plugin : plugins->items) check_plugin(plugin.text, path, settings);
+}
+
+}  // namespace warren::server

@@ -1,0 +1,52 @@
+// Parses Erlang terms, as in rabbitmq.config and enabled_plugins, and the arguments of an Erlang runtime.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace warren::server::erlang {
+
+// Lists, tuples and maps are nested at most this deep.
+inline constexpr int kTermDepthMax = 64;
+
+struct Term {
+  enum class Kind : std::uint8_t {
+    atom,      // `text` is its name
+    number,    // `text` is decimal
+    string,    // also a binary; `text` has its bytes
+    function,  // "fun module:name/1"; has no value
+    list,      // also a map, as a list of pairs
+    tuple,
+  };
+
+  Kind kind = Kind::atom;
+  std::string text = {};
+  std::vector<Term> items = {};  // of a list or tuple
+  int line = 1;                  // on which it begins
+
+  bool is_atom(std::string_view name) const { return kind == Kind::atom && text == name; }
+  bool is_tuple(std::size_t size) const { return kind == Kind::tuple && items.size() == size; }
+  // Whether it is {atom, Value}.
+  bool is_property() const { return is_tuple(2) && items[0].kind == Kind::atom; }
+};
+
+struct SyntaxError {
+  int line = 1;
+  std::string why;  // does not quote the input, which may have passwords
+};
+
+// Parses a file with one list and a full stop. A file with only comments is the empty list.
+Result<Term, SyntaxError> parse_list_file(std::string_view text);
+
+// "-rabbit heartbeat 10" or "+S 2:2".
+struct Flag {
+  std::string name;          // with its sign; empty for words before the first flag
+  std::vector<Term> values;  // a word that is not a term is a string
+};
+std::vector<Flag> parse_arguments(std::string_view text);
+
+}  // namespace warren::server::erlang

@@ -1,0 +1,21 @@
+// Reads the assignments of a shell script such as rabbitmq-env.conf, without running commands.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace warren::server {
+
+struct ShellVariables {
+  std::function<std::optional<std::string>(const std::string& name)> get;  // nothing: not set
+  std::function<void(const std::string& name, std::string value, int line)> set;
+};
+
+// Knows quotes, backslashes, comments, "export", $NAME, ${NAME} and ${NAME:-default}. Any other statement has no
+// effect. Returns a notice for each of those, which begins with the number of its line and has no value.
+std::vector<std::string> read_shell_file(std::string_view text, const ShellVariables& variables);
+
+}  // namespace warren::server

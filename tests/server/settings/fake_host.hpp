@@ -1,0 +1,64 @@
+// Files and variables in memory, from which settings are read.
+#pragma once
+
+#include <doctest/doctest.h>
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/settings/settings.hpp"
+
+namespace warren::server {
+
+struct FakeHost {
+  using Texts = std::map<std::string, std::string>;
+  static constexpr const char* kUnreadable = "(unreadable)";  // as the text of a file
+
+  Texts files = {};  // a file's folder needs no entry
+  Texts variables = {};
+
+  // Requires: this object outlives the result.
+  SettingsSource source() const {
+    SettingsSource source;
+    source.read_file = [this](const std::string& path) {
+      const auto found = files.find(path);
+      return found == files.end() || found->second == kUnreadable ? std::nullopt : std::optional(found->second);
+    };
+    source.list_folder = [this](const std::string& path) {
+      std::vector<std::string> paths;
+      for (const auto& [name, text] : files)
+        if (name.substr(0, name.rfind('/')) == path) paths.insert(paths.begin(), name);
+      return paths;
+    };
+    source.environment = [this](const char* name) {
+      const auto found = variables.find(name);
+      return found == variables.end() ? nullptr : found->second.c_str();
+    };
+    source.list_variables = [this] {
+      std::vector<std::string> names;
+      for (const auto& [name, value] : variables) names.push_back(name);
+      return names;
+    };
+    return source;
+  }
+
+  Result<Settings, std::string> read(const std::vector<std::string>& arguments) const {
+    return read_settings(arguments, source(), "warren@host1");
+  }
+  // Both read the configuration file /c/rabbitmq.conf.
+  Settings settings() const {
+    const auto settings = read({"--config", "/c/rabbitmq.conf"});
+    INFO((settings.ok() ? std::string() : settings.error()));
+    REQUIRE(settings.ok());
+    return *settings;
+  }
+  std::string error() const {
+    const auto settings = read({"--config", "/c/rabbitmq.conf"});
+    REQUIRE_FALSE(settings.ok());
+    return settings.error();
+  }
+};
+
+}  // namespace warren::server
