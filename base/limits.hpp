@@ -74,6 +74,10 @@ inline constexpr std::size_t kDeferredBytesMax = 256 << 10;
 // reading from their sockets.
 inline constexpr std::int64_t kPublishWindowBytes = 8 << 20;
 
+// Bytes of deliveries and catch-up that a shard may have in flight to another node: at first, and on a fast link.
+inline constexpr std::int64_t kBulkWindowBytes = 512 << 10;
+inline constexpr std::int64_t kBulkWindowBytesMax = 16 << 20;
+
 // Bytes of messages that one x-recent-history exchange keeps, whatever their number. The newest message is kept
 // whatever its size.
 inline constexpr std::size_t kHistoryBytesMax = 32 << 20;

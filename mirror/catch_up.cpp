@@ -153,6 +153,7 @@ void Replicator::send_collected(MirrorProgress& progress, const Now& now, Replic
   progress.unacked_bytes += bytes;
   progress.rate_limiter.consume(bytes);
   send(progress, std::make_shared<const ByteBuffer>(writer.take()), false, effects);
+  effects.outbound_replication.back().is_catch_up = true;
   progress.on_batch_sent(batch_index_, bytes);
 }
 

@@ -109,6 +109,7 @@ struct ReplicationMessage {
 struct OutboundReplication {
   NodeId to;
   ReplicationMessage message;
+  bool is_catch_up = false;  // it has older messages, and can wait for room on the link
 };
 
 // Ranges in one part of MirrorPositions or PositionsResponse.

@@ -54,6 +54,7 @@ server_control_sources = files(
   'descriptor_limit.cpp',
   'disk/backup_runner.cpp',
   'disk/folder_checks.cpp',
+  'heap_trimmer.cpp',
   'host_resources.cpp',
   'http/gzip.cpp',
   'http/http_auth.cpp',

@@ -1,6 +1,5 @@
 #include "server/resource_monitor.hpp"
 
-#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,7 +16,10 @@
 namespace warren::server {
 namespace {
 
-constexpr std::chrono::seconds kInterval{1};
+constexpr std::uint64_t kMeasureIntervalMin_ms = 50;
+constexpr std::uint64_t kMeasureIntervalMax_ms = 1000;
+// Clients can fill memory at about this rate.
+constexpr std::uint64_t kFillBytesPerMs = 2 << 20;
 
 std::uint64_t live_bytes() { return static_cast<std::uint64_t>(std::max<std::int64_t>(0, pool::live_bytes())); }
 
@@ -49,9 +51,11 @@ ResourceMonitor::ResourceMonitor(boost::asio::io_context& context, const Setting
 }
 
 void ResourceMonitor::start() {
-  report();
-  trim_heap(live_bytes());
-  timer_.expires_after(kInterval);
+  // The next measurement comes before clients can have filled the memory that is left.
+  const std::uint64_t used = report();
+  const std::uint64_t left = std::max<std::uint64_t>(memory_limit_bytes_, used) - used;
+  timer_.expires_after(
+      std::chrono::milliseconds(std::clamp(left / kFillBytesPerMs, kMeasureIntervalMin_ms, kMeasureIntervalMax_ms)));
   timer_.async_wait([this](boost::system::error_code error) {
     if (!error) start();
   });
@@ -77,10 +81,16 @@ Result<Done, std::string> ResourceMonitor::apply(const manage::SetSetting& wante
   return read;
 }
 
-void ResourceMonitor::report() {
-  const shard::ResourceUsage resources{live_bytes(),   available_disk_bytes(),         limits(),
-                                       client_count(), listeners_.lacks_descriptors(), memory_resident_bytes()};
+std::uint64_t ResourceMonitor::report() {
+  const std::uint64_t message_bytes = live_bytes();
+  const shard::ResourceUsage resources{.memory_used_bytes = heap_.trim(message_bytes, memory_limit_bytes_),
+                                       .disk_free_bytes = available_disk_bytes(),
+                                       .limits = limits(),
+                                       .connections = client_count(),
+                                       .descriptors_short = listeners_.lacks_descriptors(),
+                                       .message_bytes = message_bytes};
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(resources);
+  return resources.memory_used_bytes;
 }
 
 std::uint64_t ResourceMonitor::client_count() const {
@@ -93,19 +103,6 @@ std::uint64_t ResourceMonitor::client_count() const {
 // space counts as free.
 std::uint64_t ResourceMonitor::available_disk_bytes() const {
   return disk_free_bytes(settings_.data_dir) + disk_.reusable_bytes();
-}
-
-// Returns free heap memory to the system after a backlog was paged out or consumed.
-void ResourceMonitor::trim_heap(std::uint64_t live_bytes) {
-  constexpr std::uint64_t kWorthTrimming = 16 << 20;
-  constexpr std::uint64_t kChangeBytesMin = 4 << 20;
-  const std::uint64_t resident = memory_resident_bytes();
-  const bool has_changed =
-      resident > trimmed_resident_bytes_ + kChangeBytesMin || live_bytes + kChangeBytesMin < trimmed_live_bytes_;
-  if (resident < live_bytes + kWorthTrimming || !has_changed) return;
-  ::malloc_trim(0);
-  trimmed_resident_bytes_ = memory_resident_bytes();
-  trimmed_live_bytes_ = live_bytes;
 }
 
 void ResourceMonitor::describe(manage::ProcessStatus& status) const {

@@ -9,6 +9,7 @@
 
 #include "manage/protocol/status.hpp"
 #include "manage/service/node_command.hpp"
+#include "server/heap_trimmer.hpp"
 #include "server/settings/settings.hpp"
 #include "shard/shard_io.hpp"
 
@@ -36,8 +37,8 @@ class ResourceMonitor {
   void describe(manage::ProcessStatus& status) const;
 
  private:
-  void report();
-  void trim_heap(std::uint64_t live_bytes);
+  // Returns the resident memory that it has reported.
+  std::uint64_t report();
   std::uint64_t client_count() const;
   std::uint64_t available_disk_bytes() const;
 
@@ -48,8 +49,7 @@ class ResourceMonitor {
   boost::asio::steady_timer timer_;
   std::atomic<std::uint64_t> memory_limit_bytes_ = 0;
   std::atomic<std::uint64_t> disk_limit_bytes_ = 0;
-  std::uint64_t trimmed_resident_bytes_ = 0;  // values after the last malloc_trim()
-  std::uint64_t trimmed_live_bytes_ = 0;
+  HeapTrimmer heap_;
 };
 
 }  // namespace warren::server

@@ -128,13 +128,13 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.controller.definition_limits = settings_.definition_limits;
   of_shard.stalled_after_ms = settings_.cluster.publish_timeout_ms;
   of_shard.storage = disk_->storage_settings(shards);
-  // Messages are paged out long before the memory watermark blocks publishers.
-  of_shard.storage.ready_bytes = std::clamp<std::size_t>(limits.memory_high_watermark_bytes / 2 / shards,
-                                                         of_shard.storage.chunk_bytes, of_shard.storage.ready_bytes);
+  of_shard.hot_bytes = of_shard.storage.ready_bytes;
+  of_shard.divide_memory(0);
   return of_shard;
 }
 
 void Server::open_peers(PeerSettings link) {
+  link.shards = threads_.size();
   peer_driver_ = std::make_unique<PeerDriver>(identity_, std::move(link), threads_);
   admin_ = std::make_unique<NodeAdmin>(settings_, run_dir_, identity_, threads_, *peer_driver_, process_control());
   peer_driver_->set_admin(*admin_,

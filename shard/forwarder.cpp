@@ -24,7 +24,7 @@ void Forwarder::send_replication() {
   for (mirror::OutboundReplication& outbound : std::exchange(pending_.outbound_replication, {})) {
     const broker::QueueDefinition* queue = catalog_.queue(outbound.message.queue.id);
     if (queue == nullptr || !catalog_.node_running(outbound.to)) continue;
-    sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message));
+    sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message), outbound.is_catch_up);
   }
 }
 
@@ -35,13 +35,23 @@ void Forwarder::forward(broker::HistoryMessage message) {
   if (sender_.windows().full(controller)) sessions_.pause_publisher(publisher, controller);
 }
 
+// A direct reply counts as a publish. It has no confirm, so one for a stalled node is dropped.
+void Forwarder::forward(ShardAddress to, broker::SessionMessage message) {
+  const auto* reply = std::get_if<broker::DirectReply>(&message.content);
+  if (reply == nullptr) return sender_.send(to, std::move(message));
+  if (sender_.windows().stalled(to.node)) return sender_.windows().count_rejected(to.node);
+  const SessionRef publisher = reply->publisher;
+  sender_.send(to, std::move(message));
+  if (sender_.windows().full(to)) sessions_.pause_publisher(publisher, to);
+}
+
 void Forwarder::deliver_session_messages() {
   for (broker::SessionMessage& message : std::exchange(pending_.session_messages, {})) {
     const ShardAddress to{message.to.node, message.to.shard};
     const bool local = to.node == settings_.identity.self;
     if (local && to.shard >= settings_.shards) continue;  // an address that a client made up
     if (local ? to.shard != settings_.shard : catalog_.node_reachable(to.node)) {
-      sender_.send(to, std::move(message));
+      forward(to, std::move(message));
       continue;
     }
     if (local && sessions_.deliver(message.to.id, message)) continue;

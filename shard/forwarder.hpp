@@ -26,6 +26,8 @@ class Forwarder {
   void deliver_session_messages();
 
  private:
+  void forward(ShardAddress to, broker::SessionMessage message);
+
   const ShardSettings& settings_;
   const broker::Catalog& catalog_;
   PendingMessages& pending_;

@@ -23,7 +23,8 @@ Shard::Shard(ShardSettings settings)
       replica_(settings_.identity),
       router_(catalog(), settings_.identity.self),
       rng_(settings_.seed),
-      shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.stalled_after_ms),
+      shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.stalled_after_ms,
+                    settings_.bulk_window_bytes),
       wal_tracker_(settings_.storage),
       queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self),
       reconciler_(settings_, catalog(), queues_, wal_tracker_),
@@ -59,6 +60,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   if (controller_ && replica_.queues_run() && now.instant_ms - now_.instant_ms > kStalledAfter_ms)
     controller_->controller().on_stall(now.instant_ms);
   now_ = now;
+  shard_sender_.begin_step(now.instant_ms);
   queues_.begin_step(sessions_.begin_step(state_.stopping || replica_.refuses_clients()));
   delivery_.begin_step(settings_.step_units);
   wal_tracker_.ensure_buffer();
@@ -108,8 +110,12 @@ void Shard::on(Tick&) {
 }
 
 void Shard::on(ResourceUsage& input) {
-  if (input.limits)
-    settings_.change_limits(input.limits->memory_high_watermark_bytes, input.limits->disk_free_limit_bytes);
+  if (input.limits) {
+    settings_.memory_high_watermark_bytes = input.limits->memory_high_watermark_bytes;
+    settings_.disk_free_limit_bytes = input.limits->disk_free_limit_bytes;
+    settings_.divide_memory(input.memory_used_bytes - std::min(input.memory_used_bytes, input.message_bytes));
+    wal_tracker_.change_settings(settings_.storage);
+  }
   flow_.alarms().check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
   if (controller_) controller_->controller().set_client_count(input.connections);
   queries_.record_usage(input, sessions_.counts().interval());
@@ -211,7 +217,7 @@ Instant Shard::deadline() const {
   const DiscardedGeneration& discarded = reconciler_.discarded();
   Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), discarded.deadline(),
                            order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
-                           shard_sender_.windows().deadline(now), queries_.deadline(now)});
+                           shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline()});
   if (controller_) next = std::min(next, controller_->controller().deadline());
   if (!discarded.replay().idle() && !discarded.is_pending())
     next = std::min(next, std::max(discarded.replay().deadline(), now + kReplayRetry_ms));

@@ -56,6 +56,8 @@ class Shard {
   bool serving() const { return state_.announced_serving.value_or(false); }
   // Whether messages of a discarded generation still have to be sent to their queues' owners.
   bool is_replaying() const { return reconciler_.discarded().is_pending() || !reconciler_.discarded().replay().idle(); }
+  // Other nodes that do not process what this shard sends them.
+  const std::vector<NodeId>& stalled_nodes() const { return shard_sender_.windows().stalled(); }
   // The alarms of this node (a set of broker::session::Alarm), as far as this shard knows.
   std::uint8_t own_alarms() const { return flow_.alarms().own(); }
 

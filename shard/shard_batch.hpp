@@ -30,7 +30,7 @@ struct ShardBatch {
   std::vector<broker::HistoryMessage> history;
   std::vector<broker::SessionMessage> session_messages;
   std::vector<broker::CatalogProposal> proposals;
-  std::int64_t publish_bytes = 0;  // of publishes, history and replication; returned as credit once processed
+  std::int64_t publish_bytes = 0;  // of publishes, history, replication and bulk; returned as credit once processed
   std::int64_t credit_bytes = 0;   // credit for publishes that the receiver of this batch has sent
   bool catalog_applied = false;    // the sender has applied catalog commands, up to `catalog_revision`
   // The alarms of the other nodes (a set of broker::session::Alarm), if they have changed. Only within a node.

@@ -15,6 +15,20 @@ void append_item(std::vector<Item>& list, Item&& item) {
   list.push_back(std::move(item));
 }
 
+std::int64_t bulk_bytes_of(const broker::QueueEvent& event) {
+  const broker::Message* message = nullptr;
+  if (const auto* delivery = std::get_if<broker::Delivery>(&event)) message = delivery->message.get();
+  if (const auto* reply = std::get_if<broker::GetReply>(&event)) message = reply->message.get();
+  return message == nullptr ? 0 : static_cast<std::int64_t>(message->footprint_bytes());
+}
+
+std::int64_t replicated_bytes(const mirror::ReplicationMessage& message) {
+  // A node that ignores the start of a replication must count as stalled, or confirms would wait for it without end.
+  if (std::holds_alternative<mirror::StartReplication>(message.content)) return 1;
+  const auto* batch = std::get_if<mirror::ReplicationBatch>(&message.content);
+  return batch == nullptr || batch->records == nullptr ? 0 : static_cast<std::int64_t>(batch->records->size());
+}
+
 }  // namespace
 
 void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
@@ -24,16 +38,33 @@ void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
 }
 
 void ShardSender::send(ShardAddress to, broker::AddressedEvent&& addressed) {
-  append_item(batch(to).session_events, std::move(addressed));
+  // Confirms need no order with deliveries, so a client's consumers do not delay its publishes.
+  if (to.node == node_ || std::holds_alternative<broker::PublishConfirmed>(addressed.event) ||
+      std::holds_alternative<broker::PublishRejected>(addressed.event))
+    return append_item(batch(to).session_events, std::move(addressed));
+  BulkWindow& window = bulk_window(to.node);
+  const BulkWindow::Receiver receiver{.session = addressed.to.id};
+  const std::int64_t bytes = bulk_bytes_of(addressed.event);
+  if (window.must_hold(receiver, bytes, now_ms_))
+    return window.hold(receiver, {to.shard, bytes, 0, std::move(addressed)});
+  append_item(on_sent(to, window, bytes, 0).session_events, std::move(addressed));
 }
 
-void ShardSender::send(ShardAddress to, mirror::ReplicationMessage message) {
-  const auto* replicated = std::get_if<mirror::ReplicationBatch>(&message.content);
-  if (replicated != nullptr && replicated->records != nullptr)
-    use_credit(to, static_cast<std::int64_t>(replicated->records->size()));
-  // A node that ignores the start of a replication must count as stalled, or confirms would wait for it without end.
-  if (std::holds_alternative<mirror::StartReplication>(message.content)) use_credit(to, 1);
-  batch(to).replication.push_back(std::move(message));
+void ShardSender::send(ShardAddress to, mirror::ReplicationMessage message, bool is_catch_up) {
+  const std::int64_t bulk_bytes = is_catch_up ? replicated_bytes(message) : 0;
+  const std::int64_t publish_bytes = is_catch_up ? 0 : replicated_bytes(message);
+  if (publish_bytes != 0) windows_.charge(to, publish_bytes);
+  BulkWindow& window = bulk_window(to.node);
+  const BulkWindow::Receiver receiver{.mirror = message.queue.id};
+  if (window.must_hold(receiver, bulk_bytes, now_ms_))
+    return window.hold(receiver, {to.shard, bulk_bytes, publish_bytes, std::move(message)});
+  on_sent(to, window, bulk_bytes, publish_bytes).replication.push_back(std::move(message));
+}
+
+void ShardSender::send(ShardAddress to, broker::SessionMessage message) {
+  if (const auto* reply = std::get_if<broker::DirectReply>(&message.content))
+    use_credit(to, broker::delivery_window_bytes(*reply->message));
+  batch(to).session_messages.push_back(std::move(message));
 }
 
 void ShardSender::send(ShardIndex to, broker::HistoryMessage history) {
@@ -44,6 +75,32 @@ void ShardSender::send(ShardIndex to, broker::HistoryMessage history) {
 void ShardSender::use_credit(ShardAddress to, std::int64_t bytes) {
   batch(to).publish_bytes += bytes;
   windows_.charge(to, bytes);
+  if (to.node != node_) bulk_window(to.node).on_publishes_sent(bytes);
+}
+
+ShardBatch& ShardSender::on_sent(ShardAddress to, BulkWindow& window, std::int64_t bulk_bytes,
+                                 std::int64_t publish_bytes) {
+  const std::int64_t asked_bytes = bulk_bytes == 0 ? 0 : window.on_bulk_sent(bulk_bytes);
+  windows_.add_bulk(to.node, asked_bytes);
+  if (publish_bytes != 0) window.on_publishes_sent(publish_bytes);
+  ShardBatch& sent = batch(to);
+  sent.publish_bytes += asked_bytes + publish_bytes;
+  return sent;
+}
+
+void ShardSender::on_credit(ShardAddress from, std::int64_t bytes) {
+  if (from.node == node_ || bytes == 0) return windows_.on_processed(from, bytes);
+  BulkWindow& window = bulk_window(from.node);
+  const std::int64_t for_bulk = window.on_credit(bytes, now_ms_);
+  windows_.add_bulk(from.node, -for_bulk);
+  windows_.on_processed(from, bytes - for_bulk);
+  while (std::optional<BulkWindow::Item> item = window.release(now_ms_)) {
+    ShardBatch& sent = on_sent({from.node, item->to}, window, item->bulk_bytes, item->publish_bytes);
+    if (auto* event = std::get_if<broker::AddressedEvent>(&item->content))
+      append_item(sent.session_events, std::move(*event));
+    else
+      sent.replication.push_back(std::get<mirror::ReplicationMessage>(std::move(item->content)));
+  }
 }
 
 void ShardSender::broadcast(const broker::Command& command) {
@@ -81,6 +138,7 @@ void ShardSender::reset(NodeId node) {
   std::erase_if(owed_credit_, [node](const auto& owed) { return owed.first.node == node; });
   std::erase_if(remote_batches_, [node](const auto& entry) { return entry.first.node == node; });
   windows_.reset(node);
+  bulk_windows_.erase(node);
 }
 
 void ShardSender::flush(Revision revision, ShardEffects& effects) {

@@ -9,18 +9,27 @@
 
 #include "base/ids.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "shard/flow/bulk_window.hpp"
 #include "shard/flow/publish_windows.hpp"
 #include "shard/shard_batch.hpp"
 #include "shard/shard_io.hpp"
 
 namespace warren::shard {
 
-// Also counts the bytes of publishes in their windows.
+// Also counts the bytes of publishes in their windows, and holds back bulk for other nodes while their links are full.
 class ShardSender {
  public:
-  // `stalled_after_ms`: see PublishWindows.
-  ShardSender(NodeId node, ShardIndex self, ShardIndex shards, Instant stalled_after_ms = 10'000)
-      : node_(node), self_(self), batches_(shards), windows_(node, shards, stalled_after_ms) {}
+  // `stalled_after_ms`: see PublishWindows. `bulk_window_bytes`: see BulkWindow.
+  ShardSender(NodeId node, ShardIndex self, ShardIndex shards, Instant stalled_after_ms = 10'000,
+              std::int64_t bulk_window_bytes = limits::kBulkWindowBytes)
+      : node_(node),
+        self_(self),
+        batches_(shards),
+        windows_(node, shards, stalled_after_ms),
+        bulk_window_bytes_(bulk_window_bytes) {}
+
+  // Must be called at the start of a step of the shard.
+  void begin_step(Instant now) { now_ms_ = now; }
 
   // The shard that has the queue within its node. All shards compute the same. For a queue of another node, the
   // receiver takes `declared_on` modulo the number of its shards.
@@ -35,11 +44,9 @@ class ShardSender {
 
   // Requires: the address is another shard's.
   void send(ShardAddress to, broker::AddressedCommand&& addressed);
-  void send(ShardAddress to, mirror::ReplicationMessage message);
+  void send(ShardAddress to, mirror::ReplicationMessage message, bool is_catch_up = false);
   void send(ShardAddress to, broker::AddressedEvent&& addressed);
-  void send(ShardAddress to, broker::SessionMessage message) {
-    batch(to).session_messages.push_back(std::move(message));
-  }
+  void send(ShardAddress to, broker::SessionMessage message);
   // To another shard of this node.
   void send(ShardIndex to, broker::HistoryMessage history);
   void send(ShardIndex to, broker::CatalogProposal proposal) { batches_[to].proposals.push_back(std::move(proposal)); }
@@ -65,7 +72,7 @@ class ShardSender {
     owed_credit_.clear();
   }
   // The destination has processed this many bytes.
-  void on_credit(ShardAddress from, std::int64_t bytes) { windows_.on_processed(from, bytes); }
+  void on_credit(ShardAddress from, std::int64_t bytes);
   // Whether any window is full.
   bool full() const { return windows_.any_full(); }
   PublishWindows& windows() { return windows_; }
@@ -82,6 +89,10 @@ class ShardSender {
   ShardBatch& batch(ShardAddress to) { return to.node == node_ ? batches_[to.shard] : remote_batches_[to]; }
   // Charges bytes of publishes to the window. Their publisher may have to wait for the destination.
   void use_credit(ShardAddress to, std::int64_t bytes);
+  // Requires: the node is another one.
+  BulkWindow& bulk_window(NodeId node) { return bulk_windows_.try_emplace(node, bulk_window_bytes_).first->second; }
+  // Counts what leaves for another node now, and returns its batch.
+  ShardBatch& on_sent(ShardAddress to, BulkWindow& window, std::int64_t bulk_bytes, std::int64_t publish_bytes);
 
   NodeId node_;
   ShardIndex self_;
@@ -89,6 +100,9 @@ class ShardSender {
   std::map<ShardAddress, ShardBatch> remote_batches_;
   std::vector<std::pair<ShardAddress, std::int64_t>> owed_credit_;
   PublishWindows windows_;
+  std::int64_t bulk_window_bytes_;
+  std::map<NodeId, BulkWindow> bulk_windows_;
+  Instant now_ms_ = 0;
   std::vector<NodeId> announced_unreachable_;
   std::vector<NodeId> stream_resets_;
 };

@@ -24,6 +24,8 @@ namespace warren::shard {
 inline constexpr ShardIndex kControllerShard = 0;
 
 struct ShardSettings {
+  static constexpr std::uint64_t kUnlimitedBytes = std::uint64_t{1} << 60;
+
   cluster::NodeIdentity identity;
   cluster::ControllerSettings controller;
   ShardIndex shard = 0;
@@ -33,6 +35,9 @@ struct ShardSettings {
   broker::session::SessionSettings session;
   std::uint64_t memory_high_watermark_bytes = 0;  // zero: publishing is always blocked
   std::uint64_t disk_free_limit_bytes = 0;
+  std::uint64_t hot_bytes = 32 << 20;                // of ready messages in memory, while the node has enough of it
+  std::uint64_t incomplete_bytes = kUnlimitedBytes;  // of messages that clients have begun; see IncompleteMessages
+  std::int64_t bulk_window_bytes = limits::kBulkWindowBytes;  // see BulkWindow
   // Publishes to a node that has been unreachable for this time are rejected.
   Instant stalled_after_ms = 10'000;
   std::int64_t step_units = WorkBudget::kStepUnits;  // work per step; less makes clients take turns more often
@@ -46,11 +51,17 @@ struct ShardSettings {
   cluster::RaftStateRecords raft_state;  // for the controller shard
   RecoveredBodies bodies;
 
-  // Unacked messages are paged out long before publishers must be blocked.
-  void change_limits(std::uint64_t memory_high_watermark, std::uint64_t disk_free_limit) {
-    memory_high_watermark_bytes = memory_high_watermark;
-    disk_free_limit_bytes = disk_free_limit;
-    storage.unacked_bytes = std::max<std::size_t>(memory_high_watermark / 4 / shards, 1 << 20);
+  // Divides the memory below the watermark that the process does not use for other things than messages, so that
+  // messages are paged out and publishers slowed down before the memory alarm must block them (decision 57).
+  void divide_memory(std::uint64_t other_bytes) {
+    constexpr std::uint64_t kPartBytesMin = 1 << 20;
+    const std::uint64_t watermark = memory_high_watermark_bytes;
+    const std::uint64_t share = (watermark - std::min(watermark, other_bytes)) / shards;
+    storage.ready_bytes = std::min(hot_bytes, std::max(share / 8, kPartBytesMin));
+    storage.unacked_bytes = std::max(share / 4, kPartBytesMin);
+    storage.unsynced_bytes_max = std::min(StorageSettings().unsynced_bytes_max, std::max(share / 8, kPartBytesMin));
+    // With a watermark of zero, an operator blocks publishers on a node that does not lack memory.
+    incomplete_bytes = watermark == 0 ? kUnlimitedBytes : std::max(share / 4, 4 * kPartBytesMin);
   }
 };
 

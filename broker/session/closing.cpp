@@ -80,9 +80,9 @@ void Session::send_close_ok(SessionContext& context) {
   timers_.set_deadline(close_deadline(session_, context.now));
 }
 
-void Session::force_close(std::string_view reason, SessionContext& context) {
+void Session::force_close(std::string_view reason, SessionContext& context, amqp::ReplyCode code) {
   if (state_ == State::running)
-    fail_connection(amqp::ReplyCode::connection_forced, reason, {0, 0}, context);
+    fail_connection(code, reason, {0, 0}, context);
   else if (state_ != State::close_sent)
     wants_close_ = true;
 }

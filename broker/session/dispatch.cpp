@@ -112,7 +112,8 @@ void Session::on_channel_frame(const amqp::Frame& frame, SessionContext& context
     return on_method(channel, frame.payload, context);
   }
   if (step == Step::error) return fail_with(content.error(), context);
-  if (step != Step::complete) return;
+  if (step != Step::complete) return channels_.add_incomplete(channel, frame);
+  channels_.end_incomplete(channel);
   std::unique_ptr<IncomingPublish>& publish = content.publish();
   if (channel.closing) return publish.reset();
   if (channel.awaiting == ChannelWait::none && channel.deferred.empty()) [[likely]] {

@@ -29,7 +29,7 @@ class InputThrottle {
   bool must_pause(ConnectionState state, const SessionState& session, const SessionContext& context) const {
     if (session.pending_output_bytes() > limits::kOutputBytesMax) return true;
     if (state != ConnectionState::running) return false;
-    if (is_window_full_ || session.wanted_shard) return true;
+    if (is_window_full_ || holds_bodies_ || session.wanted_shard) return true;
     return (holds_publish_ && (context.alarms != kNoAlarm || context.publishers_paused)) ||
            session.deferred_bytes > limits::kDeferredBytesMax;
   }
@@ -46,16 +46,22 @@ class InputThrottle {
     is_window_full_ = on;
     if (on && state == ConnectionState::running) is_paused_ = true;
   }
+  // The rest of the messages that have begun must wait for memory, or no longer has to.
+  void hold_bodies(bool on) {
+    holds_bodies_ = on;
+    is_paused_ |= on;
+  }
   // Sends connection.blocked or connection.unblocked if the alarms have changed.
   void update_blocked(ConnectionState state, SessionState& session, const SessionContext& context) {
     if (is_blocked_ && context.alarms == kNoAlarm) {
       is_blocked_ = false;
       if (session.capabilities.connection_blocked) session.send(0, amqp::ConnectionUnblocked{});
     }
-    if (holds_publish_ && state == ConnectionState::running && context.alarms != kNoAlarm) block(session, context);
+    const bool holds_input = holds_publish_ || holds_bodies_;
+    if (holds_input && state == ConnectionState::running && context.alarms != kNoAlarm) block(session, context);
   }
   // The connection closes with an error, so its publishes no longer matter.
-  void on_close_sent() { is_blocked_ = holds_publish_ = is_window_full_ = false; }
+  void on_close_sent() { is_blocked_ = holds_publish_ = holds_bodies_ = is_window_full_ = false; }
 
  private:
   void block(SessionState& session, const SessionContext& context) {
@@ -71,6 +77,7 @@ class InputThrottle {
 
   bool is_paused_ = false;
   bool holds_publish_ = false;  // the unprocessed input begins with a publish; only while is_paused_
+  bool holds_bodies_ = false;
   bool is_window_full_ = false;
   bool is_blocked_ = false;  // from the first publish during an alarm until no alarm is left
 };

@@ -49,12 +49,15 @@ class Session {
   // Messages of this connection fill the window to another shard or node: no input is processed while `on`. Call
   // update_reading() afterwards.
   void pause_input(bool on) { throttle_.set_window_full(on, state_); }
+  // No input is processed while `on`, because incomplete_bytes() must not grow. end_step() must follow.
+  void hold_bodies(bool on) { throttle_.hold_bodies(on); }
   // Continues work that exceeded the budget. Call at most once per step, while wants_turn().
   void take_turn(SessionContext& context);
   // Processes no further input until the next turn.
   void yield() { wants_turn_ = true; }
-  // Closes the connection with reply code 320 and the reason.
-  void force_close(std::string_view reason, SessionContext& context);
+  // Closes the connection with the reason.
+  void force_close(std::string_view reason, SessionContext& context,
+                   amqp::ReplyCode code = amqp::ReplyCode::connection_forced);
   // The session is on this shard from now on. It continues its input at the end of the step.
   void on_moved(ShardIndex shard, SessionContext& context) { enter_shard(shard, session_, context); }
   // Sends confirms and window updates. Call after each batch of inputs.
@@ -79,6 +82,10 @@ class Session {
   const SessionState& session_state() const { return session_; }
   std::size_t channels() const { return channels_.size(); }
   bool running() const { return state_ == State::running; }
+  // Memory of the messages that the client has begun and may still complete. Those of operators do not count.
+  std::size_t incomplete_bytes() const {
+    return running() && !session_.client.internal ? channels_.incomplete_bytes() : 0;
+  }
   // An alarm blocks the publishes of this connection.
   bool blocked() const { return throttle_.is_blocked(); }
   // Calls visit(const Channel&) for each open channel, in no particular order.

@@ -41,6 +41,7 @@ struct DirectReply {
   ChannelRef channel;
   std::uint64_t secret = 0;
   MessageRef message;
+  SessionRef publisher = {};  // waits while the window to the consumer is full; not sent to other nodes
 };
 
 // Asks whether a direct reply-to consumer still exists. Answered by ReplyConsumerStatus.

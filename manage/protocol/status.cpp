@@ -96,7 +96,7 @@ JsonValue value_of(const ProcessStatus& status) {
       {"config_files", status.config_file.empty() ? JsonList{} : JsonList{status.config_file}},
       {"log_files", JsonList{status.log_file.empty() ? JsonValue("<stdout>") : JsonValue(status.log_file)}},
       {"alarms", std::move(alarms)},
-      {"memory", JsonMap{{"total", status.memory_used_bytes}, {"rss", status.memory_resident_bytes}}},
+      {"memory", JsonMap{{"total", status.memory_resident_bytes}, {"rss", status.memory_resident_bytes}}},
       {"vm_memory_limit", status.memory_limit_bytes},
       {"disk_free", status.disk_free_bytes},
       {"disk_free_limit", status.disk_free_limit_bytes},

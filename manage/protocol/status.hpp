@@ -75,8 +75,8 @@ struct ProcessStatus {
   std::string config_file;  // empty: none
   std::string log_file;     // empty: standard output
   std::vector<std::string> alarms;
-  std::uint64_t memory_used_bytes = 0;
-  std::uint64_t memory_resident_bytes = 0;
+  std::uint64_t memory_used_bytes = 0;      // by messages
+  std::uint64_t memory_resident_bytes = 0;  // of the process; the memory alarm compares it with the limit
   std::uint64_t memory_limit_bytes = 0;
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_free_limit_bytes = 0;

@@ -95,6 +95,8 @@ void BodyFile::write_staged() {
   if (!staged_.empty() && !write_error_)
     if (IoResult outcome = write(staged_offset_, staged_.view()); !outcome) write_error_ = std::move(outcome.error());
   staged_.clear();
+  // The memory for one large message must not stay.
+  if (staged_.capacity() > 4 * kStagedBytesMax) staged_.release();
 }
 
 IoResult BodyFile::write(std::uint64_t offset, std::string_view bytes) {

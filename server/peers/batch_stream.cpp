@@ -6,7 +6,7 @@
 namespace warren::server {
 
 bool BatchStream::push(FrameBytes frame) {
-  if (!unacked_frames_.empty() && unacked_bytes_ + frame->size() > kUnackedBytesMax) return false;
+  if (!unacked_frames_.empty() && unacked_bytes_ + frame->size() > unacked_bytes_max_) return false;
   unacked_bytes_ += frame->size();
   unacked_frames_.push_back(std::move(frame));
   return true;

@@ -15,8 +15,12 @@ namespace warren::server {
 // whatever happens to connections. Frames pushed before it is established wait for it.
 class BatchStream {
  public:
-  // Bytes that may wait for an acknowledgement. One frame alone may be longer.
+  // Bytes of each shard that may wait for an acknowledgement. One frame alone may be longer. The windows of a shard
+  // hold it back long before.
   static constexpr std::size_t kUnackedBytesMax = 256 << 20;
+
+  // `shards`: of this node.
+  explicit BatchStream(std::size_t shards = 1) : unacked_bytes_max_(shards * kUnackedBytesMax) {}
 
   // False: the limit would be exceeded.
   [[nodiscard]] bool push(FrameBytes frame);
@@ -51,6 +55,7 @@ class BatchStream {
  private:
   bool is_established() const { return peer_incarnation_ != 0; }
 
+  std::size_t unacked_bytes_max_;
   std::uint64_t reset_count_ = 0;
   std::uint64_t stream_id_ = 0;
   std::uint64_t peer_incarnation_ = 0;

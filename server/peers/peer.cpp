@@ -40,7 +40,7 @@ FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch) {
 }  // namespace
 
 Peer::Peer(PeerContext& context, PeerAddress address)
-    : context_(context), address_(std::move(address)), ack_timer_(context.io) {
+    : context_(context), address_(std::move(address)), batches_(context.shards), ack_timer_(context.io) {
   (void)batches_.set_reset_count(address_.reset_count);
   control_connection_ = std::make_shared<PeerConnection>(
       context_, address_, LinkPurpose::control,

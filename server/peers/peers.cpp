@@ -15,7 +15,7 @@ using cluster::LinkFrame;
 using cluster::LinkPurpose;
 
 Peers::Peers(asio::io_context& io, PeerSettings settings, PeerEvents events)
-    : context_{io, std::move(settings.identity), settings.incarnation, std::move(events)},
+    : context_{io, std::move(settings.identity), settings.incarnation, std::move(events), settings.shards},
       rpc_(context_),
       acceptor_(io, context_.identity, settings.listen_address, settings.port,
                 {[this](std::shared_ptr<FrameSocket> socket, LinkPurpose purpose, const std::string& name) {

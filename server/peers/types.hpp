@@ -29,6 +29,7 @@ struct PeerSettings {
   std::uint16_t port = 0;         // 0: any free port
   std::uint64_t incarnation = 0;  // not 0; differs for every process
   std::chrono::milliseconds heartbeat{100};
+  std::size_t shards = 1;  // of this node
 };
 
 struct PeerEvents {
@@ -50,6 +51,7 @@ struct PeerContext {
   PeerIdentity identity;
   std::uint64_t incarnation = 0;
   PeerEvents events;
+  std::size_t shards = 1;                                      // of this node
   NodeId self = {};                                            // none: not a member yet
   std::uint64_t cluster = 0;                                   // see cluster::StreamState
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);  // null after close(): no event may be called

@@ -30,12 +30,19 @@ void PublishWindows::on_processed(ShardAddress from, std::int64_t bytes) {
   });
 }
 
+void PublishWindows::add_bulk(NodeId node, std::int64_t bytes) {
+  if (bytes == 0) return;
+  Window& window = remote_[node];
+  window.progressed |= bytes < 0 || !window.is_busy();
+  window.bulk_bytes += bytes;
+}
+
 void PublishWindows::reset(NodeId node) {
   const auto found = remote_.find(node);
   if (found == remote_.end()) return;
   change(found->second, [](Window& window) {
     window.progressed = true;
-    window.bytes = 0;
+    window.bytes = window.bulk_bytes = 0;
   });
 }
 

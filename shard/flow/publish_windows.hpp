@@ -40,6 +40,9 @@ class PublishWindows {
   void charge(ShardAddress to, std::int64_t bytes);
   // The destination has processed this many bytes.
   void on_processed(ShardAddress from, std::int64_t bytes);
+  // Another node was sent this many bytes of bulk (BulkWindow), or has processed them if they are negative. Bulk fills
+  // no window here, but a node that does not process it is stalled.
+  void add_bulk(NodeId node, std::int64_t bytes);
   // Everything on its way to that node is lost.
   void reset(NodeId node);
   bool full(ShardAddress to) const;
@@ -69,13 +72,14 @@ class PublishWindows {
  private:
   struct Window {
     std::int64_t bytes = 0;
+    std::int64_t bulk_bytes = 0;
     bool unreachable = false;
     bool stalled = false;
     bool progressed = true;  // since the last update() something was processed, or the first bytes were sent
     Instant since_ms = 0;
     std::uint64_t rejected = 0;  // publishes, while it was stalled
 
-    bool is_busy() const { return bytes > 0 || unreachable; }
+    bool is_busy() const { return bytes > 0 || bulk_bytes > 0 || unreachable; }
     bool full() const { return bytes > limits::kPublishWindowBytes && !stalled; }
   };
 

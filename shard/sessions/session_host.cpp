@@ -60,6 +60,8 @@ SessionHost::Session& SessionHost::add(Session&& session) {
 std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
   cached_id_ = {};
   std::unique_ptr<SessionEntry> entry = sessions_.take(id);
+  if (entry->incomplete_bytes != 0) incomplete_.set_bytes(id, 0);
+  entry->session.hold_bodies(false);
   const SessionState& state = entry->session.session_state();
   if (state.counted_channels != 0) connections_.change_channels(state.user, state.counted_channels, 0);
   if (state.vhost) connections_.remove(state.vhost, state.user);
@@ -204,11 +206,16 @@ void SessionHost::continue_commits() {
 }
 
 bool SessionHost::end_steps() {
+  limit_incomplete_messages();
   if (!std::exchange(any_dirty_, false)) return false;
   for (std::size_t i = 0; i < busy_.size(); ++i)  // a session may make others busy
     if (SessionEntry* at = find(busy_[i]); at != nullptr && std::exchange(at->dirty, false)) {
       set_sender(busy_[i]);
       at->session.end_step(context_);
+      const std::size_t bytes = at->session.incomplete_bytes();
+      if (std::exchange(at->incomplete_bytes, bytes) == bytes || !incomplete_.set_bytes(busy_[i], bytes)) continue;
+      at->session.hold_bodies(false);
+      touch(busy_[i], *at);
     }
   return true;
 }
@@ -232,6 +239,20 @@ void SessionHost::resume_publishers(const PublishWindows& windows) {
       at->session.pause_input(!at->full_windows.empty());
       at->session.update_reading(context_);
     }
+}
+
+void SessionHost::limit_incomplete_messages() {
+  using Kind = IncompleteMessages::Decision::Kind;
+  const IncompleteMessages::Conditions conditions{settings_.incomplete_bytes, settings_.session.max_message_size,
+                                                  has_alarm()};
+  for (const auto& [id, kind] : incomplete_.decide(conditions, now_.instant_ms)) {
+    SessionEntry& entry = *find(id);
+    touch(id, entry);
+    entry.session.hold_bodies(kind == Kind::hold);
+    if (kind == Kind::close_too_large || kind == Kind::close_too_slow)
+      entry.session.force_close(kind == Kind::close_too_large ? kIncompleteTooLargeReason : kIncompleteTooSlowReason,
+                                context_, amqp::ReplyCode::resource_error);
+  }
 }
 
 // ---- the end of a step ----

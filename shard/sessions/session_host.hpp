@@ -15,6 +15,7 @@
 #include "base/time.hpp"
 #include "broker/session/context.hpp"
 #include "broker/session/session.hpp"
+#include "shard/flow/incomplete_messages.hpp"
 #include "shard/flow/publish_windows.hpp"
 #include "shard/pending_messages.hpp"
 #include "shard/queues/timers.hpp"
@@ -116,6 +117,8 @@ class SessionHost {
   void pause_publisher(SessionRef publisher, ShardAddress window);
   // Publishers that were paused may continue if their windows have room.
   void resume_publishers(const PublishWindows& windows);
+  // The time at which the shard must make a step, whatever its input.
+  Instant deadline() const { return incomplete_.deadline(); }
 
   std::size_t size() const { return sessions_.size(); }
   broker::session::ConnectionCounts& connections() { return connections_; }
@@ -136,6 +139,7 @@ class SessionHost {
 
     Session session;
     Instant scheduled_ms = kNever;
+    std::size_t incomplete_bytes = 0;        // as last reported to incomplete_
     bool busy = false;                       // is in busy_
     bool reading = true;                     // as last reported to the driver
     bool dirty = false;                      // has had input since its last end_step()
@@ -153,6 +157,7 @@ class SessionHost {
   // The following queue commands come from this session (none: not from a session).
   void set_sender(SessionId id);
   void continue_commits();
+  void limit_incomplete_messages();
   void collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects);
   void recycle_output(broker::session::Output output);
 
@@ -172,6 +177,7 @@ class SessionHost {
   std::vector<SessionId> paused_;  // that are not read
   std::vector<broker::session::Output> spare_outputs_;
   std::vector<MoveSession> moves_;  // of this step
+  IncompleteMessages incomplete_;
   Turns turns_{settings_.step_units};
   SessionId sender_;  // that sent commands_ from sender_commands_from_ on
   std::size_t sender_commands_from_ = 0;

@@ -23,7 +23,7 @@ class ShardQueries {
  public:
   void record_usage(const ResourceUsage& usage, broker::StatsInterval interval) {
     usage_.enter(interval, {});
-    usage_.now = {usage.memory_resident_bytes, usage.disk_free_bytes, usage.connections + manage::kListeningSockets};
+    usage_.now = {usage.memory_used_bytes, usage.disk_free_bytes, usage.connections + manage::kListeningSockets};
   }
   // Long listings, transfers and comparisons take several steps. end_batch of the queues must follow.
   void start(const RunQuery& query, const broker::Catalog& catalog, QueueHost& queues, SessionHost& sessions,

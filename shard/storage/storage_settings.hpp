@@ -9,7 +9,7 @@ namespace warren::shard {
 struct StorageSettings {
   bool enabled = false;                        // false: nothing is stored or paged out
   std::size_t ready_bytes = 32 << 20;          // ready messages in memory; beyond it the last ones are paged out
-  std::size_t unacked_bytes = 128 << 20;       // unacked messages in memory; see Shard::on(ResourceUsage)
+  std::size_t unacked_bytes = 128 << 20;       // unacked messages in memory; see ShardSettings::divide_memory()
   std::size_t chunk_bytes = 64 << 10;          // of a chunk, about
   std::size_t job_bytes = 4 << 20;             // of messages written by one job, about
   std::size_t shared_body_bytes = 4 << 10;     // bodies of at least this size are stored once for all queues

@@ -64,7 +64,15 @@ void WalTracker::on_durable(WriteNumber write, std::vector<broker::AddressedEven
   while (!pending_writes_.empty() && pending_writes_.front().write <= durable_write())
     unsynced_bytes_ -= pending_writes_.pop_front().bytes;
   pending_confirms_.release(0, events);
-  if (buffers_.size() > kBuffersKept) buffers_.resize(kBuffersKept);
+  free_spare_buffers();
+}
+
+// Spare buffers take no more memory than unsynced writes may.
+void WalTracker::free_spare_buffers() {
+  std::size_t kept = 0;
+  for (std::size_t bytes = 0; kept < std::min(buffers_.size(), kBuffersKept); ++kept)
+    if (bytes += buffers_[kept].capacity(); bytes > settings_.unsynced_bytes_max) break;
+  buffers_.resize(kept);
 }
 
 // Everything recorded so far counts to the segment that ends. The last write is in the new one, and is flushed a little

@@ -45,6 +45,11 @@ class WalTracker {
   explicit WalTracker(const StorageSettings& settings) : settings_(settings) {}
 
   const StorageSettings& settings() const { return settings_; }
+  // Requires: only limits of memory differ.
+  void change_settings(const StorageSettings& settings) {
+    settings_ = settings;
+    free_spare_buffers();
+  }
   void restore(RecoveredWal recovered);
   // See RecoveredWal.
   Epoch highest_epoch() const { return highest_epoch_; }
@@ -114,6 +119,8 @@ class WalTracker {
     WriteNumber write = 0;
     std::size_t bytes = 0;
   };
+
+  void free_spare_buffers();
 
   StorageSettings settings_;
   broker::WalRecordWriter records_;

@@ -13,6 +13,7 @@ server_tests = files(
   'disk/disk_calls_test.cpp',
   'disk/folder_checks_test.cpp',
   'event_loop_test.cpp',
+  'heap_trimmer_test.cpp',
   'host_resources_test.cpp',
   'http/gzip_test.cpp',
   'http/http_auth_test.cpp',

@@ -35,6 +35,7 @@ class Channels {
   }
   void remove(Channel& channel) {
     channel.closing = true;
+    end_incomplete(channel);
     last_found_ = nullptr;
     removed_.push_back(channels_.take(channel.ref.number));
   }
@@ -47,9 +48,26 @@ class Channels {
       removed_.push_back(std::move(channel));
     });
     channels_.clear();
+    incomplete_bytes_ = 0;
     last_found_ = nullptr;
   }
   void free_removed() { removed_.clear(); }
+
+  // Memory of the messages that have begun to arrive on all channels.
+  std::size_t incomplete_bytes() const { return incomplete_bytes_; }
+  // A content frame has arrived that does not complete its message.
+  void add_incomplete(Channel& channel, const amqp::Frame& frame) {
+    IncomingPublish& publish = *channel.content.publish();
+    if (!publish.builder) return;
+    const std::size_t reserved = frame.is(amqp::FrameType::header) ? publish.builder.space().size() : 0;
+    publish.incomplete_bytes += frame.payload.size() + reserved;
+    incomplete_bytes_ += frame.payload.size() + reserved;
+  }
+  // The channel's message is complete, or dropped.
+  void end_incomplete(Channel& channel) {
+    if (const auto& publish = channel.content.publish())
+      incomplete_bytes_ -= std::exchange(publish->incomplete_bytes, 0);
+  }
 
   // The memory of a message into which the reader's next bytes belong; empty: they are no body.
   std::span<char> body_space(const amqp::FrameReader& reader) const {
@@ -89,6 +107,7 @@ class Channels {
   FlatMap<ChannelNumber, std::unique_ptr<Channel>> channels_;
   std::vector<std::unique_ptr<Channel>> removed_;
   Channel* last_found_ = nullptr;
+  std::size_t incomplete_bytes_ = 0;  // the sum over channels_
 };
 
 }  // namespace warren::broker::session

@@ -42,6 +42,7 @@ struct IncomingPublish {
   amqp::BasicPublish method;
   MessageBuilder builder;  // empty if the body is too large
   std::uint64_t body_bytes = 0;
+  std::size_t incomplete_bytes = 0;  // memory of the message until its last byte arrives; then 0
   std::unique_ptr<PublishExtras> extras;
   CachedRoute cached_route;
 };

@@ -54,7 +54,7 @@ TEST_CASE("the memory of a node is that of its process, also while no message is
   SingleShard lone;
   ResourceUsage usage;
   usage.disk_free_bytes = 5;
-  usage.memory_resident_bytes = 7;
+  usage.memory_used_bytes = 7;
   lone.step(usage);
   const manage::JsonMap totals = rows_of(lone, manage::QueryKind::totals).front().cells;
   CHECK(manage::map_of(totals, "usage").at("mem_used") == manage::JsonValue(7));

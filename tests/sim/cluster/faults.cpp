@@ -122,6 +122,8 @@ void World::start(Member& member) {
   // busy.
   member.busy = mix_ == Mix::mirrors && processes_ % 3 == 0;
   if (processes_ % 3 == 0) settings.step_units = member.busy ? 40 : 500;
+  // In every second process a few deliveries fill the window to another node.
+  if (processes_ % 2 == 0) settings.bulk_window_bytes = 256;
   settings.initial_commands = definitions();
   settings.storage = storage_plan_.node;
   settings.storage.enabled = true;
