@@ -28,6 +28,18 @@ constexpr std::string_view name_of(LogCategory category) {
   return kNames[static_cast<std::size_t>(category)];
 }
 
+// Something that one line reports, and that stays wrong until an operator acts. `doctor` repeats these lines.
+enum class LastingFault : std::uint8_t {
+  none,
+  data_damaged,
+  data_folder_temporary,
+  index_repaired,
+  listener_failed,
+  import_failed,
+  seed_in_other_cluster,
+  log_unwritable,
+};
+
 struct LogLine {
   // Converts a text, because most lines are informational and general.
   template <class Text>
@@ -40,7 +52,14 @@ struct LogLine {
   LogCategory category;
   std::string pid = {};         // of a connection, as list_connections prints it without the node: "<0.17.0>"
   std::string connection = {};  // its name: "127.0.0.1:41234 -> 127.0.0.1:5672"
+  LastingFault fault = LastingFault::none;
 };
+
+inline LogLine fault_line(LastingFault fault, std::string text, LogLevel level = LogLevel::error) {
+  LogLine line(std::move(text), level);
+  line.fault = fault;
+  return line;
+}
 
 using LogLines = std::vector<LogLine>;
 

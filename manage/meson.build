@@ -94,6 +94,7 @@ manage_sources = files(
   'doctor/definition_rules.cpp',
   'doctor/node_rules.cpp',
   'doctor/problem.cpp',
+  'doctor/process_rules.cpp',
   'doctor/queue_rules.cpp',
   'messages/message_arguments.cpp',
   'messages/route_explanation.cpp',

@@ -40,7 +40,7 @@ struct FileImport {
   std::function<void()> done;
 
   void fail(std::string_view why) const {
-    log({fmt::format("admin: load_definitions: import failed: {}", why), LogLevel::error});
+    log(fault_line(LastingFault::import_failed, fmt::format("admin: load_definitions: import failed: {}", why)));
     done();
   }
 };

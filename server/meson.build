@@ -10,6 +10,7 @@ server_sources = files(
   'event_loop.cpp',
   'log.cpp',
   'log/log_format.cpp',
+  'log/log_history.cpp',
   'log/log_outputs.cpp',
   'log/log_writer.cpp',
   'peers/acceptor.cpp',

@@ -87,7 +87,8 @@ Server::~Server() = default;
 // ---- start ----
 
 void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
-  for (const std::string& line : disk_->open_messages()) log({line, LogLevel::warning});
+  for (const std::string& line : disk_->open_messages())
+    log(fault_line(LastingFault::index_repaired, line, LogLevel::warning));
   for (const std::string& line : recovered.log) log({line, LogLevel::warning});
   std::vector<broker::Command> definitions;
   if (identity_.bootstraps && recovered.catalog_image->empty()) {
@@ -159,6 +160,12 @@ ProcessControl Server::process_control() {
     });
   };
   process.process_status = [this] { return process_status(); };
+  process.findings = [this] {
+    const auto on_disk = read_settings_();
+    return manage::ProcessFindings{.logged = log_writer_.problems(),
+                                   .configuration_error = on_disk ? std::string() : on_disk.error(),
+                                   .loopback_users = settings_.session.loopback_users};
+  };
   process.apply_setting = [this](const manage::SetSetting& wanted) { return resources_->apply(wanted); };
   process.run = [this](manage::ProcessCommand command, std::function<void(manage::NodeReply)> answer) {
     asio::post(context_, [this, command = std::move(command), answer = std::move(answer)] {
@@ -189,7 +196,7 @@ void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup) {
   startup->keep_pid_file();
   startup.reset();
   const std::string error = control_socket_->open(run_dir_, settings_.name);
-  if (!error.empty()) log({error, LogLevel::error});
+  if (!error.empty()) log(fault_line(LastingFault::listener_failed, error));
   open_http();
 }
 
@@ -214,7 +221,8 @@ void Server::open_http() {
       return true;
     });
   }
-  for (std::string& error : http_server_->add(std::move(site), "management.ssl")) add_notice(std::move(error));
+  for (std::string& error : http_server_->add(std::move(site), "management.ssl"))
+    log(fault_line(LastingFault::listener_failed, std::move(error)));
   open_metrics(run_in_gateway);
   http_server_->start();
 }
@@ -237,7 +245,8 @@ void Server::open_metrics(HttpRequestHandler log_in) {
         metrics_->collect(std::move(request), std::move(done));
       },
       std::move(log_in));
-  for (std::string& error : http_server_->add(std::move(site), "prometheus.ssl")) add_notice(std::move(error));
+  for (std::string& error : http_server_->add(std::move(site), "prometheus.ssl"))
+    log(fault_line(LastingFault::listener_failed, std::move(error)));
 }
 
 // ---- status ----

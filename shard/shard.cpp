@@ -159,8 +159,9 @@ void Shard::on(ChunkReply& input) {
   const std::uint32_t lost = queues_.on_chunk_loaded(input, now_, host_effects());
   if (!damaged || lost == 0) return;
   const broker::QueueDefinition* queue = catalog().queue(input.load.queue.id);
-  pending_.warn(fmt::format("store: {} messages of queue '{}' lost: {}", lost, queue == nullptr ? "" : queue->name,
-                            input.error->message));
+  std::string text = fmt::format("store: {} messages of queue '{}' lost: {}", lost, queue == nullptr ? "" : queue->name,
+                                 input.error->message);
+  pending_.log.push_back(fault_line(LastingFault::data_damaged, std::move(text), LogLevel::warning));
 }
 
 // ---- the end of a step ----

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "base/flat_map.hpp"
@@ -57,6 +58,11 @@ class ClientCounts {
   // Null: there was no traffic.
   const VhostTraffic* find(VhostId id) const;
   const Tracked<MessageCounts>* find(ExchangeId id) const;
+  // Calls visit(id, counts) for each exchange with traffic, also for some deleted ones.
+  template <class Visit>
+  void for_each_exchange(const Visit& visit) const {
+    exchanges_.for_each([&](ExchangeId id, const auto& counts) { visit(id, std::as_const(*counts)); });
+  }
 
  private:
   static constexpr std::size_t kFirstCleanup = 64;

@@ -4,11 +4,12 @@ namespace warren::broker {
 namespace {
 
 constexpr MessageCounter kMessageCounters[] = {
-    &MessageCounts::publish,    &MessageCounts::publish_confirming, &MessageCounts::routed,
-    &MessageCounts::confirm,    &MessageCounts::return_unroutable,  &MessageCounts::drop_unroutable,
-    &MessageCounts::deliver,    &MessageCounts::deliver_no_ack,     &MessageCounts::get,
-    &MessageCounts::get_no_ack, &MessageCounts::get_empty,          &MessageCounts::redeliver,
-    &MessageCounts::ack,        &MessageCounts::disk_reads,         &MessageCounts::disk_writes};
+    &MessageCounts::publish,       &MessageCounts::publish_confirming, &MessageCounts::routed,
+    &MessageCounts::confirm,       &MessageCounts::return_unroutable,  &MessageCounts::drop_unroutable,
+    &MessageCounts::deliver,       &MessageCounts::deliver_no_ack,     &MessageCounts::get,
+    &MessageCounts::get_no_ack,    &MessageCounts::get_empty,          &MessageCounts::redeliver,
+    &MessageCounts::ack,           &MessageCounts::disk_reads,         &MessageCounts::disk_writes,
+    &MessageCounts::requeued_again};
 static_assert(sizeof(kMessageCounters) / sizeof(MessageCounter) == sizeof(MessageCounts) / sizeof(std::uint64_t));
 
 }  // namespace

@@ -24,6 +24,7 @@ struct MessageCounts {
   std::uint64_t ack = 0;
   std::uint64_t disk_reads = 0;
   std::uint64_t disk_writes = 0;
+  std::uint64_t requeued_again = 0;  // of a queue: redelivered messages that clients requeued
 
   std::uint64_t deliver_get() const { return deliver + deliver_no_ack + get + get_no_ack; }
 

@@ -105,11 +105,12 @@ void MembershipCheck::on_seed_response(const std::string& seed, const FormationR
   if (response.is_forming) return;  // it is about to join
   std::erase(seeds_, seed);
   if (response.membership != MemberState::other_cluster) return;
-  effects.log.push_back(
-      {fmt::format("formation: this node is not in the cluster of seed node {}, but in another one ({}). 'warrenctl -n "
-                   "{} join_cluster {}' moves it there, without its data",
-                   seed, names_of(view.controller().peers(), self_.name), self_.name, seed),
-       LogLevel::warning});
+  effects.log.push_back(fault_line(
+      LastingFault::seed_in_other_cluster,
+      fmt::format("formation: this node is not in the cluster of seed node {}, but in another one ({}). 'warrenctl -n "
+                  "{} join_cluster {}' moves it there, without its data",
+                  seed, names_of(view.controller().peers(), self_.name), self_.name, seed),
+      LogLevel::warning));
 }
 
 }  // namespace warren::cluster

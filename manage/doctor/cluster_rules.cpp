@@ -40,7 +40,9 @@ class ClusterRules {
     if (has_disc_node && cluster_.no_majority.empty() && cluster_.leader.empty() && !cluster_.waits_for.empty())
       problems_.add("no_leader", Severity::critical, [&] { return no_leader(); });
     for (const MemberStatus& member : members) {
-      if (member.is_reachable ||
+      if (!member.refusal.empty())
+        problems_.add("link_refused", Severity::critical, [&] { return link_refused(member); });
+      if (member.is_reachable || !member.refusal.empty() ||
           std::ranges::any_of(members, [&](const MemberStatus& other) { return reaches(other, member); }))
         continue;
       problems_.add("node_down", Severity::critical,
@@ -51,7 +53,7 @@ class ClusterRules {
   void examine_links() {
     for (const MemberStatus& one : cluster_.members)
       for (const MemberStatus& other : cluster_.members) {
-        if (&one == &other || !one.is_reachable) continue;
+        if (&one == &other || !one.is_reachable || (one.name == cluster_.node && !other.refusal.empty())) continue;
         const bool is_alive =
             std::ranges::any_of(cluster_.members, [&](const MemberStatus& third) { return reaches(third, other); });
         if (!reaches(one, other) && (is_alive || other.is_reachable))
@@ -155,8 +157,9 @@ class ClusterRules {
   }
   const NodeQueues& held_by(const MemberStatus& member) const { return node_queues_.at(definition(member).id); }
 
-  // Null if the most current node has another kind.
+  // The node to force. Null if the most current node has another kind, or if a missing node runs and refuses to connect.
   const broker::NodeDefinition* most_current(broker::NodeKind kind) const {
+    if (std::ranges::any_of(cluster_.members, [](const MemberStatus& one) { return !one.refusal.empty(); })) return nullptr;
     const broker::NodeDefinition* node = catalog_.find_node(cluster_.most_current);
     return node != nullptr && node->kind == kind ? node : nullptr;
   }
@@ -198,6 +201,12 @@ class ClusterRules {
                                   {ctl_command({"-n", disc->name, "force_boot"})},
                                   "the definitions and messages that only the missing nodes have"});
     return problem;
+  }
+
+  Problem link_refused(const MemberStatus& member) const {
+    return {fmt::format("Nodes {} and {} refuse to connect: {}.", cluster_.node, member.name, member.refusal),
+            {{"Correct that on the node that differs from the others, and restart it. All members need the same "
+              "cluster secret, and the same use of TLS between nodes."}}};
   }
 
   Problem node_down(const MemberStatus& member, bool can_remove) const {

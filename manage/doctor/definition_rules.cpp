@@ -117,6 +117,26 @@ void examine_exchange(const broker::Catalog& catalog, const broker::VhostDefinit
   });
 }
 
+// The text has no numbers, so that all shards and nodes report the same problem.
+Problem unroutable_messages(const broker::Catalog& catalog, const broker::ExchangeDefinition& exchange) {
+  const std::string vhost(vhost_name(catalog, exchange.vhost));
+  if (exchange.name.empty())
+    return {fmt::format("The default exchange in vhost '{}' has dropped unroutable messages: no queue has the name of "
+                        "their routing key.",
+                        vhost),
+            {{"Declare the queue, or correct the publisher."}},
+            vhost};
+  Problem problem{fmt::format("Exchange '{}' in vhost '{}' has dropped unroutable messages: no binding matches them.",
+                              exchange.name, vhost),
+                  {{"Bind a queue, give the exchange an alternate exchange, or correct the publisher."}},
+                  vhost};
+  if (exchange.type == "topic" || exchange.type == "fanout") {
+    problem.remedies.push_back(collect_in_queue(catalog, exchange.vhost, exchange.name, "#"));
+    problem.remedies.back().text = "Or keep all messages of the exchange in a new queue.";
+  }
+  return problem;
+}
+
 }  // namespace
 
 std::string set_policy_command(std::string_view vhost, const broker::PolicyDefinition& policy) {
@@ -139,6 +159,18 @@ Remedy collect_in_queue(const broker::Catalog& catalog, VhostId vhost, const std
   remedy.commands.push_back(
       ctl_command({"declare_binding", "-p", in, "--queue", queue, "--routing-key", binding_key}, {exchange}));
   return remedy;
+}
+
+void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems) {
+  constexpr broker::StatsInterval kRecentIntervals = 300 / broker::kStatsInterval_s;
+  // Without a history, all messages since the start count.
+  const broker::StatsInterval since = counts.interval() - std::min(counts.interval(), kRecentIntervals);
+  counts.for_each_exchange([&](ExchangeId id, const broker::Tracked<broker::MessageCounts>& messages) {
+    if (messages.now.drop_unroutable == 0 || messages.now.drop_unroutable == messages.at(since).drop_unroutable) return;
+    if (const broker::Exchange* exchange = catalog.exchange(id))
+      problems.add("messages_unroutable", Severity::notice,
+                   [&] { return unroutable_messages(catalog, exchange->definition); });
+  });
 }
 
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems) {

@@ -41,10 +41,13 @@ void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
     problems.add("memory_alarm", Severity::critical, [&] {
       const std::string limit = fmt::format("{}MB", process.memory_resident_bytes * 5 / 4 / kMegabyte + 64);
       return Problem{
-          fmt::format("Node {} has reached its memory limit of {} MB. Publishers of all nodes are blocked.", node,
-                      process.memory_limit_bytes / kMegabyte),
+          fmt::format("Node {} has reached its memory limit of {} MB. It uses {} MB, of which {} MB are messages. "
+                      "Publishers of all nodes are blocked.",
+                      node, process.memory_limit_bytes / kMegabyte, process.memory_resident_bytes / kMegabyte,
+                      process.memory_used_bytes / kMegabyte),
           {{"If the host has free memory, raise the limit. Also set vm_memory_high_watermark in the configuration.",
-            {ctl_command({"-n", node, "set_vm_memory_high_watermark", "absolute", limit})}}}};
+            {ctl_command({"-n", node, "set_vm_memory_high_watermark", "absolute", limit})}},
+           {"Or delete queues and close connections that are not needed, such as those with large transactions."}}};
     });
   if (std::ranges::count(process.alarms, "disk") != 0)
     problems.add("disk_alarm", Severity::critical, [&] {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <span>
 
 #include "manage/protocol/utf8.hpp"
 
@@ -26,19 +27,33 @@ std::string shell_word(std::string_view word) {
   return escaped + '\'';
 }
 
-std::string problem_text(const JsonMap& problem) {
-  std::string text = fmt::format("[{}] {}: {}\n", text_of(problem, "severity"), text_of(problem, "rule"),
-                                 utf8::printable_text(text_of(problem, "text")));
-  for (const JsonValue& value : list_of(problem, "remedies")) {
-    if (!value.is_object()) continue;
-    const JsonMap& remedy = value.get_object();
-    text += fmt::format("  - {}\n", utf8::printable_text(text_of(remedy, "text")));
-    if (const auto loss = text_of(remedy, "loss"); !loss.empty())
-      text += fmt::format("    THIS DESTROYS {}.\n", utf8::printable_text(loss));
-    if (const auto node = text_of(remedy, "node"); !node.empty()) text += fmt::format("    On the host of {}:\n", node);
-    for (const JsonValue& command : list_of(remedy, "commands"))
-      if (command.is_string()) text += fmt::format("      {}\n", command.get_string().c_str());
+std::string advice_text(const JsonMap& remedy) {
+  std::string text = fmt::format("  - {}\n", utf8::printable_text(text_of(remedy, "text")));
+  if (const auto loss = text_of(remedy, "loss"); !loss.empty())
+    text += fmt::format("    THIS DESTROYS {}.\n", utf8::printable_text(loss));
+  if (const auto node = text_of(remedy, "node"); !node.empty()) text += fmt::format("    On the host of {}:\n", node);
+  return text;
+}
+
+// Describes problems of one rule. Equal advice appears once, with the commands for all problems.
+std::string group_text(std::span<const JsonMap> problems) {
+  std::string text = fmt::format("[{}] {}:", text_of(problems.front(), "severity"), text_of(problems.front(), "rule"));
+  std::vector<std::pair<std::string, std::string>> remedies;  // advice and commands
+  for (const JsonMap& problem : problems) {
+    text += (problems.size() == 1 ? " " : "\n  ") + utf8::printable_text(text_of(problem, "text"));
+    for (const JsonValue& remedy : list_of(problem, "remedies")) {
+      if (!remedy.is_object()) continue;
+      const std::string advice = advice_text(remedy.get_object());
+      auto same = std::ranges::find_if(remedies, [&](const auto& one) { return one.first == advice; });
+      if (same == remedies.end()) same = remedies.insert(same, {advice, ""});
+      std::string commands;
+      for (const JsonValue& command : list_of(remedy.get_object(), "commands"))
+        if (command.is_string()) commands += fmt::format("      {}\n", command.get_string().c_str());
+      if (same->second.find(commands) == std::string::npos) same->second += commands;
+    }
   }
+  text += '\n';
+  for (const auto& [advice, commands] : remedies) text += advice + commands;
   return text + '\n';
 }
 
@@ -69,6 +84,7 @@ JsonMap ProblemList::value_of(std::string_view rule, Severity severity, const Pr
           {"severity", kSeverityNames[static_cast<std::size_t>(severity)]},
           {"text", problem.text},
           {"vhost", problem.vhost},
+          {"confidential", problem.is_confidential},
           {"remedies", std::move(remedies)}};
 }
 
@@ -86,6 +102,7 @@ void ProblemList::add_rows(const Rows& rows) {
         findings_of(row.sort_key, static_cast<Severity>(integer_of(row.cells, "severity").value_or(0)));
     findings.omitted += integer_of(row.cells, "omitted").value_or(0);
     for (const JsonValue& problem : list_of(row.cells, "shown")) {
+      if (problem.is_object() && std::ranges::count(findings.shown, problem.get_object()) != 0) continue;
       if (problem.is_object() && findings.shown.size() < kPerRuleMax)
         findings.shown.push_back(problem.get_object());
       else
@@ -94,7 +111,8 @@ void ProblemList::add_rows(const Rows& rows) {
   }
 }
 
-JsonMap ProblemList::report(const std::function<bool(std::string_view vhost)>& is_visible) const {
+JsonMap ProblemList::report(const std::function<bool(std::string_view vhost)>& is_visible,
+                            bool shows_confidential) const {
   JsonList problems;
   JsonMap omitted;
   std::string text;
@@ -104,11 +122,14 @@ JsonMap ProblemList::report(const std::function<bool(std::string_view vhost)>& i
       if (findings.severity != severity) continue;
       has_failed |= severity != Severity::notice;
       std::vector<JsonMap> shown = findings.shown;
-      const std::int64_t more = findings.omitted + std::erase_if(shown, [&](const JsonMap& one) {
-                                  return !is_visible(text_of(one, "vhost"));
-                                });
+      const std::int64_t more =
+          findings.omitted + std::erase_if(shown, [&](const JsonMap& one) {
+            return !is_visible(text_of(one, "vhost")) || (flag_of(one, "confidential") && !shows_confidential);
+          });
       std::ranges::sort(shown, {}, [](const JsonMap& one) { return text_of(one, "text"); });
-      for (const JsonMap& one : shown) text += problem_text(problems.emplace_back(one).get_object());
+      problems.insert(problems.end(), shown.begin(), shown.end());
+      const std::size_t group_size = severity == Severity::notice ? shown.size() : 1;
+      for (std::size_t i = 0; i < shown.size(); i += group_size) text += group_text({&shown[i], group_size});
       if (more == 0) continue;
       omitted[rule] = more;
       text += fmt::format("... and {} more of {}\n\n", more, rule);

@@ -29,6 +29,8 @@ struct Problem {
   std::string text;
   std::vector<Remedy> remedies;  // the safest first
   std::string vhost = {};        // only users of this vhost see the problem; empty: all do
+  bool is_confidential =
+      false;  // only administrators see it: it quotes the log or the configuration, or helps an attacker
 };
 
 // Collects a limited number of problems of each rule, and counts the rest.
@@ -46,12 +48,14 @@ class ProblemList {
       ++findings.omitted;
   }
 
-  // The result of a query: a row per rule. add_rows() merges those of other shards and nodes.
+  // The result of a query: a row per rule. add_rows() merges those of other shards and nodes, and drops
+  // problems that it has already.
   void append_rows(Rows& rows) const;
   void add_rows(const Rows& rows);
 
-  // Returns the result of doctor: "problems" by severity, "omitted" by rule, "failed", and "message".
-  JsonMap report(const std::function<bool(std::string_view vhost)>& is_visible) const;
+  // Returns the result of doctor: "problems" by severity, "omitted" by rule, "failed", and "message". The message
+  // shows the notices of a rule as one group.
+  JsonMap report(const std::function<bool(std::string_view vhost)>& is_visible, bool shows_confidential = true) const;
 
  private:
   struct Findings {

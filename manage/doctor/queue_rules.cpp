@@ -7,6 +7,7 @@
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/policies/mirror_keys.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/storage/contents.hpp"
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/columns.hpp"
 
@@ -15,6 +16,7 @@ namespace {
 
 constexpr std::uint64_t kBacklogMin = 1000;
 constexpr broker::StatsInterval kStalledIntervals = 6;
+constexpr std::uint64_t kLoopRequeuesMin = 10;
 
 std::string exact_pattern(std::string_view name) {
   std::string pattern = "^";
@@ -53,8 +55,7 @@ class QueueRules {
   }
 
   void examine_consumers() {
-    const bool is_full = settings_.max_length > 0 && static_cast<std::int64_t>(stats_.ready) >= *settings_.max_length;
-    if (is_full && settings_.overflow != broker::Overflow::drop_head)
+    if (is_full() && settings_.overflow != broker::Overflow::drop_head)
       add("queue_full", Severity::warning, [&] {
         return Problem{
             fmt::format("has reached its limit of {} messages, and rejects new ones.", *settings_.max_length),
@@ -78,6 +79,27 @@ class QueueRules {
       add("no_consumers", Severity::notice, [&] {
         return Problem{fmt::format("has {} messages and no consumer.", stats_.ready),
                        {{"Start its consumers."}, purge()}};
+      });
+  }
+
+  void examine_losses() {
+    if (has_requeue_loop())
+      add("requeue_loop", Severity::warning, [&] {
+        return Problem{"redelivers messages without end, because its consumers requeue them again and again.",
+                       {{"Let the consumers reject a message that they cannot process, without requeue. A dead-letter "
+                         "exchange keeps such messages."}}};
+      });
+    const bool drops_head = settings_.overflow == broker::Overflow::drop_head && !settings_.dead_letter;
+    if (drops_head && is_full() && count_since(kStalledIntervals, &broker::MessageCounts::publish) != 0)
+      add("queue_overflowing", Severity::notice, [&] {
+        return Problem{fmt::format("has reached its limit of {} messages, and drops the oldest for each new one.",
+                                   *settings_.max_length),
+                       {{"Add consumers, raise the limit, or set a dead-letter exchange."}}};
+      });
+    if (broker::has_few_epochs_left(queue_.ref.epoch))
+      add("epochs_running_out", Severity::warning, [&] {
+        return Problem{"has changed its owner so often that it rejects publishes, or soon will.",
+                       {{"Consume its messages, then delete it and declare it again."}}};
       });
   }
 
@@ -128,6 +150,26 @@ class QueueRules {
     return found;
   }
 
+  bool is_full() const {
+    return settings_.max_length > 0 && static_cast<std::int64_t>(stats_.ready) >= *settings_.max_length;
+  }
+
+  // The growth of a counter in the present interval and this many before it. 0 if no history is kept.
+  std::uint64_t count_since(broker::StatsInterval intervals, broker::MessageCounter counter) const {
+    if (examined_.traffic == nullptr || examined_.now == 0) return 0;
+    const broker::Tracked<broker::MessageCounts>& counts = examined_.traffic->counts;
+    return counts.now.*counter - counts.at(examined_.now - intervals).*counter;
+  }
+
+  // A consumer that fails twice also requeues redelivered messages, but each once and all at one time.
+  bool has_requeue_loop() const {
+    const std::uint64_t recent = count_since(1, &broker::MessageCounts::requeued_again);
+    if (recent == 0) return false;
+    const std::uint64_t all = count_since(kStalledIntervals, &broker::MessageCounts::requeued_again);
+    const std::uint64_t messages = stats_.ready + stats_.unacked + count_since(1, &broker::MessageCounts::ack);
+    return all >= kLoopRequeuesMin && (all > recent || recent >= kLoopRequeuesMin * messages);
+  }
+
   bool is_stalled() const {
     if (examined_.traffic == nullptr || examined_.now == 0) return false;
     const broker::MessageCounts& now = examined_.traffic->counts.now;
@@ -168,6 +210,7 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   QueueRules rules(examined, problems);
   rules.examine_mirrors();
   rules.examine_consumers();
+  rules.examine_losses();
   rules.examine_dead_letter_target();
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/catalog/catalog.hpp"
+#include "broker/counts/client_counts.hpp"
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
 #include "manage/doctor/problem.hpp"
@@ -19,8 +20,12 @@ struct ExaminedQueue {
 
 // On the owner of the queue.
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
-// On each reachable node.
+// On each shard.
+void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
+// These two run on each reachable node.
 void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
+void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
+                           const broker::Catalog& catalog, ProblemList& problems);
 // These three run on the node that was asked.
 void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);

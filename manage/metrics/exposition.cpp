@@ -69,7 +69,7 @@ void Exposition::start_metric(const Metric& metric, std::string& out) {
   const std::string_view prefix = is_cluster_metric(metric) ? "rabbitmq_cluster_"
                                   : is_detailed && !is_info ? "rabbitmq_detailed_"
                                                             : "rabbitmq_";
-  name_.assign(prefix).append(metric.name);
+  name_.assign(metric.name.starts_with("erlang_vm_") ? std::string_view() : prefix).append(metric.name);
   fmt::format_to(std::back_inserter(out), "# TYPE {} {}\n# HELP {} {}\n", name_, type_name(metric.type), name_,
                  metric.help);
 }

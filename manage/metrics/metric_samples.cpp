@@ -72,6 +72,7 @@ void MetricSamples::add_node(NodeStats node) {
   for (const MetricSource& source : objects_[MetricSource(SizeHistogram()).index()].summed)
     histograms_.push_back((*std::get_if<SizeHistogram>(&source))(node));
   add(node);
+  for (const PeerStats& peer : node.peers) add(peer);
   for (const CertificateStats& file : certificate_files(node.process)) add(file);
   const broker::MessageCounts none;
   add(QueueTypeStats{traffic_.messages, kClassicQueue});

@@ -212,7 +212,10 @@ constexpr Metric kMetrics[] = {
     {"", "alarms_file_descriptor_limit", untyped, "1: no file descriptors are left for new clients", none,
      source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "file_descriptor_limit"); })},
     {"", "unreachable_cluster_peers_count", gauge, "Nodes of the cluster that this node does not reach", none,
-     source<NodeStats>([](const NodeStats& node) { return node.unreachable_peers; })},
+     source<NodeStats>(
+         [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},
+    {"", "erlang_vm_dist_node_state", gauge, "State of the link to another node: 1 pending, 3 up", always,
+     source<PeerStats>([](const PeerStats& peer) { return peer.is_reachable ? 3 : 1; })},
     {"", "certificate_expiry_timestamp_seconds", gauge, "Time at which the first certificate of a file expires", always,
      source<CertificateStats>([](const CertificateStats& file) { return file.expires_at_s; })},
 

@@ -29,11 +29,11 @@ using SizeHistogram = const broker::MessageSizes& (*)(const NodeStats&);
 using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeStats>, MetricValue<QueueListing>,
                                   MetricValue<SessionListing>, MetricValue<ChannelListing>, MetricValue<QueueTypeStats>,
                                   MetricValue<DeadLetterStats>, MetricValue<VhostStats>, MetricValue<ExchangeStats>,
-                                  MetricValue<CertificateStats>>;
+                                  MetricValue<CertificateStats>, MetricValue<PeerStats>>;
 
 struct Metric {
   std::string_view family;  // for which /metrics/detailed is asked; empty: that registry does not have it
-  std::string_view name;    // without the prefix of the registry
+  std::string_view name;    // without the prefix of the registry, which names of the Erlang VM do not get
   MetricType type;
   std::string_view help;
   MetricLabels labels;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/counts.hpp"
@@ -27,12 +28,18 @@ struct TrafficCounts {
   TrafficCounts& operator+=(const TrafficCounts& more);
 };
 
+// Another member of the cluster.
+struct PeerStats {
+  std::string name;
+  bool is_reachable = false;  // this node receives its heartbeats
+};
+
 struct NodeStats {
   ProcessStatus process;
   std::string cluster_name;
   std::string cluster_id;
   raft::Status controller;
-  std::size_t unreachable_peers = 0;
+  std::vector<PeerStats> peers;
   TrafficCounts traffic;
   std::string_view endpoint = {};  // "aggregated", "per-object" or "detailed": the registry that is asked
 };

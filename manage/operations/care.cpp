@@ -19,11 +19,12 @@ RequestStep report_problems(const Rows& rows, const JsonMap&, const AdminContext
   // The definitions of a node that does not serve may be outdated.
   if (context.app_running) find_vhost_problems(catalog, problems);
   if (context.app_running && sees_all) find_user_problems(catalog, problems);
-  return AdminResult(JsonValue(problems.report([&](std::string_view name) {
+  const auto is_visible = [&](std::string_view name) {
     const broker::VhostDefinition* vhost = catalog.find_vhost(name);
     return sees_all || name.empty() ||
            (vhost != nullptr && catalog.find_permission(vhost->id, context.user) != nullptr);
-  })));
+  };
+  return AdminResult(JsonValue(problems.report(is_visible, sees_all)));
 }
 
 RequestStep doctor(const JsonMap&, const AdminContext&) {

@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/log_line.hpp"
 #include "manage/protocol/json.hpp"
 
 namespace warren::manage {
@@ -29,6 +31,7 @@ struct MemberStatus {
   std::vector<std::string> cannot_see;    // running members without a connection to this one
   bool is_reachable = false;              // the responding node receives its heartbeats
   std::vector<std::string> reaches = {};  // members whose heartbeats it receives; empty if it is unreachable
+  std::string refusal = {};  // why it and the responding node refuse to connect, though both run; empty: they do not
 };
 
 struct ClusterStatus {
@@ -60,6 +63,22 @@ struct ListenerCertificates {
   std::string ca_file;
   std::vector<CertificateExpiry> certificate_expiries;  // of all certificates in the file
   std::vector<CertificateExpiry> ca_expiries;
+  std::string reload_error = {};  // why the files as they are now are not in use; empty: they are
+};
+
+// A line of the log that reports a lasting fault, or the last of several lines that differ only in numbers.
+struct LoggedProblem {
+  LastingFault fault = LastingFault::none;
+  std::string text;
+  std::uint64_t count = 0;
+};
+
+// What only `doctor` needs to know of a process.
+struct ProcessFindings {
+  std::vector<LoggedProblem> logged = {};
+  std::string configuration_error = {};         // of the files as they are now; empty: they are valid
+  std::set<std::string> loopback_users = {};    // may log in only from the node's host
+  std::vector<std::string> stalled_peers = {};  // reachable nodes that do not process what this one sends
 };
 
 struct ProcessStatus {

@@ -197,6 +197,7 @@ manage::ClusterStatus NodeAdmin::cluster_status() const {
   manage::ClusterStatus status =
       manage::cluster_status(view(), membership_check_.has_lost_majority(read_clocks().instant_ms));
   if (status.cluster_name.empty()) status.cluster_name = settings_.session.cluster_name;
+  for (manage::MemberStatus& member : status.members) member.refusal = peer_driver_.peers().refusal(member.name);
   return status;
 }
 

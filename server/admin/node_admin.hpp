@@ -32,6 +32,7 @@ struct ProcessControl {
   std::function<void()> restart;                          // restarts with the identity that is now on disk
   std::function<void(std::string why)> stop_with_error;   // ends the process with this error
   std::function<manage::ProcessStatus()> process_status;  // the process's part of the status
+  std::function<manage::ProcessFindings()> findings;      // reads the configuration files
   std::function<Result<Done, std::string>(const manage::SetSetting&)> apply_setting;
   // Both call `answer` later, on the NodeAdmin's thread.
   std::function<void(manage::ProcessCommand, std::function<void(manage::NodeReply)> answer)> run;

@@ -62,7 +62,14 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
   pending_listings_[number] = {std::move(on_done), {}, threads_.size()};
   if (query.kind == manage::QueryKind::problems) {
     manage::ProblemList problems;
-    manage::find_node_problems(process_status(), catalog(), problems);
+    const manage::ProcessStatus status = process_status();
+    manage::ProcessFindings findings = process_.findings();
+    for (const NodeId id : shard().stalled_nodes())
+      if (const broker::NodeDefinition* node = catalog().node(id);
+          node != nullptr && !view().controller().detector().is_unreachable(id))
+        findings.stalled_peers.push_back(node->name);
+    manage::find_node_problems(status, catalog(), problems);
+    manage::find_process_problems(status, findings, catalog(), problems);
     problems.append_rows(pending_listings_[number].rows);
   }
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(shard::RunQuery{number, query});

@@ -104,8 +104,7 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   refuse_rabbitmq_data(settings);
   make_folder(folder);
   if (is_in_private_tmp(folder))
-    log({fmt::format("storage: systemd deletes the data folder {} when the service stops (PrivateTmp)", folder),
-         LogLevel::warning});
+    log(fault_line(LastingFault::data_folder_temporary, fmt::format("storage: systemd deletes the data folder {} when the service stops (PrivateTmp)", folder), LogLevel::warning));
   lock_ = std::make_unique<persist::FolderLock>(or_throw(persist::FolderLock::take(folder)));
   if (const std::optional<IdentityOnDisk> stored = read_identity(folder)) {
     if (!stored->error.empty()) log({stored->error, LogLevel::error});
@@ -137,6 +136,8 @@ shard::RecoveredNode NodeDisk::recover(ShardIndex shards) {
   shard::RecoveredNode recovered =
       or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks()));
   finish_conversion(settings_.data_dir, recovered);
+  for (std::string& line : std::exchange(recovered.log, {}))
+    log(fault_line(LastingFault::data_damaged, std::move(line), LogLevel::warning));
   if (std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker))
     distrust_backup(settings_.data_dir, recovered);
   return recovered;

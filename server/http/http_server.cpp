@@ -72,7 +72,7 @@ void HttpServer::leave_loopback(std::function<void()> done) {
       if (std::exchange(one.ipv6_loopback, nullptr) == nullptr) continue;
       one.listener->close();
       const std::string why = one.listener->open(one.where.address, one.where.port);
-      if (!why.empty()) log({why, LogLevel::error});
+      if (!why.empty()) log(fault_line(LastingFault::listener_failed, why));
       const std::lock_guard lock(mutex_);
       one.open_address = why.empty() ? one.where.address : "";
     }

@@ -48,10 +48,13 @@ LogWriter::~LogWriter() {
 }
 
 void LogWriter::add(LogLine line) {
-  if (line.level < levels_[static_cast<std::size_t>(line.category)].load(std::memory_order_relaxed)) return;
+  const bool is_wanted = line.level >= levels_[static_cast<std::size_t>(line.category)].load(std::memory_order_relaxed);
+  if (!is_wanted && line.level < LogLevel::warning) return;
   const LogTime time = std::chrono::system_clock::now();
   const Instant now = read_clocks().instant_ms;
   const std::lock_guard lock(mutex_);
+  history_.add(line, now);
+  if (!is_wanted) return;
   if (!limiter_.admits(line.category, now)) {
     has_left_out_ = true;
   } else if (bytes_ > kWaitingBytesMax) {
@@ -62,6 +65,11 @@ void LogWriter::add(LogLine line) {
     lines_.push_back({std::move(line), time});
     if (lines_.size() == 1) changed_.notify_all();
   }
+}
+
+std::vector<manage::LoggedProblem> LogWriter::problems() {
+  const std::lock_guard lock(mutex_);
+  return history_.problems(read_clocks().instant_ms);
 }
 
 void LogWriter::flush() {
@@ -75,6 +83,7 @@ void LogWriter::configure(const LogSettings& settings) {
     levels_[category] = level_of(settings, static_cast<LogCategory>(category));
   auto outputs = std::make_unique<Outputs>(settings);
   const std::lock_guard lock(mutex_);
+  history_.clear(LastingFault::log_unwritable);
   new_outputs_ = std::move(outputs);
   changed_.notify_all();
 }
@@ -150,10 +159,12 @@ void LogWriter::flush_console(Outputs& outputs) {
 
 void LogWriter::write_to_file(const TimedLine& timed, Outputs& outputs) {
   const bool failed = !outputs.file->write(text_of(timed, outputs.settings.file_format));
-  if (failed && !outputs.file_failed)
-    outputs.for_console +=
-        text_of({{"log: " + outputs.file->error(), LogLevel::error}, timed.time}, outputs.settings.console_format);
-  outputs.file_failed = failed;
+  if (std::exchange(outputs.file_failed, failed) == failed) return;
+  const std::lock_guard lock(mutex_);
+  if (!failed) return history_.clear(LastingFault::log_unwritable);
+  const LogLine line = fault_line(LastingFault::log_unwritable, "log: " + outputs.file->error());
+  history_.add(line, read_clocks().instant_ms);
+  outputs.for_console += text_of({line, timed.time}, outputs.settings.console_format);
 }
 
 std::string LogWriter::text_of(const TimedLine& timed, LogFormat format) const {

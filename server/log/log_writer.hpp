@@ -14,6 +14,7 @@
 
 #include "base/log_line.hpp"
 #include "server/log/log_format.hpp"
+#include "server/log/log_history.hpp"
 #include "server/log/log_limiter.hpp"
 #include "server/log/log_outputs.hpp"
 #include "server/settings/log_settings.hpp"
@@ -37,6 +38,8 @@ class LogWriter {
   void flush();
   // Replaces the settings, and opens the file again. Callable from any thread.
   void configure(const LogSettings& settings);
+  // Includes lines that the settings or limits have left out. Callable from any thread.
+  std::vector<manage::LoggedProblem> problems();
   // The last ones. Requires: configure() does not run.
   const LogSettings& settings() const { return settings_; }
 
@@ -71,6 +74,7 @@ class LogWriter {
   std::vector<TimedLine> lines_;
   std::size_t bytes_ = 0;  // of lines_
   LogLimiter limiter_;
+  LogHistory history_;
   bool has_left_out_ = false;
   std::unique_ptr<Outputs> new_outputs_;
   bool is_writing_ = false;

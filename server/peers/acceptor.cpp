@@ -81,6 +81,7 @@ void PeerAcceptor::start_handshake(tcp::socket socket) {
       [this, peer](const std::string& why) {
         // A connection that closes without sending anything only probed the port.
         if (peer->socket->closed_by_peer() && !peer->socket->has_preamble()) return drop(peer);
+        if (peer->socket->has_tls_failure()) handler_.on_refused({}, why);
         refuse(peer, why);
       },
   });
@@ -98,7 +99,11 @@ void PeerAcceptor::start_deadline(const PendingPeerRef& peer, std::chrono::secon
 
 void PeerAcceptor::on_handshake_step(const PendingPeerRef& peer, const Handshake::Step& step) {
   if (!step.send.empty()) peer->socket->send(step.send);
-  if (!step.error.empty()) return refuse(peer, step.error);
+  if (!step.error.empty()) {
+    const std::string& name = peer->handshake.peer();
+    if (!name.empty() || step.error == kTlsRequiredText) handler_.on_refused(name, step.error);
+    return refuse(peer, step.error);
+  }
   if (!step.done) return;
   peer->deadline.cancel();
   pending_peers_.remove(peer);

@@ -69,7 +69,10 @@ void Connector::start_handshake() {
       [self = shared_from_this()](cluster::LinkFrame kind, std::string_view payload) {
         self->on_handshake_step(self->handshake_.on_frame(kind, payload));
       },
-      [self = shared_from_this()](const std::string& why) { self->finish(nullptr, why); },
+      [self = shared_from_this()](const std::string& why) {
+        self->is_refused_ = self->frame_socket_ && self->frame_socket_->has_tls_failure();
+        self->finish(nullptr, why);
+      },
   });
   frame_socket_->send(handshake_.first_bytes());
 }
@@ -77,7 +80,8 @@ void Connector::start_handshake() {
 void Connector::on_handshake_step(const Handshake::Step& step) {
   if (finished_) return;
   if (!step.send.empty()) frame_socket_->send(step.send);
-  if (!step.error.empty()) return finish(nullptr, step.error);
+  is_refused_ = !step.error.empty();
+  if (is_refused_) return finish(nullptr, step.error);
   if (step.done) finish(std::exchange(frame_socket_, nullptr), {});
 }
 

@@ -32,6 +32,8 @@ class Connector : public std::enable_shared_from_this<Connector> {
   static std::shared_ptr<Connector> start(boost::asio::io_context& context, const PeerIdentity& self,
                                           cluster::LinkPurpose purpose, ConnectTarget to, ConnectHandler outcome);
   void cancel();
+  // The attempt has failed although a process answered: one side did not accept the other.
+  bool is_refused() const { return is_refused_; }
 
   Connector(boost::asio::io_context& context, const PeerIdentity& self, cluster::LinkPurpose purpose, ConnectTarget to,
             ConnectHandler outcome);
@@ -53,6 +55,7 @@ class Connector : public std::enable_shared_from_this<Connector> {
   boost::asio::steady_timer deadline_;
   std::shared_ptr<FrameSocket> frame_socket_;
   bool finished_ = false;
+  bool is_refused_ = false;
 };
 
 }  // namespace warren::server

@@ -192,6 +192,7 @@ void FrameSocket::on_error(const error_code& error) {
 void FrameSocket::on_tls_failure() {
   const std::string why = stream_.tls()->failure();
   const bool peer_is_plaintext = stream_.tls()->peer_is_plaintext();
+  has_tls_failure_ = true;
   stream_.drop_tls();
   drop_output();
   if (peer_is_plaintext) {

@@ -49,6 +49,8 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   bool closed() const { return closed_; }
   // The peer's host closed the connection; the network did not fail.
   bool closed_by_peer() const { return closed_by_peer_; }
+  // One side did not accept the TLS handshake of the other, or the lack of one.
+  bool has_tls_failure() const { return has_tls_failure_; }
   // The peer has sent its preamble.
   bool has_preamble() const { return has_preamble_; }
   const std::string& peer_address() const { return peer_address_; }
@@ -83,6 +85,7 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   bool close_when_written_ = false;
   bool closed_ = false;
   bool closed_by_peer_ = false;
+  bool has_tls_failure_ = false;
 };
 
 }  // namespace warren::server

@@ -20,6 +20,8 @@ class Peer : public std::enable_shared_from_this<Peer> {
   Peer(PeerContext& context, PeerAddress address);
 
   const PeerAddress& address() const { return address_; }
+  bool is_connected() const { return control_connection_->ready() != nullptr; }
+  Refusal& refusal() { return control_connection_->refusal(); }
   void start();
   // Changes the address of the same node. A higher stream number resets the stream.
   void update(PeerAddress address);

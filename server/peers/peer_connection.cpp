@@ -48,9 +48,9 @@ void PeerConnection::connect() {
 }
 
 void PeerConnection::on_connected(std::shared_ptr<FrameSocket> socket, const std::string& error) {
-  connector_.reset();
+  const bool is_refused = std::exchange(connector_, nullptr)->is_refused();
   if (socket) return set_socket(std::move(socket));
-  on_error(error);
+  is_refused ? on_refused(error) : on_error(error);
 }
 
 void PeerConnection::connect_later() {
@@ -80,7 +80,7 @@ void PeerConnection::set_socket(std::shared_ptr<FrameSocket> socket) {
 }
 
 void PeerConnection::on_frame(LinkFrame kind, std::string_view payload) {
-  if (kind == LinkFrame::rejection) return on_error(cluster::printable(payload));
+  if (kind == LinkFrame::rejection) return on_refused(cluster::printable(payload));
   if (is_established_) return handler_.on_frame(kind, payload);
   if (kind != LinkFrame::stream_state) return on_error("the first frame was not a stream state");
   on_stream_state(payload);
@@ -90,13 +90,14 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   cluster::StreamState remote;
   if (!decode(payload, remote)) return on_error("invalid stream state");
   // Each of two clusters may list a node of the other one: a node was reset by force, or has asked to join.
-  if (remote.cluster != sent_state_.cluster) return on_error("it belongs to another cluster");
+  if (remote.cluster != sent_state_.cluster) return on_refused("it belongs to another cluster");
   if (remote.node != address_.node)
-    return on_error(fmt::format("it has node id {}, not {}", remote.node.value, address_.node.value));
+    return on_refused(fmt::format("it has node id {}, not {}", remote.node.value, address_.node.value));
   timer_.cancel();
   is_established_ = true;
   backoff_ = kBackoffMin;
   last_error_.clear();
+  refusal_ = {};
   if (purpose_ == LinkPurpose::control) context_.events.log(fmt::format("peer: connected to node {}", address_.name));
   if (!handler_.on_established(sent_state_, remote)) on_error("inconsistent stream state");
 }
@@ -105,6 +106,11 @@ void PeerConnection::on_closed(const std::string& why) {
   const bool by_peer = is_established_ && socket_->closed_by_peer();
   on_error(why);
   if (by_peer && handler_.on_closed_by_peer) handler_.on_closed_by_peer();
+}
+
+void PeerConnection::on_refused(const std::string& why) {
+  refusal_.set(why);
+  on_error(why);
 }
 
 void PeerConnection::on_error(const std::string& why) {

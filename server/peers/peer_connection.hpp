@@ -36,6 +36,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void set_socket(std::shared_ptr<FrameSocket> socket);
   // Null before both sides have sent their stream state.
   FrameSocket* ready() const { return is_established_ ? socket_.get() : nullptr; }
+  // Is cleared when a connection is established.
+  Refusal& refusal() { return refusal_; }
   // Closes the connection and makes a new one.
   void reconnect();
   void close();
@@ -51,6 +53,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void on_frame(cluster::LinkFrame kind, std::string_view payload);
   void on_stream_state(std::string_view payload);
   void on_closed(const std::string& why);
+  void on_refused(const std::string& why);
   void on_error(const std::string& why);
   void disconnect();
 
@@ -65,6 +68,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   bool closed_ = false;
   boost::asio::steady_timer timer_;  // until the next attempt, or for the peer's stream state
   std::chrono::milliseconds backoff_;
+  Refusal refusal_;
   std::string last_error_;  // last error; empty after a success
 };
 

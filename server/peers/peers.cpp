@@ -21,7 +21,8 @@ Peers::Peers(asio::io_context& io, PeerSettings settings, PeerEvents events)
                 {[this](std::shared_ptr<FrameSocket> socket, LinkPurpose purpose, const std::string& name) {
                    on_accepted(std::move(socket), purpose, name);
                  },
-                 [this](LogLine line) { context_.events.log(std::move(line)); }}) {
+                 [this](LogLine line) { context_.events.log(std::move(line)); },
+                 [this](const std::string& name, const std::string& why) { on_refused(name, why); }}) {
   WARREN_CHECK(context_.incarnation != 0, "a process has an incarnation");
 }
 
@@ -117,6 +118,20 @@ void Peers::on_accepted(std::shared_ptr<FrameSocket> socket, LinkPurpose purpose
   if (refusal.empty()) return peer->set_connection(purpose, std::move(socket));
   socket->send(make_frame(LinkFrame::rejection, refusal));
   socket->close_when_written();
+}
+
+// The name is not authenticated, so it says nothing about a peer that is connected.
+void Peers::on_refused(const std::string& name, const std::string& why) {
+  if (name.empty()) return nameless_refusal_.set(why);
+  if (Peer* peer = find_peer(name); peer != nullptr && !peer->is_connected()) peer->refusal().set(why);
+}
+
+std::string Peers::refusal(const std::string& name) {
+  Peer* peer = find_peer(name);
+  if (peer == nullptr || peer->is_connected()) return {};
+  const std::string reason = peer->refusal().reason();
+  const bool connects_to_this_node = name < context_.identity.name;
+  return reason.empty() && connects_to_this_node ? nameless_refusal_.reason() : reason;
 }
 
 void Peers::break_connections() {

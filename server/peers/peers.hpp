@@ -50,6 +50,9 @@ class Peers {
   void call(std::string host, std::uint16_t port, std::string request, int timeout_ms, RpcHandler outcome);
   void reply(std::uint64_t rpc_id, std::string_view response) { rpc_.reply(rpc_id, response); }
 
+  // Why this node and that member have lately refused to connect; empty: they have not.
+  std::string refusal(const std::string& name);
+
   // Simulates a network failure, for tests.
   void break_connections();
   // No event is called afterwards.
@@ -57,12 +60,14 @@ class Peers {
 
  private:
   void on_accepted(std::shared_ptr<FrameSocket> socket, cluster::LinkPurpose purpose, const std::string& name);
+  void on_refused(const std::string& name, const std::string& why);
   Peer* find_peer(const std::string& name);
   void drop_peer(NodeId node);
 
   PeerContext context_;
   RpcEndpoint rpc_;
   std::map<NodeId, std::shared_ptr<Peer>> peers_;
+  Refusal nameless_refusal_;
   PeerAcceptor acceptor_;
 };
 

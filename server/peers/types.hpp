@@ -32,6 +32,23 @@ struct PeerSettings {
   std::size_t shards = 1;  // of this node
 };
 
+// Why a connection was not accepted by one of its sides.
+class Refusal {
+ public:
+  void set(std::string reason) {
+    reason_ = std::move(reason);
+    time_ = std::chrono::steady_clock::now();
+  }
+  // Empty if there was none lately. A peer that runs tries again much sooner.
+  std::string reason() const {
+    return std::chrono::steady_clock::now() - time_ < std::chrono::seconds(5) ? reason_ : "";
+  }
+
+ private:
+  std::string reason_;
+  std::chrono::steady_clock::time_point time_;
+};
+
 struct PeerEvents {
   std::function<void(NodeId from, std::string bytes)> on_control;
   std::function<void(NodeId from, ShardIndex to, shard::ShardBatch)> on_batch;

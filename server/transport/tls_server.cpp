@@ -86,18 +86,22 @@ manage::ListenerCertificates TlsServer::expiries(manage::Listener listener) cons
   for (const CertificateInfo& certificate : certificates())
     (certificate.file == settings_.ca_file ? found.ca_expiries : found.certificate_expiries)
         .push_back({certificate.expires_at.time_since_epoch().count(), date_text(certificate.expires_at)});
+  const std::lock_guard lock(mutex_);
+  found.reload_error = reload_error_;
   return found;
 }
 
 void TlsServer::reload() {
   loaded_files_ = read_file_states();
   TlsContext::ReadResult loaded = read_();
-  if (!loaded)
-    return log(fmt::format("tls: {}: files not reloaded, the previous ones stay in use: {}", section_, loaded.error()));
   {
     const std::lock_guard lock(mutex_);
-    context_ = *std::move(loaded);
+    reload_error_ = loaded ? std::string() : loaded.error();
+    if (loaded) context_ = *loaded;
   }
+  if (!loaded)
+    return log({fmt::format("tls: {}: files not reloaded, the previous ones stay in use: {}", section_, loaded.error()),
+                LogLevel::error});
   log(fmt::format("tls: {}: files reloaded: new connections use {}", section_, settings_.certificate_file));
 }
 

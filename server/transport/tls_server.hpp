@@ -66,8 +66,9 @@ class TlsServer : public std::enable_shared_from_this<TlsServer> {
   boost::asio::steady_timer timer_;
   FileStates loaded_files_;
   FileStates seen_files_;
-  mutable std::mutex mutex_;  // guards context_
+  mutable std::mutex mutex_;  // guards the members below
   std::shared_ptr<const TlsContext> context_;
+  std::string reload_error_;  // of the last reload; empty: it succeeded
 };
 
 }  // namespace warren::server

@@ -43,7 +43,7 @@ std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinit
 void warn_of_last_epochs(const broker::Catalog& catalog, QueueId id, LogLines& lines) {
   constexpr Epoch kLast = broker::kLastEpochWithPositions;
   const broker::QueueDefinition* queue = catalog.queue(id);
-  if (queue == nullptr || queue->ref.epoch.value <= kLast.value - kLast.value / 10) return;
+  if (queue == nullptr || !broker::has_few_epochs_left(queue->ref.epoch)) return;
   const bool is_exhausted = queue->ref.epoch > kLast;
   const std::string state = is_exhausted ? "no epochs are left: publishes are rejected"
                                          : fmt::format("{} changes of owner are left until publishes are rejected",

@@ -114,8 +114,11 @@ manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, 
   object.cluster_name = shard.catalog().cluster_name();
   if (object.cluster_name.empty()) object.cluster_name = std::move(cluster_name);
   object.cluster_id = cluster_id(shard.catalog(), object.cluster_name);
-  object.unreachable_peers = shard.catalog().unreachable().size();
-  if (const cluster::Controller* controller = shard.controller()) object.controller = controller->status();
+  const cluster::Controller* controller = shard.controller();
+  if (controller == nullptr) return object;
+  object.controller = controller->status();
+  for (const broker::NodeDefinition& peer : controller->peers())
+    object.peers.push_back({peer.name, !controller->detector().is_unreachable(peer.id)});
   return object;
 }
 

@@ -101,6 +101,8 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
             listing.rows);
       listing.sessions.pop_back();
     } else {
+      if (listing.query.kind == manage::QueryKind::problems)
+        manage::find_client_problems(sessions.counts(), catalog, listing.problems);
       listing.problems.append_rows(listing.rows);
       results_.push_back({listing.query_id, std::move(listing.rows)});
       listings_.pop_front();

@@ -8,6 +8,7 @@ manage_tests = files(
   'definitions/object_reader_test.cpp',
   'doctor/cluster_report_test.cpp',
   'doctor/problem_test.cpp',
+  'doctor/process_rules_test.cpp',
   'http/access_test.cpp',
   'http/api_request_test.cpp',
   'http/api_rows_test.cpp',

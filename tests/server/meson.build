@@ -22,6 +22,7 @@ server_tests = files(
   'http/http_listener_test.cpp',
   'http/http_server_test.cpp',
   'log/log_format_test.cpp',
+  'log/log_history_test.cpp',
   'log/log_limiter_test.cpp',
   'log/log_outputs_test.cpp',
   'log/log_writer_test.cpp',

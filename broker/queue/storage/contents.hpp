@@ -20,6 +20,10 @@ namespace warren::broker {
 inline constexpr int kEpochBits = 42;
 // The last epoch whose positions fit the 63 bits of QueuedMessage::position. In later ones a queue accepts no messages.
 inline constexpr Epoch kLastEpochWithPositions{(std::uint64_t{1} << (63 - kEpochBits)) - 1};
+// Whether the queue is in the last tenth of these epochs, or beyond them.
+constexpr bool has_few_epochs_left(Epoch epoch) {
+  return epoch.value > kLastEpochWithPositions.value - kLastEpochWithPositions.value / 10;
+}
 // All epochs after kLastEpochWithPositions have the same first position, which no message gets.
 constexpr Position first_position(Epoch epoch) {
   return (std::min(epoch.value == 0 ? 0 : epoch.value - 1, kLastEpochWithPositions.value) << kEpochBits) + 1;

@@ -237,6 +237,7 @@ void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uin
 
 void ClassicQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
   QueuedMessage& queued = delivery.queued;
+  if (outcome == AckOutcome::requeued && queued.redelivered != 0) effects.count(&MessageCounts::requeued_again);
   if (!queued.message) return finish_paged_delivery(std::move(delivery), outcome, effects);
   switch (outcome) {
     case AckOutcome::acked: return messages_.remove(queued);

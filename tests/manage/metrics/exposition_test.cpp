@@ -57,6 +57,17 @@ TEST_CASE("a node without clients and queues has all series with 0") {
   CHECK(has_line(text, "rabbitmq_raft_entry_commit_latency_seconds 0.002"));
 }
 
+TEST_CASE("each link to another node has its state under the name of the Erlang VM") {
+  MetricSamples samples({MetricRegistry::aggregated});
+  NodeStats node = example_node();
+  node.peers = {{"b@h", true}, {"c@h", false}};
+  samples.add_node(node);
+  const std::string text = written(std::move(samples));
+  CHECK(has_line(text, "erlang_vm_dist_node_state{peer=\"b@h\"} 3"));
+  CHECK(has_line(text, "erlang_vm_dist_node_state{peer=\"c@h\"} 1"));
+  CHECK(has_line(text, "rabbitmq_unreachable_cluster_peers_count 1"));
+}
+
 TEST_CASE("a series names its object") {
   AdminFixture fixture;
   fixture.declare_on(NodeId(1), "a");

@@ -111,3 +111,13 @@ def certificates_of_all_listeners(cluster):
     api.node.ctl("certificates", output=str(certificate))
     series = f'rabbitmq_certificate_expiry_timestamp_seconds{{protocol="https",file="{certificate}"}}'
     same(round((metric(api.node, series) - time.time()) / 86_400), 30, "the days until the certificate expires")
+
+
+def metrics_show_a_broken_link(cluster):
+    """the series that the cluster operator's alerts read show a node that is down"""
+    a, b, *_ = operated(cluster)
+    link = f'erlang_vm_dist_node_state{{peer="{b.name}"}}'
+    wait_for(lambda: metric(a, link) == 3, what="the link is up")
+    b.kill()
+    wait_for(lambda: b.short not in a.running(), what="b is marked as down")
+    same([metric(a, link), metric(a, "rabbitmq_unreachable_cluster_peers_count")], [1, 1])

@@ -1,0 +1,43 @@
+// Remembers what `doctor` must know of the log: lasting faults, and warnings that repeat.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/log_line.hpp"
+#include "base/time.hpp"
+#include "manage/protocol/status.hpp"
+
+namespace warren::server {
+
+// Lines that differ only in numbers, such as addresses and ids, form a group. Requires: `now` never decreases.
+class LogHistory {
+ public:
+  // A group is reported when it has this many lines, until none has come for kQuietTime_ms.
+  static constexpr std::uint64_t kRepeatsMin = 10;
+  static constexpr Instant kQuietTime_ms = 60'000;
+  // Of lasting faults, and of other groups.
+  static constexpr std::size_t kGroupsMax = 64;
+
+  // Ignores a line below the level `warning`.
+  void add(const LogLine& line, Instant now);
+  // An operator has repaired the fault.
+  void clear(LastingFault fault);
+  std::vector<manage::LoggedProblem> problems(Instant now) const;
+
+ private:
+  struct Group {
+    manage::LoggedProblem problem;
+    Instant last_ms = 0;
+  };
+  using Groups = std::map<std::string, Group>;  // by the text without digits
+
+  Groups faults_;
+  Groups others_;
+};
+
+}  // namespace warren::server
