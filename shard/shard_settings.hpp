@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/limits.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/commands.hpp"

@@ -157,9 +157,11 @@ class ClusterRules {
   }
   const NodeQueues& held_by(const MemberStatus& member) const { return node_queues_.at(definition(member).id); }
 
-  // The node to force. Null if the most current node has another kind, or if a missing node runs and refuses to connect.
+  // The node to force. Null if the most current node has another kind, or if a missing node runs and refuses to
+  // connect.
   const broker::NodeDefinition* most_current(broker::NodeKind kind) const {
-    if (std::ranges::any_of(cluster_.members, [](const MemberStatus& one) { return !one.refusal.empty(); })) return nullptr;
+    if (std::ranges::any_of(cluster_.members, [](const MemberStatus& one) { return !one.refusal.empty(); }))
+      return nullptr;
     const broker::NodeDefinition* node = catalog_.find_node(cluster_.most_current);
     return node != nullptr && node->kind == kind ? node : nullptr;
   }
@@ -205,7 +207,7 @@ class ClusterRules {
 
   Problem link_refused(const MemberStatus& member) const {
     return {fmt::format("Nodes {} and {} refuse to connect: {}.", cluster_.node, member.name, member.refusal),
-            {{"Correct that on the node that differs from the others, and restart it. All members need the same "
+            {{"Correct that on the node that is configured differently, and restart it. All members need the same "
               "cluster secret, and the same use of TLS between nodes."}}};
   }
 

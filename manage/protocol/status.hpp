@@ -73,7 +73,7 @@ struct LoggedProblem {
   std::uint64_t count = 0;
 };
 
-// What only `doctor` needs to know of a process.
+// Facts about a process that only `doctor` needs.
 struct ProcessFindings {
   std::vector<LoggedProblem> logged = {};
   std::string configuration_error = {};         // of the files as they are now; empty: they are valid

@@ -104,7 +104,10 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   refuse_rabbitmq_data(settings);
   make_folder(folder);
   if (is_in_private_tmp(folder))
-    log(fault_line(LastingFault::data_folder_temporary, fmt::format("storage: systemd deletes the data folder {} when the service stops (PrivateTmp)", folder), LogLevel::warning));
+    log(fault_line(
+        LastingFault::data_folder_temporary,
+        fmt::format("storage: systemd deletes the data folder {} when the service stops (PrivateTmp)", folder),
+        LogLevel::warning));
   lock_ = std::make_unique<persist::FolderLock>(or_throw(persist::FolderLock::take(folder)));
   if (const std::optional<IdentityOnDisk> stored = read_identity(folder)) {
     if (!stored->error.empty()) log({stored->error, LogLevel::error});

@@ -20,7 +20,7 @@ class LogHistory {
   // A group is reported when it has this many lines, until none has come for kQuietTime_ms.
   static constexpr std::uint64_t kRepeatsMin = 10;
   static constexpr Instant kQuietTime_ms = 60'000;
-  // Of lasting faults, and of other groups.
+  // Lasting faults and other groups each have this limit.
   static constexpr std::size_t kGroupsMax = 64;
 
   // Ignores a line below the level `warning`.

@@ -19,8 +19,9 @@ class BatchStream {
   // hold it back long before.
   static constexpr std::size_t kUnackedBytesMax = 256 << 20;
 
+  BatchStream() = default;
   // `shards`: of this node.
-  explicit BatchStream(std::size_t shards = 1) : unacked_bytes_max_(shards * kUnackedBytesMax) {}
+  explicit BatchStream(std::size_t shards) : unacked_bytes_max_(shards * kUnackedBytesMax) {}
 
   // False: the limit would be exceeded.
   [[nodiscard]] bool push(FrameBytes frame);
@@ -55,7 +56,7 @@ class BatchStream {
  private:
   bool is_established() const { return peer_incarnation_ != 0; }
 
-  std::size_t unacked_bytes_max_;
+  std::size_t unacked_bytes_max_ = kUnackedBytesMax;
   std::uint64_t reset_count_ = 0;
   std::uint64_t stream_id_ = 0;
   std::uint64_t peer_incarnation_ = 0;

@@ -17,7 +17,7 @@ namespace warren::shard {
 
 // Deliveries and the catch-up of mirrors are *bulk*. Bulk leaves while the window has room; the rest is held here, and
 // its receivers take turns. The window grows by what the link has carried in half a second, so that other traffic waits
-// little behind it. What is held is limited by the window of each consumer and mirror.
+// little behind it. The window of each consumer and mirror limits the held items.
 class BulkWindow {
  public:
   // A session or a mirror. Its items keep their order.

@@ -50,7 +50,7 @@ class IncompleteMessages {
     SessionId session;
     std::uint64_t taken_bytes = 0;    // those at its start, and all that have arrived since
     std::uint64_t checked_bytes = 0;  // taken_bytes when the deadline was set
-    Instant deadline = kNever;        // never: nobody waits
+    Instant deadline = kNever;        // never: no session waits
   };
 
   bool is_over_limit() const { return total_bytes_ > conditions_.limit_bytes; }

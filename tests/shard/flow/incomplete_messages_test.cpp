@@ -100,7 +100,7 @@ TEST_CASE_FIXTURE(Holders, "a turn ends with a close when it takes more than the
   }
 }
 
-TEST_CASE_FIXTURE(Holders, "an alarm that incomplete messages have not caused stops them and closes nobody") {
+TEST_CASE_FIXTURE(Holders, "an alarm that incomplete messages have not caused stops them and closes no session") {
   CHECK(set(1, 9 * kMiB) == "");
   has_alarm = true;
   CHECK(decide() == "hold 1");
