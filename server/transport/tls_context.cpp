@@ -159,7 +159,8 @@ TlsContext::ReadResult TlsContext::read(const TlsSettings& settings, const std::
   constexpr std::string_view kSessionContext = "warren";
   SSL_CTX_set_session_id_context(raw, reinterpret_cast<const unsigned char*>(kSessionContext.data()),
                                  kSessionContext.size());
-  SSL_CTX_set_num_tickets(raw, 1);
+  // The Java client in NIO mode fails on a ticket of TLS 1.3.
+  SSL_CTX_set_num_tickets(raw, settings.sends_session_tickets ? 1 : 0);
   SSL_CTX_set_dh_auto(raw, 1);
   const FileLoader loader(raw, section);
   std::string error = set_protocol(raw, settings, section);

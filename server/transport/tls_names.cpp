@@ -1,7 +1,7 @@
 #include "server/transport/tls_names.hpp"
 
 #include <arpa/inet.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/asn1.h>
 #include <openssl/objects.h>
 #include <openssl/ssl.h>
@@ -9,7 +9,6 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <cctype>
 #include <ctime>
 #include <memory>
 #include <string_view>
@@ -32,14 +31,14 @@ std::string to_utf8(const ASN1_STRING* text) {
   return result;
 }
 
-// Escapes a value of a distinguished name. Bytes outside printable ASCII become \XX.
+// Escapes a value of a distinguished name. Bytes outside printable ASCII, and '~', become \XX.
 std::string escape_value(std::string_view value) {
   constexpr std::string_view kSpecial = "\"+,;<>\\";
   std::string escaped;
   for (std::size_t i = 0; i < value.size(); ++i) {
     const auto byte = static_cast<unsigned char>(value[i]);
     const bool at_edge = i == 0 || i + 1 == value.size();
-    if (byte < ' ' || byte > '~') {
+    if (byte < ' ' || byte >= '~') {
       escaped += fmt::format("\\{:02X}", byte);
       continue;
     }
@@ -50,19 +49,54 @@ std::string escape_value(std::string_view value) {
   return escaped;
 }
 
+struct NidName {
+  int id;
+  const char* name;
+};
+
+// RabbitMQ writes all other types as their numbers.
+constexpr NidName kAttributeTypes[] = {
+    {NID_commonName, "CN"},
+    {NID_countryName, "C"},
+    {NID_domainComponent, "DC"},
+    {NID_pkcs9_emailAddress, "EMAILADDRESS"},
+    {NID_generationQualifier, "GENERATIONQUALIFIER"},
+    {NID_givenName, "GIVENNAME"},
+    {NID_initials, "INITIALS"},
+    {NID_localityName, "L"},
+    {NID_organizationName, "O"},
+    {NID_organizationalUnitName, "OU"},
+    {NID_pseudonym, "PSEUDONYM"},
+    {NID_serialNumber, "SERIALNUMBER"},
+    {NID_surname, "SN"},
+    {NID_stateOrProvinceName, "ST"},
+    {NID_streetAddress, "STREET"},
+    {NID_title, "TITLE"},
+    {NID_userId, "UID"},
+};
+
 std::string type_name(const ASN1_OBJECT* type) {
-  const int id = OBJ_obj2nid(type);
-  if (id == NID_givenName) return "GIVENNAME";
-  std::string name;
-  if (id != NID_undef) {
-    name = OBJ_nid2sn(id);
-  } else {
-    char digits[128];
-    OBJ_obj2txt(digits, sizeof digits, type, 1);
-    name = digits;
-  }
-  std::ranges::transform(name, name.begin(), [](unsigned char letter) { return std::toupper(letter); });
-  return name;
+  const auto* const known = std::ranges::find(kAttributeTypes, OBJ_obj2nid(type), &NidName::id);
+  if (known != std::end(kAttributeTypes)) return known->name;
+  std::string digits(static_cast<std::size_t>(std::max(OBJ_obj2txt(nullptr, 0, type, 1), 0)), '\0');
+  OBJ_obj2txt(digits.data(), static_cast<int>(digits.size()) + 1, type, 1);
+  return digits;
+}
+
+// RabbitMQ reads a value as text if it is a DirectoryString, or if Erlang knows that its attribute has another type of
+// string. It writes other values as the bytes of their encoding: "<<22,1,120>>".
+std::string value_text(const X509_NAME_ENTRY* entry) {
+  const ASN1_STRING* const value = X509_NAME_ENTRY_get_data(entry);
+  const int attribute = OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry));
+  const int type = ASN1_STRING_type(value);
+  if ((ASN1_tag2bit(type) & B_ASN1_DIRECTORYSTRING) != 0 || attribute == NID_domainComponent ||
+      attribute == NID_pkcs9_emailAddress)
+    return to_utf8(value);
+  unsigned char* encoded = nullptr;
+  const int length = i2d_ASN1_PRINTABLE(value, &encoded);
+  std::string text = fmt::format("<<{}>>", fmt::join(encoded, encoded + std::max(length, 0), ","));
+  OPENSSL_free(encoded);
+  return text;
 }
 
 // Returns all common names, separated by commas.
@@ -124,11 +158,6 @@ std::string time_text(const ASN1_TIME* time) {
 
 // ---- ciphers ----
 
-struct NidName {
-  int id;
-  const char* name;
-};
-
 constexpr NidName kCiphers[] = {
     {NID_aes_128_gcm, "aes_128_gcm"}, {NID_aes_256_gcm, "aes_256_gcm"}, {NID_chacha20_poly1305, "chacha20_poly1305"},
     {NID_aes_128_ccm, "aes_128_ccm"}, {NID_aes_256_ccm, "aes_256_ccm"}, {NID_aes_128_cbc, "aes_128_cbc"},
@@ -167,7 +196,7 @@ std::string distinguished_name(const X509_NAME* name) {
     }
     set = X509_NAME_ENTRY_set(entry);
     group.append(group.empty() ? "" : "+").append(type_name(X509_NAME_ENTRY_get_object(entry))).append("=");
-    group += escape_value(to_utf8(X509_NAME_ENTRY_get_data(entry)));
+    group += escape_value(value_text(entry));
   }
   put_in_front();
   return text;

@@ -144,10 +144,13 @@ TEST_CASE("a client in plain text is rejected at once by a listener with TLS") {
   CHECK(client.error);
 }
 
-TEST_CASE("a client resumes its session, with its certificate") {
+TEST_CASE("a client gets a session ticket only if the settings say so, and resumes its session with its certificate") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
-  Entrance entrance(with_tls(authority.create_server_files("server", true)));
+  TlsSettings settings = authority.create_server_files("server", true);
+  CHECK(SSL_CTX_get_num_tickets((*TlsContext::read(settings, "ssl_options"))->get()) == 0);
+  settings.sends_session_tickets = true;
+  Entrance entrance(with_tls(settings));
   const auto context = load_tls_context(authority.create_node_files("client"));
   SSL_CTX_set_session_cache_mode(context->get(), SSL_SESS_CACHE_CLIENT);
   SSL_CTX_clear_options(context->get(), SSL_OP_NO_TICKET);

@@ -44,7 +44,7 @@ constexpr SettingRow kTlsRows[] = {
      }},
     {"fail_if_no_peer_cert", "true or false", "with verify_peer: rejects clients without a certificate (false)",
      [](V v, S s) { return parse_flag(v.text, kOf(s).requires_peer_certificate); }},
-    {"depth", "integer", "longest chain of issuers of a client's certificate (1)",
+    {"depth", "integer", "most intermediate authorities in the chain of a client's certificate (10)",
      [](V v, S s) { return parse_number(v.text, 0, 255, kOf(s).depth); }},
     {"versions.N", "tlsv1.2 or tlsv1.3", "allowed version (both)",
      [](V v, S s) { return add_item(v, kOf(s).versions) && is_tls_version(v.text); }},
@@ -53,6 +53,11 @@ constexpr SettingRow kTlsRows[] = {
     {"honor_cipher_order", "true or false", "prefers the first cipher of the list, not the client's (true)",
      [](V v, S s) { return parse_flag(v.text, kOf(s).honor_cipher_order); }},
     {"dhfile", "file", "Diffie-Hellman parameters in PEM", [](V v, S s) { return parse_text(v.text, kOf(s).dh_file); }},
+    {"session_tickets", "disabled or stateless", "stateless: clients can resume sessions of TLS 1.3 (disabled)",
+     [](V v, S s) {
+       kOf(s).sends_session_tickets = v.text == "stateless";
+       return v.text == "stateless" || v.text == "disabled";
+     }},
     {"crl_check", "false or best_effort: Warren reads no revocation lists", {}, parse_revocation_check},
     ignored("honor_ecc_order", kOpenSsl),
     ignored("client_renegotiation", "clients cannot renegotiate"),
