@@ -1,5 +1,8 @@
 // warrenctl: runs operators' commands on a node, through its control socket or over HTTP.
+#include <fcntl.h>
 #include <fmt/core.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -41,11 +44,18 @@ std::optional<std::string> read_file(const std::string& path) {
   return source.bad() ? std::nullopt : std::optional(std::move(text));
 }
 
+// Definitions contain password hashes and credentials, so only the owner may read the file, also if it existed.
 bool write_file(const std::string& path, std::string_view text) {
-  std::ofstream file(path, std::ios::binary | std::ios::trunc);
-  file.write(text.data(), static_cast<std::streamsize>(text.size()));
-  file.close();
-  return file.good();
+  constexpr mode_t kOwnerOnly = 0600;
+  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, kOwnerOnly);
+  std::FILE* const file = descriptor < 0 ? nullptr : ::fdopen(descriptor, "wb");
+  if (file == nullptr) return false;
+  struct stat about {};
+  bool is_good = ::fstat(descriptor, &about) == 0;
+  if (is_good && S_ISREG(about.st_mode))
+    is_good = ::fchmod(descriptor, kOwnerOnly) == 0 && ::ftruncate(descriptor, 0) == 0;
+  is_good = is_good && std::fwrite(text.data(), 1, text.size(), file) == text.size();
+  return std::fclose(file) == 0 && is_good;
 }
 
 void print(std::FILE* file, std::string_view text) {
@@ -53,7 +63,7 @@ void print(std::FILE* file, std::string_view text) {
   std::fflush(file);
 }
 
-std::unique_ptr<warren::ctl::NodeClient> open(const std::string& named, bool long_names) {
+std::unique_ptr<warren::ctl::NodeClient> open_node(const std::string& named, bool long_names) {
   std::vector<std::string> folders = warren::manage::run_directories(environment);
   std::string node = warren::ctl::resolve_node_name(named, long_names, environment, folders);
   return std::make_unique<warren::ctl::SocketNodeClient>(std::move(node), std::move(folders));
@@ -76,7 +86,7 @@ int main(int argc, char** argv) {
       .out = [](std::string_view text) { print(stdout, text); },
       .err = [](std::string_view text) { print(stderr, text); },
       .read_password = read_password,
-      .open = open,
+      .open = open_node,
       .open_url = [](const warren::ctl::NodeUrl& url) { return std::make_unique<warren::ctl::HttpNodeClient>(url); },
       .read_file = read_file,
       .write_file = write_file,

@@ -46,7 +46,7 @@ IoResult sync_path(const fs::path& path) {
 }
 
 IoResult write_text(const fs::path& path, std::string_view text) {
-  if (!(std::ofstream(path) << text).flush()) return path_error("write", path);
+  if (!(std::ofstream(path) << text).flush() || ::chmod(path.c_str(), 0600) != 0) return path_error("write", path);
   const IoResult synced = sync_path(path);
   return synced ? sync_path(path.parent_path()) : synced;
 }
