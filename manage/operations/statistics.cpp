@@ -72,8 +72,12 @@ RequestStep add_totals(const Rows& rows, const JsonMap& arguments, const AdminCo
   for (const Row& row : rows) add_cells(totals, row.cells);
   const JsonMap sums = totals.if_object() == nullptr ? JsonMap() : *totals.if_object();
   std::int64_t exchanges = 0;
+  std::size_t queues = 0;
+  const bool sees_all = flag_of(arguments, "monitors");
   context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    if (!sees_all && context.catalog.find_permission(vhost.id, context.user) == nullptr) return;
     context.catalog.for_each_exchange(vhost.id, [&](const broker::Exchange&) { ++exchanges; });
+    queues += context.catalog.queue_count(vhost.id);
   });
   const auto selected = [&sums](std::initializer_list<std::string_view> names) {
     JsonMap cells;
@@ -87,7 +91,7 @@ RequestStep add_totals(const Rows& rows, const JsonMap& arguments, const AdminCo
   with_totals["queue_totals"] = selected({"messages", "messages_ready", "messages_unacknowledged"});
   JsonMap objects = selected({"channels", "connections", "consumers"});
   objects["exchanges"] = exchanges;
-  objects["queues"] = context.catalog.queue_count();
+  objects["queues"] = queues;
   with_totals["object_totals"] = std::move(objects);
   return NodeCommandStep{GetClusterStatus{}, {}, overview, std::move(with_totals)};
 }
@@ -96,6 +100,7 @@ RequestStep get_overview(const JsonMap&, const AdminContext& context) {
   ShardQueryStep step{{QueryKind::totals, {}, {}}};
   step.next_step = add_totals;
   step.arguments["monitors"] = has_tag(context, RequiredTag::monitoring);
+  if (!flag_of(step.arguments, "monitors")) step.query.user = context.user;
   return step;
 }
 

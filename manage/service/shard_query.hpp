@@ -113,7 +113,7 @@ struct ShardQuery {
   QueueId queue = {};            // for `verification`, and for `consumers`: only those of this queue; none: all
   std::uint32_t timeout_ms = 0;  // time limit of a comparison or of browsing
   std::string name = {};         // of the only queue or connection; empty: all
-  std::string user = {};         // only connections of this user; empty: all. For `job_start`: its author
+  std::string user = {};         // only connections or totals of this user; empty: all. For `job_start`: its author
   std::string reason = {};       // for `closing`: sent to the clients
   // With samples, a counter is a list: its present value and the samples.
   SampleRanges samples = {};

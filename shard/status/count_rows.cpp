@@ -57,6 +57,39 @@ manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& que
   return {{}, std::move(cells)};
 }
 
+manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
+                            const SessionHost& sessions) {
+  const auto is_permitted = [&](VhostId vhost) { return catalog.find_permission(vhost, query.user) != nullptr; };
+  const auto counts_of = [&](VhostId vhost) {
+    const broker::VhostTraffic* traffic = sessions.counts().find(vhost);
+    const broker::Tracked<broker::MessageCounts>* messages = traffic == nullptr ? nullptr : &traffic->messages;
+    manage::JsonMap cells{{"message_stats", manage::client_counts(values_at(messages, query.samples.msg_rates))}};
+    manage::add_depth(cells, values_at(queues.statistics().depth(vhost), query.samples.lengths));
+    return manage::JsonValue(std::move(cells));
+  };
+  manage::JsonValue sums = counts_of(VhostId());  // zeros
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    if (is_permitted(vhost.id)) manage::add_cells(sums, counts_of(vhost.id));
+  });
+  std::size_t connections = 0;
+  std::size_t channels = 0;
+  std::size_t consumers = 0;
+  sessions.inspect([&](const broker::session::Session& session) {
+    const broker::session::SessionState& state = session.session_state();
+    if (state.client.internal || !state.vhost || !is_permitted(state.vhost)) return;
+    session.for_each_channel([&](const broker::session::Channel& channel) { consumers += channel.consumers.size(); });
+    if (state.user != query.user) return;
+    ++connections;
+    channels += session.channels();
+  });
+  manage::JsonMap cells = std::move(*sums.if_object());
+  cells["rates_mode"] = sessions.counts().interval() == 0 ? "none" : "basic";
+  cells["consumers"] = consumers;
+  cells["connections"] = connections;
+  cells["channels"] = channels;
+  return {{}, std::move(cells)};
+}
+
 manage::JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage) {
   const std::vector<NodeUsage> values = values_at(&usage, samples.node_stats);
   return {{"mem_used", counter_cell(values, [](const NodeUsage& one) { return one.memory_bytes; })},

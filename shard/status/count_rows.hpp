@@ -20,6 +20,9 @@ struct NodeUsage {
 
 // The numbers of objects, and the counters of all clients and queues.
 manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& queues, const SessionHost& sessions);
+// The totals for a user who may not monitor: of the vhosts in which it has permissions, and of its own connections.
+manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
+                            const SessionHost& sessions);
 // "mem_used", "disk_free" and "sockets_used".
 manage::JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage);
 // A row for each vhost.

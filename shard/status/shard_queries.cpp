@@ -121,6 +121,7 @@ manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const broker
   switch (query.kind) {
     case QueryKind::closing: close_sessions(query, sessions, rows); return rows;
     case QueryKind::totals:
+      if (!query.user.empty()) return {user_totals_row(query, catalog, queues, sessions)};
       rows.push_back(totals_row(query.samples, queues, sessions));
       rows.back().cells["usage"] = usage_cells(query.samples, usage_);
       return rows;
