@@ -25,7 +25,8 @@ struct Feature {
 
 inline constexpr Feature kStoredQueueType{"stored_queue_type", 1, "the type of a queue is part of its definition"};
 inline constexpr Feature kResigningVoters{"resigning_voters", 2, "nodes that stop in order can leave the voters"};
-inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters};
+inline constexpr Feature kSlowPasswordHash{"slow_password_hash", 2, "users may have password hashes of PBKDF2"};
+inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters, kSlowPasswordHash};
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
 // phrase.

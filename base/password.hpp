@@ -1,6 +1,7 @@
 // Password hashes: salted, in RabbitMQ's text form, so that definitions can be exchanged with RabbitMQ.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -11,15 +12,31 @@ namespace warren {
 inline constexpr std::string_view kPasswordSha256 = "rabbit_password_hashing_sha256";
 inline constexpr std::string_view kPasswordSha512 = "rabbit_password_hashing_sha512";
 inline constexpr std::string_view kPasswordMd5 = "rabbit_password_hashing_md5";
+// A slow hash, which RabbitMQ does not have: PBKDF2-HMAC-SHA256 of a fast hash, which is one of those above.
+inline constexpr std::string_view kPasswordPbkdf2 = "warren_password_hashing_pbkdf2_sha256";
+
+// Iterations of new slow hashes, and the most that a valid one has.
+inline constexpr std::uint32_t kPbkdf2Iterations = 600'000;
+inline constexpr std::uint32_t kPbkdf2IterationsMax = 2'000'000;
+using SlowHashSalt = std::array<std::uint32_t, 4>;
 
 // Returns base64 of the salt (4 bytes, big-endian) followed by SHA-256 of salt and password. Requires: a random salt.
 std::string hash_password(std::string_view password, std::uint32_t salt);
+
+// Returns a slow hash of the same password. It takes long, so a shard must not call it. Requires: is_fast_hash(), a
+// random salt, and 1 to kPbkdf2IterationsMax iterations.
+std::string slow_hash_of(std::string_view fast_hash, const SlowHashSalt& salt,
+                         std::uint32_t iterations = kPbkdf2Iterations);
+
+// Both are false for a hash that is not valid.
+bool is_fast_hash(std::string_view hash);
+bool is_slow_hash(std::string_view hash);
 
 // Returns one of the names above, or nothing for a hash that is not valid. The length of the hash shows the algorithm.
 std::string_view hashing_algorithm(std::string_view hash);
 
 // Returns whether the hash, of any of the algorithms, belongs to this password, in constant time. An empty password and
-// an undecodable hash never match.
+// an undecodable hash never match. A shard must not call it with a slow hash.
 bool password_matches(std::string_view hash, std::string_view password);
 
 }  // namespace warren

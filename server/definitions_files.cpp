@@ -47,7 +47,7 @@ struct FileImport {
 
 void import_from(const std::shared_ptr<FileImport>& import, std::size_t next) {
   if (next == import->requests.size()) return import->done();
-  import->gateway.on_request(import->requests[next], [import, next](const manage::AdminResult& result) {
+  import->gateway.on_request(import->requests[next], kFileAuthor, [import, next](const manage::AdminResult& result) {
     result ? import_from(import, next + 1) : import->fail(result.error().message);
 });
 }  // namespace

@@ -95,6 +95,9 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
     auto first = first_definitions(settings_, shards);
     if (!first) throw std::runtime_error(first.error());
     definitions = *std::move(first);
+    for (broker::Command& command : definitions)
+      if (std::string* hash = settings_.has_slow_password_hashes ? fast_hash_in(command) : nullptr)
+        *hash = new_slow_hash(*hash);
   }
   for (ShardIndex shard = 0; shard < shards; ++shard) {
     shard::ShardSettings of_shard = shard_settings(shard, shards);
@@ -140,7 +143,7 @@ void Server::open_peers(PeerSettings link) {
   admin_ = std::make_unique<NodeAdmin>(settings_, run_dir_, identity_, threads_, *peer_driver_, process_control());
   peer_driver_->set_admin(*admin_,
                           [this](bool serving) { asio::post(context_, [this, serving] { set_serving(serving); }); });
-  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->set_peer_driver(*peer_driver_);
+  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->connect(*peer_driver_, admin_->passwords());
 }
 
 ProcessControl Server::process_control() {
@@ -187,7 +190,7 @@ void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup) {
   control_socket_ =
       std::make_unique<ControlSocket>(context_, [this](manage::AdminRequest request, ResultHandler answer) {
         asio::post(threads_.front()->context(), [this, request = std::move(request), answer = std::move(answer)] {
-          gateway_->on_request(request, answer);
+          gateway_->on_request(request, kToolAuthor, answer);
         });
       });
   // From here on signals wait for run().
@@ -202,16 +205,11 @@ void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup) {
 
 void Server::open_http() {
   http_server_ = std::make_unique<HttpServer>(http_context_);
-  const HttpRequestHandler run_in_gateway = [this](HttpCaller caller, std::shared_ptr<manage::ApiRequest> request,
-                                                   HttpResultHandler answer) {
-    asio::post(threads_.front()->context(),
-               [this, caller = std::move(caller), request = std::move(request), answer = std::move(answer)] {
-                 gateway_->on_request(caller, request, answer);
-               });
-  };
   HttpSite site;
   site.settings = settings_.management;
-  site.on_request = run_in_gateway;
+  site.node_host = settings_.name.substr(settings_.name.find('@') + 1);
+  site.on_login = gateway_->http_login_handler();
+  site.on_request = gateway_->http_request_handler();
   site.starts_on_loopback = !site.settings.listeners.empty() && !site.settings.has_address && !has_remote_user();
   if (site.starts_on_loopback) {
     log("admin: HTTP API: listens on loopback only, until a user may log in from another host");
@@ -223,7 +221,7 @@ void Server::open_http() {
   }
   for (std::string& error : http_server_->add(std::move(site), "management.ssl"))
     log(fault_line(LastingFault::listener_failed, std::move(error)));
-  open_metrics(run_in_gateway);
+  open_metrics();
   http_server_->start();
 }
 
@@ -234,7 +232,7 @@ bool Server::has_remote_user() const {
   return found;
 }
 
-void Server::open_metrics(HttpRequestHandler log_in) {
+void Server::open_metrics() {
   std::vector<ScrapedShard> shards;
   for (const std::unique_ptr<ShardThread>& thread : threads_) shards.push_back({thread->context(), thread->shard()});
   metrics_ = std::make_unique<MetricsScraper>(
@@ -244,7 +242,7 @@ void Server::open_metrics(HttpRequestHandler log_in) {
       [this](manage::ScrapeRequest request, SamplesHandler done) {
         metrics_->collect(std::move(request), std::move(done));
       },
-      std::move(log_in));
+      gateway_->http_login_handler());
   for (std::string& error : http_server_->add(std::move(site), "prometheus.ssl"))
     log(fault_line(LastingFault::listener_failed, std::move(error)));
 }

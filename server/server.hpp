@@ -67,7 +67,7 @@ class Server {
   // Whether a user may log in from another host.
   bool has_remote_user() const;
   const TlsServer* tls_of(const manage::Listener& listener) const;
-  void open_metrics(HttpRequestHandler log_in);
+  void open_metrics();
   // Logs that a setting has failed, and keeps that for doctor.
   void add_notice(std::string notice);
   // Passes the open listeners to the controller, which sends them to the other nodes.

@@ -214,8 +214,19 @@ void ShardThread::apply_effects(shard::ShardEffects& effects) {
     leaving->close(close.at_once);
   }
   for (shard::MoveSession& move : effects.moves) move_connection(std::move(move));
+  for (broker::session::PasswordCheck& check : effects.password_checks) check_password(std::move(check));
   for (const LogLine& line : effects.log) log(line);
   set_wakeup(effects.wake_at_ms);
+}
+
+void ShardThread::check_password(broker::session::PasswordCheck check) {
+  const auto found = connections_.find(check.session.value);
+  if (found == connections_.end()) return;
+  const auto is_abandoned = [client = std::weak_ptr(found->second)] { return client.expired(); };
+  passwords_->check({std::move(check.source), std::move(check.hash), std::move(check.password), is_abandoned},
+                    [this, session = check.session](std::optional<bool> matches) {
+                      post_input(shard::PasswordChecked{session, matches});
+                    });
 }
 
 void ShardThread::set_wakeup(Instant at_ms) {

@@ -16,6 +16,7 @@
 #include "server/client_connection.hpp"
 #include "server/client_handshakes.hpp"
 #include "server/disk/shard_disk.hpp"
+#include "server/password_hasher.hpp"
 #include "server/shard_inbox.hpp"
 #include "shard/shard.hpp"
 
@@ -32,7 +33,10 @@ class ShardThread final : public SessionThread {
   // Callable from any thread, down to disk_calls(). `ended` is called on the shard's thread after its loop has ended.
   void start(std::chrono::microseconds poll_time, std::function<void()> ended);
   // Called before start().
-  void set_peer_driver(PeerDriver& peer_driver) { peer_driver_ = &peer_driver; }
+  void connect(PeerDriver& peer_driver, PasswordHasher& passwords) {
+    peer_driver_ = &peer_driver;
+    passwords_ = &passwords;
+  }
   void join() { thread_.join(); }
   // A connection of this process, over one end of a socket pair.
   void accept_internal(int descriptor, broker::session::ClientAddress peer);
@@ -57,6 +61,7 @@ class ShardThread final : public SessionThread {
 
  private:
   void apply_effects(shard::ShardEffects& effects);
+  void check_password(broker::session::PasswordCheck check);
   void run_pending_inputs();
   void sync_soon();
   void receive_batches();
@@ -93,6 +98,7 @@ class ShardThread final : public SessionThread {
   std::vector<shard::ShardInput> running_inputs_;
   shard::ShardEffects effects_;
   PeerDriver* peer_driver_ = nullptr;
+  PasswordHasher* passwords_ = nullptr;
   bool is_running_input_ = false;
   bool sync_scheduled_ = false;
   bool shutting_down_ = false;

@@ -56,6 +56,12 @@ struct ClientDisconnected {
   SessionId session;
 };
 
+// The result of a PasswordCheck; none: the driver was too busy for it.
+struct PasswordChecked {
+  SessionId session;
+  std::optional<bool> matches;
+};
+
 // A session of another shard continues here, or is sent back. The driver has moved its socket, which is read.
 struct SessionMoved {
   std::unique_ptr<broker::session::Session> session;
@@ -182,10 +188,10 @@ struct RunQuery {
 
 // StoreJobDone and ChunkReply respond to effects of this step or an earlier one (storage/store_jobs.hpp).
 using ShardInput =
-    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, SessionMoved,
-                 BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth, StoreJobDone,
-                 ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected, RpcReceived,
-                 AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery>;
+    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, PasswordChecked,
+                 SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth,
+                 StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected,
+                 RpcReceived, AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery>;
 
 // ---- effects ----
 
@@ -246,6 +252,7 @@ struct ShardEffects {
   std::vector<SetReading> readings;
   std::vector<CloseSocket> closes;
   std::vector<MoveSession> moves;
+  std::vector<broker::session::PasswordCheck> password_checks;  // the driver responds to each with PasswordChecked
   std::vector<SendToShard> shard_batches;
   std::vector<SendToPeer> peer_batches;
   std::vector<std::pair<NodeId, std::string>> control_messages;  // for the controllers of these nodes
@@ -278,6 +285,7 @@ struct ShardEffects {
     readings.clear();
     closes.clear();
     moves.clear();
+    password_checks.clear();
     shard_batches.clear();
     log.clear();
     fatal_error.clear();

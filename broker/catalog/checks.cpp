@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/password.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/exchange/types.hpp"
 
@@ -206,6 +207,10 @@ CheckError check_feature(const Catalog& catalog, const Feature& feature) {
 CheckError check_feature(const Catalog& catalog, const Command& command) {
   const auto* declare = std::get_if<DeclareQueue>(&command);
   if (declare != nullptr && declare->queue.type != QueueType::classic) return check_feature(catalog, kStoredQueueType);
+  const auto* put = std::get_if<PutUser>(&command);
+  const auto* set = std::get_if<SetPassword>(&command);
+  if ((put != nullptr && is_slow_hash(put->user.password_hash)) || (set != nullptr && is_slow_hash(set->password_hash)))
+    return check_feature(catalog, kSlowPasswordHash);
   return {};
 }
 

@@ -60,6 +60,8 @@ Authentication check_user(const std::string& user, bool proven, std::string_view
 Authentication check_credentials(const Credentials& credentials, std::string_view mechanism, bool loopback,
                                  const Catalog& catalog, const SessionSettings& settings) {
   const UserDefinition* user = catalog.find_user(credentials.user);
+  if (user != nullptr && is_slow_hash(user->password_hash))
+    return {AuthenticationResult::undecided, credentials.user, {}, false, user->password_hash, credentials.password};
   const bool proven = user != nullptr && password_matches(user->password_hash, credentials.password.reveal());
   return check_user(credentials.user, proven, mechanism, loopback, settings);
 }
@@ -69,6 +71,14 @@ Authentication malformed(std::string_view mechanism) {
 }
 
 }  // namespace
+
+Authentication decide_login(const Authentication& login, std::optional<bool> matches, std::string_view mechanism,
+                            bool loopback, const SessionSettings& settings) {
+  if (matches) return check_user(login.user, *matches, mechanism, loopback, settings);
+  return {
+      AuthenticationResult::undecided, login.user,
+      fmt::format("{} login of user '{}' not checked: too many passwords wait for their check", mechanism, login.user)};
+}
 
 bool is_mechanism_enabled(const SessionSettings& settings, std::string_view mechanism) {
   return std::find(settings.auth_mechanisms.begin(), settings.auth_mechanisms.end(), mechanism) !=

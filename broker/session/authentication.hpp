@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/secret.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/session/session_state.hpp"
 
@@ -26,6 +27,7 @@ enum class AuthenticationResult : std::uint8_t {
   accepted,
   refused,    // wrong user or password, or the user may connect only from localhost
   malformed,  // unknown mechanism, or a response that cannot be decoded
+  undecided,  // the user has a slow hash, which the driver must check
 };
 
 struct Authentication {
@@ -33,7 +35,13 @@ struct Authentication {
   std::string user;
   std::string failure_reason;  // reason of a failure, for the operator
   bool wrong_address = false;  // the password is right, but the user may connect only from localhost
+  std::string slow_hash = {};  // with `password`, while the result is undecided
+  Secret password = {};
 };
+
+// Completes an undecided login. `matches`: the password belongs to its hash; none: the driver was too busy to check.
+Authentication decide_login(const Authentication& login, std::optional<bool> matches, std::string_view mechanism,
+                            bool loopback, const SessionSettings& settings);
 
 // For mechanisms with a password. Requires: `loopback` is true if the client's address is a loopback address.
 Authentication authenticate(std::string_view mechanism, std::string_view response, bool loopback,

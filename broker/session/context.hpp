@@ -12,6 +12,7 @@
 #include "base/log_line.hpp"
 #include "base/ring.hpp"
 #include "base/rng.hpp"
+#include "base/secret.hpp"
 #include "base/time.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
@@ -44,6 +45,15 @@ struct SessionSettings {
   std::vector<std::string> auth_mechanisms = {"PLAIN", "AMQPLAIN"};
   std::string queue_master_locator = "client-local";  // a locator of checks/placement
   std::set<std::string> loopback_users = {"guest"};
+  bool passive_declare_needs_permission = true;
+};
+
+// Asks the driver whether the password belongs to a slow hash. It calls Session::on_password_checked().
+struct PasswordCheck {
+  SessionId session;
+  std::string source;  // the client's address and user
+  std::string hash;
+  Secret password;
 };
 
 enum Alarm : std::uint8_t { kNoAlarm = 0, kMemoryAlarm = 1, kDiskAlarm = 2, kDescriptorAlarm = 4 };
@@ -69,7 +79,8 @@ struct SessionContext {
   LoginThrottle* logins = nullptr;                 // null: failed logins are not limited
   WorkBudget work = {};                            // of this step; when it is spent, sessions with more work take turns
   Ring<UnfinishedCommit> unfinished_commits = {};  // the shard continues them in later steps
-  ClientCounts counts = {};                        // of all sessions of the shard
+  std::vector<PasswordCheck> password_checks = {};
+  ClientCounts counts = {};                                   // of all sessions of the shard
   std::shared_ptr<const std::string> client_properties = {};  // of the last client; most clients send equal ones
 
   // Buffers for one call, kept here to reuse their memory.

@@ -45,7 +45,7 @@ void Session::on_connection_method(const amqp::Frame& frame, SessionContext& con
   const amqp::DecodeStatus status = amqp::decode_method(frame.payload, method);
   if (state_ == State::handshake) {
     if (status != amqp::DecodeStatus::ok) return discard_input(context, kProtocolErrorDelay_ms);
-    return continue_handshake(method, context);
+    return continue_handshake(handshake_.step(method, session_, context), context);
   }
   if (std::holds_alternative<amqp::ConnectionCloseOk>(method) && state_ == State::close_sent) {
     wants_close_ = true;
@@ -71,12 +71,18 @@ void Session::on_connection_method(const amqp::Frame& frame, SessionContext& con
                   amqp::method_id(frame.payload), context);
 }
 
-void Session::continue_handshake(const amqp::Method& method, SessionContext& context) {
-  const Handshake::Result result = handshake_.step(method, session_, context);
+void Session::on_password_checked(std::optional<bool> matches, SessionContext& context) {
+  if (state_ != State::handshake || wants_close_ || !handshake_.is_login_pending()) return;
+  continue_handshake(handshake_.on_password_checked(matches, session_, context), context);
+}
+
+void Session::continue_handshake(const Handshake::Result& result, SessionContext& context) {
   if (result.error) fail_with(*result.error, context);
   if (result.progress == Handshake::Progress::refused) return discard_input(context, kProtocolErrorDelay_ms);
   const Instant now = context.now.instant_ms;
-  if (result.progress == Handshake::Progress::tuned) {
+  if (result.progress == Handshake::Progress::delayed) {
+    timers_.delay_login(now + LoginThrottle::kDelay_ms);
+  } else if (result.progress == Handshake::Progress::tuned) {
     reader_.set_frame_max(session_.frame_max);
     timers_.start_heartbeats(session_.heartbeat_s, now);
   } else if (result.progress == Handshake::Progress::opened) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "base/emulated_release.hpp"
 
@@ -73,18 +74,12 @@ bool is_within_offer(Number offered, Number chosen, Number least) {
   return chosen >= least && (offered == 0 || chosen <= offered);
 }
 
-// Counts failed logins. Returns false if there were too many from that address recently: the client must not learn the
-// result of this one.
-bool may_attempt_login(const Authentication& login, const ClientAddress& peer, SessionContext& context) {
-  if (context.logins == nullptr) return true;
-  const Instant now = context.now.instant_ms;
-  if (!context.logins->permits(peer.address, login.user, now)) return false;
-  if (login.result != AuthenticationResult::accepted && context.logins->record_failure(peer.address, login.user, now))
-    context.log.push_back(
-        {fmt::format("too many failed logins of user '{}' from {}: further attempts are ignored for some seconds",
-                     login.user, peer.address),
-         LogLevel::warning, LogCategory::connection});
-  return true;
+void count_failed_login(const Authentication& login, const ClientAddress& peer, SessionContext& context) {
+  if (context.logins == nullptr || !context.logins->record_failure(peer.address, login.user, context.now.instant_ms))
+    return;
+  context.log.push_back({fmt::format("too many failed logins of user '{}' from {}: further attempts are delayed",
+                                     login.user, peer.address),
+                         LogLevel::warning, LogCategory::connection});
 }
 
 }  // namespace
@@ -108,9 +103,9 @@ Handshake::Result Handshake::step(const amqp::Method& method, SessionState& sess
   const auto* open = std::get_if<amqp::ConnectionOpen>(&method);
   if (stage_ == Stage::starting && start_ok != nullptr) return on_start_ok(*start_ok, session, context);
   if (stage_ == Stage::securing && secure_ok != nullptr)
-    return on_login(check_challenge_response(session.user, secure_ok->response, session.client.loopback,
-                                             context.catalog, context.settings),
-                    session, context);
+    return on_password(check_challenge_response(session.user, secure_ok->response, session.client.loopback,
+                                                context.catalog, context.settings),
+                       session, context);
   if (stage_ == Stage::tuning && tune_ok != nullptr) return on_tune_ok(*tune_ok, session, context);
   if (stage_ != Stage::opening) return {Progress::refused};
   if (open != nullptr) return on_open(*open, session, context);
@@ -139,13 +134,43 @@ Handshake::Result Handshake::on_start_ok(const amqp::ConnectionStartOk& method, 
   if (method.mechanism == kCertificateMechanism &&
       is_mechanism_offered(context.settings, kCertificateMechanism, session.client))
     return on_login(authenticate_certificate(session.client, context.catalog, context.settings), session, context);
-  return on_login(
+  return on_password(
       authenticate(method.mechanism, method.response, session.client.loopback, context.catalog, context.settings),
       session, context);
 }
 
+Handshake::Result Handshake::on_password(Authentication login, SessionState& session, SessionContext& context) {
+  if (context.logins == nullptr || !context.logins->delays(session.client.address, login.user, context.now.instant_ms))
+    return check_password(std::move(login), session, context);
+  pending_login_ = std::make_unique<Authentication>(std::move(login));
+  return {Progress::delayed};
+}
+
+Handshake::Result Handshake::on_delay_over(SessionState& session, SessionContext& context) {
+  return check_password(std::move(*std::exchange(pending_login_, nullptr)), session, context);
+}
+
+Handshake::Result Handshake::check_password(Authentication login, SessionState& session, SessionContext& context) {
+  const std::string& address = session.client.address;
+  if (context.logins != nullptr && context.logins->blocks(address, login.user, context.now.instant_ms))
+    return {Progress::refused};
+  if (login.result != AuthenticationResult::undecided) return on_login(login, session, context);
+  context.password_checks.push_back(
+      {session.self.id, address + ' ' + login.user, std::move(login.slow_hash), std::move(login.password)});
+  pending_login_ = std::make_unique<Authentication>(std::move(login));
+  return {};
+}
+
+Handshake::Result Handshake::on_password_checked(std::optional<bool> matches, SessionState& session,
+                                                 SessionContext& context) {
+  const std::unique_ptr<Authentication> login = std::move(pending_login_);
+  return on_login(decide_login(*login, matches, session.mechanism, session.client.loopback, context.settings), session,
+                  context);
+}
+
 Handshake::Result Handshake::on_login(const Authentication& login, SessionState& session, SessionContext& context) {
-  if (!may_attempt_login(login, session.client, context)) return {Progress::refused};
+  if (login.result == AuthenticationResult::refused || login.result == AuthenticationResult::malformed)
+    count_failed_login(login, session.client, context);
   ChurnCounts& churn = context.counts.churn();
   if (!session.client.internal)
     ++(login.result == AuthenticationResult::accepted ? churn.logins_accepted : churn.logins_refused);
@@ -203,6 +228,7 @@ Handshake::Result Handshake::on_open(const amqp::ConnectionOpen& method, Session
   session.vhost = vhost->id;
   session.vhost_name = vhost->name;
   session.vhost_traffic = context.counts.vhost(vhost->id, context.catalog);
+  if (context.connections != nullptr) context.connections->add(session.vhost, session.user);
   log_opened(session, context);
   session.send(0, amqp::ConnectionOpenOk{});
   return {Progress::opened};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "amqp/methods.hpp"
@@ -16,6 +17,7 @@ class Handshake {
  public:
   enum class Progress : std::uint8_t {
     waiting,  // for the next method
+    delayed,  // call on_delay_over() after LoginThrottle::kDelay_ms
     tuned,    // the limits are negotiated
     opened,   // the client may use the vhost
     refused,  // no further input counts, and the socket is closed after a delay, which slows down password guessing
@@ -27,7 +29,13 @@ class Handshake {
 
   // The client has sent a valid protocol header.
   void start(SessionState& session, const SessionContext& context);
+  // Requires: !is_login_pending().
   Result step(const amqp::Method& method, SessionState& session, SessionContext& context);
+  // Both require is_login_pending(). `matches`: see decide_login().
+  Result on_delay_over(SessionState& session, SessionContext& context);
+  Result on_password_checked(std::optional<bool> matches, SessionState& session, SessionContext& context);
+  // The login waits for its delay or for a PasswordCheck, and so must further methods.
+  bool is_login_pending() const { return pending_login_ != nullptr; }
   // Whether only connection.open is missing.
   bool is_opening() const { return stage_ == Stage::opening; }
 
@@ -40,11 +48,14 @@ class Handshake {
   };
 
   Result on_start_ok(const amqp::ConnectionStartOk& method, SessionState& session, SessionContext& context);
+  Result on_password(Authentication login, SessionState& session, SessionContext& context);
+  Result check_password(Authentication login, SessionState& session, SessionContext& context);
   Result on_login(const Authentication& login, SessionState& session, SessionContext& context);
   Result on_tune_ok(const amqp::ConnectionTuneOk& method, SessionState& session, SessionContext& context);
   static Result on_open(const amqp::ConnectionOpen& method, SessionState& session, SessionContext& context);
 
   Stage stage_ = Stage::starting;
+  std::unique_ptr<Authentication> pending_login_;
 };
 
 }  // namespace warren::broker::session

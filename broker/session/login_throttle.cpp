@@ -13,14 +13,21 @@ std::uint64_t key_of(std::string_view address, std::string_view user) {
   return (key_of(address) + 1) * kOddConstant ^ std::hash<std::string_view>{}(user);
 }
 
+std::uint64_t block_key_of(std::string_view address, std::string_view user) { return ~key_of(address, user); }
+
 }  // namespace
 
-bool LoginThrottle::permits(std::string_view address, std::string_view user, Instant now) const {
-  return !kUserAllowance.exhausted(full_at(key_of(address, user), now), now) &&
-         !kAddressAllowance.exhausted(full_at(key_of(address), now), now);
+bool LoginThrottle::delays(std::string_view address, std::string_view user, Instant now) const {
+  return kUserAllowance.exhausted(full_at(key_of(address, user), now), now) ||
+         kAddressAllowance.exhausted(full_at(key_of(address), now), now);
+}
+
+bool LoginThrottle::blocks(std::string_view address, std::string_view user, Instant now) const {
+  return kBlockAllowance.exhausted(full_at(block_key_of(address, user), now), now);
 }
 
 bool LoginThrottle::record_failure(std::string_view address, std::string_view user, Instant now) {
+  consume(block_key_of(address, user), kBlockAllowance, now);
   const bool of_user = consume(key_of(address, user), kUserAllowance, now);
   const bool of_address = consume(key_of(address), kAddressAllowance, now);
   return of_user || of_address;
@@ -34,7 +41,9 @@ Instant LoginThrottle::full_at(std::uint64_t key, Instant now) const {
 bool LoginThrottle::consume(std::uint64_t key, const Allowance& allowance, Instant now) {
   const Instant before = full_at(key, now);
   if (full_at_ms_.size() >= kAllowancesMax && !full_at_ms_.contains(key)) evict(now);
-  full_at_ms_[key] = before + allowance.restore_ms;
+  // Failures beyond the allowance count too, so that delays do not end between two rounds of guesses.
+  const Instant latest = now + 2 * allowance.failures * allowance.restore_ms;
+  full_at_ms_[key] = std::min(before + allowance.restore_ms, latest);
   return !allowance.exhausted(before, now) && allowance.exhausted(before + allowance.restore_ms, now);
 }
 

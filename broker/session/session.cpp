@@ -110,10 +110,15 @@ void Session::process(std::string_view bytes, SessionContext& context) {
       throttle_.pause();
       return reader_.take_unprocessed(frame, unprocessed_);
     }
-    if (frame.channel != 0 && state_ == State::running) [[likely]]
+    if (frame.channel != 0 && state_ == State::running) [[likely]] {
       on_channel_frame(frame, context);
-    else
+    } else if (handshake_.is_login_pending() && frame.is(amqp::FrameType::method)) {
+      // Reading pauses only now, so that the driver notices if a waiting client disconnects.
+      throttle_.pause();
+      return reader_.take_unprocessed(frame, unprocessed_);
+    } else {
       on_connection_frame(frame, context);
+    }
     if (state_ == State::discarding_input || wants_close_) return;
     context.work.spend(kFrameUnits + frame.payload.size() / kBytesPerUnit);
     if (context.work.spent()) [[unlikely]]
@@ -298,6 +303,8 @@ void Session::tick(SessionContext& context) {
     log_timeout(session_, state_, expired, context);
     wants_close_ = wants_abort_ = true;
   }
+  if (timers_.take_login_due(now) && state_ == State::handshake && !wants_close_)
+    continue_handshake(handshake_.on_delay_over(session_, context), context);
   if (expired == Expired::deadline || expired == Expired::unread_output) return;
   if (timers_.take_heartbeat_due(now) && session_.pending_output_bytes() == 0)
     amqp::append_heartbeat(session_.output.bytes());

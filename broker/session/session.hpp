@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -42,6 +43,8 @@ class Session {
   void deliver(QueueEvent& event, SessionContext& context);
   void deliver(SessionMessage& message, SessionContext& context);
   void on_peer_change(const PeerChange& change, SessionContext& context);
+  // The result of the session's PasswordCheck; none: the driver was too busy for it.
+  void on_password_checked(std::optional<bool> matches, SessionContext& context);
   // next_deadline() has passed.
   void tick(SessionContext& context);
   // Call when alarms or the state of storage may have changed.
@@ -110,7 +113,7 @@ class Session {
   // A frame of the connection itself, or one that must not arrive now.
   void on_connection_frame(const amqp::Frame& frame, SessionContext& context);
   void on_connection_method(const amqp::Frame& frame, SessionContext& context);
-  void continue_handshake(const amqp::Method& method, SessionContext& context);
+  void continue_handshake(const Handshake::Result& result, SessionContext& context);
 
   // closing: closing.cpp
   void fail_connection(amqp::ReplyCode code, std::string_view text, amqp::MethodId method, SessionContext& context);

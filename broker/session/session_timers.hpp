@@ -1,4 +1,4 @@
-// The deadlines of a session: handshake and close, heartbeats, unread output, and unacked deliveries.
+// The deadlines of a session: handshake and close, a delayed login, heartbeats, unread output, and unacked deliveries.
 #pragma once
 
 #include <algorithm>
@@ -22,6 +22,14 @@ class SessionTimers {
   // Until then the handshake must be complete, or the socket closed.
   void set_deadline(Instant deadline) { deadline_ms_ = deadline; }
 
+  void delay_login(Instant until) { login_ms_ = until; }
+  // True once after the delay.
+  bool take_login_due(Instant now) {
+    if (login_ms_ > now) return false;
+    login_ms_ = kNever;
+    return true;
+  }
+
   // 0: no heartbeats.
   void start_heartbeats(std::uint16_t interval_s, Instant now) {
     heartbeat_ms_ = interval_s * kSecond_ms;
@@ -41,7 +49,8 @@ class SessionTimers {
   void on_all_read() { unread_output_ms_ = kNever; }
 
   Instant next() const {
-    return std::min({deadline_ms_, send_heartbeat_ms_, check_heartbeat_ms_, check_unacked_ms_, unread_output_ms_});
+    return std::min(
+        {deadline_ms_, login_ms_, send_heartbeat_ms_, check_heartbeat_ms_, check_unacked_ms_, unread_output_ms_});
   }
   // The first of these that makes the session end. `paused`: the connection is not read, so heartbeats may be missing.
   Expired check(Instant now, bool paused);
@@ -66,6 +75,7 @@ class SessionTimers {
 
   Instant heartbeat_ms_ = 0;
   Instant deadline_ms_;
+  Instant login_ms_ = kNever;
   Instant send_heartbeat_ms_ = kNever;
   Instant check_heartbeat_ms_ = kNever;
   Instant check_unacked_ms_ = kNever;

@@ -7,6 +7,7 @@
 
 #include "manage/http/multipart.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/protocol/limits.hpp"
 #include "manage/protocol/url_encoding.hpp"
 #include "manage/service/arguments.hpp"
 
@@ -51,6 +52,19 @@ std::optional<std::string> find_ignored(const ApiRequest& request, const std::ve
   return request.query.empty() ? std::nullopt : std::optional("?" + request.query.begin()->first);
 }
 
+// An upper bound of the values in a JSON text. Each takes many times more memory than its text.
+std::size_t count_json_values(std::string_view text) {
+  std::size_t count = 1;
+  bool is_in_string = false;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char letter = text[at];
+    if (letter == '"') is_in_string = !is_in_string;
+    if (is_in_string && letter == '\\') ++at;
+    if (!is_in_string && (letter == ',' || letter == '[' || letter == '{')) ++count;
+  }
+  return count;
+}
+
 }  // namespace
 
 QueryParameters parse_query(std::string_view text) {
@@ -76,6 +90,9 @@ Result<JsonMap, HttpResponse> parse_body(std::string_view text) {
 
 std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view content_type, std::string body) {
   if (request.route->body_argument.empty()) {
+    if (count_json_values(body) > limits::kBodyValuesMax)
+      return error_response(400, "not_json",
+                            fmt::format("the request body has more than {} values", limits::kBodyValuesMax));
     Result<JsonMap, HttpResponse> read = parse_body(body);
     if (!read) return std::move(read.error());
     request.body = *std::move(read);

@@ -80,6 +80,7 @@ RequestStep get_messages(const JsonMap& arguments, const AdminContext&) {
   if (!count || *count < 0 || *count > kMessagesMax)
     return AdminResult(invalid_argument("count must be a number of up to 5000"));
   AmqpStep step{{}, vhost_in(arguments), messages_in, arguments};
+  step.changes_definitions = mode->no_ack || mode->rejects;
   step.task.step(static_cast<std::size_t>(*count));
   for (std::int64_t i = 0; i < *count; ++i)
     step.task.send(amqp::BasicGet{.queue = text_of(arguments, "queue"), .no_ack = mode->no_ack});

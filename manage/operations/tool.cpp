@@ -27,7 +27,7 @@ const Operation kToolOperations[] = {
     {.name = "hash_password",
      .meaning = "Shows the hash of a password, for a definitions file or add_user --pre-hashed-password",
      .arguments = {{"password"}},
-     .options = {{.name = "hashing_algorithm", .value = "algorithm", .meaning = "sha256, the only one"}},
+     .options = {{.name = "hashing_algorithm", .value = "algorithm", .meaning = "sha256, or the slow pbkdf2_sha256"}},
      .app = AppState::any,
      .shape = ResultShape::text,
      .banner = "Will hash password ...",

@@ -54,11 +54,16 @@ RequestStep clear_password(const JsonMap& arguments, const AdminContext& context
 
 RequestStep authenticate(const JsonMap& arguments, const AdminContext& context) {
   const broker::UserDefinition* user = user_in(arguments, context);
-  if (user != nullptr && password_matches(user->password_hash, text_of(arguments, "password")))
-    return AdminResult(JsonValue("Success"));
   const std::string name = text_in(arguments, "username");
-  return refuse(fmt::format("failed to authenticate user \"{}\"\nuser '{}' - invalid credentials", name, name),
-                kDataError, "not_authenticated");
+  const std::string password = text_in(arguments, "password");
+  AdminError mismatch{fmt::format("failed to authenticate user \"{}\"\nuser '{}' - invalid credentials", name, name),
+                      kDataError,
+                      "not_authenticated",
+                      {}};
+  if (user != nullptr && is_slow_hash(user->password_hash))
+    return NodeCommandStep{CheckPassword{user->password_hash, password, std::move(mismatch)}, "Success"};
+  if (user != nullptr && password_matches(user->password_hash, password)) return AdminResult(JsonValue("Success"));
+  return AdminResult(std::move(mismatch));
 }
 
 RequestStep set_tags(const JsonMap& arguments, const AdminContext& context) {

@@ -12,8 +12,10 @@ inline constexpr std::size_t kRequestBytesMax = 1 << 20;
 inline constexpr std::size_t kDefinitionsBytesMax = 64 << 20;
 // One response. A longer one becomes an error: the client can select fewer columns or one vhost.
 inline constexpr std::size_t kResponseBytesMax = 256 << 20;
-// Requests in progress at the same time.
+// Requests of operators in progress at the same time. Those over HTTP have their own limits.
 inline constexpr std::size_t kPendingRequestsMax = 64;
+// JSON values in the body of an HTTP request, except in definitions.
+inline constexpr std::size_t kBodyValuesMax = 50'000;
 // Columns of one listing.
 inline constexpr std::size_t kColumnsMax = 64;
 // Queues that one query names.

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/secret.hpp"
 #include "broker/catalog/commands.hpp"
 #include "broker/client_error.hpp"
 #include "cluster/membership/commands.hpp"
@@ -31,6 +32,13 @@ struct ImportFile {
   std::string json;
   std::string vhost;  // ImportContext::only
   std::uint32_t salt = 0;
+};
+
+// Checks a password against a slow hash. The reply is Done if it matches, otherwise `mismatch`.
+struct CheckPassword {
+  std::string hash;
+  Secret password;
+  AdminError mismatch;
 };
 
 struct StopProcess {};
@@ -87,15 +95,16 @@ using ProcessCommand = std::variant<RotateLogs, SetLogLevel, AcceptClients, Rele
 struct GetClusterStatus {};
 struct GetProcessStatus {};
 
-using NodeCommand =
-    std::variant<ChangeCatalog, cluster::JoinCluster, cluster::Reset, cluster::ForgetNode, cluster::ChangeNodeType,
-                 cluster::StartApp, cluster::StopApp, StopProcess, ForceBoot, SetMaintenance, SetSetting,
-                 GetClusterStatus, GetProcessStatus, ImportDefinitions, ImportFile, ProcessCommand, WriteBackup>;
+using NodeCommand = std::variant<ChangeCatalog, cluster::JoinCluster, cluster::Reset, cluster::ForgetNode,
+                                 cluster::ChangeNodeType, cluster::StartApp, cluster::StopApp, StopProcess, ForceBoot,
+                                 SetMaintenance, SetSetting, GetClusterStatus, GetProcessStatus, ImportDefinitions,
+                                 ImportFile, ProcessCommand, WriteBackup, CheckPassword>;
 
 // Whether the command changes nothing.
 inline bool is_read_only(const NodeCommand& command) {
   const auto* of_process = std::get_if<ProcessCommand>(&command);
   return std::holds_alternative<GetClusterStatus>(command) || std::holds_alternative<GetProcessStatus>(command) ||
+         std::holds_alternative<CheckPassword>(command) ||
          (of_process != nullptr &&
           (std::holds_alternative<ReadLog>(*of_process) || std::holds_alternative<GetProcessInfo>(*of_process)));
 }

@@ -1,7 +1,6 @@
 #include "server/admin/admin_gateway.hpp"
 
-#include <fmt/core.h>
-
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <random>
 #include <utility>
@@ -42,40 +41,63 @@ void collect(std::string text, TextReader rest, ResultHandler answer) {
 
 AdminGateway::AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
                            boost::asio::io_context& context)
-    : context_(context), admin_(admin), node_(std::move(node)), settings_(settings), timer_(context) {
-  admin_.set_run(
-      [this](const manage::AdminRequest& request, ResultHandler answer) { run_here(request, std::move(answer)); });
+    : context_(context),
+      admin_(admin),
+      node_(std::move(node)),
+      logins_(settings, admin.passwords(), context),
+      timer_(context) {
+  admin_.set_run([this](const manage::AdminRequest& request, ResultHandler answer) {
+    run_here(request, kRemoteToolAuthor, std::move(answer));
+  });
 }
 
-void AdminGateway::on_request(const manage::AdminRequest& request, ResultHandler answer) {
+void AdminGateway::on_request(const manage::AdminRequest& request, std::string_view author, ResultHandler answer) {
   if (manage::is_for_other_node(request, node_)) return admin_.forward(request, std::move(answer));
-  run_here(request, std::move(answer));
+  run_here(request, author, std::move(answer));
 }
 
-void AdminGateway::run_here(const manage::AdminRequest& request, ResultHandler answer) {
-  run(manage::first_step(request, context()), {}, describe_change(request, kToolAuthor),
+void AdminGateway::run_here(const manage::AdminRequest& request, std::string_view author, ResultHandler answer) {
+  run(manage::first_step(request, context()), {}, change_of(request, author),
       [answer = std::move(answer)](HttpResult found) {
         if (!found.rest) return answer(manage::mark_incomplete(std::move(found.result), found.unanswered));
         collect(std::string(*found.result->if_string()), std::move(found.rest), answer);
       });
 }
 
-void AdminGateway::on_request(const HttpCaller& caller, const std::shared_ptr<manage::ApiRequest>& request,
-                              const HttpResultHandler& answer) {
-  const std::string& name = caller.credentials.user;
-  const HttpAuth login = authenticate_http(caller, admin_.catalog(), settings_, logins_, read_clocks().instant_ms);
-  if (login == HttpAuth::unknown)
-    log({fmt::format("HTTP access denied: user '{}' - invalid credentials", name), LogLevel::warning});
-  if (login != HttpAuth::authenticated) return answer({login});
-  request->now_s = read_clocks().wall_s;
-  request->refusal = manage::authorize(*request, *admin_.catalog().find_user(name), admin_.catalog());
-  if (request->refusal) return answer({HttpAuth::refused});
-  run(manage::first_step(*request, context(name)), name,
-      describe_change({std::string(request->route->operation->name), request->path}, name), answer);
+HttpRequestHandler AdminGateway::on_own_thread(HttpMethod method) {
+  return [this, method](HttpCaller caller, ApiRequestPtr request, HttpResultHandler answer) {
+    boost::asio::post(context_, [this, method, caller = std::move(caller), request = std::move(request),
+                                 answer = std::move(answer)] { (this->*method)(caller, request, answer); });
+  };
 }
 
-void AdminGateway::run(manage::RequestStep step, std::string user, std::string change, HttpResultHandler answer) {
-  if (!std::holds_alternative<manage::AdminResult>(step) && pending_.size() >= manage::limits::kPendingRequestsMax)
+void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
+  logins_.check(caller, admin_.catalog(), read_clocks().instant_ms,
+                [this, user = caller.credentials.user, request, answer](HttpAuth login) {
+                  answer({login == HttpAuth::authenticated ? authorize(user, *request) : login});
+                });
+}
+
+HttpAuth AdminGateway::authorize(const std::string& user, manage::ApiRequest& request) const {
+  const broker::UserDefinition* definition = admin_.catalog().find_user(user);
+  if (definition == nullptr) return HttpAuth::unknown;
+  request.refusal = manage::authorize(request, *definition, admin_.catalog());
+  return request.refusal ? HttpAuth::refused : HttpAuth::authenticated;
+}
+
+// The user may have lost its rights while the body arrived.
+void AdminGateway::run_http(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
+  const std::string& name = caller.credentials.user;
+  if (const HttpAuth access = authorize(name, *request); access != HttpAuth::authenticated) return answer({access});
+  request->now_s = read_clocks().wall_s;
+  run(manage::first_step(*request, context(name)), name, change_of(*request), answer);
+}
+
+void AdminGateway::run(manage::RequestStep step, std::string user, Change change, HttpResultHandler answer) {
+  // HttpQuota limits the requests of users, which must not use up those of operators.
+  const auto is_of_operator = [](const auto& entry) { return entry.second.user.empty(); };
+  if (user.empty() && !std::holds_alternative<manage::AdminResult>(step) &&
+      static_cast<std::size_t>(std::ranges::count_if(pending_, is_of_operator)) >= manage::limits::kPendingRequestsMax)
     step = manage::AdminResult(
         manage::AdminError{"too many requests are in progress; try again", manage::kTemporary, "busy", {}});
   const RequestId id = ++last_id_;
@@ -95,7 +117,7 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return;
   if (auto* result = std::get_if<manage::AdminResult>(&step)) {
-    if (*result && found->second.changes_something) log(std::move(found->second.change));
+    if (found->second.changes_something) log(describe_change(found->second.change, result->ok()));
     const PendingRequest request = std::move(found->second);
     pending_.erase(found);
     return request.answer(
@@ -118,7 +140,7 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   }
   if (auto* rows = std::get_if<manage::ShardQueryStep>(&step)) return run_query(id, std::move(*rows));
   if (auto* client = std::get_if<manage::AmqpStep>(&step)) {
-    found->second.changes_something = client->changes_definitions;
+    found->second.changes_something |= client->changes_definitions;
     manage::AmqpTask task = std::move(client->task);
     const std::string vhost = client->vhost;
     return admin_.run(std::move(task), found->second.user, vhost,
@@ -137,7 +159,7 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
 void AdminGateway::run_query(RequestId id, manage::ShardQueryStep step) {
   const manage::ShardQuery query = step.query;
   const bool local_only = step.local_only;
-  pending_.at(id).changes_something |= query.kind == manage::QueryKind::job_start && !query.messages.is_dry_run;
+  pending_.at(id).changes_something |= changes_something(query);
   const auto on_rows = [this, id, step = std::move(step)](manage::Rows rows,
                                                           const std::vector<std::string>& unanswered = {}) {
     const auto request = pending_.find(id);

@@ -26,28 +26,36 @@ class AdminGateway {
   AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
                boost::asio::io_context& context);
 
-  // Calls `answer` once, on the NodeAdmin's thread. Another node runs the request if it names one.
-  void on_request(const manage::AdminRequest& request, ResultHandler answer);
-  // Authenticates the HTTP client first, and checks what its user may do.
-  void on_request(const HttpCaller& caller, const std::shared_ptr<manage::ApiRequest>& request,
-                  const HttpResultHandler& answer);
+  // Calls `answer` once, on the NodeAdmin's thread. Another node runs the request if it names one. `author`: for the
+  // log (change_log.hpp).
+  void on_request(const manage::AdminRequest& request, std::string_view author, ResultHandler answer);
+  // For HttpSite::on_login and HttpSite::on_request. The handlers are callable from any thread.
+  HttpRequestHandler http_login_handler() { return on_own_thread(&AdminGateway::log_in); }
+  HttpRequestHandler http_request_handler() { return on_own_thread(&AdminGateway::run_http); }
 
  private:
   using RequestId = std::uint64_t;
   struct PendingRequest {
     HttpResultHandler answer;
     std::chrono::steady_clock::time_point deadline;
-    std::string user;    // over HTTP; empty: an operator
-    std::string change;  // for the log, in case of success
+    std::string user;  // over HTTP; empty: an operator
+    Change change;
     bool changes_something = false;
     std::set<std::string> unanswered = {};  // nodes whose rows are missing
   };
 
   // `user`: see AdminContext.
   manage::AdminContext context(std::string_view user = {}) const;
-  void run_here(const manage::AdminRequest& request, ResultHandler answer);
+  using ApiRequestPtr = std::shared_ptr<manage::ApiRequest>;
+  using HttpMethod = void (AdminGateway::*)(const HttpCaller&, const ApiRequestPtr&, const HttpResultHandler&);
+  HttpRequestHandler on_own_thread(HttpMethod method);
+  void log_in(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer);
+  // Checks what the user may do at present.
+  HttpAuth authorize(const std::string& user, manage::ApiRequest& request) const;
+  void run_http(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer);
+  void run_here(const manage::AdminRequest& request, std::string_view author, ResultHandler answer);
   // `change`: for the log, if the request changes something.
-  void run(manage::RequestStep step, std::string user, std::string change, HttpResultHandler answer);
+  void run(manage::RequestStep step, std::string user, Change change, HttpResultHandler answer);
   // Answers the request if the step is its result. Ignores requests that were answered already.
   void run_step(RequestId id, manage::RequestStep step);
   void run_query(RequestId id, manage::ShardQueryStep step);
@@ -68,8 +76,7 @@ class AdminGateway {
   boost::asio::io_context& context_;
   NodeAdmin& admin_;
   const std::string node_;
-  const broker::session::SessionSettings& settings_;
-  broker::session::LoginThrottle logins_;  // over HTTP
+  HttpLogins logins_;
   RequestId last_id_ = 0;
   std::map<RequestId, PendingRequest> pending_;  // also in the order of their deadlines
   boost::asio::steady_timer timer_;              // expires at the first deadline

@@ -3,29 +3,89 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
+
+#include "manage/http/http_format.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/operations/table.hpp"
+#include "manage/service/arguments.hpp"
 
 namespace warren::server {
 namespace {
 
-constexpr std::array<std::string_view, 10> kLoggedArguments{"username", "name", "vhost", "queue",   "exchange",
-                                                            "member",   "tags", "kind",  "pattern", "limit"};
+// Arguments that name an object, or say what it becomes. Others, such as the value of a parameter, may be secret.
+constexpr std::string_view kLoggedArguments[] = {
+    "username",  "users",  "name",        "component",   "vhost",          "vhost_pattern", "queue", "queue_pattern",
+    "exchange",  "source", "destination", "routing_key", "properties_key", "member",        "node",  "directory",
+    "tags",      "kind",   "type",        "action",      "pattern",        "definition",    "limit", "level",
+    "configure", "write",  "read",        "ackmode",     "count",          "global"};
+
+// A name cannot end its quotes, so it cannot pass for another object or author.
+std::string quoted_name(std::string_view name) {
+  constexpr std::size_t kBytesMax = 300;
+  std::string text = "'";
+  for (const char letter : name.substr(0, kBytesMax)) {
+    if (letter == '\'' || letter == '\\') text += '\\';
+    text += letter;
+  }
+  return text + (name.size() > kBytesMax ? "'..." : "'");
+}
+
+// `find`: returns the value of an argument, or null.
+template <class Find>
+std::string describe_object(const manage::Operation& operation, const Find& find) {
+  const manage::JsonValue default_vhost = "/";
+  std::string text;
+  for (const manage::Parameter& parameter : manage::parameters_of(operation)) {
+    if (std::ranges::find(kLoggedArguments, parameter.name) == std::end(kLoggedArguments)) continue;
+    const manage::JsonValue* value = find(parameter.name);
+    if (value == nullptr && parameter.name == "vhost" && operation.takes_vhost && find("global") == nullptr)
+      value = &default_vhost;
+    if (value == nullptr) continue;
+    const auto* word = value->if_string();
+    text += fmt::format("{}{} {}", text.empty() ? "" : ", ", parameter.name,
+                        word != nullptr ? quoted_name(*word) : manage::to_json(*value));
+  }
+  return text;
+}
+
+Change change_of_command(std::string_view name, const manage::JsonMap& arguments, std::string author) {
+  const manage::Operation* operation = manage::find_operation(name);
+  if (operation == nullptr) return {};
+  const auto find = [&arguments](std::string_view argument) { return arguments.if_contains(argument); };
+  return {std::string(name), describe_object(*operation, find), std::move(author)};
+}
 
 }  // namespace
 
-std::string describe_change(const manage::AdminRequest& request, std::string_view author) {
-  std::string text = "admin: " + request.operation + ":";
-  for (const auto& [name, value] : request.arguments) {
-    if (std::ranges::find(kLoggedArguments, std::string_view(name)) == kLoggedArguments.end()) continue;
-    text += text.ends_with(":") ? " " : ", ";
-    if (const auto* word = value.if_string())
-      text += fmt::format("{} '{}'", std::string_view(name), std::string_view(*word));
-    else
-      text += fmt::format("{} {}", std::string_view(name), manage::to_json(value));
+Change change_of(const manage::AdminRequest& request, std::string_view author) {
+  return change_of_command(request.operation, request.arguments, std::string(author));
+}
+
+Change change_of(const manage::ApiRequest& request) {
+  const manage::Operation& operation = *request.route->operation;
+  std::string author = "user " + quoted_name(request.caller.user);
+  if (request.route->path == manage::kOperationsPath) {
+    const auto arguments = manage::arguments_of(request);
+    if (!arguments) return {};
+    return change_of_command(manage::text_of(*arguments, "operation"), manage::map_of(*arguments, "arguments"), author);
   }
-  if (!text.ends_with(":")) text += ":";
-  return text +
-         (author == kToolAuthor ? fmt::format(" done by {}", author) : fmt::format(" done by user '{}'", author));
+  // As in arguments_of(), which would copy long texts.
+  const auto find = [&request](std::string_view argument) {
+    const manage::JsonValue* in_path = request.path.if_contains(argument);
+    return in_path != nullptr ? in_path : request.body.if_contains(argument);
+  };
+  return {std::string(operation.name), describe_object(operation, find), std::move(author)};
+}
+
+bool changes_something(const manage::ShardQuery& query) {
+  using Kind = manage::QueryKind;
+  return query.kind == Kind::closing || query.kind == Kind::transfers || query.kind == Kind::history_reset ||
+         query.kind == Kind::job_cancel || (query.kind == Kind::job_start && !query.messages.is_dry_run);
+}
+
+std::string describe_change(const Change& change, bool has_succeeded) {
+  return fmt::format("admin: {}: {}{}{} {}", change.operation, change.object, change.object.empty() ? "" : ": ",
+                     has_succeeded ? "done by" : "failed, requested by", change.author);
 }
 
 }  // namespace warren::server

@@ -1,18 +1,33 @@
-// Log lines about what operators change.
+// The audit log: a line for each administrative request that changes something.
 #pragma once
 
 #include <string>
 #include <string_view>
 
+#include "manage/http/api_request.hpp"
 #include "manage/protocol/request.hpp"
+#include "manage/service/shard_query.hpp"
 
 namespace warren::server {
 
-// The author of a request on the control socket.
+// The authors of requests without a user: on the control socket, on that of another node, and at the start.
 inline constexpr std::string_view kToolAuthor = "warrenctl";
+inline constexpr std::string_view kRemoteToolAuthor = "warrenctl on another node";
+inline constexpr std::string_view kFileAuthor = "load_definitions";
 
-// "admin: delete_queue: queue 'q', vhost '/': done by user 'guest'". Names only what the operation changes: other
-// arguments may be secret. `author`: a user, or kToolAuthor.
-std::string describe_change(const manage::AdminRequest& request, std::string_view author);
+struct Change {
+  std::string operation;
+  std::string object;  // "queue 'q', vhost '/'"; only arguments that cannot be secret
+  std::string author;  // "user 'guest'", or one of those above
+};
+
+Change change_of(const manage::AdminRequest& request, std::string_view author);
+// A command of warrenctl over HTTP counts as that command. Requires: authorize() permits the request.
+Change change_of(const manage::ApiRequest& request);
+
+bool changes_something(const manage::ShardQuery& query);
+
+// "admin: delete_queue: queue 'q', vhost '/': done by user 'guest'". A request that failed may have changed a part.
+std::string describe_change(const Change& change, bool has_succeeded);
 
 }  // namespace warren::server

@@ -97,6 +97,8 @@ void NodeAdmin::reply(std::uint64_t request, manage::NodeReply reply) {
 }
 
 void NodeAdmin::propose(std::uint64_t request, broker::Command command) {
+  if (settings_.has_slow_password_hashes && fast_hash_in(command) != nullptr)
+    return propose_with_slow_hash(request, std::move(command));
   const auto held = pending_replies_.find(request);
   std::string user = held == pending_replies_.end() ? std::string() : held->second.user;
   if (const std::string warning = manage::warning_about(command); !warning.empty())

@@ -20,6 +20,7 @@
 #include "manage/service/request_step.hpp"
 #include "manage/service/shard_query.hpp"
 #include "server/admin/request_forwarder.hpp"
+#include "server/password_hasher.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/settings/settings.hpp"
 #include "shard/shard.hpp"
@@ -64,6 +65,8 @@ class NodeAdmin {
   void forward(const manage::AdminRequest& request, ResultHandler answer);
   // Runs requests that other nodes pass on.
   void set_run(RequestForwarder::RunHandler run) { forwarder_.set_run(std::move(run)); }
+  // For all threads of the node.
+  PasswordHasher& passwords() { return passwords_; }
   const broker::Catalog& catalog() const;
   bool app_running() const { return view().is_app_running(); }
   manage::NodeCondition condition() const;
@@ -97,6 +100,7 @@ class NodeAdmin {
   void on(manage::ChangeCatalog& request, Requester& from);
   void on(manage::ImportDefinitions& request, Requester& from);
   void on(manage::ImportFile& request, Requester& from);
+  void on(manage::CheckPassword& request, Requester& from);
   void on(manage::StopProcess& request, Requester& from);
   void on(manage::ForceBoot& request, Requester& from);
   void on(manage::SetMaintenance& request, Requester& from);
@@ -118,6 +122,8 @@ class NodeAdmin {
   void reply(std::uint64_t request, manage::NodeReply reply);
   // The author is the user of the held request.
   void propose(std::uint64_t request, broker::Command command);
+  // Requires: the command has a fast password hash.
+  void propose_with_slow_hash(std::uint64_t request, broker::Command command);
 
   struct Import {
     manage::ImportRun run;
@@ -158,6 +164,7 @@ class NodeAdmin {
   boost::asio::steady_timer check_timer_;
   bool has_logged_restore_wait_ = false;
   std::uint64_t conversion_ = 0;  // the force_boot that turns this ram node into a disc node; zero: none
+  PasswordHasher passwords_;      // last, because its thread uses other members
 };
 
 }  // namespace warren::server

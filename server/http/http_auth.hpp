@@ -1,12 +1,16 @@
 // Authenticates HTTP clients.
 #pragma once
 
+#include <boost/asio/io_context.hpp>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 
 #include "broker/catalog/catalog.hpp"
-#include "broker/session/context.hpp"
+#include "broker/session/authentication.hpp"
 #include "manage/http/http_format.hpp"
+#include "server/password_hasher.hpp"
 
 namespace warren::server {
 
@@ -14,23 +18,42 @@ enum class HttpAuth : std::uint8_t {
   authenticated,
   unknown,    // wrong name or password
   not_local,  // the user may log in only from this machine
-  throttled,  // too many failed logins from that address
+  delayed,    // not checked after too many failed logins: try again after LoginThrottle::kDelay_ms
+  throttled,  // a delayed login has failed
+  busy,       // not checked: too many passwords wait for their check
   refused,    // see ApiRequest::refusal
 };
 
 struct HttpOrigin {
   std::string address;
-  bool loopback = false;
+  bool loopback = false;  // the address is one, and the header Host names this machine
 };
 
 struct HttpCaller {
   manage::Credentials credentials;
   HttpOrigin origin;
+  bool was_delayed = false;                // has waited after HttpAuth::delayed
+  std::weak_ptr<const bool> waiting = {};  // expires when the client no longer waits for the result of its login
 };
 
-// Counts failed logins in `logins`.
-HttpAuth authenticate_http(const HttpCaller& caller, const broker::Catalog& catalog,
-                           const broker::session::SessionSettings& settings, broker::session::LoginThrottle& logins,
-                           Instant now);
+// Checks passwords and counts failed logins. Lives on the context's thread. Requires: the constructor's references
+// outlive it, and it outlives the context's loop.
+class HttpLogins {
+ public:
+  HttpLogins(const broker::session::SessionSettings& settings, PasswordHasher& passwords,
+             boost::asio::io_context& context)
+      : settings_(settings), passwords_(passwords), context_(context) {}
+
+  // Calls `done` once: at once, or on the context's thread after the check of a slow hash.
+  void check(const HttpCaller& caller, const broker::Catalog& catalog, Instant now, std::function<void(HttpAuth)> done);
+
+ private:
+  HttpAuth conclude(const broker::session::Authentication& login, const HttpCaller& caller, Instant now);
+
+  const broker::session::SessionSettings& settings_;
+  PasswordHasher& passwords_;
+  boost::asio::io_context& context_;
+  broker::session::LoginThrottle throttle_;
+};
 
 }  // namespace warren::server

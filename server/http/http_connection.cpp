@@ -3,14 +3,13 @@
 #include <fmt/core.h>
 
 #include <array>
-#include <atomic>
-#include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/http/error.hpp>
 #include <boost/beast/http/read.hpp>
 #include <utility>
 
 #include "server/http/http_headers.hpp"
+#include "server/http/request_checks.hpp"
 
 namespace warren::server {
 
@@ -21,77 +20,47 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kThrottledDelay{1};
 constexpr std::chrono::seconds kDiscardTime{2};
 constexpr std::uint32_t kHeaderBytesMax = 16 << 10;
-// Longer bodies are counted, and are not read if the request is refused anyway.
-constexpr std::uint64_t kShortBodyBytes = 64 << 10;
+// Bounds the lines between the chunks of a body, which the parser does not.
+constexpr std::size_t kUnparsedBytesMax = 64 << 10;
 // Shorter responses are not compressed.
 constexpr std::size_t kCompressedBytesMin = 300;
-// Bodies of the greatest length that may exist at the same time, so that their memory is bounded.
-constexpr std::size_t kLongBodiesMax = 3;
 // Why a connection of a client was closed, if the request does not say it.
 constexpr std::string_view kClosedByOperator = "Closed via management plugin";
-
-manage::HttpResponse login_failed() {
-  manage::HttpResponse response = manage::error_response(401, "not_authorized", "Login failed");
-  response.asks_for_login = true;
-  return response;
-}
-
-// A browser adds its stored login to the forms of any site, and says where they come from.
-bool is_forged_by_other_site(const RequestHeader& request, const HttpListenerSettings& settings) {
-  const std::string_view site = request["sec-fetch-site"];
-  const std::string_view origin = request[http::field::origin];
-  if (request.method() != http::verb::post || (site != "cross-site" && site != "same-site")) return false;
-  return std::ranges::none_of(settings.allowed_origins,
-                              [&](const std::string& one) { return one == "*" || one == origin; });
-}
 
 manage::HttpResponse too_long(std::size_t bytes_max) {
   return manage::bad_request(fmt::format("the request body has more than {} bytes (http.max_body_size)", bytes_max));
 }
 
-// Returns a callback for another thread. Its first call runs `handler` on the executor and gives up the reference, so
-// that the connection is destroyed on its own thread.
-template <class Value>
-auto once_on(asio::any_io_executor executor, std::shared_ptr<HttpConnection> connection,
-             void (HttpConnection::*handler)(const Value&)) {
-  struct Call {
-    std::shared_ptr<HttpConnection> connection;
-    std::atomic<bool> is_done = false;
-  };
-  return [executor, handler, call = std::make_shared<Call>(std::move(connection))](Value value) {
-    if (call->is_done.exchange(true)) return;
-    asio::post(executor,
-               [self = std::move(call->connection), handler, value = std::move(value)] { (*self.*handler)(value); });
-  };
-}
-
 }  // namespace
 
 HttpConnection::HttpConnection(ByteStream stream, std::shared_ptr<const HttpSite> site,
-                               std::shared_ptr<std::size_t> body_bytes)
+                               std::shared_ptr<HttpQuota> quota)
     : stream_(std::move(stream)),
       timer_(stream_.get_executor()),
       site_(std::move(site)),
-      body_bytes_(std::move(body_bytes)) {
+      quota_(std::move(quota)),
+      buffer_(kUnparsedBytesMax) {
   Error error;
   const asio::ip::address address = stream_.bytes().peer(error).address();
-  if (!error) origin_ = {address.to_string(), address.is_loopback()};
+  if (error) return;
+  caller_.origin.address = address.to_string();
+  is_loopback_ = address.is_loopback();
 }
 
 // ---- reading ----
 
 void HttpConnection::read_header() {
-  release_body();
+  end_request();
+  call_.reset();
   parser_.emplace();
   parser_->header_limit(kHeaderBytesMax);
   // Checked when the header has come.
   parser_->body_limit(boost::none);
   is_refusing_ = false;
   refusal_.reset();
-  wait_for_client(std::chrono::milliseconds(site_->settings.idle_timeout_ms), &HttpConnection::close);
+  wait_for_client(idle_timeout(), &HttpConnection::close);
   http::async_read_header(stream_, buffer_, *parser_, [self = shared_from_this()](Error error, std::size_t) {
     self->on_client_ready();
     error ? self->on_invalid_header(error) : self->on_header();
@@ -108,20 +77,35 @@ void HttpConnection::on_invalid_header(const Error& error) {
 }
 
 void HttpConnection::on_header() {
-  const std::size_t bytes_max = site_->settings.body_bytes_max;
   close_after_response_ = !request().keep_alive() || ++requests_ >= site_->settings.requests_per_connection;
-  refusal_ = check_header();
-  if (parser_->is_done()) return on_request();
-  const std::uint64_t bytes = parser_->content_length().value_or(bytes_max);
-  if (!refusal_ && bytes > bytes_max) refusal_ = too_long(bytes_max);
-  if (!refusal_ && !reserve_body(bytes))
-    refusal_ = manage::error_response(503, "service_unavailable", "too many long requests are in progress; try again");
-  if (refusal_ && bytes > kShortBodyBytes) {
+  if (const std::optional<std::string_view> ambiguity = find_ambiguity(request())) {
     close_after_response_ = true;
-    return send_response(*std::move(refusal_));
+    return send_response(manage::bad_request(*ambiguity));
   }
-  parser_->body_limit(bytes_max);
+  if (std::optional<manage::HttpResponse> response = check_header()) return refuse(*std::move(response));
+  site_->on_login ? log_in() : accept_body();
+}
+
+std::uint64_t HttpConnection::body_bytes() const {
+  return parser_->is_done() ? 0 : parser_->content_length().value_or(site_->settings.body_bytes_max);
+}
+
+// A short body is read first, so that the connection can be used again.
+void HttpConnection::refuse(manage::HttpResponse response) {
+  if (parser_->is_done()) return send_response(std::move(response));
+  if (body_bytes() > HttpQuota::kShortBodyBytes || request().count(http::field::expect) != 0) {
+    close_after_response_ = true;
+    return send_response(std::move(response));
+  }
+  refusal_ = std::move(response);
+  accept_body();
+}
+
+void HttpConnection::accept_body() {
+  if (parser_->is_done()) return on_request();
+  parser_->body_limit(site_->settings.body_bytes_max);
   if (request()[http::field::expect] != "100-continue") return read_body();
+  wait_for_client(idle_timeout(), &HttpConnection::close);
   output_ = "HTTP/1.1 100 Continue\r\n\r\n";
   asio::async_write(stream_, asio::buffer(output_), [self = shared_from_this()](Error error, std::size_t) {
     self->output_.clear();
@@ -131,6 +115,10 @@ void HttpConnection::on_header() {
 
 // Returns the response if the request needs no further check.
 std::optional<manage::HttpResponse> HttpConnection::check_header() {
+  const bool is_own_host = names_own_host(request(), site_->settings, site_->node_host);
+  if (!is_own_host && !site_->settings.allowed_hosts.empty())
+    return manage::bad_request("the header Host names none of management.allowed_hosts");
+  caller_.origin.loopback = is_loopback_ && is_own_host;
   std::string_view target = request().target();
   const std::string& prefix = site_->settings.path_prefix;
   if (!target.starts_with(prefix)) return manage::not_found();
@@ -147,25 +135,17 @@ std::optional<manage::HttpResponse> HttpConnection::check_header() {
   if (is_forged_by_other_site(request(), site_->settings)) return manage::not_authorised("Origin not allowed");
   call_ = std::make_shared<manage::ApiRequest>(*std::move(found));
   call_->vhost = request()["x-vhost"];
-  const std::string_view login = request()[http::field::authorization];
-  if (site_->needs_login && login.empty()) return manage::HttpResponse{.status = 401, .asks_for_login = true};
-  if (site_->needs_login && !manage::decode_basic_credentials(login)) return login_failed();
+  if (site_->on_login && request()[http::field::authorization].empty())
+    return manage::HttpResponse{.status = 401, .asks_for_login = true};
+  if (body_bytes() > site_->settings.body_bytes_max) return too_long(site_->settings.body_bytes_max);
+  // Without a login there is no quota.
+  if (!site_->on_login && body_bytes() > HttpQuota::kShortBodyBytes) return too_long(HttpQuota::kShortBodyBytes);
   if (!site_->accepts.empty() && !accepts_type(request(), site_->accepts)) return manage::HttpResponse{406};
   return std::nullopt;
 }
 
-bool HttpConnection::reserve_body(std::uint64_t bytes) {
-  if (bytes <= kShortBodyBytes) return true;
-  if (*body_bytes_ + bytes > kLongBodiesMax * site_->settings.body_bytes_max) return false;
-  reserved_bytes_ = bytes;
-  *body_bytes_ += bytes;
-  return true;
-}
-
-void HttpConnection::release_body() { *body_bytes_ -= std::exchange(reserved_bytes_, 0); }
-
 void HttpConnection::read_body() {
-  wait_for_client(std::chrono::milliseconds(site_->settings.idle_timeout_ms), &HttpConnection::on_slow_body);
+  wait_for_client(idle_timeout(), &HttpConnection::on_slow_body);
   http::async_read(stream_, buffer_, *parser_, [self = shared_from_this()](Error error, std::size_t) {
     if (self->is_refusing_) return;
     self->on_client_ready();
@@ -190,41 +170,24 @@ void HttpConnection::on_slow_body() {
 
 void HttpConnection::on_request() {
   if (refusal_) return send_response(*std::exchange(refusal_, std::nullopt));
+  quota_->shrink(claim_, request().body().size());
   std::optional<manage::HttpResponse> invalid =
       manage::read_body(*call_, request()[http::field::content_type], std::move(parser_->get().body()));
   if (invalid) return send_response(*std::move(invalid));
   const std::string_view reason = request()["x-reason"];
   call_->body["reason"] = reason.empty() ? kClosedByOperator : reason;
-  run();
-}
-
-void HttpConnection::run() {
-  auto credentials = manage::decode_basic_credentials(request()[http::field::authorization]);
-  site_->on_request({credentials ? *std::move(credentials) : manage::Credentials{}, origin_}, call_,
-                    once_on(stream_.get_executor(), shared_from_this(), &HttpConnection::on_result));
+  site_->on_request(caller_, call_, once(&HttpConnection::on_result));
 }
 
 void HttpConnection::on_result(const HttpResult& found) {
-  switch (found.login) {
-    case HttpAuth::unknown: return send_response(login_failed());
-    case HttpAuth::not_local: return send_response(manage::not_authorised("User can only log in via localhost"));
-    case HttpAuth::throttled: return refuse_throttled();
-    case HttpAuth::refused: return send_response(*call_->refusal);
-    case HttpAuth::authenticated:
-      return send_response(manage::respond(*call_, found.result, found.unanswered), found.rest);
-  }
+  if (found.login != HttpAuth::authenticated) return send_response(login_refusal(found.login));
+  send_response(manage::respond(*call_, found.result, found.unanswered), found.rest);
 }
 
-// The delay slows down a client that retries at once. The listener may close the connection meanwhile to accept another
-// one.
-void HttpConnection::refuse_throttled() {
-  close_after_response_ = true;
-  wait_for_client(kThrottledDelay, &HttpConnection::send_throttled);
-}
-
-void HttpConnection::send_throttled() {
-  send_response(manage::error_response(429, "too_many_requests",
-                                       "too many failed logins from this address; try again in some seconds"));
+void HttpConnection::end_request() {
+  login_.reset();
+  has_quota_ = false;
+  quota_->remove(std::exchange(claim_, 0));
 }
 
 // ---- writing ----
@@ -278,19 +241,17 @@ void HttpConnection::add_part(std::string_view text, bool is_last) {
 }
 
 void HttpConnection::write() {
-  wait_for_client(std::chrono::milliseconds(site_->settings.idle_timeout_ms), &HttpConnection::close);
+  wait_for_client(idle_timeout(), &HttpConnection::close);
   asio::async_write(stream_, asio::buffer(output_), [self = shared_from_this()](Error error, std::size_t) {
     self->on_client_ready();
-    self->output_ = {};
+    std::string().swap(self->output_);
     if (error) return self->close();
     if (self->rest_) return self->read_part();
     self->close_after_response_ ? self->finish() : self->read_header();
   });
 }
 
-void HttpConnection::read_part() {
-  rest_(once_on(stream_.get_executor(), shared_from_this(), &HttpConnection::on_part));
-}
+void HttpConnection::read_part() { rest_(once(&HttpConnection::on_part)); }
 
 void HttpConnection::on_part(const TextPart& part) {
   if (part.is_broken) return close();
@@ -314,24 +275,27 @@ void HttpConnection::finish() {
 void HttpConnection::discard_input() {
   stream_.bytes().wait_readable([self = shared_from_this()](Error error) {
     std::array<char, 16 << 10> ignored;
-    while (!error) self->stream_.bytes().read_some(asio::buffer(ignored), error);
-    error == asio::error::would_block ? self->discard_input() : self->close();
+    constexpr int kReadsPerTurn = 64;
+    for (int i = 0; i < kReadsPerTurn && !error; ++i) self->stream_.bytes().read_some(asio::buffer(ignored), error);
+    !error || error == asio::error::would_block ? self->discard_input() : self->close();
   });
 }
 
 void HttpConnection::close() {
-  timer_.cancel();
+  // Also keeps a timer that has expired already from running its handler.
+  on_client_ready();
   rest_ = nullptr;
+  end_request();
   stream_.bytes().close();
 }
 
 void HttpConnection::wait_for_client(std::chrono::milliseconds time, void (HttpConnection::*on_timeout)()) {
   idle_since_ = Clock::now();
   timer_.expires_after(time);
-  timer_.async_wait([weak = weak_from_this(), on_timeout](Error cancelled) {
-    const auto self = weak.lock();
+  // While a login is delayed or waits for its quota, only this handler keeps the connection alive.
+  timer_.async_wait([self = shared_from_this(), on_timeout](Error cancelled) {
     // The client may have become ready after the timer had expired.
-    if (self && !cancelled && !self->has_pending_request() && self->timer_.expiry() <= Clock::now())
+    if (!cancelled && self->idle_since_ != TimePoint::max() && self->timer_.expiry() <= Clock::now())
       (self.get()->*on_timeout)();
   });
 }

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "manage/protocol/limits.hpp"
 #include "server/http/http_connection.hpp"
 #include "server/transport/bind_acceptor.hpp"
 
@@ -19,14 +18,19 @@ using boost::system::error_code;
 namespace {
 
 constexpr std::chrono::milliseconds kHttpAcceptRetry{100};
+// A site with logins has this many connections in addition to the requests in progress.
+constexpr std::size_t kHttpConnectionsMax = 64;
+constexpr std::size_t kGrantedRequestsMax =
+    HttpQuota::kOfAllTenants.requests + HttpQuota::kOfAllAdministrators.requests;
 
 }  // namespace
 
 HttpListener::HttpListener(asio::io_context& context, std::shared_ptr<const HttpSite> site,
-                           std::shared_ptr<const TlsServer> tls)
+                           std::shared_ptr<HttpQuota> quota, std::shared_ptr<const TlsServer> tls)
     : context_(context),
       site_(std::move(site)),
       tls_(std::move(tls)),
+      quota_(quota ? std::move(quota) : std::make_shared<HttpQuota>(site_->settings.body_bytes_max)),
       acceptor_(context),
       retry_timer_(std::make_shared<asio::steady_timer>(context)) {}
 
@@ -65,19 +69,19 @@ void HttpListener::accept() {
 
 void HttpListener::add_connection(tcp::socket socket) {
   const std::shared_ptr<const TlsContext> tls = tls_ == nullptr ? nullptr : tls_->context();
-  const auto client = std::make_shared<HttpConnection>(ByteStream(std::move(socket), tls.get(), TlsSide::accepting),
-                                                       site_, body_bytes_);
+  const auto client =
+      std::make_shared<HttpConnection>(ByteStream(std::move(socket), tls.get(), TlsSide::accepting), site_, quota_);
   connections_.push_back(client);
   client->start();
 }
 
 bool HttpListener::close_longest_idle() {
   std::erase_if(connections_, [](const std::weak_ptr<HttpConnection>& client) { return client.expired(); });
-  if (connections_.size() < manage::limits::kPendingRequestsMax) return true;
+  if (connections_.size() < kHttpConnectionsMax + (site_->on_login ? kGrantedRequestsMax : 0)) return true;
   const auto idle_since = [](const std::weak_ptr<HttpConnection>& client) { return client.lock()->idle_since(); };
   const auto idlest = std::ranges::min_element(connections_, {}, idle_since);
   const std::shared_ptr<HttpConnection> client = idlest->lock();
-  if (client->has_pending_request()) return false;
+  if (client->idle_since() == HttpConnection::TimePoint::max()) return false;
   connections_.erase(idlest);
   client->close();
   return true;

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "server/http/http_quota.hpp"
 #include "server/http/http_site.hpp"
 #include "server/transport/tls_server.hpp"
 
@@ -21,9 +22,9 @@ class HttpConnection;
 // a new one replaces the one that has been idle longest.
 class HttpListener {
  public:
-  // `tls`: null: in plain text.
+  // `quota`: shared by the listeners of a site; null: this one has its own. `tls`: null: in plain text.
   HttpListener(boost::asio::io_context& context, std::shared_ptr<const HttpSite> site,
-               std::shared_ptr<const TlsServer> tls = nullptr);
+               std::shared_ptr<HttpQuota> quota = nullptr, std::shared_ptr<const TlsServer> tls = nullptr);
   ~HttpListener() { close(); }
 
   // Returns an error text; empty: it is open. Port 0 chooses a free one.
@@ -41,7 +42,7 @@ class HttpListener {
   boost::asio::io_context& context_;
   const std::shared_ptr<const HttpSite> site_;
   const std::shared_ptr<const TlsServer> tls_;
-  const std::shared_ptr<std::size_t> body_bytes_ = std::make_shared<std::size_t>(0);
+  const std::shared_ptr<HttpQuota> quota_;
   boost::asio::ip::tcp::acceptor acceptor_;
   std::shared_ptr<boost::asio::steady_timer> retry_timer_;  // expires with this object
   std::vector<std::weak_ptr<HttpConnection>> connections_;

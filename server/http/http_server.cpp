@@ -42,24 +42,25 @@ std::vector<std::string> HttpServer::add(HttpSite site, const std::string& secti
                                    kScriptBytesMax));
   }
   const auto shared = std::make_shared<const HttpSite>(std::move(site));
+  const auto quota = std::make_shared<HttpQuota>(shared->settings.body_bytes_max);
   for (const ListenerSettings& where : shared->settings.listeners)
-    if (std::string why = open(shared, where, section); !why.empty()) errors.push_back(std::move(why));
+    if (std::string why = open(shared, quota, where, section); !why.empty()) errors.push_back(std::move(why));
   return errors;
 }
 
-std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const ListenerSettings& where,
-                             const std::string& section) {
+std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const std::shared_ptr<HttpQuota>& quota,
+                             const ListenerSettings& where, const std::string& section) {
   SiteListener added{where, {}, {}, {}, section, site->starts_on_loopback ? "127.0.0.1" : where.address};
   if (where.tls) {
     auto opened = TlsServer::open(context_, site->settings.tls, section);
     if (!opened) return std::move(opened.error());
     added.tls = *std::move(opened);
   }
-  added.listener = std::make_unique<HttpListener>(context_, site, added.tls);
+  added.listener = std::make_unique<HttpListener>(context_, site, quota, added.tls);
   std::string why = added.listener->open(added.open_address, where.port);
   if (!why.empty()) return why;
   if (site->starts_on_loopback) {
-    added.ipv6_loopback = std::make_unique<HttpListener>(context_, site, added.tls);
+    added.ipv6_loopback = std::make_unique<HttpListener>(context_, site, quota, added.tls);
     added.ipv6_loopback->open("::1", where.port);  // fails on a host without IPv6
   }
   listeners_.push_back(std::move(added));

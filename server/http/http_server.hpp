@@ -50,8 +50,8 @@ class HttpServer {
   };
 
   // Returns an error text; empty: the listener is open.
-  std::string open(const std::shared_ptr<const HttpSite>& site, const ListenerSettings& where,
-                   const std::string& section);
+  std::string open(const std::shared_ptr<const HttpSite>& site, const std::shared_ptr<HttpQuota>& quota,
+                   const ListenerSettings& where, const std::string& section);
 
   boost::asio::io_context& context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;

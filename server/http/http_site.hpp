@@ -36,10 +36,14 @@ using HttpResultHandler = std::function<void(HttpResult)>;
 using HttpRequestHandler = std::function<void(HttpCaller, std::shared_ptr<manage::ApiRequest>, HttpResultHandler)>;
 
 struct HttpSite {
+  // Gets a request with its body, after `on_login` has accepted its header.
   HttpRequestHandler on_request;
+  // Checks the login and the user's tags before the body is read, and sets ApiRequest::caller. Only HttpResult::login
+  // counts. Null: requests need no login.
+  HttpRequestHandler on_login = nullptr;
   std::span<const manage::Route> routes = manage::routes();
   HttpListenerSettings settings = {};
-  bool needs_login = true;                        // otherwise requests may have no credentials
+  std::string node_host = {};                     // the host in the name of this node
   std::string_view accepts = "application/json";  // clients that refuse this type get status 406; empty: not checked
   bool starts_on_loopback = false;                // until HttpServer::leave_loopback()
   std::string rabbitmqadmin = {};                 // the content of settings.rabbitmqadmin_file

@@ -19,17 +19,12 @@ manage::HttpResponse respond_metrics(const manage::ApiRequest&, const manage::Ad
   return {.status = is_busy ? 503u : 404u, .body = result.error().message, .content_type = "text/plain"};
 }
 
-// All work for the gateway is the check of the login.
-manage::RequestStep finish_login(const manage::JsonMap&, const manage::AdminContext&) {
-  return manage::AdminResult(manage::JsonValue());
-}
-
 const manage::Operation kScrape{
     .name = "scrape_metrics",
     .meaning = "Shows the metrics of the node for Prometheus",
     .is_command = false,
     .app = manage::AppState::any,
-    .run = finish_login,
+    .run = nullptr,  // the site responds itself
     .required_tag = manage::RequiredTag::monitoring,
     .routes = {{"GET", "", respond_metrics}, {"GET", "/{registry}", respond_metrics}, {"GET", "/", respond_metrics}}};
 
@@ -75,25 +70,14 @@ HttpSite metrics_site(const HttpListenerSettings& http, const MetricsSettings& s
   site.routes = kRoutes;
   site.settings = http;
   site.settings.path_prefix = settings.path;
-  site.needs_login = settings.needs_login;
+  if (settings.needs_login) site.on_login = std::move(log_in);
   // Prometheus also asks for OpenMetrics, but always accepts text.
   site.accepts = {};
   const auto responder = std::make_shared<const MetricsResponder>(
       settings.per_object ? manage::MetricRegistry::per_object : manage::MetricRegistry::aggregated,
       std::move(collect));
-  if (!settings.needs_login) {
-    site.on_request = [responder](const HttpCaller&, const std::shared_ptr<manage::ApiRequest>& request,
-                                  const HttpResultHandler& answer) { responder->respond(*request, answer); };
-    return site;
-  }
-  site.on_request = [responder, log_in = std::move(log_in)](const HttpCaller& caller,
-                                                            const std::shared_ptr<manage::ApiRequest>& request,
-                                                            const HttpResultHandler& answer) {
-    log_in(caller, request, [responder, request, answer](const HttpResult& found) {
-      if (found.login != HttpAuth::authenticated || !found.result) return answer(found);
-      responder->respond(*request, answer);
-    });
-  };
+  site.on_request = [responder](const HttpCaller&, const std::shared_ptr<manage::ApiRequest>& request,
+                                const HttpResultHandler& answer) { responder->respond(*request, answer); };
   return site;
 }
 

@@ -46,6 +46,7 @@ struct HttpListenerSettings {
   int idle_timeout_ms = 60'000;              // for the next request, its body, and the client's reading of the response
   int requests_per_connection = 100;         // then the connection closes
   std::vector<std::string> allowed_origins;  // cors.allow_origins: "https://example.com" or "*"
+  std::vector<std::string> allowed_hosts;    // names in the header Host beside the machine's own; empty: all
   int cors_max_age_s = 1800;
   std::string content_security_policy =
       "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";  // csp.policy

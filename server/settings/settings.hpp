@@ -53,7 +53,8 @@ struct Settings {
   cluster::DefinitionLimits definition_limits;
   broker::session::SessionSettings session;
   broker::FirstUser first_user;
-  std::vector<std::string> notices;  // for the operator: settings without effect
+  bool has_slow_password_hashes = false;  // every hash that this node stores is made a slow one
+  std::vector<std::string> notices;       // for the operator: settings without effect
 };
 
 // Renames the node, and the cluster if it has the default name.

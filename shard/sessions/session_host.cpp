@@ -111,10 +111,14 @@ void SessionHost::on(const ClientBytes& input) {
   SessionEntry* at = find(input.session);
   if (at == nullptr) return;
   touch(input.session, *at);
-  const SessionState& state = at->session.session_state();
-  const bool was_open = static_cast<bool>(state.vhost);
   at->session.receive(input.bytes, context_);
-  if (!was_open && state.vhost) connections_.add(state.vhost, state.user);
+}
+
+void SessionHost::on(const PasswordChecked& input) {
+  SessionEntry* at = find(input.session);
+  if (at == nullptr) return;
+  touch(input.session, *at);
+  at->session.on_password_checked(input.matches, context_);
 }
 
 void SessionHost::on(ClientBytesSent& input) {
@@ -267,6 +271,8 @@ void SessionHost::collect_effects(ShardEffects& effects) {
   busy_.clear();
   for (MoveSession& move : moves_) effects.moves.push_back(std::move(move));
   moves_.clear();
+  for (auto& check : context_.password_checks) effects.password_checks.push_back(std::move(check));
+  context_.password_checks.clear();
 }
 
 void SessionHost::collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects) {

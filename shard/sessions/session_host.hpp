@@ -52,6 +52,7 @@ class SessionHost {
   void on(ClientBytesSent& input);
   void on(const PartlySent& input);
   void on(const ClientDisconnected& input);
+  void on(const PasswordChecked& input);
   // The timer of a session has expired.
   void tick(SessionId id);
 

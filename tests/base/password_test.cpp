@@ -58,4 +58,23 @@ TEST_CASE("an undecodable hash matches nothing") {
   CHECK_FALSE(password_matches(hash_password("guest", 1).substr(1), "guest"));
 }
 
+TEST_CASE("a slow hash matches the password of the fast hash that it was made of") {
+  // The expected text comes from hashlib.pbkdf2_hmac of Python.
+  const std::string slow = slow_hash_of(hash_password("guest", 7), {1, 2, 3, 4}, 1000);
+  CHECK(slow == "AAAD6AAAAAcAAAABAAAAAgAAAAMAAAAEwmk+E9ufOnG8O0VRjs4tqDgL6k6ZiK6WNVs8Bf+JrJg=");
+  CHECK(hashing_algorithm(slow) == kPasswordPbkdf2);
+  CHECK_FALSE(is_fast_hash(slow));
+  CHECK(password_matches(slow, "guest"));
+  CHECK_FALSE(password_matches(slow, "other"));
+  const std::string sha512 =
+      "AAAAB3xx/I+gn3WYkUREfMjbXkmpeuvo5KFLtL7CUagdjl+eARh9utONIoVihuncEpbk3B613Y6FBFDHnA3lhW+p8Fs=";
+  CHECK(password_matches(slow_hash_of(sha512, {}, 1), "guest"));
+}
+
+TEST_CASE("a slow hash with an unknown algorithm or with too much work is invalid") {
+  const std::string rest = slow_hash_of(hash_password("guest", 7), {}, 1).substr(8);
+  CHECK(is_slow_hash("AAAAAQAA" + rest));
+  for (const char* head : {"AwAAAQAA", "AAAAAAAA", "AP///wAA"}) CHECK_FALSE(is_slow_hash(head + rest));
+}
+
 }  // namespace warren

@@ -26,6 +26,7 @@ shard_tests = files(
   'queues/transfer_requests_test.cpp',
   'queues/verify_requests_test.cpp',
   'sessions/connection_totals_test.cpp',
+  'sessions/logins_test.cpp',
   'sessions/session_host_test.cpp',
   'sessions/session_moves_test.cpp',
   'sessions/turns_test.cpp',

@@ -27,11 +27,14 @@ UsageError bad_argument(std::string_view why) { return {fmt::format("Error:\n{}\
 
 TextOrError hashed_password(const Invocation& invocation) {
   const std::string_view algorithm = text_of(invocation.arguments, "hashing_algorithm");
-  if (!algorithm.empty() && algorithm != "sha256" && algorithm != kPasswordSha256)
-    return bad_argument(fmt::format("unknown hashing algorithm '{}': use sha256", algorithm));
+  const bool is_slow = algorithm == "pbkdf2_sha256" || algorithm == kPasswordPbkdf2;
+  if (!is_slow && !algorithm.empty() && algorithm != "sha256" && algorithm != kPasswordSha256)
+    return bad_argument(fmt::format("unknown hashing algorithm '{}': use sha256 or pbkdf2_sha256", algorithm));
   const std::string_view password = text_of(invocation.arguments, "password");
   if (password.empty()) return bad_argument("the password must not be empty");
-  return hash_password(password, std::random_device()());
+  std::random_device random;
+  const std::string hash = hash_password(password, random());
+  return is_slow ? slow_hash_of(hash, {random(), random(), random(), random()}) : hash;
 }
 
 TextOrError addresses(const Invocation& invocation) {
@@ -81,7 +84,7 @@ std::optional<int> run_offline(const Invocation& invocation, const ToolEnvironme
   } else if (name == "resolve_hostname") {
     text = addresses(invocation);
   } else if (name == "list_hashes") {
-    text = fmt::format("{}\n{}\n{}", kPasswordSha256, kPasswordSha512, kPasswordMd5);
+    text = fmt::format("{}\n{}\n{}\n{}", kPasswordSha256, kPasswordSha512, kPasswordMd5, kPasswordPbkdf2);
   } else if (name == "erlang_version") {
     text = std::string("none: Warren does not run on Erlang");
   } else if (name == "autocomplete") {

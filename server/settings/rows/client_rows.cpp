@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "base/limits.hpp"
+#include "base/password.hpp"
 #include "broker/session/authentication.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "server/settings/rows/rows.hpp"
@@ -45,6 +46,14 @@ bool parse_user_tag(const SettingValue& value, Settings& settings) {
   return value.text == "true" || value.text == "false";
 }
 
+bool parse_password_hashing(const SettingValue& value, Settings& settings) {
+  settings.has_slow_password_hashes = value.text == kPasswordPbkdf2;
+  if (value.text != kPasswordSha512 && value.text != kPasswordMd5)
+    return settings.has_slow_password_hashes || value.text == kPasswordSha256;
+  settings.notices.emplace_back("password_hashing_module has no effect: new passwords are stored as SHA-256 hashes");
+  return true;
+}
+
 constexpr std::string_view kInternal = "internal: Warren has no other database of users";
 constexpr std::string_view kNewVhosts = "Warren has no users, policies or limits for new vhosts";
 
@@ -80,7 +89,11 @@ constexpr SettingRow kAccountRows[] = {
     rejected("default_limits.*", kNewVhosts),
     ignored("anonymous_login_user", "every client needs a user"),
     ignored("anonymous_login_pass", "every client needs a user"),
-    ignored("password_hashing_module", "new passwords are stored as SHA-256 hashes"),
+    {"password_hashing_module", "rabbit_password_hashing_sha256 or warren_password_hashing_pbkdf2_sha256",
+     "hash of new passwords; the second is slow, and RabbitMQ cannot import it (the first)", parse_password_hashing},
+    {"passive_declare_needs_permission", "true or false",
+     "a passive declare needs some permission on its queue or exchange; false: as RabbitMQ 3.13 (true)",
+     [](V v, S s) { return parse_flag(v.text, s.session.passive_declare_needs_permission); }},
     ignored("credential_validator.validation_backend", "Warren accepts every new password"),
     ignored("credential_validator.min_length", "Warren accepts every new password"),
     ignored("credential_validator.regexp", "Warren accepts every new password"),

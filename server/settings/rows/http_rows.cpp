@@ -158,6 +158,12 @@ constexpr SettingRow kHttpRows[] = {
     ignored("management.http_log_dir", "Warren does not log HTTP requests"),
     ignored("http_dispatch.access_log_dir", "Warren does not log HTTP requests"),
     ignored("management.login_session_timeout", kNoPageSetting),
+    {"management.allowed_hosts.N", "host name",
+     "name by which clients reach the HTTP API, without a port; other names of DNS are then refused (all)",
+     [](V v, S s) {
+       s.management.allowed_hosts.emplace_back(v.text);
+       return !v.text.empty() && v.text.find_first_of(":/*") == std::string_view::npos;
+     }},
     {"management.cors.allow_origins", "none", {}, is_none},
     {"management.cors.allow_origins.N", "origin", "web site whose scripts may use the HTTP API; *: all",
      [](V v, S s) {

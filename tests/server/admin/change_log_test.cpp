@@ -2,17 +2,45 @@
 
 #include <doctest/doctest.h>
 
-namespace warren::change_log_test {
+#include "manage/http/routes.hpp"
 
-using manage::JsonList;
-using server::describe_change;
+namespace warren::server::change_log_test {
+namespace {
 
-TEST_CASE("the log line of a change names its author and its object, and no secret") {
-  CHECK(describe_change({"add_user", {{"username", "bob"}, {"password", "hidden"}}}, server::kToolAuthor) ==
-        "admin: add_user: username 'bob': done by warrenctl");
-  CHECK(describe_change({"set_user_tags", {{"username", "bob"}, {"tags", JsonList{"management"}}}}, "guest") ==
-        R"(admin: set_user_tags: username 'bob', tags ["management"]: done by user 'guest')");
-  CHECK(describe_change({"stop_app", {}}, server::kToolAuthor) == "admin: stop_app: done by warrenctl");
+std::string line_of_command(const manage::AdminRequest& request, bool has_succeeded = true) {
+  return describe_change(change_of(request, kToolAuthor), has_succeeded);
 }
 
-}  // namespace warren::change_log_test
+std::string line_of_http(std::string_view method, std::string_view path, std::string body, const char* user = "guest") {
+  auto request = manage::find_route(manage::routes(), method, path);
+  REQUIRE(request.ok());
+  REQUIRE_FALSE(manage::read_body(*request, {}, std::move(body)));
+  request->caller.user = user;
+  return describe_change(change_of(*request), true);
+}
+
+}  // namespace
+
+TEST_CASE("the log line of a change names its author and its object, and no secret") {
+  CHECK(line_of_command({"add_user", {{"username", "bob"}, {"password", "hidden"}}}) ==
+        "admin: add_user: username 'bob': done by warrenctl");
+  CHECK(line_of_command({"purge_queue", {{"queue", "q"}}}) ==
+        "admin: purge_queue: queue 'q', vhost '/': done by warrenctl");
+  CHECK(line_of_command({"stop_app", {}}, false) == "admin: stop_app: failed, requested by warrenctl");
+  CHECK(line_of_http("PUT", "/api/users/bob", R"({"password":"hidden","tags":["administrator"],"username":"x"})") ==
+        R"(admin: put_user: username 'bob', tags ["administrator"]: done by user 'guest')");
+  CHECK(line_of_http("POST", "/api/users/bulk-delete", R"({"users":["a","b"]})") ==
+        R"(admin: delete_users: users ["a","b"]: done by user 'guest')");
+}
+
+TEST_CASE("a command over HTTP is logged as that command, by its user") {
+  CHECK(line_of_http("POST", "/api/operations", R"({"operation":"delete_user","arguments":{"username":"bob"}})",
+                     "warrenctl") == "admin: delete_user: username 'bob': done by user 'warrenctl'");
+}
+
+TEST_CASE("a name cannot pass for another author") {
+  CHECK(line_of_http("DELETE", "/api/users/x':%20done%20by%20user%20'boss", "") ==
+        R"(admin: delete_user: username 'x\': done by user \'boss': done by user 'guest')");
+}
+
+}  // namespace warren::server::change_log_test

@@ -2,45 +2,57 @@
 
 #include <doctest/doctest.h>
 
+#include <boost/asio/executor_work_guard.hpp>
+
 #include "base/password.hpp"
 
-namespace warren::server {
+namespace warren::server::http_auth_test {
+namespace {
 
-TEST_CASE("users log in with their password, guest only from this machine") {
+struct LoginsFixture {
+  void add(const char* name, std::string hash = hash_password("secret", 7)) {
+    REQUIRE(catalog.apply(broker::PutUser{{name, std::move(hash), {}}}).ok());
+  }
+  HttpAuth log_in(const char* name, const char* password, bool loopback = false, bool was_delayed = false) {
+    const auto waiting = std::make_shared<const bool>(true);
+    std::optional<HttpAuth> result;
+    logins.check({{name, password}, {"10.0.0.1", loopback}, was_delayed, waiting}, catalog, 0,
+                 [&](HttpAuth found) { result = found; });
+    while (!result) context.run_one();
+    return *result;
+  }
+
   broker::Catalog catalog;
   broker::session::SessionSettings settings;
-  broker::session::LoginThrottle logins;
-  const auto add = [&](const char* name, std::vector<std::string> tags) {
-    REQUIRE(catalog.apply(broker::PutUser{{name, hash_password("secret", 7), std::move(tags)}}).ok());
-  };
-  add("guest", {"administrator"});
-  add("boss", {"management", "administrator"});
-  add("worker", {"monitoring"});
-  const auto authenticate = [&](const char* name, const char* password, bool loopback) {
-    return authenticate_http({{name, password}, {"10.0.0.1", loopback}}, catalog, settings, logins, 0);
-  };
-  CHECK(authenticate("guest", "secret", true) == HttpAuth::authenticated);
-  CHECK(authenticate("guest", "secret", false) == HttpAuth::not_local);
-  CHECK(authenticate("guest", "guess", false) == HttpAuth::unknown);
-  CHECK(authenticate("boss", "secret", false) == HttpAuth::authenticated);
-  CHECK(authenticate("boss", "guess", false) == HttpAuth::unknown);
-  CHECK(authenticate("nobody", "secret", true) == HttpAuth::unknown);
+  boost::asio::io_context context;
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{context.get_executor()};
+  PasswordHasher passwords;
+  HttpLogins logins{settings, passwords, context};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(LoginsFixture, "users log in with their password, guest only from this machine") {
   settings.auth_mechanisms = {"EXTERNAL"};
-  CHECK(authenticate("worker", "secret", true) == HttpAuth::authenticated);
+  for (const std::string& hash : {hash_password("secret", 7), slow_hash_of(hash_password("secret", 7), {}, 1)}) {
+    add("guest", hash);
+    add("boss", hash);
+    CHECK(log_in("guest", "guess") == HttpAuth::unknown);
+    CHECK(log_in("guest", "secret", true) == HttpAuth::authenticated);
+    CHECK(log_in("guest", "secret") == HttpAuth::not_local);
+    CHECK(log_in("boss", "secret") == HttpAuth::authenticated);
+    CHECK(log_in("nobody", "secret", true) == HttpAuth::unknown);
+  }
 }
 
-TEST_CASE("after too many wrong passwords, the correct one is rejected for a while too") {
-  broker::Catalog catalog;
-  REQUIRE(catalog.apply(broker::PutUser{{"boss", hash_password("secret", 7), {"administrator"}}}).ok());
-  const broker::session::SessionSettings settings;
-  broker::session::LoginThrottle logins;
-  const auto authenticate = [&](const char* password, Instant now) {
-    return authenticate_http({{"boss", password}, {"10.0.0.1", false}}, catalog, settings, logins, now);
-  };
+TEST_CASE_FIXTURE(LoginsFixture, "after too many wrong passwords all logins are delayed, and the right one gets in") {
+  add("boss");
   for (int i = 0; i < broker::session::LoginThrottle::kFailuresPerUser; ++i)
-    CHECK(authenticate("guess", 0) == HttpAuth::unknown);
-  CHECK(authenticate("secret", 0) == HttpAuth::throttled);
-  CHECK(authenticate("secret", 5000) == HttpAuth::authenticated);
+    CHECK(log_in("boss", "guess") == HttpAuth::unknown);
+  CHECK(log_in("boss", "guess") == HttpAuth::delayed);
+  CHECK(log_in("boss", "secret") == HttpAuth::delayed);
+  CHECK(log_in("boss", "guess", false, true) == HttpAuth::throttled);
+  CHECK(log_in("boss", "secret", false, true) == HttpAuth::authenticated);
 }
 
-}  // namespace warren::server
+}  // namespace warren::server::http_auth_test

@@ -85,7 +85,44 @@ TEST_CASE("paths have the configured prefix") {
   RunningListener listener(echo, settings);
   CHECK(listener.send_request(request("GET /rabbit/api/whoami", "")).starts_with("HTTP/1.1 200 "));
   CHECK(listener.send_request(request("GET /api/whoami", "")).starts_with("HTTP/1.1 404 "));
-  CHECK(has(listener.send_request("GET /rabbit/api HTTP/1.1\r\n\r\n"), "Location: /rabbit/api/index.html\r\n"));
+  CHECK(has(listener.send_request("GET /rabbit/api HTTP/1.0\r\n\r\n"), "Location: /rabbit/api/index.html\r\n"));
+}
+
+TEST_CASE("a wrong login is refused at the header, without waiting for the body") {
+  const auto refuse = [](const HttpCaller&, const ApiRequestPtr&, const HttpResultHandler& answer) {
+    answer({HttpAuth::unknown});
+  };
+  RunningListener listener(std::make_shared<const HttpSite>(HttpSite{.on_request = echo, .on_login = refuse}));
+  for (const char* headers : {"Content-Length: 9000000\r\n", "Transfer-Encoding: chunked\r\n",
+                              "Content-Length: 2\r\nExpect: 100-continue\r\n"})
+    CHECK(listener.send_unfinished(request("POST /api/operations", headers)).starts_with("HTTP/1.1 401 "));
+}
+
+TEST_CASE("a login that fails after its delay gets status 429") {
+  const auto delay = [](const HttpCaller& caller, const ApiRequestPtr&, const HttpResultHandler& answer) {
+    answer({caller.was_delayed ? HttpAuth::throttled : HttpAuth::delayed});
+  };
+  RunningListener listener(std::make_shared<const HttpSite>(HttpSite{.on_request = echo, .on_login = delay}));
+  CHECK(listener.send_unfinished(request("GET /api/whoami", "")).starts_with("HTTP/1.1 429 "));
+}
+
+TEST_CASE("the body of a request with an unknown transfer encoding is not taken for another request") {
+  RunningListener listener(echo);
+  const std::string answer = listener.send_request(
+      request("POST /api/operations", "Transfer-Encoding: gzip\r\n", request("GET /api/whoami", "")));
+  CHECK(answer.starts_with("HTTP/1.1 400 "));
+  CHECK(count(answer, "HTTP/1.1 4") + count(answer, "HTTP/1.1 2") == 1);
+}
+
+TEST_CASE("a body of very many values is refused before it is parsed, and one of a long text is not") {
+  RunningListener listener(echo);
+  const auto send = [&](const std::string& body) {
+    return listener.send_request(
+        request("POST /api/operations", fmt::format("Content-Length: {}\r\n", body.size()), body));
+  };
+  const std::string commas(100'000, ',');
+  CHECK(has(send(R"({"a":[)" + commas), "more than 50000 values"));
+  CHECK(send(R"({"a":"\")" + commas + R"("})").starts_with("HTTP/1.1 200 "));
 }
 
 }  // namespace warren::server::testing

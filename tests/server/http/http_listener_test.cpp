@@ -103,7 +103,8 @@ TEST_CASE("an invalid request gets an error status, and the listener keeps worki
   CHECK(has_status(listener.send_request(post("/api/nothing", login("let me in"), kPing)), 404));
   CHECK(has_status(listener.send_request("GET /api/operations HTTP/1.1\r\nHost: h\r\n\r\n"), 405));
   CHECK(has_status(listener.send_request(post("/api/operations", login("let me in"), "{]")), 400));
-  const std::string long_body = "POST /api/operations HTTP/1.1\r\nContent-Length: 99999999\r\n" + login("x") + "\r\n";
+  const std::string long_body =
+      "POST /api/operations HTTP/1.1\r\nHost: h\r\nContent-Length: 99999999\r\n" + login("x") + "\r\n";
   CHECK(has_status(listener.send_request(long_body), 400));
   CHECK(has_status(listener.send_request("POST / HTTP/1.1\r\nX: " + std::string(20'000, 'x') + "\r\n\r\n"), 431));
   CHECK(has_status(listener.send_request("this is no HTTP\r\n\r\n"), 400));

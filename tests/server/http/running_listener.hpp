@@ -19,9 +19,12 @@
 
 namespace warren::server::testing {
 
+// Its login admits every client with credentials.
 inline std::shared_ptr<const HttpSite> site_of(HttpRequestHandler on_request,
                                                const HttpListenerSettings& settings = {}) {
-  return std::make_shared<const HttpSite>(HttpSite{.on_request = std::move(on_request), .settings = settings});
+  const auto admit = [](const HttpCaller&, const auto&, const HttpResultHandler& answer) { answer({}); };
+  return std::make_shared<const HttpSite>(
+      HttpSite{.on_request = std::move(on_request), .on_login = admit, .settings = settings});
 }
 
 class RunningListener {
