@@ -32,7 +32,25 @@ MethodError check_permission(MethodContext& ctx, Permission right, std::string_v
                                   phrase(name, session.vhost_name), session.user));
 }
 
+// The error names the configure permission, as in RabbitMQ since 4.2.7.
+template <class Phrase>
+MethodError check_any_permission(MethodContext& ctx, std::string_view name, Phrase&& phrase) {
+  if (!ctx.step.settings.passive_declare_needs_permission) return {};
+  SessionState& session = ctx.session;
+  for (const Permission right : {Permission::read, Permission::write})
+    if (session.permissions.is_allowed(ctx.step.catalog, session.vhost, session.user, right, name)) return {};
+  return check_permission(ctx, Permission::configure, name, phrase);
+}
+
 }  // namespace
+
+MethodError check_any_exchange_permission(MethodContext& ctx, std::string_view exchange) {
+  return exchange.starts_with(kReservedPrefix) ? MethodError() : check_any_permission(ctx, exchange, describe_exchange);
+}
+
+MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queue) {
+  return check_any_permission(ctx, queue, describe_queue);
+}
 
 MethodError check_exchange_permission(MethodContext& ctx, Permission right, std::string_view exchange) {
   return check_permission(ctx, right, exchange.empty() ? kDefaultExchange : exchange, describe_exchange);

@@ -13,6 +13,11 @@ namespace warren::broker::session {
 MethodError check_exchange_permission(MethodContext& ctx, Permission right, std::string_view exchange);
 MethodError check_queue_permission(MethodContext& ctx, Permission right, std::string_view queue);
 
+// For a passive declare: return 403 if the user has none of the three permissions, unless the settings need none. The
+// exchanges that every vhost has need none.
+MethodError check_any_exchange_permission(MethodContext& ctx, std::string_view exchange);
+MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queue);
+
 // Returns 403 if this is a topic exchange and the user may not write or read with the routing key.
 MethodError check_topic_permission(MethodContext& ctx, Permission right, const Exchange& exchange,
                                    std::string_view key);

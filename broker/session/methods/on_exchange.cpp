@@ -23,6 +23,7 @@ ExchangeDefinition wanted_exchange(const MethodContext& ctx, const amqp::Exchang
 
 MethodError declare_passively(MethodContext& ctx, const std::string& name) {
   if (MethodError failure = check_not_default_exchange(name)) return failure;
+  if (MethodError failure = check_any_exchange_permission(ctx, name)) return failure;
   if (ctx.step.catalog.find_exchange(ctx.session.vhost, name) != nullptr) return {};
   return exchange_not_found(name, ctx.session.vhost_name);
 }

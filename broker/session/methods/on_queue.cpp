@@ -102,6 +102,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   const std::string clean = clean_name(method.queue);
   if (clean.starts_with(kReplyQueueName)) return declare_reply_queue(ctx, method, clean);
   if (method.passive) {
+    if (MethodError failure = check_any_queue_permission(ctx, clean)) return failure;
     Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, clean);
     if (!queue) return queue.error();
     ctx.request(**queue, Inspect{session.self, ctx.channel.ref, true});

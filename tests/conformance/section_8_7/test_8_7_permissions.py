@@ -95,12 +95,19 @@ def server_named_without_configure(t):
     User(t, configure="^mine").expect_denied("queue", re.compile(r"amq\.gen-[^']+"), "queue.declare")
 
 
-@line("8.7/261", "a passive declare needs no permission, as in RabbitMQ before 4.2.7", target_only=True)
+@line("8.7/261", "a passive declare needs one of the three permissions, as in RabbitMQ since 4.2.7, except for `amq.*`", target_only=True)
 def passive_declare(t):
-    queue = t.channel().queue()
+    queue, exchange = t.channel().queue(), unique("x")
+    t.channel().call("exchange.declare", exchange=exchange, type="direct")
+    for rights in ((".*", "", ""), ("", ".*", ""), ("", "", ".*")):
+        user = User(t, *rights)
+        user.channel.call("queue.declare", queue=queue, passive=True)
+        user.channel.call("exchange.declare", exchange=exchange, passive=True)
+    for name in (queue, "missing"):
+        User(t, "", "", "").expect_denied("queue", name, "queue.declare", queue=name, passive=True)
     user = User(t, "", "", "")
-    user.channel.call("queue.declare", queue=queue, passive=True)
     user.channel.call("exchange.declare", exchange="amq.fanout", passive=True)
+    user.expect_denied("exchange", exchange, "exchange.declare", exchange=exchange, passive=True)
 
 
 @line(
