@@ -223,8 +223,10 @@ void ClusterChecks::check_definitions(const Member& any) {
         !gone_with_node) {
       if (!is_abandoned(entity.created_in, last))
         sim_.fail("a committed definition is not lost", "{} is gone", entity.name);
-      lost_queues_.insert(number);
       ++counts["definitions lost with an abandoned generation"];
+      // A queue with messages is declared again.
+      for (Publish& publish : publishes_) publish.may_be_lost |= publish.queue == number && publish.transient;
+      continue;
     }
     if (stands && entity.deleted == RequestState::committed && !is_abandoned(entity.deleted_in, last))
       sim_.fail("deleted definitions stay deleted", "{} exists again", entity.name);

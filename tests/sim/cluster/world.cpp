@@ -139,7 +139,7 @@ void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects&
   member.storage->apply_effects(index, effects, member.threads[index].inputs);
   for (const LogLine& line : effects.log) {
     sim_.log("{} logs: {}", member.identity.name, line.text);
-    if (mix_ == Mix::mirrors) mirrors_.on_log_line(line.text);
+    if (mix_ == Mix::mirrors) mirrors_.on_log_line(line.text), disturb_replay(member, line.text);
   }
   if (effects.peers) {
     member.peers.clear();

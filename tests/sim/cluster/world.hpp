@@ -271,6 +271,7 @@ class World {
   void crash_joining_mirror(const Trigger& trigger, const std::vector<NodeId>& holders);
   void crash_later(NodeId node, CrashKind kind, Micros in, Micros down_for);
   void isolate_owner(NodeId owner, const std::vector<NodeId>& holders);
+  void disturb_replay(const Member& member, std::string_view log_line);
   void fill_disk(Member& member);
 
   // mirrors/scenario.cpp

@@ -235,10 +235,6 @@ void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   // The step that forces a recovery confirms under the new one.
   const cluster::Controller& controller = *server.controller();
   confirmed_[publish] = controller.is_only_member() ? controller.generation().id : server.seen_generation;
-  const broker::QueueDefinition* queue =
-      find(server.shard->catalog(), checks_.entities()[checks_.publishes()[publish].queue]);
-  const Member* owner = queue == nullptr ? nullptr : running(queue->owner);
-  if (owner != nullptr) confirmed_by_[publish] = {owner->identity.self, owner->identity.incarnation};
   triggers_.push_back({Trigger::Kind::confirmed, checks_.publishes()[publish].queue, {}, publish});
 }
 
@@ -255,7 +251,9 @@ void MirrorChecks::got(std::size_t number, const Member& server, const broker::C
   const bool at_once = before->second.at == sim_.now && before->second.flagged;
   // Without mirrors a queue keeps its epoch over a restart, and the record of a delivery may not have been durable.
   const bool forgotten = before->second.by != got.by && power_lost_.contains(before->second.by);
-  if (!first && before->second.in == ownership && !redelivered && !at_once && !forgotten)
+  // A new owner may not know of a delivery, unless both sides of a forced recovery have served the queue.
+  const bool is_known = before->second.in == ownership || before->second.in.generation != ownership.generation;
+  if (!first && is_known && !redelivered && !at_once && !forgotten)
     sim_.fail("repeated deliveries are marked redelivered", "message {} of {} came twice in epoch {}", number,
               checks_.entities()[publish.queue].name, ownership.epoch.value);
   before->second = got;
@@ -286,12 +284,6 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
   if (last > number) sim_.fail("publishers keep their order", "{} has {} before {}", name, last, number);
 }
 
-bool MirrorChecks::confirmer_runs(std::size_t number) const {
-  const auto found = confirmed_by_.find(number);
-  const Member* member = found == confirmed_by_.end() ? nullptr : running(found->second.first);
-  return member != nullptr && member->identity.incarnation == found->second.second;
-}
-
 void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
   // Both sides of a forced recovery may have accepted a message without confirming it.
   for (const auto& [number, generation] : published_in_)
@@ -301,16 +293,11 @@ void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
     const auto is_abandoned = [&](std::uint64_t log) {
       return log != last.id && std::ranges::find(last.ancestors, log) == last.ancestors.end();
     };
-    // An abandoned generation may confirm a message late, because it waited for the WAL.
-    const bool transient_lost = publish.transient && generation != last.id;
     if (is_abandoned(generation)) replayed_.insert(number);
     if (is_abandoned(published_in_[number])) out_of_order_.insert(number);
-    // A node that abandoned its generation republishes what it had accepted, if its process still runs.
-    const bool reported = replay_failed_.contains(checks_.entities()[publish.queue].name);
-    if (is_abandoned(generation) && !publish.transient && confirmer_runs(number) && !reported)
-      ++checks_.counts["divergent messages to replay"];
-    else if (is_abandoned(generation) || is_abandoned(published_in_[number]) || transient_lost)
-      publish.may_be_lost = true;
+    // A node that abandoned its generation republishes what it had accepted, but a restart loses transient messages.
+    if (is_abandoned(generation) && !publish.transient) ++checks_.counts["divergent messages to replay"];
+    publish.may_be_lost |= publish.transient && (generation != last.id || is_abandoned(published_in_[number]));
   }
 }
 
@@ -318,8 +305,6 @@ void MirrorChecks::on_log_line(std::string_view line) {
   const std::size_t begin = line.find('\'') + 1;
   const std::string_view queue = line.substr(begin, line.find('\'', begin) - begin);
   if (line.find("messages republished to") != line.npos) replayed_late_.emplace(queue);
-  if (line.ends_with("unreadable and lost") || line.find("rejected and lost") != line.npos)
-    replay_failed_.emplace(queue);
 }
 
 void MirrorChecks::allow_loss_of_unknown(const broker::Catalog& catalog) {

@@ -67,12 +67,10 @@ class MirrorChecks {
   void drained(std::size_t publish, bool redelivered);
   // Finds the messages that may be lost. Call before ClusterChecks::check_messages().
   void allow_loss(const cluster::LogGeneration& last);
-  // Finds reports of divergent messages in the log of a node: republished ones, and ones that were lost.
+  // Finds reports of divergent messages that were republished in the log of a node.
   void on_log_line(std::string_view line);
   // The node with this catalog is about to force a recovery: messages that it cannot know of may be lost.
   void allow_loss_of_unknown(const broker::Catalog& catalog);
-  // Whether the process that owned the queue at the confirm still runs.
-  bool confirmer_runs(std::size_t number) const;
 
  private:
   // Node id and incarnation.
@@ -129,10 +127,8 @@ class MirrorChecks {
   std::map<std::size_t, std::uint64_t> confirmed_;  // by publish: the generation that confirmed it
   std::map<std::size_t, std::uint64_t> published_in_;
   std::set<std::string, std::less<>> replayed_late_;  // queues that got divergent messages after note_contents()
-  std::set<std::string, std::less<>> replay_failed_;  // queues that lost divergent messages
   std::set<std::size_t> replayed_;                    // publishes that may come from an abandoned generation
   std::set<std::size_t> out_of_order_;  // publishes that an abandoned generation accepted: they were republished
-  std::map<std::size_t, Process> confirmed_by_;          // the process that owned the queue
   std::map<std::size_t, broker::PositionSet> contents_;  // by entity
   std::map<std::pair<MemberIndex, std::size_t>, StaleMirror> stale_mirrors_;
   std::set<std::size_t> expected_redelivered_;

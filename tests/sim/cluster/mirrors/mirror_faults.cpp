@@ -120,6 +120,20 @@ void World::isolate_owner(NodeId owner, const std::vector<NodeId>& holders) {
               kMissed + static_cast<Micros>(mirror_rng_.below(kMissedMax)));
 }
 
+// A node discards its generation, or begins to republish divergent messages: it crashes, or another node does, or the
+// network is cut again.
+void World::disturb_replay(const Member& member, std::string_view log_line) {
+  const bool begins = log_line.find("generation superseded") != log_line.npos || log_line.ends_with("be republished");
+  if (!begins || faults_off_ || !mirror_rng_.one_in(3)) return;
+  ++checks_.counts["faults during a replay"];
+  const std::uint64_t choice = mirror_rng_.below(5);
+  if (choice == 0) return split_in_two();
+  const Member& victim = choice == 1 ? *members_[mirror_rng_.below(members_.size())] : member;
+  const Micros in = static_cast<Micros>(mirror_rng_.below(mirror_rng_.one_in(2) ? kSoon : kFaultEach));
+  crash_later(victim.identity.self, mirror_rng_.one_in(2) ? CrashKind::power : CrashKind::process, in,
+              1 + static_cast<Micros>(mirror_rng_.below(kMissedMax)));
+}
+
 void World::crash_later(NodeId node, CrashKind kind, Micros in, Micros down_for) {
   if (const Member* member = running(node)) schedule(in, member->index, NodeCrash{kind, down_for});
 }
