@@ -26,7 +26,9 @@ struct Feature {
 inline constexpr Feature kStoredQueueType{"stored_queue_type", 1, "the type of a queue is part of its definition"};
 inline constexpr Feature kResigningVoters{"resigning_voters", 2, "nodes that stop in order can leave the voters"};
 inline constexpr Feature kSlowPasswordHash{"slow_password_hash", 2, "users may have password hashes of PBKDF2"};
-inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters, kSlowPasswordHash};
+inline constexpr Feature kPartitionEpochs{"partition_epochs", 2,
+                                          "mirrored queues begin an epoch when a node may continue in a partition"};
+inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters, kSlowPasswordHash, kPartitionEpochs};
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
 // phrase.

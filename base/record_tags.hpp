@@ -67,6 +67,7 @@ enum class RaftStateTag : std::uint8_t {
   entry = 66,
   generation = 67,
   definitions_seq = 68,  // number of the last definition write that the store contains
+  divergent_queue = 69,  // a queue with messages of a discarded generation (shard/storage/divergent_queue)
 };
 
 // Types of control messages between controllers: the first byte.

@@ -147,6 +147,11 @@ bool FailureDetector::is_unreachable(NodeId node) const {
   return found != peers_.end() && found->second.is_unreachable;
 }
 
+bool FailureDetector::is_silent_since(NodeId node, Instant time) const {
+  const auto found = peers_.find(node);
+  return found != peers_.end() && found->second.last_received_at <= time;
+}
+
 std::size_t FailureDetector::observers_reporting_unreachable(NodeId node) const {
   std::size_t count = reachability(self_, node) == Reachability::unreachable ? 1 : 0;
   for (const auto& [observer, peer] : peers_)

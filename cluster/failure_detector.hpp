@@ -83,6 +83,8 @@ class FailureDetector {
   bool is_unreachable(NodeId node) const;
   // The peers that are not unreachable yet, but have sent nothing recently, or nothing since this process started.
   std::vector<NodeId> silent_peers() const;
+  // Whether nothing has arrived from this peer after that time.
+  bool is_silent_since(NodeId node, Instant time) const;
   // Counts only observers with a recent report.
   std::size_t observers_reporting_unreachable(NodeId node) const;
   Reachability reachability(NodeId observer, NodeId node) const;

@@ -134,6 +134,8 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   }
   if (!last_message_) return false;
   const Position position = record.first;
+  // The disk can have a position only once. The mirror catches up when the divergent message is republished.
+  if (effects.reserved != nullptr && effects.reserved->contains(position)) return false;
   const Level level = broker::level_of(*last_message_, levels_);
   next_position_ = std::max(next_position_, position + 1);
   const auto chunk = storage().chunks().find_spanning(level, position);

@@ -26,6 +26,8 @@ struct MirrorEffects {
   std::uint64_t next_write = 0;              // number of the WAL write that gets the records
   std::vector<ReplicationMessage>& replies;  // to the owner
   std::vector<broker::ChunkKey>& erased_chunks;
+  // Positions of this queue's divergent messages, which the node keeps apart from the mirror. Null: none.
+  const broker::PositionSet* reserved = nullptr;
 };
 
 // Like a queue, a mirror writes persistent messages to the WAL and pages out messages to chunks, but it never reads
@@ -42,7 +44,7 @@ class Mirror final : public broker::QueueMessages {
 
   void on(const StartReplication& start, MirrorEffects& effects);
   void on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects);
-  // Removes divergent messages that this node republishes to the queue's owner.
+  // Removes messages without a record from an owner: divergent ones that this node has republished.
   void discard(const broker::PositionSet& positions, const Now& now, MirrorEffects& effects);
   // Acknowledges received and durable batches. To be called after each batch of input and after each WAL sync.
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);
@@ -82,7 +84,9 @@ class Mirror final : public broker::QueueMessages {
   void on_chunk_written(broker::Level level, Position chunk) override;
   void take_changed_chunks(std::vector<broker::ChunkMeta>& changed, std::vector<broker::ChunkKey>& erased) override;
   // Erases all chunks and messages. The WAL records it, so that recovery does not restore them into a later mirror.
-  void drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks);
+  // The record leaves out the `reserved` positions.
+  void drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks,
+            const broker::PositionSet& reserved = {});
 
  private:
   using ChunkStart = std::pair<broker::Level, Position>;

@@ -7,17 +7,16 @@ namespace warren::mirror {
 
 void MirrorHost::add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
                      broker::QueueContents contents) {
-  const std::size_t levels = settings.max_priority ? std::size_t{*settings.max_priority} + 1 : 1;
-  auto added = std::make_unique<LocalMirror>(definition.ref, levels, settings.durable);
+  auto added = std::make_unique<LocalMirror>(definition.ref, settings.levels(), settings.durable);
   added->mirror.load(std::move(contents));
   paging_.update(added->paged);
   mirrors_.insert(definition.ref.id, std::move(added));
 }
 
-void MirrorHost::drop(QueueId id, MirrorHostEffects effects) {
+void MirrorHost::drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved) {
   LocalMirror* hosted = find_local(id);
   if (hosted == nullptr) return;
-  hosted->mirror.drop(effects.wal, effects.erased_chunks);
+  hosted->mirror.drop(effects.wal, effects.erased_chunks, reserved);
   erase(*hosted);
 }
 
@@ -38,11 +37,12 @@ void MirrorHost::request_ack(LocalMirror& hosted) {
 }
 
 void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, const Now& now,
-                                MirrorHostEffects effects) {
+                                MirrorHostEffects effects, const broker::PositionSet& reserved) {
   LocalMirror* hosted = find_local(message.queue.id);
   if (hosted == nullptr || hosted->mirror.ref().epoch != message.queue.epoch) return;
   std::vector<ReplicationMessage> replies;
-  MirrorEffects out{effects.wal, effects.next_write, replies, effects.erased_chunks};
+  MirrorEffects out{effects.wal, effects.next_write, replies, effects.erased_chunks,
+                    reserved.empty() ? nullptr : &reserved};
   if (const auto* start = std::get_if<StartReplication>(&message.content))
     hosted->mirror.on(*start, out);
   else if (const auto* batch = std::get_if<ReplicationBatch>(&message.content))
@@ -51,16 +51,6 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
   paging_.update(hosted->paged);
   for (ReplicationMessage& reply : replies) effects.outbound_replication.push_back({from, std::move(reply)});
   request_ack(*hosted);
-}
-
-void MirrorHost::discard_positions(QueueId id, const broker::PositionSet& positions, const Now& now,
-                                   MirrorHostEffects effects) {
-  LocalMirror* hosted = find_local(id);
-  if (hosted == nullptr) return;
-  std::vector<ReplicationMessage> replies;
-  MirrorEffects out{effects.wal, effects.next_write, replies, effects.erased_chunks};
-  hosted->mirror.discard(positions, now, out);
-  paging_.update(hosted->paged);
 }
 
 void MirrorHost::send_acks(MirrorHostEffects effects) {

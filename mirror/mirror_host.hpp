@@ -34,8 +34,8 @@ class MirrorHost {
 
   void add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
            broker::QueueContents contents);
-  // Erases the mirror with its messages, if it is here.
-  void drop(QueueId id, MirrorHostEffects effects);
+  // Erases the mirror with its messages, if it is here. `reserved`: see MirrorEffects.
+  void drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved = {});
   // Moves the contents out and erases the mirror. Requires: it is here.
   broker::QueueContents take(QueueId id);
 
@@ -55,12 +55,11 @@ class MirrorHost {
   }
 
   // A message from the queue's owner. Ignored if the mirror is not here, or in another epoch.
-  void on_replication(NodeId from, const ReplicationMessage& message, const Now& now, MirrorHostEffects effects);
+  void on_replication(NodeId from, const ReplicationMessage& message, const Now& now, MirrorHostEffects effects,
+                      const broker::PositionSet& reserved = {});
   // A chunk that a mirror requested to compute digests.
   void on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
                        MirrorHostEffects effects);
-  // Removes these messages from the mirror, if it is here.
-  void discard_positions(QueueId id, const broker::PositionSet& positions, const Now& now, MirrorHostEffects effects);
 
   // Whether send_acks() has work.
   bool has_work() const { return !ack_due_.empty(); }

@@ -75,8 +75,9 @@ broker::QueueMeta Mirror::meta() const {
   return {ref_.id, next_position_, storage_ == nullptr ? std::vector<Position>() : storage_->delivered_positions()};
 }
 
-void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks) {
-  if (durable_ && next_position_ > 1 && !mutant("forget_dropped_mirror")) wal.removed(ref_.id, 1, next_position_ - 1);
+void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks,
+                  const broker::PositionSet& reserved) {
+  if (durable_ && !mutant("forget_dropped_mirror")) wal.removed_below(ref_.id, next_position_, reserved);
   messages_.clear();
   memory_bytes_ = 0;
   if (storage_ == nullptr) return;

@@ -106,6 +106,7 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
     of_shard.catalog_image = recovered.catalog_image;
     if (shard == shard::kControllerShard) of_shard.raft_state = std::move(recovered.raft_state);
     of_shard.queues = std::move(part.queues);
+    of_shard.divergent = std::move(part.divergent);
     of_shard.wal = std::move(part.wal);
     of_shard.bodies = std::move(part.bodies);
     threads_.push_back(std::make_unique<ShardThread>(std::move(of_shard), threads_, *disk_,

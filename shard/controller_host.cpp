@@ -98,6 +98,7 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
   cluster::ControllerSnapshot content;
   broker::CatalogImage image;
   if (snapshot.bytes && !read_snapshot(snapshot, content, image)) return;
+  if (snapshot.bytes) store_divergent(image);
   if (snapshot.bytes) write_all_definitions(image, snapshot.last.index);
   wal_tracker_.write_definition(cluster::applied_write(
       {snapshot.last, snapshot.configuration, content.applied_proposals, content.removed_nodes}));
@@ -235,6 +236,30 @@ void ControllerHost::write_all_definitions(const broker::CatalogImage& image, ra
   pending_snapshot_ = broker::all_definition_writes(next_catalog);
   pending_snapshot_index_ = index;
   write(*pending_snapshot_);
+}
+
+// ---- divergent messages ----
+
+void ControllerHost::store_divergent(const broker::CatalogImage& next) {
+  for (DivergentQueue& queue :
+       find_divergent_queues(catalog_, next.generations(), settings_.identity.self, wal_tracker_.highest_epoch())) {
+    if (settings_.storage.enabled && queue.definition.survives_restart() && !mutant("forget_divergent_messages"))
+      wal_tracker_.write_definition(divergent_queue_write(queue));
+    divergent_[queue.key()] = queue;
+  }
+}
+
+std::vector<DivergentQueue> ControllerHost::take_divergent(const broker::CatalogImage& next) {
+  // A disc node has stored them with the snapshot, but its catalog may have changed since.
+  store_divergent(next);
+  std::vector<DivergentQueue> queues;
+  for (auto& [key, queue] : std::exchange(divergent_, {})) queues.push_back(std::move(queue));
+  return queues;
+}
+
+void ControllerHost::erase_divergent(const std::vector<std::string>& keys) {
+  for (const std::string& key : keys)
+    if (settings_.storage.enabled && !divergent_.contains(key)) wal_tracker_.write_definition({key, {}, true});
 }
 
 // ---- the end of a step ----

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -97,6 +98,14 @@ class ControllerHost {
   // items are applied.
   void take_due_snapshot(Instant now);
 
+  // ---- divergent messages ----
+
+  // The image is about to replace the catalog. Returns the queues that may have divergent messages then. Their records
+  // are durable no later than the image.
+  std::vector<DivergentQueue> take_divergent(const broker::CatalogImage& next);
+  // Erases the records with these keys.
+  void erase_divergent(const std::vector<std::string>& keys);
+
   // ---- the end of a step ----
 
   void collect_effects(Instant now, ShardEffects& effects);
@@ -118,6 +127,7 @@ class ControllerHost {
   void erase_raft_state(const cluster::LogGeneration& generation);
   void persist(const raft::Persist& persist, Instant now);
   void persist_snapshot(const raft::Snapshot& snapshot);
+  void store_divergent(const broker::CatalogImage& next);
   void persist_applied(raft::LogId id);
   void write_all_definitions(const broker::CatalogImage& image, raft::Index index);
   // Returns those of a disc node's writes that this node makes.
@@ -136,7 +146,8 @@ class ControllerHost {
   // The definitions on disk and their log index, if a received snapshot is stored but not applied yet.
   std::optional<std::vector<broker::DefinitionWrite>> pending_snapshot_;
   raft::Index pending_snapshot_index_ = 0;
-  raft::Index last_stored_index_ = 0;  // log entries up to this one may be on disk
+  std::map<std::string, DivergentQueue> divergent_;  // by key; stored for snapshots that are not applied yet
+  raft::Index last_stored_index_ = 0;                // log entries up to this one may be on disk
   raft::LogId applied_;
   raft::Index unlogged_after_ = 0;  // changes that neither log nor snapshot has follow this entry; 0: none
   bool has_become_disc_node_ = false;

@@ -88,7 +88,7 @@ void Shard::on(ControlReceived& input) {
 void Shard::on(Tick&) {
   if (controller_) controller_->controller().tick(now_.instant_ms);
   apply_peer_status();
-  if (now_.instant_ms >= reconciler_.discarded().deadline()) reconciler_.end_discarded_generation(host_effects());
+  if (now_.instant_ms >= reconciler_.change_deadline()) reconciler_.end_generation_change(host_effects());
   if (!order_barriers_.idle()) {
     order_barriers_.expire(now_.instant_ms);
     release_barriers();
@@ -154,8 +154,7 @@ void Shard::on(ChunkReply& input) {
   const bool damaged = input.error && input.error->kind == persist::IoErrorKind::corrupt;
   if (input.error && !damaged) return store_scheduler_.on_read_failed(input.load);
   if (input.load.for_scan != 0) return queries_.messages().on_chunk_loaded(input, queues_);
-  if (input.load.for_replay)
-    return reconciler_.discarded().replay().on_chunk_loaded(input.load, input.messages, now_.instant_ms);
+  if (input.load.for_replay) return reconciler_.replay().on_chunk_loaded(input.load, input.messages);
   const std::uint32_t lost = queues_.on_chunk_loaded(input, now_, host_effects());
   if (!damaged || lost == 0) return;
   const broker::QueueDefinition* queue = catalog().queue(input.load.queue.id);
@@ -192,7 +191,6 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
   queues_.request_chunks(requests, store_scheduler_.is_paging() && queues_.is_overfull());
   effects.loads.insert(effects.loads.end(), requests.begin(), requests.end());
   requests.clear();
-  reconciler_.discarded().replay().keep_unread(store_scheduler_.erased_chunks());
   // Until the queues run, it is unknown which WAL segments they need.
   if (std::optional<StoreJob> job = replica_.queues_run() ? store_scheduler_.next(now_) : std::nullopt)
     effects.jobs.push_back(*std::move(job));
@@ -215,13 +213,12 @@ void Shard::collect_controller_effects(ShardEffects& effects) {
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped()) return now;
-  const DiscardedGeneration& discarded = reconciler_.discarded();
-  Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), discarded.deadline(),
+  Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
                            order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
                            shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline()});
   if (controller_) next = std::min(next, controller_->controller().deadline());
-  if (!discarded.replay().idle() && !discarded.is_pending())
-    next = std::min(next, std::max(discarded.replay().deadline(), now + kReplayRetry_ms));
+  if (!reconciler_.is_changing_generation())
+    next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));
   return next;
 }
 

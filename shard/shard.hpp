@@ -15,7 +15,6 @@
 #include "shard/flow/flow_control.hpp"
 #include "shard/forwarder.hpp"
 #include "shard/pending_messages.hpp"
-#include "shard/queues/discarded_generation.hpp"
 #include "shard/queues/order_barriers.hpp"
 #include "shard/queues/queue_host.hpp"
 #include "shard/queues/queue_reconciler.hpp"
@@ -55,7 +54,7 @@ class Shard {
   }
   bool serving() const { return state_.announced_serving.value_or(false); }
   // Whether messages of a discarded generation still have to be sent to their queues' owners.
-  bool is_replaying() const { return reconciler_.discarded().is_pending() || !reconciler_.discarded().replay().idle(); }
+  bool is_replaying() const { return reconciler_.is_changing_generation() || !reconciler_.replay().idle(); }
   // Other nodes that do not process what this shard sends them.
   const std::vector<NodeId>& stalled_nodes() const { return shard_sender_.windows().stalled(); }
   // The alarms of this node (a set of broker::session::Alarm), as far as this shard knows.
@@ -110,7 +109,7 @@ class Shard {
   bool deliver_internally(SessionId to, const broker::QueueEvent& event);
   void store_history();
   void forward_proposals();
-  void replay_divergent();
+  void replay_divergent(bool may_publish);
   void release_barriers();
   void share_connections();
   void collect_effects(ShardEffects& effects);
@@ -125,7 +124,8 @@ class Shard {
   void apply(const cluster::CommittedNoop& item) { controller_->on_noop(item); }
   void apply(cluster::CommittedCommand& item) { execute(replica_.apply(item, *controller_, now_.instant_ms)); }
   void apply(const cluster::CommittedSnapshot& item);
-  void replace_catalog(const broker::CatalogImage& image);
+  // `divergent`: those of this shard.
+  void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent);
   // Applies what other nodes have reported to the controller: alarms, connections, reachability.
   void apply_peer_status();
   void set_unavailable_nodes(const std::vector<NodeId>& nodes);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -13,6 +14,7 @@
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/session_messages.hpp"
 #include "mirror/messages.hpp"
+#include "shard/storage/divergent_queue.hpp"
 
 namespace warren::shard {
 
@@ -42,11 +44,16 @@ struct ShardBatch {
   // Connections to vhosts with a limit: the sender's or, if the controller shard sends them, all but the receiver's.
   // Only within a node.
   std::optional<broker::session::ClientTotals> connections = {};
+  // Queues of the receiver that may have divergent messages. Only together with `catalog_image`.
+  std::vector<DivergentQueue> divergent_queues = {};
+  // Keys of DivergentQueue records that the controller shard may erase. Only within a node.
+  std::vector<std::string> replayed_keys = {};
 
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
-           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !unavailable && !connections;
+           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !unavailable && !connections &&
+           replayed_keys.empty();
   }
 };
 

@@ -60,17 +60,28 @@ void Shard::apply(const cluster::CommittedSnapshot& item) {
   cluster::ControllerSnapshot content;
   auto image = std::make_shared<broker::CatalogImage>();
   if (!controller_->read_snapshot(item.snapshot, content, *image)) return;
-  replace_catalog(*image);
+  std::vector<DivergentQueue> own;
+  for (DivergentQueue& queue : controller_->take_divergent(*image))
+    if (const auto to = static_cast<ShardIndex>(queue.definition.declared_on % settings_.shards); to == settings_.shard)
+      own.push_back(std::move(queue));
+    else
+      shard_sender_.send(to, std::move(queue));
+  replace_catalog(*image, std::move(own));
   controller_->on_snapshot_applied(item.snapshot, std::move(content), now_.instant_ms);
   shard_sender_.broadcast(std::shared_ptr<const broker::CatalogImage>(std::move(image)));
 }
 
-void Shard::replace_catalog(const broker::CatalogImage& image) {
+void Shard::replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) {
   // All shards must decide alike. One that starts early drops the batches of other nodes when this node is registered,
   // and the senders learn of that only if the controller shard does the same and resets the streams.
   const bool node_may_have_queues = !settings_.queues.empty() || settings_.shards > 1;
   if (node_may_have_queues && replica_.start_before(image)) execute(StartQueues{});
+  const bool queues_ran = replica_.queues_run();
   const CatalogActions actions = replica_.replace(image);
+  if (queues_ran)
+    reconciler_.set_aside(std::move(divergent), now_, host_effects());
+  else
+    settings_.divergent.insert(settings_.divergent.end(), divergent.begin(), divergent.end());
   if (controller_) controller_->replies().limit(catalog().revision());
   execute(actions);
 }
@@ -105,7 +116,8 @@ void Shard::execute(const CatalogActions& actions) {
 
 void Shard::execute(const StartQueues&) {
   if (controller_) controller_->on_catalog_ready();
-  reconciler_.start(std::exchange(settings_.bodies, {}), std::exchange(settings_.queues, {}), now_, host_effects());
+  reconciler_.start(std::exchange(settings_.bodies, {}), std::exchange(settings_.queues, {}),
+                    std::exchange(settings_.divergent, {}), now_, host_effects());
 }
 
 void Shard::execute(const DropPeer& action) {

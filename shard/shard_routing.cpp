@@ -15,12 +15,13 @@ namespace warren::shard {
 void Shard::on(BatchReceived& input) {
   ShardBatch& batch = input.batch;
   const bool catalog_changed = batch.catalog_image != nullptr || !batch.catalog_commands.empty();
-  if (batch.catalog_image != nullptr) replace_catalog(*batch.catalog_image);
+  if (batch.catalog_image != nullptr) replace_catalog(*batch.catalog_image, std::move(batch.divergent_queues));
   for (const broker::Command& command : batch.catalog_commands) execute(replica_.apply(command));
   if (catalog_changed) shard_sender_.report_catalog_applied(kControllerShard);
   if (controller_) {
     controller_->replies().on_report(batch.from, batch.catalog_revision);
     controller_->replies().release(pending_.session_messages);
+    controller_->erase_divergent(batch.replayed_keys);
   }
   if (batch.peer_alarms && flow_.alarms().set_peers(*batch.peer_alarms)) flow_.update_alarms();
   if (batch.unreachable) shard_sender_.windows().set_unreachable(*batch.unreachable);
@@ -51,9 +52,8 @@ bool Shard::route_all() {
     shard_sender_.return_credit();
     for (auto& [from, message] : std::exchange(pending_.inbound_replication, {}))
       queues_.on_replication(from, message, now_, host_effects());
-    if (reconciler_.discarded().is_replay_due(now_.instant_ms) && !flow_.is_congested() && !shard_sender_.full())
-      replay_divergent();
   }
+  replay_divergent(may_serve);
   sessions_.end_sender();
   const bool for_queues = may_serve && !delivery_.interrupted() && (pending_.has_commands() || queues_.has_work());
   if (!for_queues && pending_.session_events.empty() && pending_.session_messages.empty() &&
@@ -131,7 +131,7 @@ void Shard::deliver_session_events() {
 // Gives an event to the internal publisher with this id. False: there is none.
 bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
   if (to == DivergentReplay::kPublisher) {
-    reconciler_.discarded().replay().on_reply(event, now_.instant_ms);
+    reconciler_.replay().on_reply(event, now_.instant_ms);
   } else if (to == OrderBarriers::kRequester) {
     order_barriers_.on_reply(event);
     release_barriers();
@@ -162,13 +162,19 @@ void Shard::forward_proposals() {
       shard_sender_.send(kControllerShard, std::move(proposal));
 }
 
-void Shard::replay_divergent() {
-  const SessionRef self{DivergentReplay::kPublisher, settings_.identity.self, settings_.shard};
-  DivergentReplay& replay = reconciler_.discarded().replay();
-  replay.publish(catalog(), self, now_.instant_ms, pending_.outgoing_commands, store_scheduler_.chunk_requests());
-  pending_.add_log(replay.take_log(), LogLevel::warning, LogCategory::queue);
-  for (cluster::DivergentReplayed& ended : replay.take_finished())
+void Shard::replay_divergent(bool may_publish) {
+  DivergentReplay& replay = reconciler_.replay();
+  if (replay.deadline() <= now_.instant_ms && may_publish && !reconciler_.is_changing_generation() &&
+      !flow_.is_congested() && !shard_sender_.full())
+    replay.step(now_, pending_.outgoing_commands, host_effects());
+  if (!replay.has_results(wal_tracker_.durable_write())) [[likely]]
+    return;
+  DivergentReplay::Results results = replay.take_results(wal_tracker_.durable_write());
+  pending_.add_log(std::move(results.log), LogLevel::warning, LogCategory::queue);
+  for (cluster::DivergentReplayed& ended : results.finished)
     publishers_.events().emit(std::move(ended), settings_.identity.name, now_);
+  if (controller_) return controller_->erase_divergent(results.obsolete_keys);
+  for (std::string& key : results.obsolete_keys) shard_sender_.report_replayed(kControllerShard, std::move(key));
 }
 
 void Shard::release_barriers() {

@@ -50,6 +50,8 @@ class ShardSender {
   // To another shard of this node.
   void send(ShardIndex to, broker::HistoryMessage history);
   void send(ShardIndex to, broker::CatalogProposal proposal) { batches_[to].proposals.push_back(std::move(proposal)); }
+  // Requires: the image that replaces the catalog is broadcast in the same step.
+  void send(ShardIndex to, DivergentQueue queue) { batches_[to].divergent_queues.push_back(std::move(queue)); }
   // To all other shards of this node.
   void broadcast(const broker::Command& command);
   void broadcast(const std::shared_ptr<const broker::CatalogImage>& image);
@@ -63,6 +65,10 @@ class ShardSender {
 
   // Reports the revision of this shard's catalog to the controller shard.
   void report_catalog_applied(ShardIndex controller) { batches_[controller].catalog_applied = true; }
+  // Reports that the stored DivergentQueue with this key is obsolete.
+  void report_replayed(ShardIndex controller, std::string key) {
+    batches_[controller].replayed_keys.push_back(std::move(key));
+  }
 
   // A batch with this many bytes of publishes was accepted. Its sender gets them back as credit once it is processed.
   void add_owed_credit(ShardAddress to, std::int64_t bytes) { owed_credit_.emplace_back(to, bytes); }

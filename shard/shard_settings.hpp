@@ -15,6 +15,7 @@
 #include "broker/session/context.hpp"
 #include "cluster/controller/identity.hpp"
 #include "cluster/controller/raft_state.hpp"
+#include "shard/storage/divergent_queue.hpp"
 #include "shard/storage/shared_bodies.hpp"
 #include "shard/storage/storage_settings.hpp"
 #include "shard/storage/wal_tracker.hpp"
@@ -48,6 +49,7 @@ struct ShardSettings {
   StorageSettings storage;
   bool keeps_history = true;                   // of counters, for rates
   std::vector<broker::RecoveredQueue> queues;  // of this shard
+  std::vector<DivergentQueue> divergent;       // of this shard
   RecoveredWal wal;
   cluster::RaftStateRecords raft_state;  // for the controller shard
   RecoveredBodies bodies;

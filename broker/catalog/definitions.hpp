@@ -141,6 +141,8 @@ struct QueueDefinition {
   std::vector<NodeId> in_sync = {};     // mirrors that have every confirmed message, in the order in which they joined
   bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
   std::uint64_t mirrors_version = 0;    // grows with every change of owner, mirrors or in_sync
+  // The last epoch whose messages another side of a partition may have delivered too; zero: none.
+  Epoch contested = {};
 
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
@@ -181,6 +183,7 @@ struct GenerationStart {
   Revision revision = {};
   Epoch epoch = {};    // the highest one
   QueueId queue = {};  // the last id assigned
+  std::uint64_t epoch_offset = 0;
   friend bool operator==(const GenerationStart&, const GenerationStart&) = default;
 
   template <class Self, class Visitor>
@@ -188,6 +191,7 @@ struct GenerationStart {
     visit.number(1, self.revision.value);
     visit.number(2, self.epoch.value);
     visit.number(3, self.queue.value);
+    visit.number(4, self.epoch_offset);
   }
 };
 

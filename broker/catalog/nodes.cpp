@@ -146,7 +146,9 @@ CheckError Catalog::NodeCommands::execute(const NodeDown& command) {
     ++node->down_count;
     node->down_at = catalog_.revision();
     changes_.push_back(NodeWentDown{node->id});
-    Assigner(catalog_, changes_).remove_node(node->id, command.orderly ? NodeExit::shutdown : NodeExit::failure);
+    const bool continues = command.may_continue && catalog_.feature_level() >= kPartitionEpochs.level;
+    const NodeExit unannounced = continues ? NodeExit::partition : NodeExit::failure;
+    Assigner(catalog_, changes_).remove_node(node->id, command.orderly ? NodeExit::shutdown : unannounced);
   }
   if (!ends) return {};
   changes_.push_back(NodeEnded{node->id});

@@ -114,6 +114,7 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   if (CheckError error = check_queue_owner(catalog_, command.queue)) return error;
   QueueDefinition definition = command.queue;
   definition.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
+  definition.contested = {};
   PolicyList::EffectivePolicyPtr policy = vhost->policies.for_queue(definition.name, definition.type);
   Assigner(catalog_, changes_).assign_new(definition, policy.get());
   topology_.insert(std::move(definition), std::move(policy));

@@ -75,7 +75,7 @@ class Queue {
   // Starts or stops writing records for mirrors.
   virtual void set_mirrored(bool on) = 0;
   // Moves all messages out, unacked ones included, and sends nothing to sessions. Appends to `waiting` the publishes
-  // that were held during a deletion. Closes the queue.
+  // that were held during a deletion. Closes the queue: only on_deleted() may follow.
   virtual QueueContents take_contents(std::vector<Enqueue>& waiting) = 0;
   // Requests chunks that are needed soon and not requested yet, up to about bytes_ahead. If `for_dead` is false, skips
   // chunks whose messages would only be dropped or dead-lettered, and returns whether there are any.

@@ -1,6 +1,7 @@
 // The settings of a queue, from its declaration and policy.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -32,6 +33,9 @@ struct QueueSettings {
   bool single_active_consumer = false;
   bool auto_delete = false;  // from the declaration, not from arguments
   bool durable = false;      // durable and not exclusive: persistent messages survive a restart
+
+  // The number of priority levels.
+  std::size_t levels() const { return max_priority ? std::size_t{*max_priority} + 1 : 1; }
 };
 
 }  // namespace warren::broker

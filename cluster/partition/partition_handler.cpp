@@ -180,7 +180,7 @@ void PartitionHandler::propose_down_nodes(const ClusterView& view, StepEffects& 
              view.detector.reachability(member.id, node.id) == Reachability::unreachable;
     });
     if (static_cast<std::size_t>(agree) >= group.majority())
-      effects.propose({view.outages.down_command(node), node.id});
+      effects.propose({view.outages.down_command(node, view.handling.every_partition_runs()), node.id});
   });
 }
 

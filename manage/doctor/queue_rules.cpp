@@ -27,6 +27,19 @@ std::string exact_pattern(std::string_view name) {
   return pattern + '$';
 }
 
+Remedy remedy_for(const ExaminedReplay& replay) {
+  switch (replay.obstacle) {
+    case ReplayObstacle::owner_away: return {"Start the queue's owner, or repair the link to it."};
+    case ReplayObstacle::rejected: return {"The queue rejects them. Add consumers, or raise its length limit."};
+    case ReplayObstacle::no_queue:
+      return {"Declare the queue.", {ctl_command({"declare_queue", "-p", replay.vhost}, {replay.queue})}};
+    case ReplayObstacle::no_vhost:
+      return {"Add the vhost. The node then declares the queue.", {ctl_command({"add_vhost"}, {replay.vhost})}};
+    case ReplayObstacle::none: break;
+  }
+  return {"Wait, and do not reset or remove the node: no other node has these messages."};
+}
+
 class QueueRules {
  public:
   QueueRules(const ExaminedQueue& examined, ProblemList& problems)
@@ -205,6 +218,21 @@ class QueueRules {
 };
 
 }  // namespace
+
+void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems) {
+  problems.add("divergent_messages", Severity::warning, [&] {
+    Problem problem{fmt::format("Node {} has {} messages for queue '{}' in vhost '{}' from the losing side of a "
+                                "partition, which it has not republished yet.",
+                                examined.node, examined.messages, examined.queue, examined.vhost),
+                    {remedy_for(examined)},
+                    std::string(examined.vhost)};
+    if (examined.obstacle == ReplayObstacle::owner_away || examined.obstacle == ReplayObstacle::rejected)
+      problem.remedies.push_back({"If no message is needed, delete the queue.",
+                                  {ctl_command({"delete_queue", "-p", examined.vhost}, {examined.queue})},
+                                  "these messages, and the queue with its own"});
+    return problem;
+  });
+}
 
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   QueueRules rules(examined, problems);

@@ -18,6 +18,20 @@ struct ExaminedQueue {
   broker::StatsInterval now;            // 0: no history is kept
 };
 
+// Why divergent messages are not being republished.
+enum class ReplayObstacle : std::uint8_t { none, owner_away, rejected, no_queue, no_vhost };
+
+// Divergent messages of one queue that a node has not republished yet.
+struct ExaminedReplay {
+  std::string_view node;
+  std::string_view vhost;
+  std::string_view queue;
+  std::uint64_t messages = 0;
+  ReplayObstacle obstacle = ReplayObstacle::none;
+};
+
+// On the node that has the messages.
+void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems);
 // On the owner of the queue.
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On each shard.

@@ -216,6 +216,8 @@ constexpr Metric kMetrics[] = {
          [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},
     {"", "erlang_vm_dist_node_state", gauge, "State of the link to another node: 1 pending, 3 up", always,
      source<PeerStats>([](const PeerStats& peer) { return peer.is_reachable ? 3 : 1; })},
+    {"", "divergent_messages", gauge, "Messages from the losing side of a partition that are not republished yet", none,
+     source<NodeStats>([](const NodeStats& node) { return node.traffic.divergent_messages; })},
     {"", "certificate_expiry_timestamp_seconds", gauge, "Time at which the first certificate of a file expires", always,
      source<CertificateStats>([](const CertificateStats& file) { return file.expires_at_s; })},
 

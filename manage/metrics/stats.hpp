@@ -24,6 +24,7 @@ struct TrafficCounts {
   broker::ChurnCounts churn;
   broker::MessageSizes sizes;
   broker::QueueHostCounts queues;
+  std::uint64_t divergent_messages = 0;  // that are not republished yet
 
   TrafficCounts& operator+=(const TrafficCounts& more);
 };

@@ -115,7 +115,8 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
   } else if (destination == nullptr) {
     error_ = "the destination was deleted";
   } else {
-    publisher_.publish(context.publisher, *destination, {std::move(found.message), found.redelivered, batch_.size()},
+    const bool redelivered = found.redelivered || removal.position < context.queues.copied_end(queue_.id);
+    publisher_.publish(context.publisher, *destination, {std::move(found.message), redelivered, batch_.size()},
                        context.now.instant_ms, context.effects.queue_commands);
     batch_.push_back({found.place.level, removal, destination->ref.id});
   }
@@ -128,7 +129,9 @@ void MessageJob::on_reply(const broker::QueueEvent& event) {
 
 void MessageJob::finish_batch(const JobContext& context) {
   std::map<broker::Level, std::vector<broker::Removal>> removals;
+  Position& copied_end = context.queues.copied_end(queue_.id);
   for (const Selected& one : batch_) {
+    if (!one.is_confirmed) copied_end = std::max(copied_end, one.removal.position + 1);
     const broker::QueueDefinition* destination = one.destination ? context.catalog.queue(one.destination) : nullptr;
     // A deleted queue confirms what it drops.
     if (one.destination && destination == nullptr)

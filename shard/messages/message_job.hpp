@@ -1,7 +1,7 @@
 // Moves or purges the messages of one queue that match a filter, on the queue's owner (decision 50).
 //
 // A message leaves its queue only after the destination has confirmed the copy. So a crash loses none, and repeats at
-// most the last batches.
+// most the last batches. A copy that may be a repeat is flagged as redelivered.
 #pragma once
 
 #include <string>

@@ -19,7 +19,6 @@ void ConfirmedPublisher::publish(SessionRef session, const broker::QueueDefiniti
 ConfirmedPublisher::EndedPublish ConfirmedPublisher::end(SentPublish& sent, Outcome outcome) {
   // A former owner may have forwarded the message that it rejects.
   if (outcome == Outcome::rejected && sent.former_owner) outcome = Outcome::unknown;
-  if (outcome == Outcome::rejected) ++sent.publish.rejections;
   if (outcome == Outcome::unknown) sent.publish.redelivered = true;
   return {std::move(sent.publish), sent.queue, outcome};
 }

@@ -24,7 +24,6 @@ class ConfirmedPublisher {
     broker::MessageRef message;
     bool redelivered = false;
     std::uint64_t tag = 0;  // means something only to the caller
-    int rejections = 0;     // of this message so far
   };
   enum class Outcome : std::uint8_t {
     confirmed,

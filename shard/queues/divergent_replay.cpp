@@ -3,207 +3,255 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <map>
-#include <utility>
+#include <variant>
 
-#include "broker/catalog/assignment/epoch_numbers.hpp"
-#include "broker/queue/storage/contents.hpp"
+#include "broker/queue/arguments.hpp"
 
 namespace warren::shard {
 namespace {
 
+using manage::ReplayObstacle;
+
 // Unconfirmed messages per queue.
 constexpr std::size_t kUnconfirmedMax = 64;
+constexpr std::size_t kReplaysPerStepMax = 16;
 // An owner that has not confirmed a message by then may never do so.
 constexpr Instant kConfirmTimeout_ms = 5000;
 constexpr Instant kRetry_ms = 250;
-// A queue that rejects a message this often is full, and will stay full.
-constexpr int kRejectionsMax = 40;
+// For a queue that dead-letters a copy of each message that it rejects.
+constexpr Instant kSlowRetry_ms = 30'000;
+constexpr Instant kDeclareRetry_ms = 1000;
+// Sequence numbers begin with the time, so that a late confirm for a former process confirms nothing.
+constexpr int kSequenceTimeShift = 20;
+
+Instant retry_delay_ms(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const broker::PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
+  const broker::Overflow overflow = broker::settings_of(queue, policy ? &policy->settings : nullptr).overflow;
+  return overflow == broker::Overflow::reject_publish_dlx ? kSlowRetry_ms : kRetry_ms;
+}
+
+// Returns the chunk that has this message.
+std::optional<broker::ChunkKey> find_chunk(const mirror::Mirror& messages, Position position) {
+  for (std::size_t number = 0; number < messages.levels() && messages.chunks() != nullptr; ++number) {
+    const auto level = static_cast<broker::Level>(number);
+    if (const std::optional<Position> first = messages.chunks()->find_holding(level, position))
+      return broker::ChunkKey{messages.ref().id, level, *first};
+  }
+  return std::nullopt;
+}
+
+broker::DeclareQueue declaration_like(const broker::QueueDefinition& former, VhostId vhost, SessionRef by) {
+  broker::QueueDefinition queue;
+  queue.vhost = vhost;
+  queue.name = former.name;
+  queue.durable = former.durable;
+  queue.auto_delete = former.auto_delete;
+  queue.arguments = former.arguments;
+  queue.owner = by.node;
+  queue.declared_on = by.shard;
+  queue.type = former.type;
+  return {std::move(queue)};
+}
 
 }  // namespace
 
-void DivergentReplay::add(DivergentMessages divergent) {
-  if (divergent.messages.empty() && divergent.on_disk.empty()) return;
-  QueueReplay& replay = replays_.emplace_back(QueueReplay{.vhost = std::move(divergent.vhost),
-                                                          .queue = std::move(divergent.queue),
-                                                          .publisher = ConfirmedPublisher({++last_channel_, 1})});
-  for (ReplayMessage& message : divergent.messages) replay.pending.push_back(std::move(message));
-  replay.id = divergent.id;
-  replay.chunks.assign(divergent.chunks.begin(), divergent.chunks.end());
-  replay.on_disk = std::move(divergent.on_disk);
-  replay.delivered_to = std::move(divergent.delivered_to);
-  next_publish_ms_ = 0;
+void DivergentReplay::add(HeldMessages& held, const Now& now, const HostEffects& effects) {
+  if (held.count == 0) return release(held, effects);
+  const std::uint32_t channel = ++last_channel_;
+  const std::uint64_t sequence = static_cast<std::uint64_t>(now.wall_ms()) << kSequenceTimeShift;
+  QueueReplay& replay =
+      replays_.emplace(channel, QueueReplay{held, ConfirmedPublisher({channel, 1}, sequence)}).first->second;
+  const broker::PositionSet positions = held.messages.positions();
+  replay.unsent.assign(positions.ranges().begin(), positions.ranges().end());
+  replay.window = kUnconfirmedMax;
+  replay.result.vhost = held.queue.vhost;
+  replay.result.queue = held.queue.definition.name;
+  results_.log.push_back(fmt::format("recovery: queue '{}' in vhost '{}': {} divergent messages wait to be republished",
+                                     replay.result.queue, replay.result.vhost, held.count));
+  schedule(channel, replay, 0);
 }
 
-void DivergentReplay::publish(const broker::Catalog& catalog, SessionRef publisher, Instant now,
-                              std::vector<broker::AddressedCommand>& commands,
-                              std::vector<broker::ChunkRequest>& loads) {
-  next_publish_ms_ = kNever;
-  for (QueueReplay& replay : replays_) {
-    publish(replay, catalog, publisher, now, commands);
-    if (!replay.chunk_is_next() || std::exchange(replay.is_reading, true)) continue;
-    const Chunk& chunk = replay.chunks.front();
-    loads.push_back({{replay.id, {}}, chunk.level, chunk.first, {}, false, true});
+void DivergentReplay::on_generation_changed() {
+  for (auto& [channel, replay] : replays_) replay.target = {};
+}
+
+void DivergentReplay::schedule(std::uint32_t channel, QueueReplay& replay, Instant at) {
+  due_.erase({std::exchange(replay.due_at, at), channel});
+  if (at != kNever) due_.emplace(at, channel);
+}
+
+void DivergentReplay::step(const Now& now, std::vector<broker::AddressedCommand>& commands,
+                           const HostEffects& effects) {
+  for (std::size_t left = kReplaysPerStepMax; left > 0 && deadline() <= now.instant_ms; --left) {
+    const std::uint32_t channel = due_.begin()->second;
+    QueueReplay& replay = replays_.at(channel);
+    const Instant next = step(replay, now, commands, effects);
+    schedule(channel, replay, replay.held.count == 0 ? kNever : next);
+    if (replay.held.count != 0) continue;
+    report(replay);
+    release(replay.held, effects);
+    replays_.erase(channel);
   }
-  for (const QueueReplay& replay : replays_)
-    if (replay.empty()) report(replay);
-  std::erase_if(replays_, [](const QueueReplay& replay) { return replay.empty(); });
 }
 
-void DivergentReplay::publish(QueueReplay& replay, const broker::Catalog& catalog, SessionRef publisher, Instant now,
-                              std::vector<broker::AddressedCommand>& commands) {
-  const broker::VhostDefinition* vhost = catalog.find_vhost(replay.vhost);
-  const broker::QueueDefinition* queue = vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, replay.queue);
-  if (queue == nullptr) return drop(replay);
-  on_ended(replay, replay.publisher.take_sent_until(now - kConfirmTimeout_ms), now);
-  const broker::NodeDefinition* owner = catalog.node(queue->owner);
-  if (owner != nullptr) replay.owner = owner->name;
-  const auto has_next = [&] {
-    return !replay.pending.empty() && !replay.chunk_is_next() && replay.publisher.unconfirmed() < kUnconfirmedMax;
-  };
-  // Publishes to an unreachable owner are rejected, and a message that is rejected kRejectionsMax times is lost.
-  if (now >= replay.retry_at && catalog.node_reachable(queue->owner))
-    for (; has_next(); replay.pending.pop_front())
-      replay.publisher.publish(publisher, *queue, std::move(replay.pending.front()), now, commands);
-  if (replay.publisher.unconfirmed() != 0)
-    next_publish_ms_ = std::min(next_publish_ms_, replay.publisher.oldest_sent_at() + kConfirmTimeout_ms);
-  if (has_next()) next_publish_ms_ = std::min(next_publish_ms_, std::max(replay.retry_at, now + kRetry_ms));
+Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<broker::AddressedCommand>& commands,
+                              const HostEffects& effects) {
+  HeldMessages& held = replay.held;
+  messages_.remove(held, broker::PositionSet::from_ranges(std::exchange(replay.settled, {})), now,
+                   effects.of_mirrors());
+  if (held.count == 0) return kNever;
+  on_ended(replay, replay.publisher.take_sent_until(now.instant_ms - kConfirmTimeout_ms), now.instant_ms);
+  const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
+  const broker::QueueDefinition* queue =
+      vhost == nullptr ? nullptr : catalog_.find_queue(vhost->id, held.queue.definition.name);
+  if (queue == nullptr) return on_missing_target(replay, now, effects);
+  replay.target = queue->ref.id;
+  if (const broker::NodeDefinition* owner = catalog_.node(queue->owner)) replay.result.owner = owner->name;
+  if (!catalog_.node_reachable(queue->owner)) {
+    held.obstacle = ReplayObstacle::owner_away;
+    return now.instant_ms + kRetry_ms;
+  }
+  if (held.obstacle != ReplayObstacle::rejected) held.obstacle = ReplayObstacle::none;
+  return publish(replay, *queue, now.instant_ms, commands, effects.loads);
 }
 
-void DivergentReplay::drop(QueueReplay& replay) {
-  replay.lost += replay.pending.size() + replay.publisher.take_sent_until(kNever).size() + replay.on_disk.count();
-  replay.pending.clear();
-  replay.chunks.clear();
-  replay.on_disk = {};
+// A durable queue that only the discarded generation had is declared again. Any other queue was deleted, or has ended
+// with its generation.
+Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, const HostEffects& effects) {
+  HeldMessages& held = replay.held;
+  const broker::QueueDefinition& former = held.queue.definition;
+  // A later entry of the log may still declare the queue.
+  const bool is_behind = !held.queue.is_new && catalog_.counters().queue < former.ref.id;
+  const bool is_declared_again = held.queue.is_new && former.survives_restart();
+  if (replay.target || (!is_behind && !is_declared_again)) {
+    replay.result.lost += held.count;
+    replay.result.owner.clear();
+    messages_.remove(held, held.messages.positions(), now, effects.of_mirrors());
+    return kNever;
+  }
+  const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
+  held.obstacle = vhost == nullptr ? ReplayObstacle::no_vhost : ReplayObstacle::no_queue;
+  if (is_declared_again && vhost != nullptr)
+    effects.proposals.push_back({{}, {}, declaration_like(former, vhost->id, self_)});
+  return now.instant_ms + kDeclareRetry_ms;
+}
+
+Instant DivergentReplay::publish(QueueReplay& replay, const broker::QueueDefinition& queue, Instant now,
+                                 std::vector<broker::AddressedCommand>& commands,
+                                 std::vector<broker::ChunkRequest>& loads) {
+  // Looks for the deletion of the queue meanwhile.
+  if (now < replay.retry_at) return std::min(replay.retry_at, now + kDeclareRetry_ms);
+  while (replay.publisher.unconfirmed() < replay.window) {
+    std::optional<ConfirmedPublisher::Publish> next = take_next(replay, loads);
+    if (!next) break;
+    replay.publisher.publish(self_, queue, *std::move(next), now, commands);
+  }
+  return replay.publisher.unconfirmed() == 0 ? kNever : replay.publisher.oldest_sent_at() + kConfirmTimeout_ms;
+}
+
+std::optional<ConfirmedPublisher::Publish> DivergentReplay::take_next(QueueReplay& replay,
+                                                                      std::vector<broker::ChunkRequest>& loads) {
+  if (!replay.repeats.empty()) return std::move(replay.repeats.extract(replay.repeats.begin()).mapped());
+  const mirror::Mirror& messages = replay.held.messages;
+  while (!replay.unsent.empty() && !replay.reading) {
+    const Position position = replay.unsent.front().first;
+    broker::MessageRef message;
+    if (auto loaded = replay.loaded.extract(position)) message = std::move(loaded.mapped());
+    messages.for_each_in_memory(position, position, [&](Position, const broker::MessageRef& found) {
+      message = found;
+      return false;
+    });
+    if (!message) replay.reading = find_chunk(messages, position);
+    if (replay.reading) {
+      loads.push_back({.queue = messages.ref(),
+                       .level = replay.reading->level,
+                       .first = replay.reading->first,
+                       .for_replay = true});
+      break;
+    }
+    if (replay.unsent.front().first++ == replay.unsent.front().last) replay.unsent.pop_front();
+    if (message) return ConfirmedPublisher::Publish{std::move(message), true, position};
+  }
+  return std::nullopt;
 }
 
 void DivergentReplay::on_chunk_loaded(const broker::ChunkRequest& load,
-                                      const std::vector<broker::StoredMessage>& messages, Instant now) {
-  const auto reads = [&](const QueueReplay& replay) {
-    return replay.is_reading && replay.id == load.queue.id && !replay.chunks.empty() &&
-           replay.chunks.front().level == load.level && replay.chunks.front().first == load.first;
-  };
-  const auto replay = std::ranges::find_if(replays_, reads);
-  if (replay == replays_.end()) return;
-  add_chunk_messages(*replay, load.level, messages);
-  replay->chunks.pop_front();
-  replay->is_reading = false;
-  next_publish_ms_ = std::min(next_publish_ms_, now);
-}
-
-void DivergentReplay::add_chunk_messages(QueueReplay& replay, broker::Level level,
-                                         const std::vector<broker::StoredMessage>& messages) {
-  const Position seen_to = level < replay.delivered_to.size() ? replay.delivered_to[level] : 0;
-  std::vector<broker::PositionRange> found;
-  for (const broker::StoredMessage& one : messages) {
-    if (!replay.on_disk.contains(one.position)) continue;
-    found.push_back({one.position, one.position});
-    ReplayMessage message{one.message, one.redelivered || one.position <= seen_to, one.position};
-    const auto at = std::ranges::upper_bound(replay.pending, one.position, {}, &ReplayMessage::tag);
-    replay.pending.insert(at, std::move(message));
+                                      const std::vector<broker::StoredMessage>& messages) {
+  const broker::ChunkKey key{load.queue.id, load.level, load.first};
+  const auto found = std::ranges::find_if(replays_, [&](const auto& entry) { return entry.second.reading == key; });
+  if (found == replays_.end()) return;
+  QueueReplay& replay = found->second;
+  replay.reading.reset();
+  const broker::ChunkIndex& chunks = *replay.held.messages.chunks();
+  const Position next = replay.unsent.front().first;
+  for (const broker::StoredMessage& one : messages)
+    if (one.position >= next && chunks.find_holding(load.level, one.position))
+      replay.loaded.emplace(one.position, one.message);
+  const Position last = chunks.last_of(load.level, load.first);
+  for (Position position = next; position <= last; ++position) {
+    if (!chunks.find_holding(load.level, position) || replay.loaded.contains(position)) continue;
+    replay.settled.push_back({position, position});
+    ++replay.result.lost;
   }
-  replay.on_disk = replay.on_disk.without(broker::PositionSet::from_ranges(std::move(found)));
-}
-
-bool DivergentReplay::needs_chunk(const broker::ChunkKey& key) const {
-  const auto has = [&](const QueueReplay& replay) {
-    return replay.id == key.queue && std::ranges::any_of(replay.chunks, [&](const Chunk& chunk) {
-             return chunk.level == key.level && chunk.first == key.first;
-           });
-  };
-  return std::ranges::any_of(replays_, has);
-}
-
-void DivergentReplay::keep_unread(std::vector<broker::ChunkKey>& erased) {
-  if (idle() && unread_chunks_.empty()) return;
-  std::vector<broker::ChunkKey> kept;
-  for (std::vector<broker::ChunkKey>* keys : {&erased, &unread_chunks_})
-    std::erase_if(*keys, [&](const broker::ChunkKey& key) { return needs_chunk(key) && (kept.push_back(key), true); });
-  erased.insert(erased.end(), unread_chunks_.begin(), unread_chunks_.end());
-  unread_chunks_ = std::move(kept);
-}
-
-// Messages to repeat go before all that wait, the last one first, so that they keep their order.
-void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPublishes ended, Instant now) {
-  using enum ConfirmedPublisher::Outcome;
-  for (auto one = ended.rbegin(); one != ended.rend(); ++one) {
-    if (one->outcome == confirmed) {
-      ++replay.confirmed;
-    } else if (one->publish.rejections >= kRejectionsMax) {
-      ++replay.lost;
-    } else {
-      // The queue may have the message even after a rejection: a broken link and silent mirrors cause one too.
-      one->publish.redelivered = true;
-      replay.pending.push_front(std::move(one->publish));
-      if (one->outcome == rejected) replay.retry_at = now + kRetry_ms;
-    }
-  }
+  schedule(found->first, replay, 0);
 }
 
 void DivergentReplay::on_reply(const broker::QueueEvent& event, Instant now) {
-  for (QueueReplay& replay : replays_) on_ended(replay, replay.publisher.on_reply(event), now);
-  next_publish_ms_ = std::min(next_publish_ms_, now);
+  const auto* confirmed = std::get_if<broker::PublishConfirmed>(&event);
+  const auto* rejected = std::get_if<broker::PublishRejected>(&event);
+  if (confirmed == nullptr && rejected == nullptr) return;
+  const auto found = replays_.find((confirmed != nullptr ? confirmed->channel : rejected->channel).generation);
+  if (found == replays_.end()) return;
+  on_ended(found->second, found->second.publisher.on_reply(event), now);
+  schedule(found->first, found->second, std::min(found->second.due_at, now));
+}
+
+void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPublishes ended, Instant now) {
+  using enum ConfirmedPublisher::Outcome;
+  for (ConfirmedPublisher::EndedPublish& one : ended) {
+    const Position position = one.publish.tag;
+    // A queue that does not exist confirms what it drops.
+    const broker::QueueDefinition* queue = catalog_.queue(one.queue);
+    if (one.outcome == confirmed && queue != nullptr) {
+      replay.settled.push_back({position, position});
+      ++replay.result.messages;
+      replay.window = std::min(replay.window + 1, kUnconfirmedMax);
+      replay.held.obstacle = ReplayObstacle::none;
+      continue;
+    }
+    replay.repeats.emplace(position, std::move(one.publish));
+    if (one.outcome != rejected || queue == nullptr) continue;
+    // A queue with mirrors may keep a message that it rejects, so one at a time is tried.
+    replay.window = 1;
+    replay.held.obstacle = ReplayObstacle::rejected;
+    if (replay.retry_at <= now) replay.retry_at = now + retry_delay_ms(catalog_, *queue);
+  }
 }
 
 void DivergentReplay::report(const QueueReplay& replay) {
-  std::string text = fmt::format("recovery: queue '{}' in vhost '{}': {} divergent messages republished", replay.queue,
-                                 replay.vhost, replay.confirmed);
-  text += replay.owner.empty() ? " to its owner" : fmt::format(" to owner {}", replay.owner);
-  if (replay.lost != 0) text += fmt::format("; {} rejected and lost", replay.lost);
-  if (!replay.on_disk.empty()) text += fmt::format("; {} unreadable and lost", replay.on_disk.count());
-  log_.push_back(std::move(text));
-  finished_.push_back(
-      {replay.vhost, replay.queue, replay.owner, replay.confirmed, replay.lost + replay.on_disk.count()});
+  const cluster::DivergentReplayed& result = replay.result;
+  std::string text = fmt::format("recovery: queue '{}' in vhost '{}': {} divergent messages republished", result.queue,
+                                 result.vhost, result.messages);
+  if (result.owner.empty())
+    text += fmt::format("; {} dropped, because the queue no longer exists", result.lost);
+  else
+    text += fmt::format(" to owner {}", result.owner);
+  if (!result.owner.empty() && result.lost != 0) text += fmt::format("; {} unreadable and lost", result.lost);
+  results_.log.push_back(std::move(text));
+  results_.finished.push_back(result);
 }
 
-std::vector<std::string> DivergentReplay::take_log() { return std::exchange(log_, {}); }
-std::vector<cluster::DivergentReplayed> DivergentReplay::take_finished() { return std::exchange(finished_, {}); }
-
-broker::PositionSet DivergentReplay::DivergentMessages::positions() const {
-  std::vector<broker::PositionRange> all = on_disk.ranges();
-  for (const ReplayMessage& message : messages) all.push_back({message.tag, message.tag});
-  return broker::PositionSet::from_ranges(std::move(all));
+void DivergentReplay::release(HeldMessages& held, const HostEffects& effects) {
+  const DivergentQueue queue = held.queue;
+  messages_.erase(held);
+  if (!queue.definition.survives_restart() || messages_.needs_record(queue)) return;
+  obsolete_.push_back({queue.key(), effects.wal.touched().empty() ? effects.next_write - 1 : effects.next_write});
 }
 
-void DivergentReplay::DivergentMessages::mark_all_redelivered() {
-  for (ReplayMessage& message : messages) message.redelivered = true;
-  for (Position& position : delivered_to) position = ~Position{0};
-}
-
-DivergentReplay::DivergentMessages find_divergent(const broker::QueueMessages& queue,
-                                                  const broker::CatalogCounters& former, Position end, bool all) {
-  const auto wanted = [&](Position position) {
-    return position < end && (all || broker::is_epoch_of(former, broker::epoch_of(position)));
-  };
-  std::map<Position, DivergentReplay::ReplayMessage> found;
-  DivergentReplay::DivergentMessages divergent;
-  divergent.id = queue.ref().id;
-  divergent.delivered_to = queue.meta().delivered;
-  const auto take = [&](const broker::QueuedMessage& queued, bool with_client) {
-    if (!wanted(queued.position)) return;
-    const std::size_t level = broker::level_of(*queued.message, queue.levels());
-    const bool marked = level < divergent.delivered_to.size() && queued.position <= divergent.delivered_to[level];
-    const bool seen = with_client || queued.redelivered != 0 || marked;
-    found.emplace(queued.position, DivergentReplay::ReplayMessage{queued.message, seen, queued.position});
-  };
-  queue.for_each_in_memory(take);
-  std::vector<broker::PositionRange> there;
-  const broker::PositionSet live = queue.positions().below(end);
-  std::ranges::copy_if(live.ranges(), std::back_inserter(there),
-                       [&](const auto& range) { return wanted(range.first); });
-  std::vector<broker::PositionRange> in_memory;
-  for (auto& [position, message] : found) {
-    in_memory.push_back({position, position});
-    divergent.messages.push_back(std::move(message));
-  }
-  divergent.on_disk = broker::PositionSet::from_ranges(std::move(there))
-                          .without(broker::PositionSet::from_ranges(std::move(in_memory)));
-  if (const broker::ChunkIndex* chunks = queue.chunks(); chunks != nullptr && !divergent.on_disk.empty())
-    chunks->for_each([&](broker::Level level, Position first, const broker::ChunkIndex::Chunk& chunk) {
-      if (chunk.stored && divergent.on_disk.intersects(first, chunk.last)) divergent.chunks.push_back({level, first});
-    });
-  std::ranges::sort(divergent.chunks, {}, &DivergentReplay::Chunk::first);
-  return divergent;
+DivergentReplay::Results DivergentReplay::take_results(std::uint64_t durable_write) {
+  for (; !obsolete_.empty() && obsolete_.front().write <= durable_write; obsolete_.pop_front())
+    results_.obsolete_keys.push_back(std::move(obsolete_.front().key));
+  return std::exchange(results_, {});
 }
 
 }  // namespace warren::shard

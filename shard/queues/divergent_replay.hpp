@@ -1,116 +1,108 @@
-// Replays divergent messages: those that this node accepted under a generation that it has discarded since. They are
-// published to the present owner of their queue.
+// Republishes divergent messages to the queue that has the name of theirs, and removes each one when it is confirmed.
+//
+// Nothing but the deletion of that queue, or damage on the disk, drops a message: a replay waits for as long as the
+// owner is away or rejects messages. Every message is flagged as redelivered, because the discarded generation may have
+// delivered it, and an earlier attempt may have arrived.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "broker/message.hpp"
-#include "broker/queue/queue_protocol.hpp"
-#include "broker/queue/storage/position_set.hpp"
-#include "broker/queue/storage/queue_messages.hpp"
-#include "broker/queue/storage/types.hpp"
-#include "broker/session/session_messages.hpp"
 #include "cluster/controller/status/node_event.hpp"
 #include "shard/queues/confirmed_publisher.hpp"
+#include "shard/queues/divergent_messages.hpp"
+#include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
 
-// Messages that are rejected, or not confirmed in time, are published again and marked as redelivered. After too many
-// rejections they are dropped. Chunks stay in the store until they are read. The state is in memory only: a restart
-// ends the replay.
 class DivergentReplay {
  public:
   // No client has this id.
   static constexpr SessionId kPublisher{~std::uint64_t{0}};
 
-  // Its tag is the position in the queue that accepted the message.
-  using ReplayMessage = ConfirmedPublisher::Publish;
-  struct Chunk {
-    broker::Level level = 0;
-    Position first = 0;
-  };
-  // The divergent messages of one queue, in order.
-  struct DivergentMessages {
-    std::string vhost;
-    std::string queue;
-    std::vector<ReplayMessage> messages = {};
-    QueueId id = {};                          // when the messages were accepted
-    std::vector<Chunk> chunks = {};           // that contain `on_disk`, in order of first position
-    broker::PositionSet on_disk = {};         // positions of messages that are only on disk
-    std::vector<Position> delivered_to = {};  // by level: clients may have seen messages up to this one
-
-    broker::PositionSet positions() const;
-    // The present owner may have all of them already.
-    void mark_all_redelivered();
+  // Reports since the last take_results().
+  struct Results {
+    std::vector<std::string> log;
+    std::vector<cluster::DivergentReplayed> finished;
+    std::vector<std::string> obsolete_keys;  // of stored DivergentQueue records that recovery does not need any more
   };
 
-  void add(DivergentMessages divergent);
+  // Requires: the references outlive this.
+  DivergentReplay(const broker::Catalog& catalog, DivergentMessages& messages, NodeId self, ShardIndex shard)
+      : catalog_(catalog), messages_(messages), self_{kPublisher, self, shard} {}
+
+  // Begins to republish messages that were just added to those of the constructor. There may be none.
+  void add(HeldMessages& held, const Now& now, const HostEffects& effects);
+  // Another generation has replaced the catalog: a queue that is missing now was not necessarily deleted.
+  void on_generation_changed();
   bool idle() const { return replays_.empty(); }
-  // Whether publish() has work.
-  bool is_due(Instant now) const { return now >= next_publish_ms_; }
-  Instant deadline() const { return idle() ? kNever : next_publish_ms_; }
-  // Publishes as many messages as may be unconfirmed at once, and requests the next chunk. Requires: the catalog is
-  // complete, because messages of a queue that it does not have are dropped.
-  void publish(const broker::Catalog& catalog, SessionRef publisher, Instant now,
-               std::vector<broker::AddressedCommand>& commands, std::vector<broker::ChunkRequest>& loads);
+  // When step() has work, or kNever.
+  Instant deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
+  // Continues a limited number of the replays that are due. Appends their publishes to `commands`.
+  void step(const Now& now, std::vector<broker::AddressedCommand>& commands, const HostEffects& effects);
   // A requested chunk, possibly corrupt.
-  void on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
-                       Instant now);
-  // Removes chunks from `erased` that are not read yet, and adds them again once they are.
-  void keep_unread(std::vector<broker::ChunkKey>& erased);
+  void on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages);
   // A queue has confirmed or rejected messages.
   void on_reply(const broker::QueueEvent& event, Instant now);
-  // The results for queues that are finished: log lines, and events.
-  std::vector<std::string> take_log();
-  std::vector<cluster::DivergentReplayed> take_finished();
+  // `durable_write`: WAL writes up to it are durable.
+  bool has_results(std::uint64_t durable_write) const {
+    return !results_.log.empty() || (!obsolete_.empty() && obsolete_.front().write <= durable_write);
+  }
+  Results take_results(std::uint64_t durable_write);
 
  private:
+  // Each message of `held` is in one of `unsent`, `repeats`, `publisher` and `settled`. Tags are positions.
   struct QueueReplay {
-    std::string vhost;
-    std::string queue;
+    HeldMessages& held;
     ConfirmedPublisher publisher;
-    std::deque<ReplayMessage> pending = {};  // not published yet, or to be published again
+    std::deque<broker::PositionRange> unsent = {};  // also has unreadable messages that were removed
+    std::map<Position, ConfirmedPublisher::Publish> repeats = {};
+    std::vector<broker::PositionRange> settled = {};     // confirmed or unreadable, and not removed yet
+    std::map<Position, broker::MessageRef> loaded = {};  // unsent messages of the chunks that were read
+    std::optional<broker::ChunkKey> reading = {};
+    QueueId target = {};     // the queue that was last found under the name
+    std::size_t window = 0;  // limit of unconfirmed messages
     Instant retry_at = 0;
-    std::uint64_t confirmed = 0;
-    std::uint64_t lost = 0;
-    std::string owner = {};  // of the queue, by name
-    QueueId id = {};
-    std::deque<Chunk> chunks = {};
-    broker::PositionSet on_disk = {};
-    std::vector<Position> delivered_to = {};
-    bool is_reading = false;  // the first chunk is being read
-
-    bool empty() const { return pending.empty() && publisher.unconfirmed() == 0 && chunks.empty(); }
-    bool chunk_is_next() const {
-      return !chunks.empty() && (pending.empty() || chunks.front().first < pending.front().tag);
-    }
+    Instant due_at = kNever;  // its entry in due_
+    cluster::DivergentReplayed result = {};
+  };
+  // A stored record that is obsolete once the removal of its messages is durable.
+  struct ObsoleteRecord {
+    std::string key;
+    std::uint64_t write = 0;
   };
 
-  void publish(QueueReplay& replay, const broker::Catalog& catalog, SessionRef publisher, Instant now,
-               std::vector<broker::AddressedCommand>& commands);
-  static void drop(QueueReplay& replay);
-  static void add_chunk_messages(QueueReplay& replay, broker::Level level,
-                                 const std::vector<broker::StoredMessage>& messages);
-  bool needs_chunk(const broker::ChunkKey& key) const;
-  static void on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPublishes ended, Instant now);
+  // These return when the replay is due again.
+  Instant step(QueueReplay& replay, const Now& now, std::vector<broker::AddressedCommand>& commands,
+               const HostEffects& effects);
+  Instant on_missing_target(QueueReplay& replay, const Now& now, const HostEffects& effects);
+  Instant publish(QueueReplay& replay, const broker::QueueDefinition& queue, Instant now,
+                  std::vector<broker::AddressedCommand>& commands, std::vector<broker::ChunkRequest>& loads);
+  // Returns nothing if all messages are sent, or the next one must be read first.
+  static std::optional<ConfirmedPublisher::Publish> take_next(QueueReplay& replay,
+                                                              std::vector<broker::ChunkRequest>& loads);
+  void on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPublishes ended, Instant now);
+  void schedule(std::uint32_t channel, QueueReplay& replay, Instant at);
   void report(const QueueReplay& replay);
+  void release(HeldMessages& held, const HostEffects& effects);
 
-  std::vector<QueueReplay> replays_;
-  std::vector<broker::ChunkKey> unread_chunks_;
-  std::uint32_t last_channel_ = 0;  // each replay has its own
-  Instant next_publish_ms_ = kNever;
-  std::vector<std::string> log_;
-  std::vector<cluster::DivergentReplayed> finished_;
+  const broker::Catalog& catalog_;
+  DivergentMessages& messages_;
+  SessionRef self_;
+  std::map<std::uint32_t, QueueReplay> replays_;  // by the channel of their publisher
+  std::set<std::pair<Instant, std::uint32_t>> due_;
+  std::uint32_t last_channel_ = 0;
+  std::deque<ObsoleteRecord> obsolete_;  // ascending by write
+  Results results_;
 };
-
-// Returns the queue's messages below `end` that were accepted under the discarded generation, or all messages.
-DivergentReplay::DivergentMessages find_divergent(const broker::QueueMessages& queue,
-                                                  const broker::CatalogCounters& former, Position end, bool all);
 
 }  // namespace warren::shard

@@ -42,6 +42,12 @@ void QueueHost::LocalQueue::set_dead_letter_target(const std::optional<broker::D
   dead_letter_target = target ? std::make_unique<broker::DeadLetterTarget>(*target) : nullptr;
 }
 
+void QueueHost::LocalQueue::load(broker::QueueContents contents, Epoch contested) {
+  broker::mark_redelivered(contents, paged.messages.levels(), contested);
+  copied_end = contents.next_position;
+  paged.messages.load(std::move(contents));
+}
+
 broker::QueueSettings QueueHost::settings_of(const broker::QueueDefinition& definition,
                                              const broker::PolicyList::EffectivePolicyPtr& policy) const {
   broker::QueueSettings settings = broker::settings_of(definition, policy == nullptr ? nullptr : &policy->settings);
@@ -56,7 +62,7 @@ void QueueHost::create(const broker::QueueDefinition& definition, std::optional<
   broker::PolicyList::EffectivePolicyPtr policy = catalog_.policy_of(definition.ref.id);
   auto hosted = std::make_unique<LocalQueue>(definition, settings_of(definition, policy), now);
   hosted->policy = std::move(policy);
-  if (contents) hosted->queue->messages().load(*std::move(contents));
+  if (contents) hosted->load(*std::move(contents), definition.contested);
   paging_.lists().update(hosted->paged);
   hosted->last_used = statistics_.interval();
   statistics_.begin_call(nullptr);
@@ -84,7 +90,7 @@ void QueueHost::apply_policies(bool to_all, const Now& now, HostEffects effects)
 }
 
 void QueueHost::on_deleted(QueueId id, HostEffects effects) {
-  mirrors_.drop(id, effects.of_mirrors());
+  mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
   LocalQueue* hosted = find(id);
   if (hosted == nullptr) return;
   ++statistics_.host_counts().deleted;

@@ -21,6 +21,7 @@
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
+#include "shard/queues/divergent_messages.hpp"
 #include "shard/queues/queue_paging.hpp"
 #include "shard/queues/queue_statistics.hpp"
 #include "shard/queues/timers.hpp"
@@ -67,6 +68,7 @@ class QueueHost {
         storage_(storage),
         paging_(storage, shard),
         mirrors_(catalog, paging_.lists()),
+        divergent_(paging_.lists()),
         transfers_(catalog),
         window_reserve_(self),
         dead_letter_publisher_(catalog, router),
@@ -93,6 +95,9 @@ class QueueHost {
   // See Queue::remove_ready(). end_batch must follow. Requires: the queue is here.
   std::size_t remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals, const Now& now,
                            HostEffects effects);
+  // A job may have copied the messages below this position to another queue without removing them: they are older than
+  // this owner, or the outcome of a copy was unknown. Requires: the queue is here.
+  Position& copied_end(QueueId id) { return find(id)->copied_end; }
   // Ends the batch for every queue with input since the last call, and routes dead letters.
   void end_batch(const Now& now, Rng& rng, HostEffects effects);
   void tick(QueueId id, const Now& now, HostEffects effects);
@@ -118,10 +123,6 @@ class QueueHost {
   // cannot take it over now.
   bool transfer(QueueId id, NodeId to, const Now& now);
   const mirror::OwnerTransfers& transfers() const { return transfers_; }
-  // Removes these messages from the mirror here, if there is one.
-  void discard_positions(QueueId id, const broker::PositionSet& positions, const Now& now, HostEffects effects) {
-    mirrors_.discard_positions(id, positions, now, effects.of_mirrors());
-  }
   // Interrupts replication to the mirrors on that node. end_batch must follow: it starts replication again, unless the
   // node is stalled.
   void restart_replication(NodeId node);
@@ -132,6 +133,13 @@ class QueueHost {
   const mirror::MirrorHost& mirrors() const { return mirrors_; }
   // Null: the queue is not here, or has no mirrors.
   const mirror::Replicator* replicator(QueueId id) const;
+
+  // ---- divergent messages (queue_host_storage.cpp) ----
+
+  // Takes them out of the queue or mirror here. If there are any, the rest becomes a mirror; reconcile() must follow.
+  HeldMessages& set_aside(DivergentQueue queue, HostEffects effects);
+  DivergentMessages& divergent() { return divergent_; }
+  const DivergentMessages& divergent() const { return divergent_; }
 
   // Whether end_batch has work.
   bool has_work() const { return !dirty_.empty() || mirrors_.has_work(); }
@@ -193,6 +201,8 @@ class QueueHost {
   struct LocalQueue {
     LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
     void set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target);
+    // `contested`: see QueueDefinition.
+    void load(broker::QueueContents contents, Epoch contested);
 
     QueueRef ref;
     std::unique_ptr<broker::Queue> queue;
@@ -204,6 +214,7 @@ class QueueHost {
     std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
     Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
     Instant scheduled_ms = kNever;
+    Position copied_end = 0;
     std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
     broker::StatsInterval last_used = 0;
     bool dirty = false;       // has had input in this batch
@@ -233,6 +244,7 @@ class QueueHost {
   // The messages of the queue or mirror here; null: neither is.
   broker::PagedMessages* find_paged(QueueId id);
   // Moves the contents out and erases the queue. Commands that wait for it then wait for the epoch of the definition.
+  // If the catalog does not have the queue any more, its consumers are cancelled.
   broker::QueueContents take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
                                       HostEffects effects);
   bool is_marked_down(NodeId self) const;
@@ -249,6 +261,7 @@ class QueueHost {
   const StorageSettings& storage_;
   QueuePaging paging_;
   mirror::MirrorHost mirrors_;
+  DivergentMessages divergent_;
   mirror::OwnerTransfers transfers_;
   broker::WindowReserve window_reserve_;  // outlives the queues
   FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;

@@ -42,7 +42,7 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
       mirror->set_epoch(definition.ref);
     }
-    if (!is_mirror && !is_marked_down(self)) mirrors_.drop(id, effects.of_mirrors());
+    if (!is_mirror && !is_marked_down(self)) mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
     return;
   }
   const bool has_moved = mirror != nullptr;
@@ -71,7 +71,10 @@ broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, const broker:
   for (broker::Enqueue& enqueue : waiting) requeued.push_back({definition.ref, std::move(enqueue)});
   effects.requeued_commands.insert(effects.requeued_commands.begin(), std::make_move_iterator(requeued.begin()),
                                    std::make_move_iterator(requeued.end()));
-  erase(hosted);
+  if (catalog_.queue(hosted.ref.id) == nullptr)
+    on_deleted(hosted.ref.id, effects);
+  else
+    erase(hosted);
   return contents;
 }
 
@@ -116,7 +119,8 @@ void QueueHost::restart_replication(NodeId node) {
 
 void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
   LocalQueue* hosted = find(message.queue.id);
-  if (hosted == nullptr) return mirrors_.on_replication(from, message, now, effects.of_mirrors());
+  if (hosted == nullptr)
+    return mirrors_.on_replication(from, message, now, effects.of_mirrors(), divergent_.reserved(message.queue.id));
   // Drops messages of an epoch that is over or has not started here.
   if (hosted->replicator == nullptr || hosted->ref.epoch != message.queue.epoch) return;
   mirror::Replicator& replicator = *hosted->replicator;

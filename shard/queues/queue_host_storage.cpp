@@ -10,17 +10,37 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   const QueueId id = recovered.meta.queue;
   for (const broker::ChunkMeta& meta : recovered.chunks) paging_.bodies().restore(meta);
   broker::PagedMessages& paged = *find_paged(id);
-  paged.messages.load(broker::load_contents(std::move(recovered), paged.messages.levels(), now));
-  paging_.lists().update(paged);
+  broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
+    hosted->load(std::move(contents), catalog_.queue(id)->contested);
     schedule(*hosted);
     mark_dirty(*hosted);
+  } else {
+    paged.messages.load(std::move(contents));
   }
+  paging_.lists().update(paged);
+}
+
+HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
+  const broker::QueueDefinition& definition = queue.definition;
+  const QueueId id = definition.ref.id;
+  const broker::QueueSettings settings = settings_of(definition, nullptr);
+  const broker::PagedMessages* paged = find_paged(id);
+  const broker::PositionSet positions = paged == nullptr ? broker::PositionSet() : paged->messages.positions();
+  broker::QueueContents divergent;
+  if (std::ranges::any_of(positions.ranges(), [&](const auto& range) { return queue.is_divergent(range.first); })) {
+    LocalQueue* hosted = find(id);
+    broker::QueueContents rest = hosted == nullptr ? mirrors_.take(id) : take_contents(*hosted, definition, effects);
+    divergent = take_divergent(rest, queue);
+    mirrors_.add(definition, settings, std::move(rest));
+  }
+  return divergent_.add(std::move(queue), settings, std::move(divergent));
 }
 
 void QueueHost::drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects) {
   // A new mirror may be created here before the chunks are erased.
-  if (recovered.meta.next_position > 1) effects.wal.removed(recovered.meta.queue, 1, recovered.meta.next_position - 1);
+  const QueueId id = recovered.meta.queue;
+  effects.wal.removed_below(id, recovered.meta.next_position, divergent_.reserved(id));
   for (const broker::ChunkMeta& meta : recovered.chunks) {
     paging_.bodies().restore(meta);
     effects.erased_chunks.push_back(meta.key);
@@ -34,10 +54,17 @@ broker::PagedMessages* QueueHost::find_paged(QueueId id) {
 
 bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now,
                             StoreJob& job) {
-  if (broker::PagedMessages* paged = find_paged(id))
-    return paging_.flush_range(paged->messages, span, bytes_max, now, job);
-  job.erased_queues.push_back(id);
-  return true;
+  bool is_here = false;
+  bool is_complete = true;
+  const auto flush = [&](broker::PagedMessages& paged) {
+    is_here = true;
+    is_complete &= paging_.flush_range(paged.messages, span, bytes_max, now, job);
+  };
+  divergent_.for_each_of(id, flush);
+  // Comes last, so that the store keeps its metadata.
+  if (broker::PagedMessages* paged = find_paged(id)) flush(*paged);
+  if (!is_here) job.erased_queues.push_back(id);
+  return is_complete;
 }
 
 void QueueHost::on_job_committed(const StoreJob& job) {
@@ -46,10 +73,13 @@ void QueueHost::on_job_committed(const StoreJob& job) {
   recheck_chunks_.clear();
   for (const broker::ChunkWrite& write : job.writes) {
     const QueueId id = write.key.queue;
-    broker::PagedMessages* paged = find_paged(id);
-    if (paged == nullptr) continue;
-    paged->messages.on_chunk_written(write.key.level, write.key.first);
-    paging_.lists().update(*paged);
+    // Messages ignore a chunk that they do not have.
+    const auto on_written = [&](broker::PagedMessages& paged) {
+      paged.messages.on_chunk_written(write.key.level, write.key.first);
+      paging_.lists().update(paged);
+    };
+    divergent_.for_each_of(id, on_written);
+    if (broker::PagedMessages* paged = find_paged(id)) on_written(*paged);
     if (LocalQueue* hosted = find(id); hosted != nullptr && hosted->queue->stats().consumers != 0)
       may_need_chunks_.push_back(id);
   }

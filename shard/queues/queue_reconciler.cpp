@@ -1,16 +1,26 @@
 #include "shard/queues/queue_reconciler.hpp"
 
+#include <algorithm>
 #include <utility>
 
+#include "broker/queue/arguments.hpp"
+
 namespace warren::shard {
+namespace {
+
+// The new log counts as complete after this time.
+constexpr Instant kNewLogTimeout_ms = 10'000;
+
+}  // namespace
 
 void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::RecoveredQueue> recovered,
-                            const Now& now, HostEffects effects) {
+                            std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
   const NodeId self = settings_.identity.self;
   for (const QueueId id : defined_queues())
     if (const broker::QueueDefinition& queue = *catalog_.queue(id); queue.owner == self || queue.mirrored_by(self))
       queues_.reconcile(queue, self, now, effects);
   queues_.restore(bodies);
+  for (DivergentQueue& queue : divergent) replay_.add(set_aside(std::move(queue), recovered, now), now, effects);
   for (broker::RecoveredQueue& queue : recovered) {
     const broker::QueueDefinition* definition = catalog_.queue(queue.meta.queue);
     if (queues_.has_any(queue.meta.queue)) {
@@ -47,53 +57,61 @@ void QueueReconciler::reconcile(QueueId id, const Now& now, HostEffects effects)
   if (queue == nullptr || !is_on_this_shard(*queue)) return;
   const NodeId self = settings_.identity.self;
   if (queues_.has_any(id)) wal_tracker_.mark_changed(id);
-  broker::PositionSet divergent;
-  if (queue->owner == self)
-    discarded_.on_still_owner(id);
-  else if (discarded_.is_pending())
-    divergent = discarded_.collect(queue_ownership(*queue, catalog_), queues_);
   if (queues_.has_any(id) || queue->owner == self || queue->mirrored_by(self))
     queues_.reconcile(*queue, self, now, effects);
-  // The divergent messages are published to the owner. This node may become the owner later, and must not have them
-  // twice.
-  if (!divergent.empty()) queues_.discard_positions(id, divergent, now, effects);
 }
 
-void QueueReconciler::execute(const DropQueue& action, const Now&, HostEffects effects) {
-  if (queues_.has_any(action.queue)) wal_tracker_.mark_changed(action.queue);
-  queues_.on_deleted(action.queue, effects);
+void QueueReconciler::drop(QueueId id, HostEffects effects) {
+  if (queues_.has_any(id)) wal_tracker_.mark_changed(id);
+  queues_.on_deleted(id, effects);
 }
 
 // ---- another generation ----
 
+void QueueReconciler::set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
+  for (DivergentQueue& queue : divergent) replay_.add(queues_.set_aside(std::move(queue), effects), now, effects);
+}
+
+// Takes the divergent messages out of the recovered contents of their queue.
+HeldMessages& QueueReconciler::set_aside(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered,
+                                         const Now& now) {
+  const QueueId id = queue.definition.ref.id;
+  const auto found = std::ranges::lower_bound(recovered, id, {}, [](const auto& one) { return one.meta.queue; });
+  broker::RecoveredQueue divergent;
+  if (found != recovered.end() && found->meta.queue == id) divergent = take_divergent(*found, queue);
+  for (const broker::ChunkMeta& meta : divergent.chunks) queues_.paging().bodies().restore(meta);
+  const broker::QueueSettings settings = broker::settings_of(queue.definition, nullptr);
+  return queues_.divergent().add(std::move(queue), settings,
+                                 broker::load_contents(std::move(divergent), settings.levels(), now));
+}
+
 void QueueReconciler::execute(const CompareGenerations& action, const Now& now, HostEffects) {
-  discarded_.on_catalog_replaced(action.former, action.last_epoch, catalog_.counters(), queues_, now.instant_ms);
+  if (action.former.generations.ids == catalog_.counters().generations.ids) return;
+  if (!change_) change_.emplace(GenerationChange{action.last_epoch});
+  change_->last_epoch = action.last_epoch;
+  change_->deadline_ms = now.instant_ms + kNewLogTimeout_ms;
+  replay_.on_generation_changed();
 }
 
 void QueueReconciler::execute(const ReviewMissingQueue& action, const Now&, HostEffects effects) {
-  if (!queues_.has_any(action.queue.queue.id)) return;
+  const QueueId id = action.queue.queue.id;
+  if (!queues_.has_any(id)) return;
   // The snapshot may be older than the queue: a later entry may still declare it.
-  if (discarded_.is_pending() && catalog_.queue(action.queue.queue.id) == nullptr)
-    discarded_.add_undeclared(action.queue);
+  if (change_ && catalog_.queue(id) == nullptr)
+    change_->undeclared.push_back(action.queue);
   else
-    drop(action.queue, effects);
+    drop(id, effects);
 }
 
 void QueueReconciler::execute(const CheckDiscardedGeneration&, const Now&, HostEffects effects) {
-  if (discarded_.is_pending() && discarded_.has_reached(catalog_.last_epoch())) end_discarded_generation(effects);
+  if (change_ && catalog_.last_epoch() >= change_->last_epoch) end_generation_change(effects);
 }
 
-void QueueReconciler::end_discarded_generation(HostEffects effects) {
-  for (const QueueOwnership& queue : discarded_.take_undeclared())
-    if (same_queue(queue, catalog_) == nullptr) drop(queue, effects);
-  discarded_.end();
-}
-
-// Drops a queue that the new catalog does not have.
-void QueueReconciler::drop(const QueueOwnership& queue, HostEffects effects) {
-  discarded_.collect_deleted(queue, queues_);
-  wal_tracker_.mark_changed(queue.queue.id);
-  queues_.on_deleted(queue.queue.id, effects);
+void QueueReconciler::end_generation_change(HostEffects effects) {
+  if (!change_) return;
+  for (const QueueOwnership& queue : change_->undeclared)
+    if (same_queue(queue, catalog_) == nullptr) drop(queue.queue.id, effects);
+  change_.reset();
 }
 
 }  // namespace warren::shard

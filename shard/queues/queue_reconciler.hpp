@@ -1,11 +1,11 @@
 // Makes the queues of a shard follow the catalog, also while the catalog changes to another generation.
 #pragma once
 
-#include <span>
+#include <optional>
 #include <vector>
 
 #include "shard/catalog_replica.hpp"
-#include "shard/queues/discarded_generation.hpp"
+#include "shard/queues/divergent_replay.hpp"
 #include "shard/queues/queue_host.hpp"
 #include "shard/shard_settings.hpp"
 #include "shard/storage/wal_tracker.hpp"
@@ -18,18 +18,25 @@ class QueueReconciler {
  public:
   QueueReconciler(const ShardSettings& settings, const broker::Catalog& catalog, QueueHost& queues,
                   WalTracker& wal_tracker)
-      : settings_(settings), catalog_(catalog), queues_(queues), wal_tracker_(wal_tracker) {}
+      : settings_(settings),
+        catalog_(catalog),
+        queues_(queues),
+        wal_tracker_(wal_tracker),
+        replay_(catalog, queues.divergent(), settings.identity.self, settings.shard) {}
 
   // Creates the queues of this shard with their recovered contents. Not at the start of the process, because deadlines
-  // need the clock, which comes with the first input.
-  void start(const RecoveredBodies& bodies, std::vector<broker::RecoveredQueue> recovered, const Now& now,
-             HostEffects effects);
+  // need the clock, which comes with the first input. Requires: `recovered` is ascending by id.
+  void start(const RecoveredBodies& bodies, std::vector<broker::RecoveredQueue> recovered,
+             std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects);
+  // The catalog was just replaced: takes the divergent messages out of the queues, before these follow the new one.
+  // Requires: start() was called.
+  void set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects);
 
   void execute(const ReconcileQueue& action, const Now& now, HostEffects effects) {
     reconcile(action.queue, now, effects);
   }
   void execute(const ReconcileQueues& action, const Now& now, HostEffects effects);
-  void execute(const DropQueue& action, const Now& now, HostEffects effects);
+  void execute(const DropQueue& action, const Now&, HostEffects effects) { drop(action.queue, effects); }
   void execute(const ApplyPolicies& action, const Now& now, HostEffects effects) {
     queues_.apply_policies(action.to_all, now, effects);
   }
@@ -38,25 +45,38 @@ class QueueReconciler {
   void execute(const ReviewMissingQueue& action, const Now& now, HostEffects effects);
   void execute(const CheckDiscardedGeneration&, const Now& now, HostEffects effects);
 
+  // Whether a generation was discarded and the new log is not complete yet.
+  bool is_changing_generation() const { return change_.has_value(); }
+  // When the new log counts as complete, even if it has not said that this node is up.
+  Instant change_deadline() const { return change_ ? change_->deadline_ms : kNever; }
   // The new log is complete or will not be soon: drops the queues that it does not have.
-  void end_discarded_generation(HostEffects effects);
-  DiscardedGeneration& discarded() { return discarded_; }
-  const DiscardedGeneration& discarded() const { return discarded_; }
+  void end_generation_change(HostEffects effects);
+  // Must not be stepped while the generation changes.
+  DivergentReplay& replay() { return replay_; }
+  const DivergentReplay& replay() const { return replay_; }
 
  private:
+  struct GenerationChange {
+    Epoch last_epoch;  // of the former log; this node reports it to the controller
+    Instant deadline_ms = kNever;
+    std::vector<QueueOwnership> undeclared = {};  // queues here that the catalog does not have yet
+  };
+
   bool is_on_this_shard(const broker::QueueDefinition& queue) const {
     return queue.declared_on % settings_.shards == settings_.shard;
   }
   std::vector<QueueId> defined_queues() const;
   // Makes this shard the owner or a mirror of the queue, or drops the queue, as the catalog says.
   void reconcile(QueueId id, const Now& now, HostEffects effects);
-  void drop(const QueueOwnership& queue, HostEffects effects);
+  HeldMessages& set_aside(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered, const Now& now);
+  void drop(QueueId id, HostEffects effects);
 
   const ShardSettings& settings_;
   const broker::Catalog& catalog_;
   QueueHost& queues_;
   WalTracker& wal_tracker_;
-  DiscardedGeneration discarded_;
+  std::optional<GenerationChange> change_;
+  DivergentReplay replay_;
 };
 
 }  // namespace warren::shard

@@ -55,8 +55,12 @@ std::string cluster_id(const broker::Catalog& catalog, const std::string& cluste
 
 manage::TrafficCounts traffic_of(const Shard& shard) {
   const broker::ClientCounts& clients = shard.sessions().counts();
-  return {clients.messages().front(), clients.all_sockets().now, clients.all_churn().now, clients.sizes,
-          shard.queues().statistics().counts().now};
+  return {clients.messages().front(),
+          clients.all_sockets().now,
+          clients.all_churn().now,
+          clients.sizes,
+          shard.queues().statistics().counts().now,
+          shard.queues().divergent().count()};
 }
 
 }  // namespace

@@ -37,6 +37,13 @@ void examine_queue(const broker::Catalog& catalog, QueueId id, const QueueHost& 
     manage::find_queue_problems({catalog, *queue, queues.queue(id), queues.traffic(id), now}, problems);
 }
 
+void examine_replays(const QueueHost& queues, std::string_view node, manage::ProblemList& problems) {
+  queues.divergent().for_each([&](const HeldMessages& held) {
+    manage::find_replay_problems({node, held.queue.vhost, held.queue.definition.name, held.count, held.obstacle},
+                                 problems);
+  });
+}
+
 void close_sessions(const manage::ShardQuery& query, SessionHost& sessions, manage::Rows& rows) {
   sessions.close(query.reason, [&](const broker::session::SessionState& session) {
     const bool matches = manage::matches_query(query, session);
@@ -101,8 +108,10 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
             listing.rows);
       listing.sessions.pop_back();
     } else {
-      if (listing.query.kind == manage::QueryKind::problems)
+      if (listing.query.kind == manage::QueryKind::problems) {
         manage::find_client_problems(sessions.counts(), catalog, listing.problems);
+        examine_replays(queues, sessions.node_name(), listing.problems);
+      }
       listing.problems.append_rows(listing.rows);
       results_.push_back({listing.query_id, std::move(listing.rows)});
       listings_.pop_front();

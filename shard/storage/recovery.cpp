@@ -28,14 +28,6 @@ using persist::StoreTable;
 // Marks a body that queues of several shards refer to.
 constexpr std::uint32_t kSharedByShards = ~std::uint32_t{0};
 
-// The record has passed its checksum, so it is not damaged. Skipping it would lose what it says.
-IoError undecodable_error(std::string_view what) {
-  return {persist::IoErrorKind::foreign,
-          fmt::format("recovery: cannot decode {}, probably because a newer version of Warren wrote it. Nothing was "
-                      "skipped: start the version that ran last with this data folder, or a later one",
-                      what)};
-}
-
 // One pass over the disk.
 class Recovery {
  public:
@@ -82,8 +74,9 @@ class Recovery {
   broker::Catalog catalog_;
   std::unique_ptr<broker::Catalog> next_catalog_;  // after the last log entry; null: not needed so far
   RecoveredQueues contents_;
-  std::map<QueueId, std::uint32_t> wal_of_queue_;  // the WAL that has records of a queue
-  bool misplaced_ = false;                         // a WAL has records of a queue that is on another shard now
+  std::map<QueueId, broker::QueueDefinition> discarded_;  // of queues with divergent messages
+  std::map<QueueId, std::uint32_t> wal_of_queue_;         // the WAL that has records of a queue
+  bool misplaced_ = false;                                // a WAL has records of a queue that is on another shard now
   std::vector<RecoveredShard> recovered_shards_;
   FlatMap<BodyId, std::uint32_t> bodies_;  // to which queues refer, and the shard of these queues
   StoreJob garbage_;
@@ -215,6 +208,13 @@ persist::IoResult Recovery::read() {
     return IoError{persist::IoErrorKind::foreign,
                    "recovery: " + outdated_node_text("this node", kFeatureLevel, catalog_.feature_level())};
   recovered_shards_.resize(shards_);
+  std::optional<std::vector<DivergentQueue>> divergent = read_divergent_queues(raft_state_);
+  if (!divergent) return undecodable_error("the record of a queue with divergent messages");
+  for (DivergentQueue& queue : *divergent) {
+    discarded_.emplace(queue.definition.ref.id, queue.definition);
+    highest_epoch_ = std::max(highest_epoch_, queue.last_epoch);
+    recovered_shards_[queue.definition.declared_on % shards_].divergent.push_back(std::move(queue));
+  }
   for (auto& [shard, tail] : tails_) {
     if (shard < shards_) {
       recovered_shards_[shard].wal.has_segments = !tail.live.empty();
@@ -254,9 +254,11 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
   part.queues.push_back(std::move(queue));
 }
 
-// Also finds a queue whose declaration is in the log, but was not applied before the node ended.
+// Also finds a queue whose declaration is in the log, but was not applied before the node ended, and one with
+// divergent messages.
 const broker::QueueDefinition* Recovery::definition_of(QueueId queue) {
   if (const broker::QueueDefinition* definition = catalog_.queue(queue)) return definition;
+  if (const auto found = discarded_.find(queue); found != discarded_.end()) return &found->second;
   if (queue <= catalog_.counters().queue) return nullptr;
   if (next_catalog_ == nullptr) {
     next_catalog_ = std::make_unique<broker::Catalog>();

@@ -14,6 +14,7 @@
 #include "persist/file.hpp"
 #include "persist/store.hpp"
 #include "persist/wal/wal.hpp"
+#include "shard/storage/divergent_queue.hpp"
 #include "shard/storage/shared_bodies.hpp"
 #include "shard/storage/store_jobs.hpp"
 #include "shard/storage/wal_tracker.hpp"
@@ -22,7 +23,8 @@ namespace warren::shard {
 
 // The state of one shard.
 struct RecoveredShard {
-  std::vector<broker::RecoveredQueue> queues;
+  std::vector<broker::RecoveredQueue> queues;  // ascending by id
+  std::vector<DivergentQueue> divergent;
   RecoveredWal wal;
   RecoveredBodies bodies;
   persist::WalTail tail;  // for the WAL writer

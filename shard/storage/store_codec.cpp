@@ -185,6 +185,13 @@ std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::st
   return meta;
 }
 
+persist::IoError undecodable_error(std::string_view what) {
+  return {persist::IoErrorKind::foreign,
+          "recovery: cannot decode " + std::string(what) +
+              ", probably because a newer version of Warren wrote it. Nothing was skipped: start the version that ran "
+              "last with this data folder, or a later one"};
+}
+
 bool read_chunked_message(VarintReader& reader, Position& position, ChunkedMessage& one) {
   one.position = position += reader.varint();
   one.deadline = broker::decode_deadline(reader.varint());

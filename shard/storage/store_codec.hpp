@@ -55,6 +55,9 @@ std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::st
 std::optional<broker::ChunkKey> decode_chunk_key(std::string_view key);
 std::optional<BodyId> decode_body_key(std::string_view key);
 
+// The error for a record that has passed its checksum, so it is not damaged. Skipping it would lose what it says.
+persist::IoError undecodable_error(std::string_view what);
+
 // A message in a chunk. The views are into the chunk.
 struct ChunkedMessage {
   Position position = 0;

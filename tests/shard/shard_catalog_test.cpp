@@ -178,7 +178,7 @@ TEST_CASE("an event that a node detects before its queues run is published once 
   DiskNode node;
   const SessionId client = node.connect(0);
   // With another member the controller must commit that this node is up, which takes a sync.
-  node.step(0, AdminProposal{1, "guest", broker::AddNode{"n2", broker::NodeKind::disc, "h", 2}});
+  node.step(0, AdminProposal{1, "guest", broker::AddNode{"n2", broker::NodeKind::disc, "h", 2, 0, kFeatureLevel}});
   node.send(client, "queue.declare queue='e' durable=1");
   node.send(client, "queue.bind queue='e' exchange='amq.rabbitmq.event' routing-key='alarm.set'");
   node.advance(1000);

@@ -136,6 +136,8 @@ void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
     const QueueDefinition& definition = queue.definition;
     return !definition.mirrors.empty() && (definition.owner == node || contains(definition.mirrors, node));
   };
+  // A generation that the node begins knows no higher epoch, so the new ones are divergent if it wins.
+  if (reason == NodeExit::partition) catalog_.counters_.epoch_floor = catalog_.last_epoch();
   for (QueueRecord* queue : queues(held)) remove_node(*queue, node, reason);
 }
 
@@ -148,6 +150,10 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
   const MirrorSpec spec = spec_for(catalog_, queue);
   if (spec.mode == MirrorSpec::Mode::exactly)
     assignment = preferred_assignment(catalog_, queue.definition, spec, assignment);
+  if (reason == NodeExit::partition && assignment.owner != node) {
+    queue.definition.contested = queue.definition.ref.epoch;
+    if (assignment.owner == queue.definition.owner) bump_epoch(queue, assignment.owner);
+  }
   apply(queue, std::move(assignment));
 }
 
@@ -169,7 +175,12 @@ void Catalog::Assigner::bump_epochs() {
   const auto mirrored = [&](const QueueRecord& queue) {
     return wants_mirrors(queue) || queue.definition.mirrors_version != 0;
   };
-  for (QueueRecord* queue : queues(mirrored)) bump_epoch(*queue, queue->definition.owner);
+  for (QueueRecord* queue : queues(mirrored)) {
+    QueueDefinition& definition = queue->definition;
+    if (!definition.mirrors.empty() && !mutant("hide_deliveries_of_other_side"))
+      definition.contested = definition.ref.epoch;
+    bump_epoch(*queue, definition.owner);
+  }
 }
 
 void Catalog::Assigner::add_node(NodeId node) {

@@ -8,8 +8,8 @@
 
 namespace warren::broker {
 
-// The reason why a node leaves a queue.
-enum class NodeExit : std::uint8_t { failure, shutdown, removal };
+// The reason why a node leaves a queue. `partition`: like a failure, but the node may still serve its copy.
+enum class NodeExit : std::uint8_t { failure, partition, shutdown, removal };
 
 // Lives for one command. Invariant: the owner and the in-sync mirrors of a queue have every confirmed message. The
 // owner proposes additions to the in-sync set; nodes that go down are removed from it.
@@ -29,7 +29,7 @@ class Catalog::Assigner {
   void remove_node(NodeId node, NodeExit reason);
   // Begins new epochs for the mirrored queues of the node, because another process of it owns them now.
   void bump_epochs(NodeId node);
-  // Begins new epochs for all mirrored queues. Their owners stay.
+  // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay.
   void bump_epochs();
   // Makes the node a mirror wherever the policy wants one more.
   void add_node(NodeId node);

@@ -27,11 +27,6 @@ Epoch next_epoch(Epoch behind, std::uint64_t offset) {
   return Epoch(behind.value + 1 + skipped);
 }
 
-bool is_epoch_of(const CatalogCounters& counters, Epoch epoch) {
-  return counters.generations.has_own_generation() && epoch > counters.generations.floor &&
-         (epoch.value - 1) % kEpochStride == counters.epoch_offset;
-}
-
 CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   Changes changes;
   if (NodeDefinition* founder = node_record(generation.founder)) founder->kind = NodeKind::disc;
@@ -39,7 +34,7 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   GenerationHistory& generations = counters_.generations;
   generations.floor = counters_.epoch_floor = std::max(last_epoch(), generation.unreported_epoch);
   generations.ids.push_back(generation.id);
-  generations.starts.push_back({counters_.revision, generations.floor, counters_.queue});
+  generations.starts.push_back({counters_.revision, generations.floor, counters_.queue, counters_.epoch_offset});
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
   if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());
   if (!mutant("repeat_epochs_after_fork")) {

@@ -24,7 +24,7 @@ std::uint64_t next_epoch_offset(std::uint64_t previous, NodeId founder);
 // Returns the first epoch above `behind` with that offset.
 Epoch next_epoch(Epoch behind, std::uint64_t offset);
 
-// Returns whether the epoch began in the log's own generation, not in one from which it descends.
-bool is_epoch_of(const CatalogCounters& counters, Epoch epoch);
+// Returns the offset of the log that has assigned the epoch.
+constexpr std::uint64_t offset_of(Epoch epoch) { return (epoch.value - 1) % kEpochStride; }
 
 }  // namespace warren::broker

@@ -206,6 +206,12 @@ void CatalogImage::apply(const DefinitionWrite& write) {
 
 void CatalogImage::reserve(QueueId queue) { reserved_ = std::max(reserved_, queue); }
 
+GenerationHistory CatalogImage::generations() const {
+  CatalogCounters counters;
+  const auto found = records_.find(counters_key());
+  return found != records_.end() && decode(found->second, counters) ? counters.generations : GenerationHistory{};
+}
+
 std::optional<std::string> CatalogImage::find_undecodable() const {
   std::vector<std::string> warnings;
   DefinitionReader reader(warnings);

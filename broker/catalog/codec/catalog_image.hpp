@@ -33,6 +33,8 @@ class CatalogImage {
   void reserve(QueueId queue);
 
   bool empty() const { return records_.empty(); }
+  // The generations of the catalog that restore() gives.
+  GenerationHistory generations() const;
 
   // Describes the first record that this version does not understand, such as "the record of queue 7". Records have
   // passed a checksum, so a newer version wrote it, and the image must not be used.

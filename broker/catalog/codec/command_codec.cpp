@@ -205,6 +205,7 @@ void fields(IsCommand<NodeDown> auto& command, auto& visit) {
   visit.number(2, command.incarnation);
   visit.flag(3, command.orderly);
   visit.flag(4, command.may_return);
+  visit.flag(5, command.may_continue);
 }
 
 void fields(IsCommand<RemoveNode> auto& command, auto& visit) {

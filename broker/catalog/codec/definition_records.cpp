@@ -140,6 +140,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(14, queue.mirrors_version);
   visit.flag(15, queue.syncing);
   type_field(16, queue.type, visit);
+  visit.number(17, queue.contested.value);
 }
 
 void kind_field(FieldNumber field, const DestinationKind& kind, CatalogFieldWriter& visit) {

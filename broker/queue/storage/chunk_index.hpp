@@ -79,6 +79,13 @@ class ChunkIndex {
   void remove_range(Level level, Position first, Position last, OnRemoved&& on_removed);
   // Erases all chunks.
   void clear();
+  // Moves the chunks for which wanted(first position) is true to an index that has no chunk that overlaps them.
+  template <class Wanted>
+  void move_to(ChunkIndex& other, const Wanted& wanted) {
+    last_used_.reset();
+    for (auto at = chunks_.begin(); at != chunks_.end();)
+      if (const auto here = at++; wanted(here->first.second)) other.chunks_.insert(chunks_.extract(here));
+  }
 
   // Returns the metadata that the store keeps for a chunk. Requires: the chunk is in the index.
   ChunkMeta meta(const ChunkKey& key) const;

@@ -49,6 +49,15 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
   return contents;
 }
 
+void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last) {
+  const Position end = std::min(first_position(Epoch(last.value + 1)), contents.next_position);
+  if (end <= 1) return;
+  for (QueuedMessage& queued : contents.messages)
+    if (queued.position < end) queued.redelivered = 1;
+  for (std::size_t level = 0; level < levels && contents.storage != nullptr; ++level)
+    contents.storage->on_delivered(static_cast<Level>(level), end - 1, false);
+}
+
 std::size_t write_chunk(ChunkIndex& chunks, const ChunkKey& level, std::vector<StoredMessage>& messages, std::size_t at,
                         std::size_t chunk_bytes, std::vector<ChunkWrite>& writes) {
   const Position first = messages[at].position;

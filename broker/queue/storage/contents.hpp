@@ -51,6 +51,9 @@ struct QueueContents {
 // Converts a recovered queue with this number of levels.
 QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const Now& now);
 
+// Flags the messages of the epochs up to `last` as redelivered.
+void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last);
+
 // Appends the positions of the messages left in all chunks for which wanted(level, first position) is true.
 template <class Wanted>
 void append_live_positions(const ChunkIndex& chunks, const Wanted& wanted, std::vector<PositionRange>& ranges);

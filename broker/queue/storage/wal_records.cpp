@@ -53,6 +53,12 @@ void WalRecordWriter::removed(QueueId queue, Position first, Position last) {
   append_varint(out_, last - first);
 }
 
+void WalRecordWriter::removed_below(QueueId queue, Position end, const PositionSet& kept) {
+  if (end <= 1) return;
+  const PositionSet positions = PositionSet::from_ranges({{1, end - 1}}).without(kept);
+  for (const PositionRange& range : positions.ranges()) removed(queue, range.first, range.last);
+}
+
 void WalRecordWriter::delivered(QueueId queue, Level level, Position up_to) {
   select_queue(queue, 0);
   tag(RecordTag::delivered);

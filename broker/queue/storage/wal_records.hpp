@@ -27,6 +27,7 @@
 #include "base/time.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/storage/message_codec.hpp"
+#include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/types.hpp"
 
 namespace warren::broker {
@@ -72,6 +73,8 @@ class WalRecordWriter {
 
   void enqueue(QueueId queue, Position position, const MessageRef& message, WallMs deadline);
   void removed(QueueId queue, Position first, Position last);
+  // Removes all positions below `end` that are not `kept`.
+  void removed_below(QueueId queue, Position end, const PositionSet& kept);
   void delivered(QueueId queue, Level level, Position up_to);
   // Invalidates the chunk with these bounds. Requires: the same batch enqueues the messages of the level at first..last
   // that stay in the queue.

@@ -172,8 +172,6 @@ QueueContents ClassicQueue::take_contents(std::vector<Enqueue>& waiting) {
     waiting.insert(waiting.end(), std::make_move_iterator(held_during_delete_->begin()),
                    std::make_move_iterator(held_during_delete_->end()));
   held_during_delete_.reset();
-  pending_gets_.clear();
-  consumers_.reset();
   closed_ = true;
   return messages_.take_contents();
 }

@@ -29,7 +29,7 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
     const broker::NodeDefinition* node = view.catalog.node(liveness.node);
     // A second proposal could hit the restarted node.
     if (liveness.down && node != nullptr && node->running && !view.proposals.has_down_proposal(node->id))
-      effects.propose({outages_.down_command(*node), node->id});
+      effects.propose({outages_.down_command(*node, view.handling.every_partition_runs()), node->id});
   }
 }
 

@@ -26,9 +26,9 @@ class Outages {
   }
   bool has_ended(const broker::NodeDefinition& node) const;
   // Marks the node as down. An unreachable process may still run, so its exclusive queues and the like stay until it is
-  // known to have ended.
-  broker::NodeDown down_command(const broker::NodeDefinition& node) const {
-    return {node.id, node.incarnation, false, !has_ended(node)};
+  // known to have ended. `may_continue`: a partition without a majority keeps running.
+  broker::NodeDown down_command(const broker::NodeDefinition& node, bool may_continue) const {
+    return {node.id, node.incarnation, false, !has_ended(node), may_continue};
   }
   // Whether it ended at least kQuorumGrace_ms ago: by then the catalog should list it as down.
   bool ended_long_ago(const broker::NodeDefinition& node, Instant now) const;

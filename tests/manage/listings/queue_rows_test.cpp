@@ -56,7 +56,8 @@ TEST_CASE("the owner of an exclusive queue has the same pid as its connection") 
 
 TEST_CASE("mirrors are listed by age, and in-sync ones with the newest first") {
   AdminFixture fixture;
-  for (const char* name : {"c@h", "d@h"}) fixture.apply(broker::AddNode{name, broker::NodeKind::disc, "h", 1});
+  for (const char* name : {"c@h", "d@h"})
+    fixture.apply(broker::AddNode{name, broker::NodeKind::disc, "h", 1, 0, kFeatureLevel});
   const QueueRef queue = fixture.declare_on(NodeId(1), "q");
   const auto cells = [&] {
     return cells_text(queue_row(query_for(QueryKind::queues, {"slave_pids", "synchronised_slave_pids"}),
@@ -70,7 +71,7 @@ TEST_CASE("mirrors are listed by age, and in-sync ones with the newest first") {
   fixture.apply(broker::SetPolicy{"/", policy});
   CHECK(cells() == R"({"slave_pids":[],"synchronised_slave_pids":[]})");
   for (const std::uint32_t node : {3u, 4u}) {
-    fixture.apply(broker::NodeUp{NodeId(node), 7, "h", 1});
+    fixture.apply(broker::NodeUp{NodeId(node), 7, "h", 1, {}, kFeatureLevel});
     fixture.apply(
         broker::SetInSync{queue.id, queue.epoch, fixture.catalog.queue(queue.id)->mirrors_version, NodeId(node), true});
   }

@@ -22,9 +22,9 @@ using broker::session::testing::kSelf;
 class AdminFixture : public broker::session::testing::SessionFixture {
  public:
   AdminFixture() {
-    apply(broker::AddNode{"a@h", broker::NodeKind::disc, "h", 1});
-    apply(broker::AddNode{"b@h", broker::NodeKind::ram, "h", 2});
-    apply(broker::NodeUp{NodeId(1), 7, "h", 1});
+    apply(broker::AddNode{"a@h", broker::NodeKind::disc, "h", 1, 0, kFeatureLevel});
+    apply(broker::AddNode{"b@h", broker::NodeKind::ram, "h", 2, 0, kFeatureLevel});
+    apply(broker::NodeUp{NodeId(1), 7, "h", 1, {}, kFeatureLevel});
   }
 
   QueueRef declare_on(NodeId owner, std::string name, bool durable = true, amqp::Table arguments = {}) {

@@ -10,7 +10,7 @@ namespace warren::manage::testing {
 class MirroredAdminFixture : public AdminFixture {
  public:
   MirroredAdminFixture() {
-    apply(broker::NodeUp{NodeId(2), 8, "h", 2});
+    apply(broker::NodeUp{NodeId(2), 8, "h", 2, {}, kFeatureLevel});
     broker::PolicyDefinition policy;
     policy.name = "ha";
     policy.pattern = "^q";

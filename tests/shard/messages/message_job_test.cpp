@@ -21,6 +21,32 @@ TEST_CASE_FIXTURE(InspectorFixture, "a moved message stays in its queue until it
   CHECK(job_state() == "failed");
 }
 
+TEST_CASE_FIXTURE(InspectorFixture, "a copy is flagged as redelivered if an earlier job may have made one") {
+  const auto flags = [this] {
+    std::vector<bool> all;
+    for (const broker::AddressedCommand& one : queue_commands)
+      all.push_back(std::get<broker::Enqueue>(one.command).redelivered);
+    return all;
+  };
+  ask(job_start, {.destination = destination});
+  CHECK(flags() == std::vector{false, false, false});
+  SUBCASE("the destination did not answer") { now.instant_ms += 30'000, run_due_steps(); }
+  SUBCASE("the owner has restarted") {
+    broker::RecoveredQueue recovered{host.queue(source).messages().meta()};
+    host.queue(source).messages().for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
+      recovered.messages.push_back({queued.message, queued.position});
+    });
+    host.on_deleted(source, effects);
+    reconcile(source);
+    host.restore(std::move(recovered), now);
+    inspector = {};
+  }
+  queue_commands.clear();
+  run(source, broker::Enqueue{broker::make_message("", "d", amqp::kNoProperties, "body", {}), {}, {}});
+  ask(job_start, {.destination = destination});
+  CHECK(flags() == std::vector{true, true, true, false});
+}
+
 TEST_CASE_FIXTURE(InspectorFixture, "confirms of a deleted destination remove no message") {
   ask(job_start, {.destination = destination});
   apply(broker::DeleteQueue{destination});

@@ -18,9 +18,9 @@ inline constexpr NodeId kPeerNode{2};
 
 struct MirroredHostFixture : QueueHostFixture {
   MirroredHostFixture() {
-    apply(broker::AddNode{"a@h", broker::NodeKind::disc, "h", 1});
-    apply(broker::AddNode{"b@h", broker::NodeKind::disc, "h", 2});
-    for (const NodeId node : {kLocalNode, kPeerNode}) apply(broker::NodeUp{node, 7, "h", 1});
+    apply(broker::AddNode{"a@h", broker::NodeKind::disc, "h", 1, 0, kFeatureLevel});
+    apply(broker::AddNode{"b@h", broker::NodeKind::disc, "h", 2, 0, kFeatureLevel});
+    for (const NodeId node : {kLocalNode, kPeerNode}) apply(broker::NodeUp{node, 7, "h", 1, {}, kFeatureLevel});
     broker::PolicyDefinition policy;
     policy.name = "ha";
     policy.pattern = ".*";

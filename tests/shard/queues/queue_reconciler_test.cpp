@@ -52,9 +52,33 @@ TEST_CASE_FIXTURE(ReconcilerFixture,
   CHECK(execute(replaced, queue));
   CHECK(execute(ReviewMissingQueue{ownership}, queue));
   CHECK(execute(CheckDiscardedGeneration{}, queue));
-  reconciler.end_discarded_generation(effects);
+  reconciler.end_generation_change(effects);
   CHECK_FALSE(host.has_any(queue));
-  CHECK_FALSE(reconciler.discarded().replay().idle());
+}
+
+TEST_CASE_FIXTURE(ReconcilerFixture, "divergent messages outlast their queue, whose consumers are cancelled") {
+  apply(broker::ClearPolicy{"/", broker::PolicyKind::user, "ha"});
+  const QueueId queue = host_queue("q");
+  run(queue, broker::Enqueue{broker::testing::message("m"), {}, {}, 0});
+  run(queue, broker::Consume{broker::testing::kConsumerSession, broker::testing::kChannel});
+  const DivergentQueue divergent{.vhost = "/", .definition = *catalog.queue(queue), .is_new = true};
+  apply(broker::DeleteQueue{queue});
+  reconciler.set_aside({divergent}, now, effects);
+  CHECK(std::holds_alternative<broker::ConsumerCancelled>(session_events.back().event));
+  CHECK_FALSE(execute(DropQueue{queue}, queue));
+  CHECK(host.divergent().count() == 1);
+}
+
+TEST_CASE_FIXTURE(ReconcilerFixture, "messages that the other side of a partition may have delivered are flagged") {
+  const QueueId queue = host_queue("q");
+  run(queue, broker::Enqueue{broker::testing::message("before"), {}, {}, 0});
+  catalog.start_generation({kLocalNode, 77});
+  execute(ReconcileQueue{queue}, queue);
+  run(queue, broker::Enqueue{broker::testing::message("after"), {}, {}, 0});
+  std::vector<bool> flags;
+  host.queue(queue).messages().for_each_in_memory(
+      [&](const broker::QueuedMessage& queued, bool) { flags.push_back(queued.redelivered != 0); });
+  CHECK(flags == std::vector{true, false});
 }
 
 TEST_CASE_FIXTURE(ReconcilerFixture, "without another generation, a queue that a snapshot lacks is dropped at once") {

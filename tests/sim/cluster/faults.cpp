@@ -93,7 +93,8 @@ void World::form_by_operator() {
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
     if (member->member || (scenario_ != Scenario::split && rng_.one_in(5))) continue;
-    propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1}, {.joiner = member->index});
+    propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
+            {.joiner = member->index});
     run_until(sim_.now + random(kSecond));
   }
   if (mix_ == Mix::mirrors) {

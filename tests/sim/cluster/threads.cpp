@@ -32,6 +32,7 @@ void World::start_shards(Member& member, const shard::ShardSettings& common, sha
     settings.seed += index;
     if (index != shard::kControllerShard) settings.raft_state = {};
     settings.queues = std::move(recovered.shards[index].queues);
+    settings.divergent = std::move(recovered.shards[index].divergent);
     settings.wal = std::move(recovered.shards[index].wal);
     settings.bodies = std::move(recovered.shards[index].bodies);
     member.threads[index].shard = std::make_unique<shard::Shard>(std::move(settings));

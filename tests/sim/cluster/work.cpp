@@ -105,7 +105,7 @@ void World::add_node(Member& at) {
         std::ranges::any_of(pending_requests_, [&](const auto& entry) { return entry.second.joiner == member->index; });
     if (under_way) continue;
     sim_.log("{} is asked to add {}", at.identity.name, member->identity.name);
-    return propose(at, broker::AddNode{member->identity.name, member->identity.kind, "h", 1},
+    return propose(at, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
                    {.joiner = member->index});
   }
 }

@@ -21,6 +21,11 @@ void copy_catalog(const MirroredCatalogFixture& from, Catalog& to) {
   image.restore(to);
 }
 
+// Whether the epoch began in the log's own generation.
+bool is_epoch_of(const CatalogCounters& counters, Epoch epoch) {
+  return epoch > counters.generations.floor && offset_of(epoch) == counters.epoch_offset;
+}
+
 Epoch epoch_after_transfer(Catalog& catalog, QueueId queue, NodeId to) {
   REQUIRE(catalog.apply(TransferOwner{queue, catalog.queue(queue)->ref.epoch, to}).ok());
   return catalog.queue(queue)->ref.epoch;

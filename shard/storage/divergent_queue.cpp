@@ -1,0 +1,135 @@
+#include "shard/storage/divergent_queue.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutants.hpp"
+#include "base/record_tags.hpp"
+#include "base/records.hpp"
+#include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/codec/definition_records.hpp"
+#include "broker/queue/storage/contents.hpp"
+
+namespace warren::shard {
+namespace {
+
+// The stored form of DivergentQueue.
+struct DivergentRecord {
+  QueueId queue;
+  std::string vhost;
+  std::string definition;
+  Epoch last_epoch;
+  std::vector<EpochSpan> epochs;
+  bool is_new = false;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.queue.value);
+    visit.text(2, self.vhost);
+    visit.text(3, self.definition);
+    visit.number(4, self.last_epoch.value);
+    visit.records(5, self.epochs, broker::kGenerationsMax + 2);
+    visit.flag(6, self.is_new);
+  }
+};
+
+// The numbers that one log has assigned, and another one has not.
+struct Divergence {
+  std::vector<EpochSpan> epochs;
+  QueueId last_shared_queue;
+};
+
+// Returns how the generations of `history` after the last one that `other` has too began, the latest first.
+std::vector<broker::GenerationStart> starts_since_common(const broker::GenerationHistory& history,
+                                                         const broker::GenerationHistory& other) {
+  std::vector<broker::GenerationStart> starts;
+  for (std::size_t age = 0; age < history.ids.size() && !other.contains(history.ids.rbegin()[age]); ++age)
+    // An older version recorded only the start of the log's own generation.
+    starts.push_back(age < history.starts.size() ? history.starts.rbegin()[age]
+                                                 : broker::GenerationStart{{}, history.floor, history.queues});
+  return starts;
+}
+
+Divergence compare_generations(const broker::CatalogCounters& former, Epoch last,
+                               const broker::GenerationHistory& next) {
+  Divergence found{{}, former.queue};
+  std::uint64_t offset = former.epoch_offset;
+  for (const broker::GenerationStart& start : starts_since_common(former.generations, next)) {
+    found.epochs.push_back({start.epoch, last, offset});
+    found.last_shared_queue = start.queue;
+    last = start.epoch;
+    offset = start.epoch_offset;
+  }
+  // The other log has the entries of the common generation only up to its own forced recovery.
+  if (const auto other = starts_since_common(next, former.generations); !other.empty()) {
+    if (other.back().epoch < last) found.epochs.push_back({other.back().epoch, last, offset});
+    found.last_shared_queue = std::min(found.last_shared_queue, other.back().queue);
+  }
+  return found;
+}
+
+}  // namespace
+
+bool EpochSpan::contains(Epoch epoch) const {
+  return epoch > after && epoch <= last && broker::offset_of(epoch) == offset;
+}
+
+bool DivergentQueue::is_divergent(Position position) const {
+  const Epoch epoch = broker::epoch_of(position);
+  return is_new || std::ranges::any_of(epochs, [epoch](const EpochSpan& span) { return span.contains(epoch); });
+}
+
+std::string DivergentQueue::key() const {
+  std::string key(1 + 2 * sizeof(std::uint64_t), static_cast<char>(RaftStateTag::divergent_queue));
+  store_big(key.data() + 1, definition.ref.id.value);
+  store_big(key.data() + 1 + sizeof(std::uint64_t), last_epoch.value);
+  return key;
+}
+
+std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::GenerationHistory& next,
+                                                  NodeId self, Epoch stored_epoch) {
+  const broker::CatalogCounters& counters = former.counters();
+  std::vector<DivergentQueue> queues;
+  if (counters.generations.ids == next.ids || mutant("drop_divergent_messages")) return queues;
+  const Epoch known = former.last_epoch();
+  const Epoch last = std::max(known, stored_epoch);
+  Divergence found = compare_generations(counters, last, next);
+  // The power loss may have taken the beginning of a generation of this node, too.
+  if (last > known) found.epochs.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
+  former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    former.for_each_queue(vhost.id, [&](const broker::QueueDefinition& definition) {
+      const bool is_owner = definition.owner == self;
+      if (!is_owner && !definition.mirrored_by(self)) return;
+      DivergentQueue queue{vhost.name, definition, last, found.epochs};
+      queue.is_new = is_owner && definition.ref.id > found.last_shared_queue;
+      // The owner republishes what its mirrors have too. In later epochs than the catalog's, this node may have been
+      // it.
+      for (EpochSpan& span : queue.epochs)
+        if (!is_owner) span.after = std::max(span.after, definition.ref.epoch);
+      const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
+      std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
+      if (queue.is_new || !queue.epochs.empty()) queues.push_back(std::move(queue));
+    });
+  });
+  return queues;
+}
+
+broker::DefinitionWrite divergent_queue_write(const DivergentQueue& queue) {
+  return {queue.key(), write_record(DivergentRecord{queue.definition.ref.id, queue.vhost, encode(queue.definition),
+                                                    queue.last_epoch, queue.epochs, queue.is_new})};
+}
+
+std::optional<std::vector<DivergentQueue>> read_divergent_queues(const cluster::RaftStateRecords& records) {
+  std::vector<DivergentQueue> queues;
+  for (const auto& [key, value] : records) {
+    if (!key.starts_with(static_cast<char>(RaftStateTag::divergent_queue))) continue;
+    DivergentRecord record;
+    broker::QueueDefinition definition;
+    if (!read_record(value, record) || !decode(record.definition, definition)) return std::nullopt;
+    definition.ref.id = record.queue;
+    queues.push_back({record.vhost, std::move(definition), record.last_epoch, record.epochs, record.is_new});
+  }
+  return queues;
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,58 @@
+// Says which messages of a queue are divergent: this node accepted them under a generation that it has discarded.
+//
+// The record is stored together with the catalog that replaces the discarded one, and erased when the messages are
+// republished. It names them by their epochs, which the winning generation never assigns, so they stay where they are
+// on the disk, and recovery can separate them from the queue's other messages (decision 24).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/codec/definition_writes.hpp"
+#include "cluster/controller/raft_state.hpp"
+
+namespace warren::shard {
+
+// The epochs above `after` and up to `last` that a log with this offset assigns.
+struct EpochSpan {
+  Epoch after;
+  Epoch last;
+  std::uint64_t offset = 0;
+
+  bool contains(Epoch epoch) const;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.after.value);
+    visit.number(2, self.last.value);
+    visit.number(3, self.offset);
+  }
+};
+
+struct DivergentQueue {
+  std::string vhost;
+  broker::QueueDefinition definition;  // as the discarded generation had it
+  Epoch last_epoch = {};               // of that generation; distinguishes several records of one queue
+  std::vector<EpochSpan> epochs = {};
+  bool is_new = false;  // the winning generation never had the queue, so all its messages are divergent
+
+  bool is_divergent(Position position) const;
+  // The key in the catalog's table.
+  std::string key() const;
+};
+
+// Returns the queues of which `self` may have divergent messages when `next` replaces the generations of `former`.
+// `stored_epoch`: the highest epoch of a message that recovery has found. After a power loss the stored catalog may not
+// have reached it.
+std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::GenerationHistory& next,
+                                                  NodeId self, Epoch stored_epoch);
+
+broker::DefinitionWrite divergent_queue_write(const DivergentQueue& queue);
+// Returns nothing if a record cannot be decoded.
+std::optional<std::vector<DivergentQueue>> read_divergent_queues(const cluster::RaftStateRecords& records);
+
+}  // namespace warren::shard

@@ -1,0 +1,94 @@
+#include "shard/storage/divergent_queue.hpp"
+
+#include <doctest/doctest.h>
+
+#include "broker/catalog/codec/catalog_image.hpp"
+#include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "tests/shard/queues/mirrored_world.hpp"
+
+namespace warren::divergent_queue_test {
+
+using namespace warren::shard;
+using namespace warren::shard::testing;
+
+namespace {
+
+// `catalog` is that of the local node, and `peer` begins as a copy. The local node owns "q".
+struct ForkFixture : MirroredHostFixture {
+  ForkFixture() {
+    queue = host_queue("q");
+    // Another queue is some epochs ahead.
+    const QueueId far = host_queue("far", kPeerNode);
+    for (const NodeId to : {kLocalNode, kPeerNode, kLocalNode, kPeerNode})
+      apply(broker::TransferOwner{far, catalog.queue(far)->ref.epoch, to});
+    broker::CatalogImage image;
+    REQUIRE(image.read_snapshot(broker::catalog_snapshot(catalog)));
+    image.restore(peer);
+  }
+
+  // The position of the next message of the queue.
+  Position next_in(const broker::Catalog& log) const { return broker::first_position(log.queue(queue)->ref.epoch); }
+  // The records when the local node follows the peer, as recovery reads them.
+  std::vector<DivergentQueue> follow_peer(Epoch stored = {}) const {
+    cluster::RaftStateRecords records;
+    for (const DivergentQueue& one : find_divergent_queues(catalog, peer.counters().generations, kLocalNode, stored))
+      records[one.key()] = divergent_queue_write(one).value;
+    std::vector<DivergentQueue> found = read_divergent_queues(records).value();
+    std::erase_if(found, [](const DivergentQueue& one) { return one.definition.name == "far"; });
+    return found;
+  }
+
+  QueueId queue;
+  broker::Catalog peer;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ForkFixture, "a node that only follows a forced recovery has no divergent messages") {
+  peer.start_generation({kPeerNode, 88});
+  CHECK(follow_peer().empty());
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "the epochs of all discarded generations are divergent, and no others") {
+  const Position shared = next_in(catalog);
+  catalog.start_generation({kLocalNode, 77});
+  const Position first = next_in(catalog);
+  catalog.start_generation({kLocalNode, 78});
+  peer.start_generation({kPeerNode, 88});
+  const std::vector<DivergentQueue> found = follow_peer();
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].definition.ref.id == queue);
+  CHECK(found[0].is_divergent(first));
+  CHECK(found[0].is_divergent(next_in(catalog)));
+  CHECK_FALSE(found[0].is_divergent(shared));
+  CHECK_FALSE(found[0].is_divergent(next_in(peer)));
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "a majority that loses knows what it has accepted without the winner") {
+  const Position shared = next_in(catalog);
+  REQUIRE(catalog.feature_level() >= kPartitionEpochs.level);
+  apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7, .may_return = true, .may_continue = true});
+  CHECK(catalog.queue(queue)->contested == broker::epoch_of(shared));
+  declare_queue("later");
+  peer.start_generation({kPeerNode, 88});
+  peer.start_generation({kPeerNode, 89});
+  const std::vector<DivergentQueue> found = follow_peer();
+  REQUIRE(found.size() == 2);
+  for (const DivergentQueue& one : found) {
+    CHECK(one.is_new == (one.definition.name == "later"));
+    CHECK(one.is_divergent(next_in(catalog)));
+    CHECK(one.is_divergent(shared) == one.is_new);
+  }
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "messages of a generation whose beginning a power loss has taken are divergent") {
+  broker::Catalog lost;
+  broker::CatalogImage image;
+  REQUIRE(image.read_snapshot(broker::catalog_snapshot(catalog)));
+  image.restore(lost);
+  lost.start_generation({kLocalNode, 77});
+  peer.start_generation({kPeerNode, 88});
+  CHECK(follow_peer(lost.queue(queue)->ref.epoch).at(0).is_divergent(next_in(lost)));
+}
+
+}  // namespace warren::divergent_queue_test
