@@ -28,7 +28,9 @@ inline constexpr Feature kResigningVoters{"resigning_voters", 2, "nodes that sto
 inline constexpr Feature kSlowPasswordHash{"slow_password_hash", 2, "users may have password hashes of PBKDF2"};
 inline constexpr Feature kPartitionEpochs{"partition_epochs", 2,
                                           "mirrored queues begin an epoch when a node may continue in a partition"};
-inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters, kSlowPasswordHash, kPartitionEpochs};
+inline constexpr Feature kChangesInParts{"changes_in_parts", 2, "changes of many queues take several catalog commands"};
+inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters, kSlowPasswordHash, kPartitionEpochs,
+                                        kChangesInParts};
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
 // phrase.

@@ -29,8 +29,10 @@ inline constexpr std::size_t kParametersMax = 10'000;        // per vhost
 inline constexpr std::size_t kDescriptionBytesMax = 4096;
 inline constexpr std::size_t kVhostTagsMax = 64;
 
-// Queues and bindings that one command deletes. A further command deletes the rest.
+// Queues, exchanges and bindings that one command deletes. A further command deletes the rest.
 inline constexpr std::size_t kRemovedPerCommandMax = 2000;
+// Queues that get other mirrors by one command, unless a node leaves them.
+inline constexpr std::size_t kReassignedPerCommandMax = 500;
 
 // Nodes in the catalog.
 inline constexpr std::size_t kNodesMax = 64;

@@ -58,6 +58,7 @@ enum class CommandTag : std::uint8_t {
   set_user_limits = 32,
   set_parameter = 33,
   clear_parameter = 34,
+  reassign_mirrors = 40,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

@@ -3,23 +3,27 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <set>
+#include <utility>
 
 #include "base/check.hpp"
+#include "base/work_budget.hpp"
 
 namespace warren {
 namespace {
 
-// A search that uses all steps takes some ten milliseconds.
+// PCRE2 restarts this count at each position of the name, so they do not bound a search.
 constexpr std::uint32_t kStepsMax = 100'000;
 constexpr std::uint32_t kDepthMax = 20'000;
 constexpr std::uint32_t kHeapKiBMax = 8 << 10;
-// If the steps grow exponentially, as with ^(a+)+$, this many equal bytes exceed kStepsMax. With ^.*-.*-.*-x they do
+// If the work grows exponentially, as with ^(a+)+$, this many equal bytes exceed kTrialUnits. With ^.*-.*-.*-x they do
 // not.
 constexpr std::size_t kTrialBytes = 32;
+constexpr std::int64_t kTrialUnits = 5 * Regex::kSearchUnitsMax;
+constexpr std::uint64_t kCompileUnitsPerByte = 10;
+constexpr std::int64_t kSearchStartUnits = 15;
 // Members of most character classes.
 constexpr std::string_view kCommonBytes = "aA0.-_ ";
 
@@ -41,55 +45,90 @@ pcre2_compile_context* make_syntax() {
   return syntax;
 }
 
-pcre2_match_context* make_limits() {
-  pcre2_match_context* limits = pcre2_match_context_create(nullptr);
-  WARREN_CHECK(limits != nullptr, "the machine has memory for a regular expression");
-  pcre2_set_match_limit(limits, kStepsMax);
-  pcre2_set_depth_limit(limits, kDepthMax);
-  pcre2_set_heap_limit(limits, kHeapKiBMax);
-  return limits;
+struct SearchWork {
+  std::int64_t item_units;
+  std::int64_t units_max;
+  std::int64_t units = kSearchStartUnits;
+};
+
+// PCRE2 calls this before each item of the pattern. An item of several characters may be a repetition or a back
+// reference, which reads the rest of the name without another call.
+int count_item(pcre2_callout_block* at, void* data) {
+  SearchWork& work = *static_cast<SearchWork*>(data);
+  work.units += work.item_units;
+  if (at->next_item_length > 1)
+    work.units +=
+        static_cast<std::int64_t>((at->subject_length - at->current_position) / 8 * (1 + at->next_item_length / 32));
+  return work.units > work.units_max ? PCRE2_ERROR_CALLOUT : 0;
 }
 
-// Returns PCRE2's result: a negative number if there is no match.
-int search(const pcre2_code* code, std::string_view name) {
-  static pcre2_match_context* const limits = make_limits();
-  const std::unique_ptr<pcre2_match_data, void (*)(pcre2_match_data*)> match(pcre2_match_data_create(1, nullptr),
-                                                                             pcre2_match_data_free);
-  WARREN_CHECK(match != nullptr, "the machine has memory for a regular expression");
-  return pcre2_match(code, code_units(name), name.size(), 0, 0, match.get(), limits);
-}
-
-// Finds patterns such as ^(a+)+$ with names of one repeated byte.
-bool is_exponential(const pcre2_code* code, std::string_view pattern) {
-  const std::set<char> literals(pattern.begin(), pattern.end());
-  std::set<char> repeated = literals;
-  repeated.insert(kCommonBytes.begin(), kCommonBytes.end());
-  // PCRE2 needs no steps for a name that lacks a required byte. The last one prevents most matches.
-  const std::string end = '!' + std::string(literals.begin(), literals.end()) + '!';
-  return std::ranges::any_of(repeated, [&](char byte) {
-    const int result = search(code, std::string(kTrialBytes, byte) + end);
-    return result < 0 && result != PCRE2_ERROR_NOMATCH;
-  });
+template <class Object>
+std::unique_ptr<Object, void (*)(Object*)> owned(Object* object, void (*free)(Object*)) {
+  WARREN_CHECK(object != nullptr, "the machine has memory for a regular expression");
+  return {object, free};
 }
 
 }  // namespace
 
 void Regex::Free::operator()(pcre2_real_code_8* code) const { pcre2_code_free(code); }
 
-Result<Regex, std::string> Regex::parse(std::string_view pattern) {
+// Each point to which a search may return has a copy of all groups.
+Regex::Regex(Code code) : code_(std::move(code)) {
+  std::uint32_t groups = 0;
+  pcre2_pattern_info(code_.get(), PCRE2_INFO_CAPTURECOUNT, &groups);
+  item_units_ = 2 + groups / 16;
+}
+
+Result<Regex, std::string> Regex::compile(std::string_view pattern) {
   if (pattern.size() > kPatternBytesMax) return std::string("regular expression is too large");
   static pcre2_compile_context* const syntax = make_syntax();
+  WorkBudget::spend_from_all(kCompileUnitsPerByte * pattern.size());
   int error = 0;
   std::size_t offset = 0;
-  Code code(pcre2_compile(code_units(pattern), pattern.size(), 0, &error, &offset, syntax));
+  Code code(pcre2_compile(code_units(pattern), pattern.size(), PCRE2_AUTO_CALLOUT, &error, &offset, syntax));
   if (!code) return error_text(error);
-  if (is_exponential(code.get(), pattern))
-    return std::string("nested quantifiers match the same text in too many ways");
   return Regex(std::move(code));
 }
 
-bool Regex::matches(std::string_view name) const {
-  return name.size() <= kNameBytesMax && search(code_.get(), name) >= 0;
+Result<Regex, std::string> Regex::parse(std::string_view pattern) {
+  Result<Regex, std::string> regex = compile(pattern);
+  if (regex && regex->is_exponential(pattern))
+    return std::string("nested quantifiers match the same text in too many ways");
+  return regex;
+}
+
+bool Regex::matches(std::string_view name, std::int64_t units_max) const {
+  return name.size() <= kNameBytesMax && search(name, units_max) >= 0;
+}
+
+int Regex::search(std::string_view name, std::int64_t units_max) const {
+  const auto match = owned(pcre2_match_data_create(1, nullptr), pcre2_match_data_free);
+  const auto limits = owned(pcre2_match_context_create(nullptr), pcre2_match_context_free);
+  pcre2_set_match_limit(limits.get(), kStepsMax);
+  pcre2_set_depth_limit(limits.get(), kDepthMax);
+  pcre2_set_heap_limit(limits.get(), kHeapKiBMax);
+  SearchWork work{item_units_, units_max};
+  pcre2_set_callout(limits.get(), count_item, &work);
+  const int result = pcre2_match(code_.get(), code_units(name), name.size(), 0, 0, match.get(), limits.get());
+  WorkBudget::spend_from_all(static_cast<std::uint64_t>(work.units));
+  return result;
+}
+
+// Finds patterns such as ^(a+)+$ with names of one repeated byte. It only helps their authors: the limit of each search
+// protects the node.
+bool Regex::is_exponential(std::string_view pattern) const {
+  const std::set<char> literals(pattern.begin(), pattern.end());
+  std::set<char> repeated = literals;
+  repeated.insert(kCommonBytes.begin(), kCommonBytes.end());
+  // PCRE2 needs no steps for a name that lacks a required byte. The last one prevents most matches.
+  const std::string end = '!' + std::string(literals.begin(), literals.end()) + '!';
+  WorkBudget trials;
+  trials.refill(kTrialUnits);
+  for (auto byte = repeated.begin(); byte != repeated.end() && !trials.spent(); ++byte) {
+    const int result = search(std::string(kTrialBytes, *byte) + end, kTrialUnits);
+    if (result < 0 && result != PCRE2_ERROR_NOMATCH) return true;
+  }
+  return false;
 }
 
 }  // namespace warren

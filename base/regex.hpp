@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "base/result.hpp"
 
@@ -13,18 +13,24 @@ struct pcre2_real_code_8;
 
 namespace warren {
 
-// The limits count steps and bytes, never time, so that all nodes get the same results.
+// The limits count work and bytes, never time, so that all nodes get the same results. Work is in the units of
+// WorkBudget, and counts against all budgets of the thread.
 class Regex {
  public:
   static constexpr std::size_t kPatternBytesMax = 4096;
   static constexpr std::size_t kNameBytesMax = 1024;
+  // The work of one search, from all positions of the name together: about 1 ms.
+  static constexpr std::int64_t kSearchUnitsMax = 100'000;
 
-  // Returns an error message for an invalid pattern, and for one whose search time grows exponentially with the name.
+  // Returns an error message for an invalid pattern.
+  static Result<Regex, std::string> compile(std::string_view pattern);
+  // For new definitions: also returns an error for a pattern whose search time grows exponentially with the name. Takes
+  // some milliseconds at most.
   static Result<Regex, std::string> parse(std::string_view pattern);
 
   // Returns whether the pattern matches anywhere in the name. False for names longer than kNameBytesMax, and for a
-  // search that exceeds its limits.
-  bool matches(std::string_view name) const;
+  // search that needs more than `units_max` or exceeds another limit.
+  bool matches(std::string_view name, std::int64_t units_max = kSearchUnitsMax) const;
 
  private:
   struct Free {
@@ -32,9 +38,14 @@ class Regex {
   };
   using Code = std::unique_ptr<pcre2_real_code_8, Free>;
 
-  explicit Regex(Code code) : code_(std::move(code)) {}
+  explicit Regex(Code code);
+
+  // Returns PCRE2's result: a negative number if there is no match.
+  int search(std::string_view name, std::int64_t units_max) const;
+  bool is_exponential(std::string_view pattern) const;
 
   Code code_;
+  std::int64_t item_units_;  // of trying one item of the pattern
 };
 
 }  // namespace warren

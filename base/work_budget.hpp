@@ -14,12 +14,19 @@ class WorkBudget {
   static constexpr std::int64_t kStepUnits = 300'000;
 
   // Before the first refill the budget is unlimited.
-  void refill(std::int64_t units = kStepUnits) { left_ = units; }
-  void spend(std::uint64_t units) { left_ -= static_cast<std::int64_t>(units); }
-  bool spent() const { return left_ <= 0; }
+  void refill(std::int64_t units = kStepUnits) { limit_ = spent_by_thread_ + units; }
+  void spend(std::uint64_t units) { limit_ -= static_cast<std::int64_t>(units); }
+  bool spent() const { return limit_ <= spent_by_thread_; }
+
+  // Counts against every budget of this thread. For work whose cost its callers cannot know, such as the search for a
+  // regular expression or the cells of a row: each loop that has a budget then stops in time.
+  static void spend_from_all(std::uint64_t units) { spent_by_thread_ += static_cast<std::int64_t>(units); }
+  // The sum of spend_from_all() on this thread. Only differences within one step have a meaning.
+  static std::int64_t spent_by_thread() { return spent_by_thread_; }
 
  private:
-  std::int64_t left_ = std::numeric_limits<std::int64_t>::max();
+  static inline constinit thread_local std::int64_t spent_by_thread_ = 0;
+  std::int64_t limit_ = std::numeric_limits<std::int64_t>::max();  // spent when spent_by_thread_ reaches it
 };
 
 }  // namespace warren

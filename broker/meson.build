@@ -101,7 +101,7 @@ catalog_sources = files(
   'catalog/parameters.cpp',
   'catalog/policies/erlang_terms.cpp',
   'catalog/policies/mirror_keys.cpp',
-  'catalog/policies/policies.cpp',
+  'catalog/policies/policy_commands.cpp',
   'catalog/policies/policy.cpp',
   'catalog/policies/policy_checks.cpp',
   'catalog/policies/policy_list.cpp',

@@ -69,6 +69,7 @@ manage_sources = files(
   'definitions/object_reader.cpp',
   'definitions/warnings.cpp',
   'service/balance.cpp',
+  'service/catalog_scan.cpp',
   'service/request_step.cpp',
   'service/verify_result.cpp',
   'service/errors.cpp',

@@ -41,6 +41,7 @@ server_sources = files(
 )
 # Start, settings and administration. The two libraries call each other.
 server_control_sources = files(
+  'admin/offload.cpp',
   'admin/admin_gateway.cpp',
   'admin/change_log.cpp',
   'admin/control_connection.cpp',

@@ -51,7 +51,7 @@ void CatalogReplica::restore(const ShardSettings& settings, ControllerHost* cont
 broker::CatalogChanges CatalogReplica::apply_valid(const broker::Command& command) {
   Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
   WARREN_CHECK(applied.ok(), "what the controller shard has applied is valid on every shard");
-  return *std::move(applied);
+  return std::move(*applied);
 }
 
 // ---- the changes of a command ----
@@ -234,7 +234,7 @@ CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, Contro
   const bool changed = applied && !applied->changes.empty();
   host.replies().on_applied(kControllerShard, catalog_.revision());
   // The controller reports errors, and continues long removals.
-  if (!applied || catalog_.is_unfinished(proposal.command))
+  if (!applied || catalog_.rest_of(proposal.command))
     controller.propose(proposal, now);
   else if (proposal.from.id)
     host.replies().hold(catalog_.revision(), {proposal.from, broker::ProposalReply{proposal.channel, {}, changed}});
@@ -243,7 +243,7 @@ CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, Contro
   host.write_unlogged_changes(*applied);
   actions.reserve(applied->changes.size() + 1);
   react(*applied, actions);
-  actions.push_back(PublishChanges{*std::move(applied), std::move(proposal.command), std::move(proposal.user)});
+  actions.push_back(PublishChanges{std::move(*applied), std::move(proposal.command), std::move(proposal.user)});
   return actions;
 }
 
@@ -278,7 +278,7 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
   if (changed) {
     on_committed(*applied, host, now, actions);
     const bool own = logged.proposer == self_;
-    actions.push_back(PublishChanges{*std::move(applied), std::move(command),
+    actions.push_back(PublishChanges{std::move(*applied), std::move(command),
                                      own ? std::optional(std::move(logged.user)) : std::nullopt});
   }
   controller.on_applied(item, changed, std::nullopt, now);

@@ -62,11 +62,12 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   now_ = now;
   shard_sender_.begin_step(now.instant_ms);
   queues_.begin_step(sessions_.begin_step(state_.stopping || replica_.refuses_clients()));
-  delivery_.begin_step(settings_.step_units);
   wal_tracker_.ensure_buffer();
   if (controller_ && !controller_->is_started())
     controller_->start(std::exchange(settings_.raft_state, {}), rng_.next(), now_.instant_ms, pending_.log);
   std::visit([this](auto& any) { on(any); }, input);
+  // After the input, whose searches for regular expressions would leave nothing to the queues.
+  delivery_.begin_step(settings_.step_units);
   if (controller_) execute(replica_.refuse_clients(controller_->controller().refuses_clients()));
   flow_.update_stalled_nodes(now_.instant_ms);
   // A session that ends its step may send messages, and these may give other sessions more to do.
@@ -105,7 +106,9 @@ void Shard::on(Tick&) {
   }
   sessions_.run_turns();
   const SessionRef inspector{MessageInspector::kPublisher, settings_.identity.self, settings_.shard};
-  queries_.messages().step({catalog(), queues_, inspector, now_, flow_.is_congested(), host_effects()});
+  const bool publishers_wait = flow_.is_congested() || blocking_alarms() != 0;
+  queries_.messages().step({catalog(), queues_, inspector, now_, publishers_wait, host_effects()});
+  if (queues_.has_outdated_policies()) queues_.continue_policies(now_, host_effects());
   queues_.free_dropped(settings_.step_units / 4);  // the rest of the step is for clients
 }
 
@@ -212,7 +215,8 @@ void Shard::collect_controller_effects(ShardEffects& effects) {
 
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
-  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped()) return now;
+  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped() || queues_.has_outdated_policies())
+    return now;
   Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
                            order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
                            shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline()});

@@ -59,6 +59,8 @@ class Shard {
   const std::vector<NodeId>& stalled_nodes() const { return shard_sender_.windows().stalled(); }
   // The alarms of this node (a set of broker::session::Alarm), as far as this shard knows.
   std::uint8_t own_alarms() const { return flow_.alarms().own(); }
+  // The alarms of all nodes that block publishers.
+  std::uint8_t blocking_alarms() const { return flow_.alarms().blocking(); }
 
  private:
   struct State {

@@ -6,6 +6,7 @@
 
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/nodes.hpp"
+#include "broker/catalog/policies/policy_commands.hpp"
 #include "broker/catalog/topology_commands.hpp"
 
 namespace warren::broker {
@@ -41,6 +42,9 @@ Result<CatalogChanges, ClientError> Catalog::apply(const Command& command) {
         } else if constexpr (requires(TopologyCommands commands) { commands.execute(known); }) {
           if (CheckError error = TopologyCommands(*this, applied.changes).execute(known)) return *std::move(error);
           return applied;
+        } else if constexpr (requires(PolicyCommands commands) { commands.execute(known); }) {
+          if (CheckError error = PolicyCommands(*this, applied.changes).execute(known)) return *std::move(error);
+          return applied;
         } else {
           return execute(known);
         }
@@ -52,13 +56,18 @@ Result<CatalogChanges, ClientError> Catalog::apply(const Command& command) {
   return result;
 }
 
-bool Catalog::is_unfinished(const Command& command) const {
+std::optional<Command> Catalog::rest_of(const Command& command) const {
+  const auto again_if = [&](bool is_unfinished) { return is_unfinished ? std::optional(command) : std::nullopt; };
   if (const auto* exchange = std::get_if<DeleteExchange>(&command))
-    return topology_.exchange(exchange->vhost, exchange->name) != nullptr;
-  if (const auto* queue = std::get_if<DeleteQueue>(&command)) return topology_.queue(queue->queue) != nullptr;
+    return again_if(topology_.exchange(exchange->vhost, exchange->name) != nullptr);
+  if (const auto* queue = std::get_if<DeleteQueue>(&command)) return again_if(topology_.queue(queue->queue) != nullptr);
   if (const auto* queues = std::get_if<DeleteExclusiveQueues>(&command))
-    return topology_.exclusive_queue(queues->owner) != nullptr;
-  return false;
+    return again_if(topology_.exclusive_queue(queues->owner) != nullptr);
+  if (const auto* deleted = std::get_if<DeleteVhost>(&command)) return again_if(find_vhost(deleted->name) != nullptr);
+  if (const auto* set = std::get_if<SetPolicy>(&command)) return next_reassignment(find_vhost(set->vhost));
+  if (const auto* clear = std::get_if<ClearPolicy>(&command)) return next_reassignment(find_vhost(clear->vhost));
+  if (const auto* part = std::get_if<ReassignMirrors>(&command)) return next_reassignment(vhost(part->vhost));
+  return again_if(NodeCommands::is_unfinished(*this, command));
 }
 
 void Catalog::reset() {

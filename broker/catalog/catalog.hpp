@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,7 +22,7 @@ namespace warren::broker {
 
 // Commands change the catalog only through apply(). The same commands in the same order produce the same catalog on
 // every node and shard, identities included. Pointers from lookups are valid until the next apply(); pointers to
-// exchanges, queues and bindings until the object is deleted. Lookups do not allocate.
+// exchanges, queues and bindings until the object is deleted. Only lookups of policies allocate.
 class Catalog {
  public:
   Catalog();
@@ -33,8 +34,11 @@ class Catalog {
   // connection: permissions, exclusive owners, equivalence of queues.
   Result<CatalogChanges, ClientError> apply(const Command& command);
 
-  // Returns whether apply() has deleted only some objects of the command. The caller proposes the command again.
-  bool is_unfinished(const Command& command) const;
+  // Returns the command that continues one of which apply() has just done only a part; none: it is complete. The caller
+  // proposes it. Removals of many objects and changes of the mirrors of many queues have parts (decision 55).
+  std::optional<Command> rest_of(const Command& command) const;
+  // Returns the next part of VhostDefinition::reassign_from; none: there is none, or no such vhost.
+  std::optional<Command> next_reassignment(const VhostDefinition* vhost) const;
 
   // Fills this catalog from stored definitions; equal definitions make equal catalogs. It rejects nothing: it skips
   // definitions that refer to missing objects, keeps arguments that are no longer valid without effect, and creates
@@ -104,11 +108,17 @@ class Catalog {
   const PolicyDefinition* find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const;
   // The runtime parameters of a vhost; without a vhost, the global ones. Empty for an unknown vhost.
   const Parameters& parameters(VhostId vhost) const { return tenants_.parameters(vhost); }
-  // Return the effective policy of a queue, or of one that is not declared yet; null: none.
+  // Return the effective policy of an object, or of a queue that is not declared yet; null: none. The first call after
+  // a change of the vhost's policies searches them, which counts against the work budgets of the thread.
   PolicyList::EffectivePolicyPtr policy_of(QueueId queue) const;
+  const EffectivePolicy* policy_of(const QueueRecord& queue) const;
+  PolicyList::EffectivePolicyPtr policy_of(const Exchange& exchange) const;
   PolicyList::EffectivePolicyPtr policy_for_queue(const QueueDefinition& wanted) const;
+  // Returns the name of the alternate exchange; null: none. An argument of the exchange overrides the policy.
+  const std::string* alternate_of(const Exchange& exchange) const;
   // Returns whether the policy wants mirrors for the queue, even if no node is available for one.
   bool has_mirror_policy(QueueId queue) const;
+  bool has_mirror_policy(const QueueRecord& queue) const;
   // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes. None:
   // the owner keeps it.
   NodeId preferred_owner(QueueId queue) const;
@@ -185,6 +195,7 @@ class Catalog {
 
   class Restorer;
   class Assigner;          // assignment/assigner.hpp
+  class PolicyCommands;    // policies/policy_commands.hpp
   class NodeCommands;      // nodes.hpp
   class TopologyCommands;  // topology_commands.hpp
 
@@ -197,20 +208,19 @@ class Catalog {
   }
   NodeDefinition* node_record(NodeId id) const;
 
-  // Commands about policies, owners and mirrors.
-  ApplyResult execute(const SetPolicy& command);
-  ApplyResult execute(const ClearPolicy& command);
+  bool changes_in_parts() const { return feature_level() >= kChangesInParts.level; }
+  // Requires: the vhost exists.
+  PolicyList& policies_of(VhostId vhost) const;
+
+  // Commands about owners and mirrors.
   ApplyResult execute(const SetInSync& command);
   ApplyResult execute(const TransferOwner& command);
   ApplyResult execute(const SyncMirrors& command);
 
-  // Recomputes the effective policies of all queues and exchanges in the vhost.
-  void update_effective_policies(VhostRecord& vhost, Changes& changes);
-
   std::uint64_t instance_ = 0;
   CatalogCounters counters_;
   Revision routes_revision_;
-  bool alternates_changed_ = false;  // the current command has changed alternate exchanges
+  bool alternates_changed_ = false;  // the current command may have changed alternate exchanges
   std::string cluster_name_;
   std::vector<std::unique_ptr<NodeDefinition>> nodes_;  // by identity
   std::vector<NodeId> unreachable_;                     // local state of this node

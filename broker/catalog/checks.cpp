@@ -211,6 +211,7 @@ CheckError check_feature(const Catalog& catalog, const Command& command) {
   const auto* set = std::get_if<SetPassword>(&command);
   if ((put != nullptr && is_slow_hash(put->user.password_hash)) || (set != nullptr && is_slow_hash(set->password_hash)))
     return check_feature(catalog, kSlowPasswordHash);
+  if (std::holds_alternative<ReassignMirrors>(command)) return check_feature(catalog, kChangesInParts);
   return {};
 }
 

@@ -16,6 +16,7 @@ struct AddVhost {
   std::string name;
 };
 
+// A large vhost first loses its permissions, and then its objects in parts (Catalog::rest_of).
 struct DeleteVhost {
   std::string name;
 };
@@ -228,12 +229,20 @@ struct SyncMirrors {
   bool on = false;
 };
 
+// Gives a part of the vhost's queues the mirrors that the policies want. No effect unless `from` is the vhost's
+// reassign_from. The proposer chooses the end, so that the result does not depend on the work that each node counts.
+struct ReassignMirrors {
+  VhostId vhost;
+  QueueId from;
+  QueueId through;
+};
+
 using Command =
     std::variant<AddVhost, DeleteVhost, PutUser, DeleteUser, SetPermission, DeclareExchange, DeleteExchange,
                  DeclareQueue, DeleteQueue, DeleteExclusiveQueues, Bind, Unbind, ClearPermission, SetUserTags,
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
-                 SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter>;
+                 SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors>;
 
 // ---- results of a command ----
 
@@ -371,12 +380,17 @@ struct MirrorsChanged {
   bool syncing = false;
 };
 
+// VhostDefinition::reassign_from changed.
+struct ReassignmentChanged {
+  VhostId vhost;
+};
+
 using Change =
     std::variant<QueueCreated, QueueDeleted, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted,
                  VhostCreated, VhostDeleted, UserChanged, UserDeleted, PermissionSet, PermissionCleared, NodeAdded,
                  NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining, ClusterNameChanged, TopicPermissionSet,
                  TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
-                 VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared>;
+                 VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged>;
 
 // Changes in the order in which they happened. A command without effect has no changes.
 struct CatalogChanges {

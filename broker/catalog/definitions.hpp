@@ -59,6 +59,8 @@ struct VhostDefinition {
   std::string name;
   VhostLimits limits = {};
   VhostMetadata metadata = {};
+  // The mirrors of the queues from this id on may not be those that the policies want (ReassignMirrors). None: all are.
+  QueueId reassign_from = {};
 };
 
 // None: no limit.

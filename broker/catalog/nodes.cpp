@@ -55,8 +55,11 @@ bool belongs_to(const QueueDefinition& queue, NodeId node) {
   return queue.owner == node || (queue.exclusive() && queue.exclusive_owner.node == node);
 }
 
-bool ends_with_process(const QueueDefinition& queue, NodeId node) {
-  return (queue.owner == node && !queue.durable) || (queue.exclusive() && queue.exclusive_owner.node == node);
+Topology::QueueFilter ending_with_process(NodeId node) {
+  return [node](const QueueRecord& record) {
+    const QueueDefinition& queue = record.definition;
+    return (queue.owner == node && !queue.durable) || (queue.exclusive() && queue.exclusive_owner.node == node);
+  };
 }
 
 }  // namespace
@@ -104,6 +107,11 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   const bool moved = node->host != command.host || node->cluster_port != command.cluster_port;
   if (!another && !moved && node->running && !command.last_epoch) return {};
   const bool restarted = another && node->incarnation != 0;
+  // The former process ends first, in parts. Without another node no client waits.
+  if (restarted && !command.last_epoch && is_other_running(node->id) && needs_parts(ending_with_process(node->id))) {
+    node->may_return = true;
+    return execute(NodeDown{node->id, node->incarnation});
+  }
   const bool counted = std::exchange(node->running, true);
   node->may_return = false;
   // Draining ends with the process. A process that was only unreachable keeps draining.
@@ -151,6 +159,13 @@ CheckError Catalog::NodeCommands::execute(const NodeDown& command) {
     Assigner(catalog_, changes_).remove_node(node->id, command.orderly ? NodeExit::shutdown : unannounced);
   }
   if (!ends) return {};
+  // The process counts as ended when the last part of its queues is deleted.
+  if (const Topology::QueueFilter queues = ending_with_process(node->id); needs_parts(queues)) {
+    node->may_return = true;
+    catalog_.topology_.remove_some_queues(queues, changes_);
+    delete_unused(node->id);
+    return {};
+  }
   changes_.push_back(NodeEnded{node->id});
   remove_process_state(node->id);
   return {};
@@ -160,12 +175,20 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
   const NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return {};
   if (CheckError error = check_process(*node, command.incarnation)) return error;
+  const Topology::QueueFilter without_mirrors = [&](const QueueRecord& queue) {
+    return queue.definition.mirrors.empty() && belongs_to(queue.definition, command.node);
+  };
+  if (!node->running && needs_parts(without_mirrors)) {
+    catalog_.topology_.remove_some_queues(without_mirrors, changes_);
+    catalog_.topology_.delete_unused(changes_);
+    return {};
+  }
   const auto found =
       std::ranges::lower_bound(catalog_.nodes_, command.node, {}, [](const auto& held) { return held->id; });
   NodeRemoved removed{std::move(**found)};
   catalog_.nodes_.erase(found);
   Assigner(catalog_, changes_).remove_node(command.node, NodeExit::removal);
-  catalog_.topology_.remove_queues([&](const QueueDefinition& queue) { return belongs_to(queue, command.node); },
+  catalog_.topology_.remove_queues([&](const QueueRecord& queue) { return belongs_to(queue.definition, command.node); },
                                    changes_);
   catalog_.topology_.delete_unused(changes_);
   changes_.push_back(std::move(removed));
@@ -193,9 +216,30 @@ CheckError Catalog::NodeCommands::execute(const SetClusterName& command) {
   return {};
 }
 
+bool Catalog::NodeCommands::is_unfinished(const Catalog& catalog, const Command& command) {
+  if (const auto* up = std::get_if<NodeUp>(&command)) {
+    const NodeDefinition* node = catalog.node(up->node);
+    return node != nullptr && node->incarnation != up->incarnation;
+  }
+  if (const auto* down = std::get_if<NodeDown>(&command)) {
+    const NodeDefinition* node = catalog.node(down->node);
+    return node != nullptr && node->incarnation == down->incarnation && node->may_return && !down->may_return;
+  }
+  const auto* removal = std::get_if<RemoveNode>(&command);
+  return removal != nullptr && catalog.node(removal->node) != nullptr;
+}
+
+bool Catalog::NodeCommands::needs_parts(const Topology::QueueFilter& queues) const {
+  return catalog_.changes_in_parts() && catalog_.topology_.exceeds_command(queues);
+}
+
 void Catalog::NodeCommands::remove_process_state(NodeId node) {
+  catalog_.topology_.remove_queues(ending_with_process(node), changes_);
+  delete_unused(node);
+}
+
+void Catalog::NodeCommands::delete_unused(NodeId node) {
   Topology& topology = catalog_.topology_;
-  topology.remove_queues([&](const QueueDefinition& queue) { return ends_with_process(queue, node); }, changes_);
   // If no other node runs, the whole cluster has stopped. That deletes no durable auto-delete exchanges.
   if (is_other_running(node))
     topology.delete_unused(changes_);

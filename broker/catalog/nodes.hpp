@@ -18,7 +18,14 @@ class Catalog::NodeCommands {
   CheckError execute(const SetDraining& command);
   CheckError execute(const SetClusterName& command);
 
+  // Returns whether the command, which was just applied, has deleted only a part of a node's queues.
+  static bool is_unfinished(const Catalog& catalog, const Command& command);
+
  private:
+  // Returns whether one command may not delete all these queues.
+  bool needs_parts(const Topology::QueueFilter& queues) const;
+  // Deletes the auto-delete exchanges that have lost their last binding with queues of the node.
+  void delete_unused(NodeId node);
   // Removes the transient and exclusive queues of the node's process.
   void remove_process_state(NodeId node);
   // Replaces the node's process by a new one. `unnoticed`: no NodeDown came for the former process.

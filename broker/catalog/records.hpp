@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string_view>
 
 #include "base/intrusive_list.hpp"
 #include "broker/catalog/definitions.hpp"
@@ -36,7 +35,7 @@ using BindingsTo = IntrusiveList<Binding, &Binding::destination_links>;
 // The bindings form an intrusive list, so that an unbound queue needs only two words for them.
 struct QueueRecord {
   QueueDefinition definition;
-  PolicyList::EffectivePolicyPtr policy;  // null: none
+  mutable PolicyList::Match policy;  // may be outdated: see Catalog::policy_of()
   BindingsTo incoming;
   ListLinks exclusive_links;  // in the list of one session's exclusive queues
 };
@@ -51,10 +50,7 @@ struct Exchange {
   ExchangeDefinition definition;
   const ExchangeTypeInfo* type_info = nullptr;
   std::unique_ptr<ExchangeType> type;
-  PolicyList::EffectivePolicyPtr policy;  // null: none
-  // Name of the alternate exchange: a view into definition.arguments or, without such an argument, into the policy.
-  std::string_view alternate;
-  bool has_alternate = false;
+  mutable PolicyList::Match policy;  // may be outdated: see Catalog::policy_of()
   BindingsFrom outgoing;
   BindingsTo incoming;
   std::uint32_t outgoing_count = 0;

@@ -116,10 +116,16 @@ void Tenants::set_limits(UserDefinition& user, const UserLimits& limits) {
     limited_users_.insert(user.name);
 }
 
+void Tenants::clear_permissions(VhostRecord& vhost, std::vector<Change>& changes) {
+  for (const auto& [user, permission] : vhost.permissions)
+    changes.push_back(PermissionCleared{vhost.definition.id, user});
+  vhost.permissions.clear();
+}
+
 void Tenants::remove(VhostRecord& vhost, std::vector<Change>& changes) {
   traced_vhosts_ -= vhost.definition.metadata.tracing ? 1 : 0;
   const VhostId id = vhost.definition.id;
-  for (const auto& [user, permission] : vhost.permissions) changes.push_back(PermissionCleared{id, user});
+  clear_permissions(vhost, changes);
   while (!vhost.topic_permissions.empty())
     clear_topic_permissions(vhost, vhost.topic_permissions.begin()->first, changes);
   vhost.policies.for_each([&](const PolicyDefinition& policy) {

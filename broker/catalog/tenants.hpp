@@ -71,6 +71,7 @@ class Tenants {
   void insert(UserDefinition definition);
   // Requires: the vhost exists, if the parameter has one.
   void insert(ParameterDefinition definition);
+  static void clear_permissions(VhostRecord& vhost, std::vector<Change>& changes);
   // Requires: the vhost has no exchanges and queues any more.
   void remove(VhostRecord& vhost, std::vector<Change>& changes);
 

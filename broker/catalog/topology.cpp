@@ -67,19 +67,26 @@ std::uint64_t hash_session(const SessionRef& session) {
   return hash_number(session.id.value ^ hash_number((std::uint64_t{session.node.value} << 16) | session.shard));
 }
 
-// Returns the records for which matches(record) is true, in order of identity.
+// Returns the `count` records with the lowest identities for which matches(record) is true, in that order.
 template <class Index, class Matches, class Identity>
-auto choose(const Index& index, const Matches& matches, Identity identity) {
-  std::vector<typename Index::Record*> records;
-  index.for_each([&](auto& record) {
-    if (matches(record)) records.push_back(&record);
+auto choose(const Index& index, const Matches& matches, Identity identity, std::size_t count = SIZE_MAX) {
+  using Record = typename Index::Record;
+  std::vector<std::pair<std::uint64_t, Record*>> found;
+  index.for_each([&](Record& record) {
+    if (matches(record)) found.emplace_back(identity(record).value, &record);
   });
-  std::ranges::sort(records, {}, identity);
+  if (found.size() > count) {
+    std::nth_element(found.begin(), found.begin() + static_cast<std::ptrdiff_t>(count), found.end());
+    found.resize(count);
+  }
+  std::sort(found.begin(), found.end());
+  std::vector<Record*> records;
+  for (const auto& [id, record] : found) records.push_back(record);
   return records;
 }
 
-ExchangeId exchange_id(const Exchange* exchange) { return exchange->definition.id; }
-QueueId queue_id(const QueueRecord* queue) { return queue->definition.ref.id; }
+ExchangeId exchange_id(const Exchange& exchange) { return exchange.definition.id; }
+QueueId queue_id(const QueueRecord& queue) { return queue.definition.ref.id; }
 
 }  // namespace
 
@@ -156,6 +163,10 @@ std::size_t Topology::queue_count(NodeId owner) const {
   return found == queue_counts_.end() ? 0 : found->second;
 }
 
+std::vector<QueueRecord*> Topology::oldest_queues(std::size_t count, const QueueFilter& matches) const {
+  return choose(queues_, matches, queue_id, count);
+}
+
 // ---- exchanges ----
 
 Topology::Names& Topology::add_names(VhostId vhost) {
@@ -167,7 +178,7 @@ Topology::Names& Topology::add_names(VhostId vhost) {
   return names;
 }
 
-void Topology::insert(ExchangeDefinition definition, PolicyPtr policy) {
+void Topology::insert(ExchangeDefinition definition) {
   auto exchange = std::make_unique<Exchange>();
   exchange->definition = std::move(definition);
   const amqp::Table& arguments = exchange->definition.arguments;
@@ -175,24 +186,9 @@ void Topology::insert(ExchangeDefinition definition, PolicyPtr policy) {
   // Stored arguments may be invalid by today's rules.
   const bool valid = arguments.empty() || !exchange->type_info->check_arguments(arguments);
   exchange->type = exchange->type_info->make(valid ? arguments : amqp::Table{});
-  set_policy(*exchange, std::move(policy));
   add_names(exchange->definition.vhost).exchanges.insert(hash_text(exchange->definition.name), exchange.get());
   const std::uint64_t hash = hash_number(exchange->definition.id.value);
   exchanges_.insert(hash, std::move(exchange));
-}
-
-// An exchange argument overrides the policy. The default exchange has no alternate exchange.
-bool Topology::set_policy(Exchange& exchange, PolicyPtr policy) {
-  const std::string before(exchange.alternate);
-  const bool had = exchange.has_alternate;
-  exchange.policy = std::move(policy);
-  const amqp::Value* alternate = exchange.definition.arguments.find(kAlternateExchange);
-  if ((alternate == nullptr || alternate->text() == nullptr) && exchange.policy != nullptr && !exchange.is_default())
-    alternate = exchange.policy->settings.find(kAlternateExchangeKey);
-  const std::string* name = alternate == nullptr ? nullptr : alternate->text();
-  exchange.has_alternate = name != nullptr;
-  exchange.alternate = name == nullptr ? std::string_view() : std::string_view(*name);
-  return exchange.has_alternate != had || exchange.alternate != before;
 }
 
 // Removes incoming bindings first, because an auto-delete exchange is deleted with its last outgoing one.
@@ -228,6 +224,28 @@ void Topology::remove_transient_exchanges(Changes& changes) {
 void Topology::delete_unused(Changes& changes) {
   for (std::size_t i = 0; i < unused_.size(); ++i) remove(*unused_[i], changes);
   unused_.clear();
+}
+
+bool Topology::remove_part_of_vhost(VhostId vhost, Changes& changes) {
+  const Names& names = *names_of(vhost);
+  std::size_t objects = names.queues.size();
+  names.exchanges.for_each([&](const Exchange& exchange) { objects += 1 + exchange.outgoing_count; });
+  if (objects <= limits::kRemovedPerCommandMax) return false;
+  std::size_t budget =
+      remove_some_queues([vhost](const QueueRecord& queue) { return queue.definition.vhost == vhost; }, changes);
+  const auto is_predeclared = [](const Exchange& held) {
+    return held.is_default() || held.definition.name.starts_with("amq.");
+  };
+  const auto has_work = [&](const Exchange& held) { return !is_predeclared(held) || held.outgoing_count != 0; };
+  for (Exchange* exchange : choose(names.exchanges, has_work, exchange_id, budget)) {
+    for (; budget > 0 && !exchange->outgoing.empty(); --budget) remove(exchange->outgoing.front(), changes);
+    for (; budget > 0 && !exchange->incoming.empty(); --budget) remove(exchange->incoming.front(), changes);
+    if (budget == 0) break;
+    --budget;
+    if (!is_predeclared(*exchange)) remove(*exchange, changes);
+  }
+  keep_unused();
+  return true;
 }
 
 void Topology::remove_vhost(VhostId vhost, Changes& changes) {
@@ -287,7 +305,7 @@ void Topology::remove(Binding& binding, Changes& changes) {
 
 // ---- queues ----
 
-void Topology::insert(QueueDefinition definition, PolicyPtr policy) {
+void Topology::insert(QueueDefinition definition, PolicyList::Match policy) {
   auto queue = std::make_unique<QueueRecord>();
   queue->definition = std::move(definition);
   queue->policy = std::move(policy);
@@ -313,10 +331,26 @@ bool Topology::remove_within_budget(std::size_t& budget, QueueRecord& queue, Cha
   return true;
 }
 
-void Topology::remove_queues(const std::function<bool(const QueueDefinition&)>& matches, Changes& changes) {
-  for (QueueRecord* queue : choose(
-           queues_, [&](const QueueRecord& held) { return matches(held.definition); }, queue_id))
-    remove(*queue, changes);
+void Topology::remove_queues(const QueueFilter& matches, Changes& changes) {
+  for (QueueRecord* queue : choose(queues_, matches, queue_id)) remove(*queue, changes);
+}
+
+bool Topology::exceeds_command(const QueueFilter& matches) const {
+  std::size_t objects = 0;
+  queues_.for_each([&](const QueueRecord& queue) {
+    if (objects > limits::kRemovedPerCommandMax || !matches(queue)) return;
+    ++objects;
+    for (auto at = queue.incoming.begin(); at != queue.incoming.end() && objects <= limits::kRemovedPerCommandMax; ++at)
+      ++objects;
+  });
+  return objects > limits::kRemovedPerCommandMax;
+}
+
+std::size_t Topology::remove_some_queues(const QueueFilter& matches, Changes& changes) {
+  std::size_t budget = limits::kRemovedPerCommandMax;
+  for (QueueRecord* queue : oldest_queues(budget, matches))
+    if (!remove_within_budget(budget, *queue, changes)) break;
+  return budget;
 }
 
 void Topology::remove(QueueRecord& queue, Changes& changes) {

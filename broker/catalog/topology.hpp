@@ -21,7 +21,7 @@ namespace warren::broker {
 class Topology {
  public:
   using Changes = std::vector<Change>;
-  using PolicyPtr = PolicyList::EffectivePolicyPtr;
+  using QueueFilter = std::function<bool(const QueueRecord&)>;
 
   // The source and destination of a binding that exist. The destination is a queue or an exchange.
   struct Endpoints {
@@ -65,16 +65,18 @@ class Topology {
   void for_each_exchange(VhostId vhost, Visit&& visit) const {
     if (const Names* names = names_of(vhost)) names->exchanges.for_each(visit);
   }
+  // Returns the `count` matching queues with the lowest identities, in that order.
+  std::vector<QueueRecord*> oldest_queues(std::size_t count, const QueueFilter& matches) const;
+  // Returns whether one command may not delete all matching queues with their bindings.
+  bool exceeds_command(const QueueFilter& matches) const;
 
   // ---- changes ----
 
   // Insert an object with its identity. Require: it is new, its vhost exists, and the exchange type is known.
-  void insert(ExchangeDefinition definition, PolicyPtr policy);
-  void insert(QueueDefinition definition, PolicyPtr policy);
+  void insert(ExchangeDefinition definition);
+  void insert(QueueDefinition definition, PolicyList::Match policy = {});
   Binding& insert(const Endpoints& ends, BindingDefinition definition, std::uint64_t number);
 
-  // Returns whether the alternate exchange has changed.
-  static bool set_policy(Exchange& exchange, PolicyPtr policy);
   // Returns the former owner.
   NodeId set_owner(QueueRecord& queue, NodeId owner);
 
@@ -85,7 +87,12 @@ class Topology {
   bool remove_within_budget(std::size_t& budget, QueueRecord& queue, Changes& changes);
   // Removes as many bindings as one command may.
   void remove_some_bindings(Exchange& exchange, Changes& changes);
-  void remove_queues(const std::function<bool(const QueueDefinition&)>& matches, Changes& changes);
+  void remove_queues(const QueueFilter& matches, Changes& changes);
+  // Removes as many of them as one command may. Returns how many more objects it may delete.
+  std::size_t remove_some_queues(const QueueFilter& matches, Changes& changes);
+  // Removes as many objects as one command may, except the predeclared exchanges. Returns false without any change if
+  // one command may remove the whole vhost.
+  bool remove_part_of_vhost(VhostId vhost, Changes& changes);
   void remove_transient_exchanges(Changes& changes);
   void remove_vhost(VhostId vhost, Changes& changes);
   // Deletes the auto-delete exchanges that have lost their last binding since the last call, and those that lose theirs

@@ -44,20 +44,25 @@ void Catalog::TopologyCommands::add_predeclared_exchanges(VhostRecord& vhost) {
   for (const Predeclared& exchange : kPredeclared) {
     if (!exchange.vhost.empty() && exchange.vhost != vhost.definition.name) continue;
     if (topology_.exchange(vhost.definition.id, exchange.name) != nullptr) continue;
-    add_exchange(vhost, {.id = {},
-                         .vhost = vhost.definition.id,
-                         .name = std::string(exchange.name),
-                         .type = std::string(exchange.type),
-                         .durable = true,
-                         .auto_delete = false,
-                         .internal = exchange.internal,
-                         .arguments = {}});
+    add_exchange({.id = {},
+                  .vhost = vhost.definition.id,
+                  .name = std::string(exchange.name),
+                  .type = std::string(exchange.type),
+                  .durable = true,
+                  .auto_delete = false,
+                  .internal = exchange.internal,
+                  .arguments = {}});
   }
 }
 
 CheckError Catalog::TopologyCommands::execute(const DeleteVhost& command) {
   VhostRecord* vhost = tenants_.vhost(command.name);
   if (vhost == nullptr) return {};
+  if (catalog_.changes_in_parts() && topology_.remove_part_of_vhost(vhost->definition.id, changes_)) {
+    // Clients must not declare faster than the parts delete.
+    Tenants::clear_permissions(*vhost, changes_);
+    return {};
+  }
   topology_.remove_vhost(vhost->definition.id, changes_);
   tenants_.remove(*vhost, changes_);
   return {};
@@ -77,15 +82,14 @@ CheckError Catalog::TopologyCommands::execute(const DeclareExchange& command) {
     return {};
   }
   if (CheckError error = check_new_exchange(wanted, vhost->definition.name)) return error;
-  add_exchange(*vhost, wanted);
+  add_exchange(wanted);
   return {};
 }
 
-void Catalog::TopologyCommands::add_exchange(VhostRecord& vhost, ExchangeDefinition definition) {
+void Catalog::TopologyCommands::add_exchange(ExchangeDefinition definition) {
   definition.id = ExchangeId(++catalog_.counters_.exchange.value);
   changes_.push_back(ExchangeCreated{definition.id});
-  PolicyList::EffectivePolicyPtr policy = vhost.policies.for_exchange(definition.name);
-  topology_.insert(std::move(definition), std::move(policy));
+  topology_.insert(std::move(definition));
 }
 
 CheckError Catalog::TopologyCommands::execute(const DeleteExchange& command) {
@@ -115,8 +119,10 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   QueueDefinition definition = command.queue;
   definition.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
   definition.contested = {};
-  PolicyList::EffectivePolicyPtr policy = vhost->policies.for_queue(definition.name, definition.type);
-  Assigner(catalog_, changes_).assign_new(definition, policy.get());
+  PolicyList::Match policy;
+  if (vhost->policies.sets_mirrors())
+    catalog_.policies_of(definition.vhost).update(policy, definition.name, definition.type);
+  Assigner(catalog_, changes_).assign_new(definition, policy.policy.get());
   topology_.insert(std::move(definition), std::move(policy));
   changes_.push_back(QueueCreated{catalog_.counters_.queue});
   return {};

@@ -27,7 +27,7 @@ class Catalog::TopologyCommands {
   void add_predeclared_exchanges(VhostRecord& vhost);
 
  private:
-  void add_exchange(VhostRecord& vhost, ExchangeDefinition definition);
+  void add_exchange(ExchangeDefinition definition);
 
   Catalog& catalog_;
   Tenants& tenants_;

@@ -133,9 +133,9 @@ bool Router::visit_exchange(const Exchange& exchange, const RoutingInput& input,
   for (const Exchange* next : walk_.matched_exchanges) add_exchange(*next);
   walk_.any_matched |= matches != 0;
   if (!done) return false;
-  if (std::exchange(walk_.any_matched, false) || !exchange.has_alternate) return true;
-  if (const Exchange* alternate = catalog_.find_exchange(exchange.definition.vhost, exchange.alternate))
-    add_exchange(*alternate);
+  const std::string* name = std::exchange(walk_.any_matched, false) ? nullptr : catalog_.alternate_of(exchange);
+  if (name == nullptr) return true;
+  if (const Exchange* alternate = catalog_.find_exchange(exchange.definition.vhost, *name)) add_exchange(*alternate);
   return true;
 }
 

@@ -91,6 +91,8 @@ class Session {
   }
   // An alarm blocks the publishes of this connection.
   bool blocked() const { return throttle_.is_blocked(); }
+  // Null: there is none with this number.
+  const Channel* channel(ChannelNumber number) const { return channels_.find(number); }
   // Calls visit(const Channel&) for each open channel, in no particular order.
   template <class Visit>
   void for_each_channel(Visit&& visit) const {

@@ -1,5 +1,6 @@
 #include "manage/client/amqp_task.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "amqp/frame_writer.hpp"
@@ -54,14 +55,19 @@ void AmqpTaskRunner::on_frame(const amqp::Frame& frame, ByteBuffer& out) {
     return frame.channel == 0 ? on_connection_method(id, arguments, out) : on_channel_method(id, arguments, out);
   }
   if (frame.channel == 0 || replies_.empty()) return;
+  AmqpReply& reply = replies_.back();
   Step step = Step::more;
   if (frame.is(amqp::FrameType::header)) {
     amqp::ContentHeader header;
     step = content_.header(frame.payload, header);
-    replies_.back().properties = std::string(header.properties);
+    const std::size_t kept = std::min<std::uint64_t>(header.body_bytes, task_.body_bytes_max);
+    reply.properties = std::string(header.properties);
+    reply.body.reserve(kept);
+    reply.cut_bytes = header.body_bytes - kept;
+    kept_bytes_ += reply.properties.size() + kept;
   } else {
     step = content_.body(frame.payload, frame.last);
-    replies_.back().body += frame.payload;
+    reply.body += frame.payload.substr(0, task_.body_bytes_max - reply.body.size());
   }
   if (step == Step::error) return on_closed();
   if (step == Step::complete) on_reply(out);
@@ -105,14 +111,18 @@ void AmqpTaskRunner::on_reply(ByteBuffer& out) {
   const amqp::MethodId id = replies_.back().id;
   if (id == amqp::BasicReturn::id || awaited_ == 0) return;
   if (id == amqp::ChannelOpenOk::id) replies_.clear();
-  if (--awaited_ == 0) send_next_step(out);
+  if (--awaited_ != 0) return;
+  AmqpTask::Step* last = next_step_ == 0 ? nullptr : &task_.steps()[next_step_ - 1];
+  const bool may_repeat = id == amqp::BasicGetOk::id && kept_bytes_ < AmqpTask::kKeptBytesMax;
+  if (last != nullptr && may_repeat && --last->times > 0) --next_step_;
+  send_next_step(out);
 }
 
 void AmqpTaskRunner::send_next_step(ByteBuffer& out) {
   while (awaited_ == 0 && next_step_ < task_.steps().size()) {
     AmqpTask::Step& step = task_.steps()[next_step_++];
     out.append(step.frames);
-    step.frames.clear();
+    if (step.times == 1) step.frames.clear();
     awaited_ = step.replies;
   }
   // The broker closes the channel after everything before.

@@ -21,6 +21,7 @@ struct AmqpReply {
   std::string arguments;   // decode with amqp::decode()
   std::string properties;  // raw
   std::string body;
+  std::uint64_t cut_bytes = 0;  // of the body, which were not kept
 };
 
 // Why the broker closed the channel or the connection.
@@ -37,6 +38,12 @@ class AmqpTask {
     steps_.push_back({{}, replies});
     return *this;
   }
+  // Sends the step this many times in all, unless the queue is empty or the replies have kKeptBytesMax
+  // before. Requires: a step with one basic.get, and times > 0.
+  AmqpTask& repeat(std::size_t times) {
+    steps_.back().times = times;
+    return *this;
+  }
   // Requires: a step.
   template <class M>
   AmqpTask& send(const M& method) {
@@ -50,12 +57,15 @@ class AmqpTask {
   struct Step {
     std::string frames;
     std::size_t replies = 1;
+    std::size_t times = 1;  // left
   };
   std::vector<Step>& steps() { return steps_; }
 
   static constexpr ChannelNumber kChannel = 1;
+  static constexpr std::size_t kKeptBytesMax = 64 << 20;
 
-  NodeId queue_owner;  // of the queues that it declares; none: their locator decides
+  NodeId queue_owner;                     // of the queues that it declares; none: their locator decides
+  std::size_t body_bytes_max = SIZE_MAX;  // that a reply keeps
 
  private:
   std::vector<Step> steps_;
@@ -96,6 +106,7 @@ class AmqpTaskRunner {
   std::size_t awaited_ = 0;  // replies that the current step still needs
   amqp::ContentAssembler content_;
   AmqpReplies replies_;
+  std::size_t kept_bytes_ = 0;  // of their messages
   AmqpFailure failure_;
   bool failed_ = false;
   bool finished_ = false;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <iterator>
 #include <limits>
 #include <map>
@@ -14,6 +15,7 @@
 #include "base/limits.hpp"
 #include "base/password.hpp"
 #include "base/regex.hpp"
+#include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
@@ -21,6 +23,7 @@
 #include "manage/definitions/line_index.hpp"
 #include "manage/definitions/names.hpp"
 #include "manage/definitions/object_reader.hpp"
+#include "manage/protocol/limits.hpp"
 
 namespace warren::manage {
 namespace {
@@ -65,10 +68,21 @@ class ImportReader::Reader {
   Reader(std::string json, const ImportContext& context)
       : catalog_(context.catalog), salt_(context.salt), only_(context.only), json_(std::move(json)) {}
 
+  void parse() {
+    lines_.write(json_);
+    Result<JsonValue, std::string> value = read_json(std::exchange(json_, {}));
+    if (!value)
+      error_ = value.error();
+    else if (value->if_object() == nullptr)
+      error_ = "a definitions file must have one JSON object";
+    else
+      file_ = std::move(value->as_object());
+  }
+
   bool step() {
-    constexpr int kDefinitionsPerStep = 1000;
-    if (!is_parsed_) return parse_some();
-    for (int i = 0; i < kDefinitionsPerStep; ++i)
+    constexpr std::uint64_t kDefinitionUnits = 200;
+    WorkBudget work;
+    for (work.refill(limits::kStepUnits); !work.spent(); work.spend(kDefinitionUnits))
       if (!read_next()) return false;
     return true;
   }
@@ -76,7 +90,7 @@ class ImportReader::Reader {
   Result<std::vector<ImportCommand>, std::string> take_result() {
     if (!error_.empty()) return std::move(error_);
     std::vector<ImportCommand> all;
-    for (std::vector<ImportCommand>& stage : commands_) std::ranges::move(stage, std::back_inserter(all));
+    for (std::deque<ImportCommand>& stage : commands_) std::ranges::move(stage, std::back_inserter(all));
     return all;
   }
 
@@ -103,25 +117,6 @@ class ImportReader::Reader {
          {"queues", "queue", &Reader::read_queue, true},
          {"bindings", "binding of exchange", &Reader::read_binding, true}}};
     return kAll;
-  }
-
-  // Returns false after an error.
-  bool parse_some() {
-    constexpr std::size_t kBytesPerStep = 256 << 10;
-    const std::string_view part = std::string_view(json_).substr(parsed_bytes_, kBytesPerStep);
-    parsed_bytes_ += part.size();
-    lines_.write(part);
-    if (parser_.write(part) && parsed_bytes_ < json_.size()) return true;
-    is_parsed_ = true;
-    json_ = {};
-    Result<JsonValue, std::string> value = parser_.finish();
-    if (!value)
-      error_ = value.error();
-    else if (value->if_object() == nullptr)
-      error_ = "a definitions file must have one JSON object";
-    else
-      file_ = std::move(value->as_object());
-    return error_.empty();
   }
 
   // Reads one definition, or ends a list. Returns false at the end of the file, and after an error.
@@ -367,9 +362,6 @@ class ImportReader::Reader {
   const std::uint32_t salt_;
   const std::string only_;  // as in ImportContext
   std::string json_;        // until it is parsed
-  std::size_t parsed_bytes_ = 0;
-  bool is_parsed_ = false;
-  JsonReader parser_;
   LineIndex lines_;
   JsonMap file_;
   std::size_t list_ = 0;        // being read
@@ -380,18 +372,22 @@ class ImportReader::Reader {
   std::set<std::string> vhosts_;
   std::map<ObjectKey, const broker::ExchangeTypeInfo*> exchanges_;
   std::set<ObjectKey> queues_;
-  std::array<std::vector<ImportCommand>, kImportStages> commands_;  // by stage
+  std::array<std::deque<ImportCommand>, kImportStages> commands_;  // by stage
   std::string error_;
 };
 
 ImportReader::ImportReader(std::string json, const ImportContext& context)
     : reader_(std::make_unique<Reader>(std::move(json), context)) {}
 ImportReader::~ImportReader() = default;
+void ImportReader::parse() { reader_->parse(); }
 bool ImportReader::step() { return reader_->step(); }
-Result<std::vector<ImportCommand>, std::string> ImportReader::take_result() { return reader_->take_result(); }
+Result<std::vector<ImportCommand>, std::string> ImportReader::take_result() {
+  return std::exchange(reader_, nullptr)->take_result();
+}
 
 Result<std::vector<ImportCommand>, std::string> read_definitions(std::string_view json, const ImportContext& context) {
   ImportReader reader(std::string(json), context);
+  reader.parse();
   while (reader.step()) {}
   return reader.take_result();
 }

@@ -34,7 +34,7 @@ struct ImportContext {
   std::string_view only = {};
 };
 
-// Reads a file in steps, because a node that is busy for too long is marked as down.
+// Reads a file in steps, so that no client waits. Only step() reads the catalog: another thread may do the rest.
 class ImportReader {
  public:
   // Requires: the catalog outlives the reader.
@@ -43,9 +43,11 @@ class ImportReader {
   ImportReader(const ImportReader&) = delete;
   ImportReader& operator=(const ImportReader&) = delete;
 
-  // Reads a part of the text, and later some definitions. Returns false after the last one, or after an error.
+  // Must come first.
+  void parse();
+  // Reads some definitions. Returns false after the last one, or after an error.
   bool step();
-  // As read_definitions(). Requires: step() has returned false.
+  // As read_definitions(). Frees the file. Requires: step() has returned false.
   Result<std::vector<ImportCommand>, std::string> take_result();
 
  private:

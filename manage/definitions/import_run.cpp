@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -16,7 +17,8 @@ ImportRun::ImportRun(std::vector<ImportCommand> commands, ImportPlacement placem
 
 std::vector<broker::Command> ImportRun::take(const broker::Catalog& catalog) {
   std::vector<broker::Command> taken;
-  while (pending_ < kPendingMax && next_ < commands_.size()) {
+  const std::size_t end = std::min(commands_.size(), next_ + kVisitedMax);
+  while (pending_ < kPendingMax && next_ < end) {
     ImportCommand& command = commands_[next_];
     if (pending_ > 0 && command.stage != stage_) break;
     if (!prepare(command, catalog)) {

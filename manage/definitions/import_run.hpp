@@ -26,14 +26,18 @@ class ImportRun {
  public:
   // Unfinished proposals at the same time. One commit can cover all of them.
   static constexpr std::size_t kPendingMax = 64;
+  // Commands that one take() visits, with those that have nothing to do.
+  static constexpr std::size_t kVisitedMax = 500;
 
   ImportRun(std::vector<ImportCommand> commands, ImportPlacement placement, std::uint64_t seed);
 
-  // Returns the commands to propose now; each needs a call of on_reply(). Later stages wait for earlier ones.
+  // Returns the commands to propose now; each needs a call of on_reply(). Later stages wait for earlier ones. There may
+  // be none although nothing is pending: call again until is_finished().
   std::vector<broker::Command> take(const broker::Catalog& catalog);
   // No further commands follow an error.
   void on_reply(const std::optional<broker::ClientError>& error);
 
+  bool is_waiting() const { return pending_ != 0; }
   bool is_finished() const { return pending_ == 0 && next_ == commands_.size(); }
   // Why the import stopped; empty: no error. The commands before it stay in effect.
   const std::string& error() const { return error_; }

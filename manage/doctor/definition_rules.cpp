@@ -107,12 +107,13 @@ void examine_vhost(const broker::Catalog& catalog, const broker::VhostDefinition
 
 void examine_exchange(const broker::Catalog& catalog, const broker::VhostDefinition& vhost,
                       const broker::Exchange& exchange, ProblemList& problems) {
-  if (!exchange.has_alternate || catalog.find_exchange(vhost.id, exchange.alternate) != nullptr) return;
+  const std::string* alternate = catalog.alternate_of(exchange);
+  if (alternate == nullptr || catalog.find_exchange(vhost.id, *alternate) != nullptr) return;
   problems.add("alternate_exchange_missing", Severity::warning, [&] {
     return Problem{fmt::format("Exchange '{}' in vhost '{}' drops unroutable messages, because its alternate exchange "
                                "'{}' does not exist.",
-                               exchange.definition.name, vhost.name, exchange.alternate),
-                   {collect_in_queue(catalog, vhost.id, std::string(exchange.alternate), "#")},
+                               exchange.definition.name, vhost.name, *alternate),
+                   {collect_in_queue(catalog, vhost.id, *alternate, "#")},
                    vhost.name};
   });
 }

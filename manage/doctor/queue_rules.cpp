@@ -126,7 +126,9 @@ class QueueRules {
         return Problem{fmt::format("drops its dead letters, because queue '{}' does not exist.", *key),
                        {{"Declare that queue.", {ctl_command({"declare_queue", "-p", vhost()}, {*key})}}}};
       });
-    if (name.empty() || (exchange != nullptr && (!exchange->outgoing.empty() || exchange->has_alternate))) return;
+    if (name.empty() ||
+        (exchange != nullptr && (!exchange->outgoing.empty() || catalog_.alternate_of(*exchange) != nullptr)))
+      return;
     add(exchange == nullptr ? "dead_letter_exchange_missing" : "dead_letter_exchange_unbound", Severity::warning, [&] {
       const bool needs_key = exchange != nullptr && exchange->definition.type == "direct" && !key;
       return Problem{fmt::format("drops its dead letters, because exchange '{}' {}.", name,

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/regex.hpp"
+#include "base/work_budget.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/routes.hpp"
@@ -16,6 +16,8 @@ namespace {
 
 // Longer lists leave out the rates of idle objects, which would double their memory.
 constexpr std::size_t kRatedObjectsMax = 10'000;
+// The searches of a filter in a list that is not read in steps: about half a second of another thread.
+constexpr std::int64_t kFilterUnitsMax = 50'000'000;
 
 void set_at(JsonMap& object, std::string_view path, JsonValue value) {
   const std::size_t dot = path.find('.');
@@ -165,8 +167,13 @@ Result<JsonMap, AdminError> page_of(JsonList objects, const QueryParameters& que
   const Result<NameFilter, AdminError> filter = NameFilter::read(query);
   if (!filter) return filter.error();
   JsonList matching;
-  for (JsonValue& object : objects)
+  WorkBudget work;
+  work.refill(kFilterUnitsMax);
+  for (JsonValue& object : objects) {
+    if (work.spent())
+      return AdminError{"the regular expression needs too many steps", kDataError, "invalid_pagination_parameters", {}};
     if (filter->matches(text_of(*object.if_object(), "name"))) matching.push_back(std::move(object));
+  }
   if (auto error = page->check(matching.size())) return *std::move(error);
   sort_objects(matching, query);
   JsonList items;

@@ -56,7 +56,10 @@ const JsonMap& row_in(const AdminResult& result) {
 
 }  // namespace
 
-HttpResponse json_response(const JsonValue& value) { return {200, to_json(value)}; }
+HttpResponse json_response(JsonValue value) {
+  if (!value.is_array() || !is_long(value)) return {200, to_json(value)};
+  return {.long_list = std::make_shared<JsonList>(std::move(value.get_array()))};
+}
 
 HttpResponse failure_response(const AdminError& error) {
   const std::string_view reason = without_code(error.message);

@@ -6,7 +6,7 @@
 
 namespace warren::manage {
 
-HttpResponse json_response(const JsonValue& value);
+HttpResponse json_response(JsonValue value);
 
 // With the status that fits the error.
 HttpResponse failure_response(const AdminError& error);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -128,8 +129,14 @@ ObjectKey key_of(const JsonMap& cells) {
 
 bool is_key(std::string_view column) { return column == "vhost" || column == "name"; }
 
-// An object that no shard has counted gets the counters of `zero`.
-RequestStep add_counts(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
+// Whether the query, which has the names in the path of the request, includes the object.
+bool is_counted(const ShardQuery& query, const JsonMap& object) {
+  return (query.vhost.empty() || text_of(object, "vhost") == query.vhost) &&
+         (query.name.empty() || text_of(object, "name") == query.name);
+}
+
+// An object that no shard has counted gets the counters of the row without a name.
+AdminResult add_counts(const ShardQuery& query, Rows rows, JsonList objects) {
   std::map<ObjectKey, JsonValue> sums;
   JsonMap zero;
   for (const Row& row : rows) {
@@ -139,19 +146,18 @@ RequestStep add_counts(const Rows& rows, const JsonMap& arguments, const AdminCo
     }
     add_cells(sums[key_of(row.cells)], row.cells);
   }
-  RequestStep listed =
-      first_step({std::string(text_of(arguments, "operation")), map_of(arguments, "arguments")}, context);
-  auto* result = std::get_if<AdminResult>(&listed);
-  JsonList* objects = result == nullptr || !*result ? nullptr : (*result)->if_array();
-  if (objects == nullptr) return listed;
-  for (JsonValue& value : *objects) {
+  JsonList counted;
+  for (JsonValue& value : objects) {
     JsonMap& object = *value.if_object();
+    if (!is_counted(query, object)) continue;
     const auto found = sums.find(key_of(object));
     const JsonMap& counts = found == sums.end() ? zero : *found->second.if_object();
     for (const auto& [name, counter] : counts)
       if (!is_key(name)) object[name] = counter;
+    counted.push_back(std::move(value));
+    if (query.samples.exceed_limit(counted.size())) return too_many_samples();
   }
-  return listed;
+  return JsonValue(std::move(counted));
 }
 
 bool has_object_counts(std::string_view operation) {
@@ -159,12 +165,22 @@ bool has_object_counts(std::string_view operation) {
 }
 
 // Lists vhosts or exchanges with the counters of all shards. Every shard counts what its own clients do.
-RequestStep object_counts_step(AdminRequest operation, const SampleRanges& samples) {
-  ShardQueryStep step;
-  step.query.kind = operation.operation == "list_vhosts" ? QueryKind::vhost_counts : QueryKind::exchange_counts;
-  step.query.samples = samples;
-  step.next_step = add_counts;
-  step.arguments = {{"operation", std::move(operation.operation)}, {"arguments", std::move(operation.arguments)}};
+RequestStep object_counts_step(const AdminRequest& operation, const JsonMap& path, const SampleRanges& samples) {
+  ShardQuery query{operation.operation == "list_vhosts" ? QueryKind::vhost_counts : QueryKind::exchange_counts, {}, {}};
+  query.samples = samples;
+  if (query.kind == QueryKind::exchange_counts) query.vhost = text_of(path, "vhost");
+  if (text_of(path, "name") != kDefaultExchangeName) query.name = text_of(path, "name");
+  ShardQueryStep step{query};
+  step.next_step = [operation, query](Rows rows, const JsonMap&, const AdminContext& context) {
+    const auto counts = std::make_shared<Rows>(std::move(rows));
+    return and_then(first_step(operation, context), [query, counts](AdminResult listed) -> RequestStep {
+      if (!listed) return listed;
+      const auto objects = std::make_shared<JsonList>(std::move(listed->as_array()));
+      const bool takes_long = (objects->size() + counts->size()) * query.samples.most() > limits::kShortRowsMax;
+      return compute_result(
+          takes_long, [query, counts, objects] { return add_counts(query, std::move(*counts), std::move(*objects)); });
+    });
+  };
   return step;
 }
 
@@ -220,7 +236,7 @@ Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::
     const std::string_view wanted = method == "HEAD" ? "GET" : method;
     if (route.method == wanted)
       return ApiRequest{.route = &route,
-                        .path = *std::move(arguments),
+                        .path = std::move(*arguments),
                         .query = parse_query(query),
                         .query_text = std::string(query)};
     allow += fmt::format("{}{}", allow.empty() ? "" : ", ", route.method == "GET" ? "HEAD, GET" : route.method);
@@ -242,10 +258,14 @@ RequestStep first_step(const ApiRequest& request, const AdminContext& context) {
   if (!arguments) return AdminResult(std::move(arguments.error()));
   add_listing_arguments(request, *arguments);
   if (has_object_counts(route.operation->name))
-    return object_counts_step({std::string(route.operation->name), *std::move(arguments)}, *samples);
-  RequestStep step = first_step(*route.operation, *std::move(arguments), context);
+    return object_counts_step({std::string(route.operation->name), std::move(*arguments)}, request.path, *samples);
+  RequestStep step = first_step(*route.operation, std::move(*arguments), context);
   if (auto* rows = std::get_if<ShardQueryStep>(&step)) rows->query.samples = *samples;
   return step;
+}
+
+bool takes_long_to_respond(const ApiRequest& request, const AdminResult& result) {
+  return request.query.contains("use_regex") || is_long(result);
 }
 
 HttpResponse respond(const ApiRequest& request, const AdminResult& result, const std::vector<std::string>& unanswered) {

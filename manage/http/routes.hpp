@@ -53,6 +53,8 @@ Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::
 
 // The first step of the request. Lists ask for the columns that have fields. Requires: authorize() permits it.
 RequestStep first_step(const ApiRequest& request, const AdminContext& context);
+// Whether respond() may take more than some milliseconds.
+bool takes_long_to_respond(const ApiRequest& request, const AdminResult& result);
 // `unanswered`: the nodes whose rows are missing from the result.
 HttpResponse respond(const ApiRequest& request, const AdminResult& result,
                      const std::vector<std::string>& unanswered = {});

@@ -1,7 +1,6 @@
 #include "manage/listings/catalog_rows.hpp"
 
-#include <algorithm>
-#include <tuple>
+#include <fmt/core.h>
 
 #include "base/password.hpp"
 #include "manage/listings/binding_keys.hpp"
@@ -15,6 +14,7 @@ namespace {
 using broker::Catalog;
 
 struct ListedExchange {
+  const Catalog& catalog;
   const broker::Exchange& exchange;
   std::string_view vhost;
 };
@@ -27,7 +27,9 @@ const Column<ListedExchange> kExchangeCells[] = {
     {"internal", [](const ListedExchange& listing) { return listing.exchange.definition.internal; }},
     {"arguments", [](const ListedExchange& listing) { return value_of(listing.exchange.definition.arguments); }},
     {"policy",
-     [](const ListedExchange& listing) { return policy_name(listing.exchange.policy, broker::PolicyKind::user); }},
+     [](const ListedExchange& listing) {
+       return policy_name(listing.catalog.policy_of(listing.exchange), broker::PolicyKind::user);
+     }},
     {"vhost", [](const ListedExchange& listing) { return listing.vhost; }},
 };
 
@@ -38,8 +40,6 @@ struct BindingListing {
   std::string_view key;
   const amqp::Table* arguments = nullptr;  // null: none
   std::string_view vhost;
-
-  auto sort_key() const { return std::tie(source, destination, key); }
 };
 
 const Column<BindingListing> kBindingCells[] = {
@@ -59,23 +59,10 @@ const Column<BindingListing> kBindingCells[] = {
      }},
 };
 
-BindingListing listing_of(const broker::Binding& binding, std::string_view vhost) {
-  const bool to_queue = binding.queue != nullptr;
-  return {binding.source->definition.name,
-          to_queue ? binding.queue->definition.name : binding.exchange->definition.name,
-          to_queue,
-          binding.definition.routing_key,
-          &binding.definition.arguments,
-          vhost};
-}
-
-JsonList sorted_rows(std::vector<BindingListing> bindings, const ColumnNames& columns) {
-  std::ranges::stable_sort(
-      bindings, [](const BindingListing& a, const BindingListing& b) { return a.sort_key() < b.sort_key(); });
-  JsonList rows;
-  for (const BindingListing& binding : bindings)
-    rows.emplace_back(select_columns(std::span<const Column<BindingListing>>(kBindingCells), columns, binding));
-  return rows;
+Row row_of_binding(const BindingListing& binding, std::uint64_t number, const ColumnNames& columns) {
+  return {fmt::format("{1}{0}{2}{0}{3}{0}{4}{0}{5:016x}", '\0', binding.vhost, binding.source, binding.destination,
+                      binding.key, number),
+          select_columns(std::span<const Column<BindingListing>>(kBindingCells), columns, binding)};
 }
 
 JsonMap permission_cells(std::string_view first, std::string_view name,
@@ -217,52 +204,23 @@ JsonList parameter_rows(const Catalog& catalog, VhostId vhost) {
   return rows;
 }
 
-JsonList exchange_rows(const Catalog& catalog, std::string_view vhost, const ColumnNames& columns) {
-  const broker::VhostDefinition* found = catalog.find_vhost(vhost);
-  if (found == nullptr) return {};
-  std::vector<const broker::Exchange*> exchanges;
-  catalog.for_each_exchange(found->id, [&](const broker::Exchange& exchange) { exchanges.push_back(&exchange); });
-  std::ranges::sort(exchanges, {},
-                    [](const broker::Exchange* exchange) -> const std::string& { return exchange->definition.name; });
-  JsonList rows;
-  for (const broker::Exchange* exchange : exchanges)
-    rows.emplace_back(select_columns(std::span<const Column<ListedExchange>>(kExchangeCells), columns,
-                                     ListedExchange{*exchange, vhost}));
-  return rows;
+Row exchange_row(const Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns) {
+  const ListedExchange listed{catalog, exchange, vhost_name(catalog, exchange.definition.vhost)};
+  return {std::string(listed.vhost) + '\0' + exchange.definition.name,
+          select_columns(std::span<const Column<ListedExchange>>(kExchangeCells), columns, listed)};
 }
 
-JsonList binding_rows(const Catalog& catalog, std::string_view vhost, const ColumnNames& columns) {
-  const broker::VhostDefinition* found = catalog.find_vhost(vhost);
-  if (found == nullptr) return {};
-  std::vector<BindingListing> bindings;
-  catalog.for_each_queue(found->id, [&](const broker::QueueDefinition& queue) {
-    bindings.push_back({"", queue.name, true, queue.name, nullptr, vhost});
-  });
-  catalog.for_each_binding(found->id,
-                           [&](const broker::Binding& binding) { bindings.push_back(listing_of(binding, vhost)); });
-  return sorted_rows(std::move(bindings), columns);
+Row binding_row(const Catalog& catalog, const broker::Binding& binding, const ColumnNames& columns) {
+  const bool to_queue = binding.queue != nullptr;
+  const broker::ExchangeDefinition& source = binding.source->definition;
+  return row_of_binding(
+      {source.name, to_queue ? binding.queue->definition.name : binding.exchange->definition.name, to_queue,
+       binding.definition.routing_key, &binding.definition.arguments, vhost_name(catalog, source.vhost)},
+      binding.number, columns);
 }
 
-JsonList binding_rows_to(const Catalog& catalog, const broker::QueueDefinition& queue, const ColumnNames& columns) {
-  const std::string_view vhost = vhost_name(catalog, queue.vhost);
-  std::vector<BindingListing> bindings{{"", queue.name, true, queue.name, nullptr, vhost}};
-  for (const broker::Binding& binding : catalog.bindings_of(queue.ref.id))
-    bindings.push_back(listing_of(binding, vhost));
-  return sorted_rows(std::move(bindings), columns);
-}
-
-JsonList binding_rows_to(const Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns) {
-  std::vector<BindingListing> bindings;
-  for (const broker::Binding& binding : exchange.incoming)
-    bindings.push_back(listing_of(binding, vhost_name(catalog, exchange.definition.vhost)));
-  return sorted_rows(std::move(bindings), columns);
-}
-
-JsonList binding_rows_from(const Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns) {
-  std::vector<BindingListing> bindings;
-  for (const broker::Binding& binding : exchange.outgoing)
-    bindings.push_back(listing_of(binding, vhost_name(catalog, exchange.definition.vhost)));
-  return sorted_rows(std::move(bindings), columns);
+Row default_binding_row(const Catalog& catalog, const broker::QueueDefinition& queue, const ColumnNames& columns) {
+  return row_of_binding({"", queue.name, true, queue.name, nullptr, vhost_name(catalog, queue.vhost)}, 0, columns);
 }
 
 }  // namespace warren::manage

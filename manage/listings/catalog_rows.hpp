@@ -5,8 +5,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "manage/protocol/json.hpp"
+#include "manage/service/shard_query.hpp"
 
 namespace warren::manage {
 
@@ -28,15 +30,35 @@ JsonList vhost_limit_rows(const broker::Catalog& catalog);
 JsonList user_limit_rows(const broker::Catalog& catalog);
 // The global parameters for VhostId(), without a component; otherwise those of a vhost. The values are JSON text.
 JsonList parameter_rows(const broker::Catalog& catalog, VhostId vhost);
-JsonList exchange_rows(const broker::Catalog& catalog, std::string_view vhost, const ColumnNames& columns);
-// Includes the binding of every queue to the default exchange.
-JsonList binding_rows(const broker::Catalog& catalog, std::string_view vhost, const ColumnNames& columns);
-// Only the bindings to this queue or exchange, in the same order.
-JsonList binding_rows_to(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
-                         const ColumnNames& columns);
-JsonList binding_rows_to(const broker::Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns);
-// Without the bindings of the default exchange.
-JsonList binding_rows_from(const broker::Catalog& catalog, const broker::Exchange& exchange,
-                           const ColumnNames& columns);
+
+// The keys of these rows sort by vhost, and then by name or by source, destination and routing key.
+Row exchange_row(const broker::Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns);
+Row binding_row(const broker::Catalog& catalog, const broker::Binding& binding, const ColumnNames& columns);
+// The binding of the queue to the default exchange.
+Row default_binding_row(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                        const ColumnNames& columns);
+
+// A position in a list of bindings, which stays valid while the list changes.
+class BindingCursor {
+ public:
+  // Whether the last add_rows() has stopped before the end of its list. Otherwise the next one starts a list.
+  bool is_midway() const { return after_ != 0; }
+
+  // Appends the rows of the next bindings until the work is spent, and at least one.
+  template <class Bindings>
+  void add_rows(const broker::Catalog& catalog, const Bindings& bindings, const ColumnNames& columns,
+                const WorkBudget& work, Rows& rows) {
+    for (const broker::Binding& binding : bindings) {
+      if (binding.number <= after_) continue;
+      rows.push_back(binding_row(catalog, binding, columns));
+      after_ = binding.number;
+      if (work.spent() && &binding != &bindings.back()) return;
+    }
+    after_ = 0;
+  }
+
+ private:
+  std::uint64_t after_ = 0;  // number of the last listed binding
+};
 
 }  // namespace warren::manage

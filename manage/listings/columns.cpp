@@ -27,7 +27,11 @@ struct ToJson {
   requires std::is_arithmetic_v<Number> JsonValue operator()(Number number) const { return number; }
 };
 
-JsonValue value_of(const amqp::Value& value) { return std::visit(ToJson{}, value.data); }
+JsonValue value_of(const amqp::Value& value) {
+  constexpr std::uint64_t kValueUnits = 20;
+  WorkBudget::spend_from_all(kValueUnits + (value.text() == nullptr ? 0 : value.text()->size() / 8));
+  return std::visit(ToJson{}, value.data);
+}
 
 }  // namespace
 

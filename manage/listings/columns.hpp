@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "amqp/table.hpp"
+#include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "manage/protocol/json.hpp"
 
@@ -27,10 +28,13 @@ struct Column {
   JsonValue (*value)(const Listing&);
 };
 
-// The requested cells in their order. Unknown names give empty cells.
+// The requested cells in their order. Unknown names give empty cells. Counts against the work budgets of the thread.
 template <class Listing>
 JsonMap select_columns(std::span<const Column<Listing>> columns, const std::vector<std::string>& wanted,
                        const Listing& listing) {
+  constexpr std::uint64_t kRowUnits = 50;
+  constexpr std::uint64_t kCellUnits = 15;
+  WorkBudget::spend_from_all(kRowUnits + kCellUnits * wanted.size());
   JsonMap cells(wanted.size());
   for (const std::string& name : wanted) {
     const auto found = std::ranges::find(columns, std::string_view(name), &Column<Listing>::name);

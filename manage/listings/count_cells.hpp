@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "base/work_budget.hpp"
 #include "broker/counts/counts.hpp"
 #include "manage/protocol/json.hpp"
 
@@ -15,6 +16,7 @@ namespace warren::manage {
 template <class Values, class Get>
 JsonValue counter_cell(const std::vector<Values>& values, const Get& get) {
   if (values.size() == 1) return get(values.front());
+  WorkBudget::spend_from_all(2 * values.size());
   JsonList list;
   list.reserve(values.size());
   for (const Values& one : values) list.emplace_back(get(one));

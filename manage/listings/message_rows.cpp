@@ -80,14 +80,13 @@ Result<Properties, std::string> read_properties(const JsonMap& map) {
   return properties;
 }
 
-JsonMap message_cells(const AmqpReply& reply, bool as_base64, std::int64_t truncate) {
+JsonMap message_cells(const AmqpReply& reply, bool as_base64) {
   amqp::BasicGetOk get;
   if (amqp::decode(reply.arguments, get) != amqp::DecodeStatus::ok) return {};
   const Result<Properties, amqp::DecodeError> properties = amqp::decode_properties(reply.properties);
-  std::string_view payload = reply.body;
-  if (truncate >= 0) payload = payload.substr(0, static_cast<std::size_t>(truncate));
+  const std::string_view payload = reply.body;
   const bool encode = as_base64 || !amqp::is_utf8(payload);
-  return JsonMap{{"payload_bytes", reply.body.size()},
+  return JsonMap{{"payload_bytes", reply.body.size() + reply.cut_bytes},
                  {"redelivered", get.redelivered},
                  {"exchange", get.exchange},
                  {"routing_key", get.routing_key},

@@ -16,9 +16,8 @@ namespace warren::manage {
 // Reads an object such as {"delivery_mode":2,"headers":{}}. Unknown names are ignored.
 Result<amqp::Properties, std::string> read_properties(const JsonMap& map);
 
-// The message of a basic.get-ok. Without `as_base64` only payloads that are no text are encoded. `truncate`: bytes of
-// the payload to show; negative: all.
-JsonMap message_cells(const AmqpReply& reply, bool as_base64, std::int64_t truncate);
+// The message of a basic.get-ok. Without `as_base64` only payloads that are no text are encoded.
+JsonMap message_cells(const AmqpReply& reply, bool as_base64);
 
 // A message that is still in its queue, with the same cells except "message_count".
 JsonMap message_cells(const broker::Message& message, bool redelivered, std::size_t payload_bytes);

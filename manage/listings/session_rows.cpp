@@ -12,26 +12,6 @@ std::string sort_key_of(const SessionListing& listing, ChannelNumber channel = 0
   return consumer_key(listing.session.session_state().self, channel, {});
 }
 
-void add_channel_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows) {
-  listing.session.for_each_channel([&](const Channel& channel) {
-    rows.push_back({sort_key_of(listing, channel.ref.number),
-                    select_columns(channel_columns(), query.columns,
-                                   {listing.catalog, listing.session, channel, query.samples, listing.now})});
-  });
-}
-
-void add_consumer_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows) {
-  listing.session.for_each_channel([&](const Channel& channel) {
-    channel.consumers.for_each([&](broker::ConsumerId id, const ChannelConsumer& consumer) {
-      if (query.queue && consumer.queue.id != query.queue) return;
-      rows.push_back(
-          {consumer_key(listing.session.session_state().self, channel.ref.number, id),
-           select_columns(consumer_columns(), query.columns,
-                          {listing.catalog, listing.session, channel, consumer, listing.consumer_timeout_ms})});
-    });
-  });
-}
-
 // Session ids are random, so the name of the node need not be compared.
 bool is_pid_of(std::string_view text, const SessionRef& session) {
   return text.starts_with('<') && text.ends_with(session_pid({}, session.id).substr(1));
@@ -55,17 +35,36 @@ bool matches_query(const ShardQuery& query, const broker::session::SessionState&
          (query.name.empty() || session.client.name == query.name || is_pid_of(query.name, session.self));
 }
 
-void add_session_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows) {
-  if (!matches_query(query, listing.session.session_state())) return;
-  switch (query.kind) {
-    case QueryKind::connections:
-      rows.push_back({sort_key_of(listing),
-                      select_columns(connection_columns(), query.columns,
-                                     {listing.catalog, listing.session, query.samples, 0, listing.has_alarm})});
-      return;
-    case QueryKind::channels: return add_channel_rows(query, listing, rows);
-    case QueryKind::consumers: return add_consumer_rows(query, listing, rows);
-    default: return;
+void SessionRows::find_items(const ShardQuery& query, const broker::session::Session& session) {
+  session.for_each_channel([&](const Channel& channel) {
+    if (query.kind == QueryKind::channels) return unlisted_.push_back({channel.ref.number, {}});
+    channel.consumers.for_each([&](broker::ConsumerId id, const ChannelConsumer& consumer) {
+      if (!query.queue || consumer.queue.id == query.queue) unlisted_.push_back({channel.ref.number, id});
+    });
+    WorkBudget::spend_from_all(1 + channel.consumers.size());
+  });
+}
+
+void SessionRows::add_rows(const ShardQuery& query, const SessionListing& listing, const WorkBudget& work, Rows& rows) {
+  const broker::session::Session& session = listing.session;
+  if (!matches_query(query, session.session_state())) return unlisted_.clear();
+  if (query.kind == QueryKind::connections)
+    return rows.push_back(
+        {sort_key_of(listing), select_columns(connection_columns(), query.columns,
+                                              {listing.catalog, session, query.samples, 0, listing.has_alarm})});
+  if (!is_midway()) find_items(query, session);
+  for (; !unlisted_.empty() && !work.spent(); unlisted_.pop_back()) {
+    const Item item = unlisted_.back();
+    const Channel* channel = session.channel(item.channel);
+    if (channel == nullptr) continue;
+    if (query.kind == QueryKind::channels)
+      rows.push_back({sort_key_of(listing, item.channel),
+                      select_columns(channel_columns(), query.columns,
+                                     {listing.catalog, session, *channel, query.samples, listing.now})});
+    else if (const ChannelConsumer* consumer = channel->consumers.find(item.consumer))
+      rows.push_back({consumer_key(session.session_state().self, item.channel, item.consumer),
+                      select_columns(consumer_columns(), query.columns,
+                                     {listing.catalog, session, *channel, *consumer, listing.consumer_timeout_ms})});
   }
 }
 

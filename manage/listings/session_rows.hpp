@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "broker/session/session.hpp"
 #include "manage/listings/columns.hpp"
@@ -49,7 +50,23 @@ std::span<const Column<ConsumerListing>> consumer_columns();
 bool is_listed(const broker::session::SessionState& session);
 // Whether the query includes this session.
 bool matches_query(const ShardQuery& query, const broker::session::SessionState& session);
-// Adds the rows of a session. Requires: the query is for connections, channels or consumers.
-void add_session_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows);
+
+// Lists one session after the other. A session may have more channels or consumers than one step can list.
+class SessionRows {
+ public:
+  // Whether the last add_rows() has left rows of its session. Otherwise the next one starts a session.
+  bool is_midway() const { return !unlisted_.empty(); }
+  // Adds rows of the session until the work is spent. Requires: the query is for connections, channels or consumers.
+  void add_rows(const ShardQuery& query, const SessionListing& listing, const WorkBudget& work, Rows& rows);
+
+ private:
+  struct Item {
+    ChannelNumber channel;
+    broker::ConsumerId consumer;  // only for a query of consumers
+  };
+  void find_items(const ShardQuery& query, const broker::session::Session& session);
+
+  std::vector<Item> unlisted_;
+};
 
 }  // namespace warren::manage

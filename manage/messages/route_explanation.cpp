@@ -15,17 +15,24 @@ namespace {
 
 // Limits matching bindings, other bindings and queues, each by itself.
 constexpr std::size_t kExplainedMax = 200;
+// An explanation takes one step, because it points into the catalog. In units of WorkBudget: all of it, a binding that
+// is only visited, and one that is shown.
+constexpr std::int64_t kExplanationUnits = 500'000;
+constexpr std::uint64_t kVisitedBindingUnits = 4;
+constexpr std::uint64_t kShownBindingUnits = 300;
 
 class RouteExplainer {
  public:
   RouteExplainer(const broker::Catalog& catalog, const broker::RoutingInput& input, std::string_view only)
       : catalog_(catalog), input_(input), only_(only) {}
 
-  JsonMap run(const broker::Exchange& start) {
+  std::optional<JsonMap> run(const broker::Exchange& start) {
+    work_.refill(kExplanationUnits);
     reach(start);
     for (std::size_t next = 0; next < exchanges_.size(); ++next) {
       const broker::Exchange& exchange = *exchanges_[next];
       exchange.is_default() ? visit_default(exchange) : visit(exchange);
+      if (work_.spent()) return std::nullopt;
     }
     std::ranges::sort(queues_);
     queues_.erase(std::unique(queues_.begin(), queues_.end()), queues_.end());
@@ -35,7 +42,8 @@ class RouteExplainer {
     if (omitted_ != 0) text_ += fmt::format("... and {} more bindings; --queue selects some\n", omitted_);
     text_ += queues_.empty() ? "The message reaches no queue."
                              : fmt::format("The message reaches these queues: {}", to_json(names));
-    return {{"queues", std::move(names)}, {"bindings", std::move(rows_)}, {"omitted", omitted_}, {"message", text_}};
+    return JsonMap{
+        {"queues", std::move(names)}, {"bindings", std::move(rows_)}, {"omitted", omitted_}, {"message", text_}};
   }
 
  private:
@@ -61,19 +69,21 @@ class RouteExplainer {
   void visit(const broker::Exchange& exchange) {
     std::vector<const broker::Binding*> matched;
     std::vector<const broker::Exchange*> next;
-    WorkBudget unlimited;
-    broker::RouteSink sink(queues_, next, unlimited);
+    work_.spend(input_.keys().size() + kVisitedBindingUnits * exchange.outgoing_count);
+    broker::RouteSink sink(queues_, next, work_);
     sink.record_bindings(matched);
-    exchange.type->route(input_, sink);
+    broker::RouteProgress progress;
+    if (work_.spent() || !exchange.type->route_part(input_, sink, progress)) return;
     for (const broker::Exchange* one : next) reach(*one);
     std::ranges::sort(matched);
     for (const broker::Binding& binding : exchange.outgoing)
       add(binding, std::ranges::binary_search(matched, &binding));
     if (exchange.outgoing.empty())
       text_ += utf8::printable_text(fmt::format("Exchange '{}' has no bindings.", exchange.definition.name)) + '\n';
-    if (!matched.empty() || !exchange.has_alternate) return;
-    const broker::Exchange* alternate = catalog_.find_exchange(exchange.definition.vhost, exchange.alternate);
-    add(exchange, {exchange.alternate, false}, alternate != nullptr,
+    const std::string* name = matched.empty() ? catalog_.alternate_of(exchange) : nullptr;
+    if (name == nullptr) return;
+    const broker::Exchange* alternate = catalog_.find_exchange(exchange.definition.vhost, *name);
+    add(exchange, {*name, false}, alternate != nullptr,
         alternate != nullptr ? "alternate exchange, because no binding matches"
                              : "the alternate exchange does not exist");
     if (alternate != nullptr) reach(*alternate);
@@ -92,6 +102,7 @@ class RouteExplainer {
   }
 
   void add(const broker::Exchange& source, const Edge& edge, bool matches, std::string_view reason) {
+    work_.spend(kShownBindingUnits);
     const char* type = edge.is_to_queue ? "queue" : "exchange";
     rows_.emplace_back(JsonMap{{"source", source.definition.name},
                                {"destination", edge.destination},
@@ -109,6 +120,7 @@ class RouteExplainer {
   const broker::Catalog& catalog_;
   const broker::RoutingInput& input_;
   std::string_view only_;
+  WorkBudget work_;
   std::vector<const broker::Exchange*> exchanges_;  // in the order of their visits
   std::set<const broker::Exchange*> reached_;
   std::vector<QueueRef> queues_;
@@ -120,7 +132,8 @@ class RouteExplainer {
 
 }  // namespace
 
-JsonMap explain_route(const broker::Catalog& catalog, const broker::Exchange& start, const RouteQuestion& question) {
+std::optional<JsonMap> explain_route(const broker::Catalog& catalog, const broker::Exchange& start,
+                                     const RouteQuestion& question) {
   std::vector<std::string_view> keys{question.routing_key};
   for (const auto& [name, value] : question.headers.entries)
     if (const auto* more = value.get<amqp::Array>(); more != nullptr && (name == "CC" || name == "BCC"))

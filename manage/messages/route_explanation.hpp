@@ -1,6 +1,7 @@
 // Explains how a message would be routed. The exchange types decide, as they do for a published message.
 #pragma once
 
+#include <optional>
 #include <string_view>
 
 #include "broker/catalog/catalog.hpp"
@@ -17,7 +18,9 @@ struct RouteQuestion {
 };
 
 // Returns "queues" (names), "bindings" (source, destination, destination_type, routing_key, arguments, matches,
-// reason), "omitted" (the number of bindings beyond the limit) and "message" (all of it as text).
-JsonMap explain_route(const broker::Catalog& catalog, const broker::Exchange& start, const RouteQuestion& question);
+// reason), "omitted" (the number of bindings beyond the limit) and "message" (all of it as text). None: the route needs
+// too much work.
+std::optional<JsonMap> explain_route(const broker::Catalog& catalog, const broker::Exchange& start,
+                                     const RouteQuestion& question);
 
 }  // namespace warren::manage

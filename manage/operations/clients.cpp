@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -124,53 +125,56 @@ RequestStep close_user_connections(const JsonMap& arguments, const AdminContext&
 
 // ---- single active consumers ----
 
-// The rows of consumers, without the column that asks for their queues, or the object that they belong to.
-AdminResult consumer_list(JsonList rows, const JsonMap& arguments) {
-  for (JsonValue& row : rows) row.if_object()->erase(kSingleActiveQueue);
-  if (!arguments.contains("object")) return AdminResult(std::move(rows));
-  JsonMap object = map_of(arguments, "object");
-  object[kConsumerDetails] = std::move(rows);
-  return AdminResult(JsonList{std::move(object)});
-}
-
-// Marks the consumers that `rows`, of their queues, name as the active ones.
-RequestStep mark_active(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
+// The rows of consumers, without the column that asks for their queues, or the object that they belong to. The rows of
+// `queues` name the active consumers.
+AdminResult consumer_list(Rows consumers, const Rows& queues, const JsonMap& arguments) {
   std::map<std::string_view, std::string_view> active;  // by the id of the queue
-  for (const Row& row : rows) active[row.sort_key] = text_of(row.cells, kActiveConsumer);
-  JsonList consumers = list_of(arguments, "consumers");
-  const JsonList& keys = list_of(arguments, "keys");
-  for (std::size_t i = 0; i < consumers.size(); ++i) {
-    JsonMap& consumer = *consumers[i].if_object();
+  for (const Row& row : queues) active[row.sort_key] = text_of(row.cells, kActiveConsumer);
+  JsonList list;
+  for (Row& row : consumers) {
+    JsonMap& consumer = row.cells;
     const JsonValue& queue = consumer[kSingleActiveQueue];
-    const auto found = queue.is_null() ? active.end() : active.find(to_json(queue));
-    if (found == active.end()) continue;
-    const bool is_active = found->second == std::string_view(*keys[i].if_string());
-    if (JsonValue* cell = consumer.if_contains("active")) *cell = is_active;
-    if (JsonValue* cell = consumer.if_contains("activity_status")) *cell = is_active ? "single_active" : "waiting";
+    if (const auto found = queue.is_null() ? active.end() : active.find(to_json(queue)); found != active.end()) {
+      const bool is_active = found->second == row.sort_key;
+      if (JsonValue* cell = consumer.if_contains("active")) *cell = is_active;
+      if (JsonValue* cell = consumer.if_contains("activity_status")) *cell = is_active ? "single_active" : "waiting";
+    }
+    consumer.erase(kSingleActiveQueue);
+    list.emplace_back(std::move(consumer));
   }
-  return consumer_list(std::move(consumers), arguments);
+  if (!arguments.contains("object")) return AdminResult(std::move(list));
+  JsonList objects;
+  objects.emplace_back(map_of(arguments, "object")).get_object()[kConsumerDetails] = std::move(list);
+  return AdminResult(std::move(objects));
 }
 
-RequestStep query_queues(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
-  ShardQueryStep step{{QueryKind::queues, {}, {std::string(kActiveConsumer)}}};
-  JsonList consumers;
-  JsonList keys;
-  std::set<std::int64_t> queues;
-  for (const Row& row : rows) {
-    consumers.emplace_back(row.cells);
-    keys.emplace_back(row.sort_key);
-    const std::optional<std::int64_t> queue = integer_of(row.cells, kSingleActiveQueue);
-    if (queue) queues.insert(*queue);
-  }
-  if (queues.empty()) return consumer_list(std::move(consumers), arguments);
-  for (const std::int64_t queue : queues)
-    if (step.query.only.size() < limits::kQueriedQueuesMax)
-      step.query.only.emplace_back(static_cast<std::uint64_t>(queue));
-  step.arguments = arguments;
-  step.arguments["consumers"] = std::move(consumers);
-  step.arguments["keys"] = std::move(keys);
-  step.next_step = mark_active;
-  return step;
+// The queues of these consumers that allow only one to be active.
+std::vector<QueueId> single_active_queues(const Rows& consumers) {
+  std::set<QueueId> queues;
+  for (const Row& row : consumers)
+    if (const auto queue = integer_of(row.cells, kSingleActiveQueue);
+        queue && queues.size() < limits::kQueriedQueuesMax)
+      queues.emplace(static_cast<std::uint64_t>(*queue));
+  return {queues.begin(), queues.end()};
+}
+
+RequestStep query_queues(Rows rows, const JsonMap& arguments, const AdminContext& context) {
+  const bool takes_long = rows.size() > limits::kShortRowsMax;
+  const auto consumers = std::make_shared<Rows>(std::move(rows));
+  const auto step =
+      std::make_shared<ShardQueryStep>(ShardQueryStep{{QueryKind::queues, {}, {std::string(kActiveConsumer)}}});
+  step->arguments = arguments;
+  step->next_step = [takes_long, consumers](Rows queues, const JsonMap& kept, const AdminContext&) {
+    return compute_result(takes_long, [consumers, queues = std::move(queues), kept] {
+      return consumer_list(std::move(*consumers), queues, kept);
+    });
+  };
+  return compute_then(
+      takes_long, [step, consumers] { step->query.only = single_active_queues(*consumers); }, context,
+      [step](const AdminContext& now) -> RequestStep {
+        if (step->query.only.empty()) return next_step(*step, {}, now);
+        return *step;
+      });
 }
 
 // ---- columns ----

@@ -173,6 +173,7 @@ const Operation kDefinitionOperations[] = {
      .options = {kOnlyVhost,
                  kFileFormat,
                  {.name = "skip_if_unchanged", .meaning = "accepted for old scripts; equal objects stay"}},
+     .adds = Adds::definitions,
      .run = run_import,
      .routes =
          {{.method = "POST", .path = "/api/definitions", .respond = respond_import, .body_argument = "definitions"},

@@ -131,10 +131,13 @@ RequestStep explain(const JsonMap& arguments, const AdminContext& context) {
   Result<amqp::Table, AdminError> headers = read_headers(arguments);
   if (!headers) return AdminResult(std::move(headers.error()));
   const broker::NodeDefinition* self = context.catalog.find_node(context.node);
-  return AdminResult(
-      JsonValue(explain_route(context.catalog, *exchange,
-                              {text_of(arguments, "routing_key"), *std::move(headers), text_of(arguments, "queue"),
-                               self == nullptr ? NodeId() : self->id, context.salt})));
+  std::optional<JsonMap> route =
+      explain_route(context.catalog, *exchange,
+                    {text_of(arguments, "routing_key"), *std::move(headers), text_of(arguments, "queue"),
+                     self == nullptr ? NodeId() : self->id, context.salt});
+  if (route) return AdminResult(JsonValue(*std::move(route)));
+  return refuse("the route visits too many bindings to be explained; try fewer or shorter routing keys", kUnavailable,
+                "too_long");
 }
 
 constexpr Option kHasHeaders{.name = "headers",
@@ -203,6 +206,7 @@ const Operation kInspectionOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::job,
      .banner = "Redriving dead letters of queue '{queue}' in vhost '{vhost}' ...",
+     .adds = Adds::messages,
      .run = start_job<JobAction::redrive>,
      .required_tag = RequiredTag::management,
      .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/redrive", .is_strict = true}}},
@@ -213,6 +217,7 @@ const Operation kInspectionOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::job,
      .banner = "Moving messages from queue '{queue}' to '{destination}' in vhost '{vhost}' ...",
+     .adds = Adds::messages,
      .run = start_job<JobAction::move>,
      .required_tag = RequiredTag::management,
      .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/move", .is_strict = true}}},

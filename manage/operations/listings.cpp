@@ -1,5 +1,6 @@
 // Listings of queues, exchanges and bindings.
-#include <set>
+#include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "manage/http/lists/binding_list.hpp"
@@ -10,6 +11,7 @@
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -21,47 +23,51 @@ RequestStep list_queues(const JsonMap& arguments, const AdminContext& context) {
   const bool online = flag_of(arguments, "online");
   const bool offline = flag_of(arguments, "offline");
   if (!offline || online) return ShardQueryStep{std::move(query), local, !local && online == offline};
-  JsonList rows;
-  for (Row& row : down_queues(query, context)) rows.emplace_back(std::move(row.cells));
-  return AdminResult(std::move(rows));
+  return list_down_queues(query, {}, context);
 }
 
 // Queues of running nodes that are missing among the rows.
-RequestStep unresponsive_queues(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
-  std::set<std::pair<std::string_view, std::string_view>> responsive;
-  for (const Row& row : rows) responsive.emplace(text_of(row.cells, "vhost"), text_of(row.cells, "name"));
+RequestStep unresponsive_queues(Rows rows, const JsonMap& arguments, const AdminContext& context) {
   const ShardQuery query{QueryKind::queues, vhost_in(arguments), columns_in(arguments)};
-  const broker::VhostDefinition* vhost = context.catalog.find_vhost(query.vhost);
   const broker::NodeDefinition* self = context.catalog.find_node(context.node);
-  JsonList missing;
-  if (vhost == nullptr) return AdminResult(std::move(missing));
-  context.catalog.for_each_queue(vhost->id, [&](const broker::QueueDefinition& queue) {
-    const bool is_local = self != nullptr && queue.owner == self->id;
-    if (!context.catalog.node_running(queue.owner) || (flag_of(arguments, "local") && !is_local)) return;
-    if (!responsive.contains({vhost->name, queue.name}))
-      missing.emplace_back(queue_row(query, {context.catalog, queue, nullptr}).cells);
-  });
-  return AdminResult(std::move(missing));
+  CatalogScan scan{queues_in(context.catalog, query.vhost)};
+  scan.on_queue = [query, responsive = std::make_shared<Rows>(std::move(rows)), local = flag_of(arguments, "local"),
+                   here = self == nullptr ? NodeId() : self->id](
+                      CatalogScan& missing, const broker::QueueDefinition& queue, const AdminContext& now) {
+    if (!now.catalog.node_running(queue.owner) || (local && queue.owner != here)) return;
+    Row row = queue_row(query, {now.catalog, queue, nullptr});
+    if (!std::ranges::binary_search(*responsive, row.sort_key, {}, &Row::sort_key))
+      missing.rows.push_back(std::move(row));
+  };
+  return run_scan(std::move(scan), context);
 }
 
 RequestStep list_unresponsive_queues(const JsonMap& arguments, const AdminContext&) {
-  ShardQueryStep step{{QueryKind::queues, vhost_in(arguments), {"vhost", "name"}}};
+  ShardQueryStep step{{QueryKind::queues, vhost_in(arguments), {}}};
   step.local_only = flag_of(arguments, "local");
   step.next_step = unresponsive_queues;
   step.arguments = arguments;
   return step;
 }
 
+// With the flag "global", every row names its vhost.
+ColumnNames listed_columns(const JsonMap& arguments) {
+  ColumnNames columns = columns_in(arguments);
+  if (flag_of(arguments, "global") && std::ranges::count(columns, "vhost") == 0) columns.emplace_back("vhost");
+  return columns;
+}
+
 RequestStep list_exchanges(const JsonMap& arguments, const AdminContext& context) {
-  return AdminResult(rows_of_vhosts(arguments, context, [&, columns = columns_in(arguments)](std::string_view vhost) {
-    return exchange_rows(context.catalog, vhost, columns);
-  }));
+  CatalogScan scan{.exchanges = exchanges_in(context.catalog, queried_vhost(arguments))};
+  scan.on_exchange = [columns = listed_columns(arguments)](CatalogScan& self, const broker::Exchange& exchange,
+                                                           const AdminContext& now) {
+    self.rows.push_back(exchange_row(now.catalog, exchange, columns));
+  };
+  return run_scan(std::move(scan), context);
 }
 
 RequestStep list_bindings(const JsonMap& arguments, const AdminContext& context) {
-  return AdminResult(rows_of_vhosts(arguments, context, [&, columns = columns_in(arguments)](std::string_view vhost) {
-    return binding_rows(context.catalog, vhost, columns);
-  }));
+  return run_scan(binding_scan(context.catalog, queried_vhost(arguments), listed_columns(arguments)), context);
 }
 
 const Operation kListingOperations[] = {
@@ -121,36 +127,37 @@ const Operation kListingOperations[] = {
      .shown = {"source_name", "source_kind", "destination_name", "destination_kind", "routing_key", "arguments"},
      .run = list_bindings,
      .required_tag = RequiredTag::management,
-     .routes = {{.method = "GET", .path = "/api/bindings", .respond = respond_text, .list = all_bindings_step},
-                {.method = "GET", .path = "/api/bindings/{vhost}", .respond = respond_text, .list = all_bindings_step},
-                {.method = "GET",
-                 .path = "/api/exchanges/{vhost}/{source}/bindings/source",
-                 .respond = respond_plain_list,
-                 .list = bindings_step},
-                {.method = "GET",
-                 .path = "/api/exchanges/{vhost}/{destination}/bindings/destination",
-                 .respond = respond_plain_list,
-                 .list = bindings_step},
-                {.method = "GET",
-                 .path = "/api/queues/{vhost}/{destination}/bindings",
-                 .respond = respond_plain_list,
-                 .list = bindings_step},
-                {.method = "GET",
-                 .path = "/api/bindings/{vhost}/e/{source}/q/{destination}",
-                 .respond = respond_plain_list,
-                 .list = bindings_step},
-                {.method = "GET",
-                 .path = "/api/bindings/{vhost}/e/{source}/e/{destination}",
-                 .respond = respond_plain_list,
-                 .list = bindings_step},
-                {.method = "GET",
-                 .path = "/api/bindings/{vhost}/e/{source}/q/{destination}/{properties_key}",
-                 .respond = respond_object,
-                 .list = bindings_step},
-                {.method = "GET",
-                 .path = "/api/bindings/{vhost}/e/{source}/e/{destination}/{properties_key}",
-                 .respond = respond_object,
-                 .list = bindings_step}}},
+     .routes =
+         {{.method = "GET", .path = "/api/bindings", .respond = respond_bindings, .list = all_bindings_step},
+          {.method = "GET", .path = "/api/bindings/{vhost}", .respond = respond_bindings, .list = all_bindings_step},
+          {.method = "GET",
+           .path = "/api/exchanges/{vhost}/{source}/bindings/source",
+           .respond = respond_plain_list,
+           .list = bindings_step},
+          {.method = "GET",
+           .path = "/api/exchanges/{vhost}/{destination}/bindings/destination",
+           .respond = respond_plain_list,
+           .list = bindings_step},
+          {.method = "GET",
+           .path = "/api/queues/{vhost}/{destination}/bindings",
+           .respond = respond_plain_list,
+           .list = bindings_step},
+          {.method = "GET",
+           .path = "/api/bindings/{vhost}/e/{source}/q/{destination}",
+           .respond = respond_plain_list,
+           .list = bindings_step},
+          {.method = "GET",
+           .path = "/api/bindings/{vhost}/e/{source}/e/{destination}",
+           .respond = respond_plain_list,
+           .list = bindings_step},
+          {.method = "GET",
+           .path = "/api/bindings/{vhost}/e/{source}/q/{destination}/{properties_key}",
+           .respond = respond_object,
+           .list = bindings_step},
+          {.method = "GET",
+           .path = "/api/bindings/{vhost}/e/{source}/e/{destination}/{properties_key}",
+           .respond = respond_object,
+           .list = bindings_step}}},
 };
 
 }  // namespace

@@ -59,11 +59,10 @@ constexpr AckMode kAckModes[] = {
     {"ack_requeue_true"}, {"reject_requeue_true"}, {"ack_requeue_false", true}, {"reject_requeue_false", false, true}};
 
 AdminResult messages_in(const AmqpReplies& replies, const JsonMap& arguments) {
-  const std::int64_t truncate = integer_of(arguments, "truncate").value_or(-1);
   const bool as_base64 = text_of(arguments, "encoding") == "base64";
   JsonList messages;
   for (const AmqpReply& reply : replies)
-    if (reply.id == amqp::BasicGetOk::id) messages.emplace_back(message_cells(reply, as_base64, truncate));
+    if (reply.id == amqp::BasicGetOk::id) messages.emplace_back(message_cells(reply, as_base64));
   return JsonValue(std::move(messages));
 }
 
@@ -81,9 +80,12 @@ RequestStep get_messages(const JsonMap& arguments, const AdminContext&) {
     return AdminResult(invalid_argument("count must be a number of up to 5000"));
   AmqpStep step{{}, vhost_in(arguments), messages_in, arguments};
   step.changes_definitions = mode->no_ack || mode->rejects;
-  step.task.step(static_cast<std::size_t>(*count));
-  for (std::int64_t i = 0; i < *count; ++i)
-    step.task.send(amqp::BasicGet{.queue = text_of(arguments, "queue"), .no_ack = mode->no_ack});
+  if (const std::int64_t truncate = integer_of(arguments, "truncate").value_or(-1); truncate >= 0)
+    step.task.body_bytes_max = static_cast<std::size_t>(truncate);
+  if (*count > 0)
+    step.task.step()
+        .send(amqp::BasicGet{.queue = text_of(arguments, "queue"), .no_ack = mode->no_ack})
+        .repeat(static_cast<std::size_t>(*count));
   if (mode->rejects) step.task.step(0).send(amqp::BasicNack{.delivery_tag = 0, .multiple = true, .requeue = false});
   return step;
 }
@@ -116,6 +118,7 @@ const Operation kMessageOperations[] = {
      .shape = ResultShape::rows,
      .banner = "Publishing to exchange '{exchange}' in vhost '{vhost}' ...",
      .columns = {"routed"},
+     .adds = Adds::messages,
      .run = publish_message,
      .required_tag = RequiredTag::management,
      .routes = {{"POST", "/api/exchanges/{vhost}/{exchange}/publish", respond_row}}},
@@ -139,6 +142,7 @@ const Operation kMessageOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Passing a message through vhost '{vhost}' ...",
+     .adds = Adds::messages,
      .run = check_aliveness,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/aliveness-test/{vhost}", respond_health}}},

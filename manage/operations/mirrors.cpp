@@ -10,6 +10,7 @@
 #include "manage/listings/verify_text.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/protocol/limits.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -120,33 +121,45 @@ RequestStep verify_queue(const JsonMap& arguments, const AdminContext& context) 
   return ShardQueryStep{std::move(query), false, false, on_verified, arguments};
 }
 
+// `queues`: the result of the scan of check_mirror_sync_critical().
+AdminResult critical_queues(JsonList queues, std::string_view node) {
+  if (queues.empty())
+    return JsonValue(
+        fmt::format("Node {} reported no classic mirrored queues without online synchronised mirrors", node));
+  std::string lines;
+  for (const JsonValue& queue : queues)
+    lines += fmt::format("{}{} would lose its only synchronised replica (master) if node {} is stopped",
+                         lines.empty() ? "" : "\n", text_of(queue.get_object(), "readable_name"), node);
+  JsonMap details{{"reason", "There are classic mirrored queues without online synchronised mirrors"}};
+  details["queues"] = std::move(queues);
+  return AdminError{std::move(lines), kUnavailable, "mirror_sync_critical", std::move(details)};
+}
+
 // Fails if the node owns mirrored queues without an in-sync mirror.
 RequestStep check_mirror_sync_critical(const JsonMap&, const AdminContext& context) {
   if (context.catalog.node_count() <= 1)
     return AdminResult(JsonValue(fmt::format(
         "Node {} seems to be the only one in a single node cluster, the check does not apply", context.node)));
   const NodeDefinition* self = context.catalog.find_node(context.node);
-  std::string lines;
-  JsonList queues;
-  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    context.catalog.for_each_queue(vhost.id, [&](const QueueDefinition& queue) {
-      if (self == nullptr || queue.owner != self->id || !queue.in_sync.empty()) return;
-      if (!context.catalog.has_mirror_policy(queue.ref.id)) return;
-      lines += fmt::format("{}{} would lose its only synchronised replica (master) if node {} is stopped",
-                           lines.empty() ? "" : "\n", phrase(queue, context.catalog), context.node);
-      queues.emplace_back(JsonMap{{"name", queue.name},
-                                  {"readable_name", phrase(queue, context.catalog)},
-                                  {"type", "classic"},
-                                  {"virtual_host", vhost.name}});
-    });
-  });
-  if (!queues.empty())
-    return AdminResult(
-        AdminError{std::move(lines), kUnavailable, "mirror_sync_critical",
-                   JsonMap{{"reason", "There are classic mirrored queues without online synchronised mirrors"},
-                           {"queues", std::move(queues)}}});
-  return AdminResult(JsonValue(
-      fmt::format("Node {} reported no classic mirrored queues without online synchronised mirrors", context.node)));
+  CatalogScan scan{queues_in(context.catalog, {})};
+  scan.on_queue = [here = self == nullptr ? NodeId() : self->id](CatalogScan& critical, const QueueDefinition& queue,
+                                                                 const AdminContext& now) {
+    if (queue.owner != here || !queue.in_sync.empty() || !now.catalog.has_mirror_policy(queue.ref.id)) return;
+    constexpr std::uint64_t kCriticalRowUnits = 150;
+    critical.work.spend(kCriticalRowUnits);
+    critical.rows.push_back({queue.name,
+                             {{"name", queue.name},
+                              {"readable_name", phrase(queue, now.catalog)},
+                              {"type", "classic"},
+                              {"virtual_host", vhost_name(now.catalog, queue.vhost)}}});
+  };
+  return and_then(run_scan(std::move(scan), context),
+                  [node = std::string(context.node)](AdminResult rows) -> RequestStep {
+                    if (!rows) return rows;
+                    const auto queues = std::make_shared<JsonList>(std::move(rows->as_array()));
+                    return compute_result(queues->size() > limits::kShortRowsMax,
+                                          [queues, node] { return critical_queues(std::move(*queues), node); });
+                  });
 }
 
 // ---- ownership ----

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <map>
+#include <memory>
 #include <utility>
 
 #include "base/regex.hpp"
@@ -11,6 +12,7 @@
 #include "manage/listings/columns.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/service/balance.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -23,24 +25,17 @@ constexpr std::string_view kName = "name";
 constexpr std::string_view kVhost = "vhost";
 constexpr std::string_view kMessages = "messages";
 
-// Calls visit(queue) for the selected mirrored queues whose node runs.
-template <class Visit>
-void for_each_selected(const JsonMap& arguments, const broker::Catalog& catalog, const Visit& visit) {
-  const std::string_view of_vhosts = text_of(arguments, "vhost_pattern");
-  const std::string_view of_queues = text_of(arguments, "queue_pattern");
-  const auto vhosts = Regex::parse(of_vhosts);
-  const auto queues = Regex::parse(of_queues);
-  const auto fits = [](std::string_view text, const auto& pattern, std::string_view name) {
-    return text.empty() || (pattern && pattern->matches(name));
-  };
-  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    if (!fits(of_vhosts, vhosts, vhost.name)) return;
-    catalog.for_each_queue(vhost.id, [&](const QueueDefinition& queue) {
-      if (!fits(of_queues, queues, queue.name) || !catalog.has_mirror_policy(queue.ref.id)) return;
-      if (catalog.node_running(queue.owner)) visit(queue);
-    });
-  });
-}
+// A copy of parts of the catalog, so that another thread can plan and report.
+struct Rebalancing {
+  std::vector<OwnedQueue> queues;                                // the selected mirrored queues whose node runs
+  std::map<QueueId, std::pair<std::string, std::string>> names;  // their vhosts and names
+  std::vector<NodeId> possible_owners;
+  std::map<NodeId, std::string> node_names;
+  Rows lengths;
+  Balance plan;
+
+  bool takes_long() const { return queues.size() + lengths.size() > limits::kShortRowsMax; }
+};
 
 std::vector<NodeId> possible_owners(const broker::Catalog& catalog) {
   std::vector<NodeId> nodes;
@@ -59,15 +54,14 @@ std::map<std::pair<std::string_view, std::string_view>, std::uint64_t> lengths(c
   return found;
 }
 
-Balance plan(const Rows& rows, const JsonMap& arguments, const broker::Catalog& catalog) {
+void plan(Rebalancing& state) {
+  const Rows rows = std::exchange(state.lengths, {});
   const auto length = lengths(rows);
-  const std::vector<NodeId> nodes = possible_owners(catalog);
-  std::vector<OwnedQueue> queues;
-  for_each_selected(arguments, catalog, [&](const QueueDefinition& queue) {
-    const auto found = length.find({vhost_name(catalog, queue.vhost), queue.name});
-    queues.push_back({queue.ref.id, queue.owner, queue.in_sync, found == length.end() ? 0 : found->second});
-  });
-  return balance(std::move(queues), nodes);
+  for (OwnedQueue& queue : state.queues) {
+    const auto& [vhost, name] = state.names.at(queue.queue);
+    if (const auto found = length.find({vhost, name}); found != length.end()) queue.messages = found->second;
+  }
+  state.plan = balance(state.queues, state.possible_owners);
 }
 
 // The new owners of transferred queues. The catalog of this node may not have them yet.
@@ -82,65 +76,78 @@ std::map<QueueId, NodeId> new_owners(const Rows& rows) {
   return arrived;
 }
 
-JsonList node_table(const std::map<QueueId, NodeId>& arrived, const JsonMap& arguments,
-                    const broker::Catalog& catalog) {
+JsonList node_table(const std::map<QueueId, NodeId>& arrived, Rebalancing& state) {
   std::map<NodeId, std::int64_t> owned;
-  for (const NodeId node : possible_owners(catalog)) owned[node] = 0;
-  for_each_selected(arguments, catalog, [&](const QueueDefinition& queue) {
-    const auto at = arrived.find(queue.ref.id);
+  for (const NodeId node : state.possible_owners) owned[node] = 0;
+  for (const OwnedQueue& queue : state.queues) {
+    const auto at = arrived.find(queue.queue);
     ++owned[at == arrived.end() ? queue.owner : at->second];
-  });
+  }
   JsonList rows;
   for (const auto& [node, count] : owned)
-    rows.emplace_back(JsonMap{{"Node name", node_name(catalog, node)},
+    rows.emplace_back(JsonMap{{"Node name", state.node_names[node]},
                               {"Number of quorum queues", 0},
                               {"Number of replicated classic queues", count}});
   return rows;
 }
 
 // Builds the result: transferred queues, remaining ones, and queues per node.
-RequestStep report(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
-  const std::map<QueueId, NodeId> arrived = new_owners(rows);
+AdminResult report(const std::map<QueueId, NodeId>& arrived, Rebalancing& state) {
   JsonList moved;
   JsonList left;
-  const auto add_queue = [&](const JsonValue& number, const JsonValue* to) {
-    const auto id = integer_in(number);
-    const QueueDefinition* queue = id ? context.catalog.queue(QueueId(static_cast<std::uint64_t>(*id))) : nullptr;
-    if (queue == nullptr) return;
-    JsonMap row;
-    row[kName] = queue->name;
-    row[kVhost] = vhost_name(context.catalog, queue->vhost);
-    const auto at = arrived.find(queue->ref.id);
-    if (at != arrived.end()) {
-      row["moved to"] = node_name(context.catalog, at->second);
-      moved.emplace_back(std::move(row));
-      return;
-    }
-    row["not moved, because"] =
-        to == nullptr ? "no node with fewer queues has an in-sync mirror" : "the transfer timed out";
-    left.emplace_back(std::move(row));
+  const auto add_queue = [&](QueueId queue, std::string_view why_left) {
+    const auto& [vhost, name] = state.names.at(queue);
+    JsonMap row{{kName, name}, {kVhost, vhost}};
+    const auto at = arrived.find(queue);
+    if (at != arrived.end())
+      row["moved to"] = state.node_names[at->second];
+    else
+      row["not moved, because"] = why_left;
+    (at != arrived.end() ? moved : left).emplace_back(std::move(row));
   };
-  for (const JsonValue& move : list_of(arguments, "moves")) add_queue(move, &move);
-  for (const JsonValue& queue : list_of(arguments, "stuck")) add_queue(queue, nullptr);
+  for (const QueueTransfer& move : state.plan.transfers) add_queue(move.queue, "the transfer timed out");
+  for (const QueueId queue : state.plan.unmovable) add_queue(queue, "no node with fewer queues has an in-sync mirror");
   JsonMap tables;
   if (!moved.empty()) tables["moved"] = std::move(moved);
   if (!left.empty()) tables["left"] = std::move(left);
-  tables["nodes"] = node_table(arrived, arguments, context.catalog);
-  return AdminResult(JsonValue(std::move(tables)));
+  tables["nodes"] = node_table(arrived, state);
+  return JsonValue(std::move(tables));
 }
 
-RequestStep on_planned(const Rows& rows, const JsonMap& arguments, const AdminContext& context) {
-  Balance wanted = plan(rows, arguments, context.catalog);
-  JsonList moves;
-  JsonList stuck;
-  for (const QueueTransfer& move : wanted.transfers) moves.emplace_back(move.queue.value);
-  for (const QueueId queue : wanted.unmovable) stuck.emplace_back(queue.value);
-  JsonMap kept = arguments;
-  kept["moves"] = std::move(moves);
-  kept["stuck"] = std::move(stuck);
-  if (wanted.transfers.empty()) return report({}, kept, context);
-  ShardQuery query{QueryKind::transfers, {}, {}, std::move(wanted.transfers)};
-  return ShardQueryStep{std::move(query), false, false, report, std::move(kept)};
+RequestStep transfer_planned(const std::shared_ptr<Rebalancing>& state) {
+  const auto finish = [state](const Rows& rows) {
+    return compute_result(state->takes_long(), [state, arrived = new_owners(rows)] { return report(arrived, *state); });
+  };
+  if (state->plan.transfers.empty()) return finish({});
+  ShardQueryStep step{{QueryKind::transfers, {}, {}, state->plan.transfers}};
+  step.next_step = [finish](const Rows& rows, const JsonMap&, const AdminContext&) { return finish(rows); };
+  return step;
+}
+
+// Requires: the patterns are valid. An empty one matches every name.
+RequestStep select_queues(Rows rows, const JsonMap& arguments, const AdminContext& context) {
+  const auto state = std::make_shared<Rebalancing>();
+  state->lengths = std::move(rows);
+  const auto pattern = [&](std::string_view name) {
+    return std::make_shared<const Regex>(std::move(*Regex::compile(text_of(arguments, name))));
+  };
+  CatalogScan scan{queues_in(context.catalog, {})};
+  scan.on_queue = [state, vhosts = pattern("vhost_pattern"), queues = pattern("queue_pattern")](
+                      CatalogScan&, const QueueDefinition& queue, const AdminContext& now) {
+    if (!now.catalog.has_mirror_policy(queue.ref.id) || !now.catalog.node_running(queue.owner)) return;
+    const std::string_view vhost = vhost_name(now.catalog, queue.vhost);
+    if (!vhosts->matches(vhost) || !queues->matches(queue.name)) return;
+    state->queues.push_back({queue.ref.id, queue.owner, queue.in_sync});
+    state->names.try_emplace(queue.ref.id, vhost, queue.name);
+  };
+  scan.finish = [state](Rows&, const AdminContext& now) {
+    state->possible_owners = possible_owners(now.catalog);
+    now.catalog.for_each_node([&](const NodeDefinition& node) { state->node_names[node.id] = node.name; });
+    return compute_then(
+        state->takes_long(), [state] { plan(*state); }, now,
+        [state](const AdminContext&) { return transfer_planned(state); });
+  };
+  return run_scan(std::move(scan), context);
 }
 
 RequestStep rebalance(const JsonMap& arguments, const AdminContext&) {
@@ -151,7 +158,7 @@ RequestStep rebalance(const JsonMap& arguments, const AdminContext&) {
   if (auto failure = check_patterns(arguments, {"vhost_pattern", "queue_pattern"}))
     return AdminResult(std::move(*failure));
   ShardQuery query{QueryKind::queues, {}, {std::string(kName), std::string(kVhost), std::string(kMessages)}};
-  return ShardQueryStep{std::move(query), false, false, on_planned, arguments};
+  return ShardQueryStep{std::move(query), false, false, select_queues, arguments};
 }
 
 RequestStep post_upgrade(const JsonMap&, const AdminContext& context) {

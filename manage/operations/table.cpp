@@ -40,7 +40,7 @@ RequestStep first_step(const AdminRequest& request, const AdminContext& context)
   if (auto error = check_arguments(*operation, request.arguments)) return AdminResult(std::move(*error));
   Result<JsonMap, AdminError> arguments = typed_words(*operation, request.arguments);
   if (!arguments) return AdminResult(std::move(arguments.error()));
-  return first_step(*operation, *std::move(arguments), context);
+  return first_step(*operation, std::move(*arguments), context);
 }
 
 }  // namespace warren::manage

@@ -20,7 +20,12 @@ void write_control(char c, std::string& out) {
     case '\n': out += "\\n"; return;
     case '\r': out += "\\r"; return;
     case '\t': out += "\\t"; return;
-    default: out += fmt::format("\\u{:04x}", static_cast<unsigned>(static_cast<unsigned char>(c)));
+    default: {
+      constexpr std::string_view kDigits = "0123456789abcdef";
+      const char escape[] = {
+          '\\', 'u', '0', '0', kDigits[static_cast<std::size_t>(c) / 16], kDigits[static_cast<std::size_t>(c) % 16]};
+      out.append(escape, sizeof escape);
+    }
   }
 }
 
@@ -89,7 +94,24 @@ bool is_finite(const JsonValue& value) {
   return map == nullptr || std::ranges::all_of(*map, [](const auto& entry) { return is_finite(entry.value()); });
 }
 
+// Subtracts the number of values from `left`. Returns false as soon as there are too many.
+bool fits(const JsonValue& value, std::int64_t& left) {
+  constexpr std::size_t kBytesPerValue = 32;
+  const auto* text = value.if_string();
+  left -= static_cast<std::int64_t>(1 + (text == nullptr ? 0 : text->size() / kBytesPerValue));
+  if (left < 0) return false;
+  if (const JsonList* list = value.if_array())
+    return std::ranges::all_of(*list, [&left](const JsonValue& element) { return fits(element, left); });
+  const JsonMap* map = value.if_object();
+  return map == nullptr || std::ranges::all_of(*map, [&left](const auto& entry) { return fits(entry.value(), left); });
+}
+
 }  // namespace
+
+bool is_long(const JsonValue& value) {
+  std::int64_t left = 10'000;
+  return !fits(value, left);
+}
 
 void write_json(const JsonValue& value, std::string& out) { boost::json::visit(Writer{out}, value); }
 
@@ -99,44 +121,22 @@ std::string to_json(const JsonValue& value) {
   return text;
 }
 
-struct JsonReader::Parser {
+Result<JsonValue, std::string> read_json(std::string_view text) {
   boost::json::stream_parser parser{{}, {.max_depth = kJsonDepthMax}};
   boost::system::error_code error;
-  std::size_t bytes = 0;  // read before the error
-  std::size_t line = 1;
-};
-
-JsonReader::JsonReader() : parser_(std::make_unique<Parser>()) {}
-JsonReader::~JsonReader() = default;
-
-bool JsonReader::write(std::string_view part) {
-  if (parser_->error) return false;
   // Editors and PowerShell on Windows write it.
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-  if (parser_->bytes == 0 && part.starts_with(kByteOrderMark)) {
-    part.remove_prefix(kByteOrderMark.size());
-    parser_->bytes = kByteOrderMark.size();
+  const std::size_t start = text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
+  const std::string_view read = text.substr(0, start + parser.write(text.data() + start, text.size() - start, error));
+  if (!error) parser.finish(error);
+  if (error) {
+    const auto line = 1 + std::ranges::count(read, '\n');
+    return fmt::format("invalid JSON: {} at byte {}{}", error.message(), read.size() + 1,
+                       line > 1 ? fmt::format(" (line {})", line) : "");
   }
-  const std::string_view read = part.substr(0, parser_->parser.write(part.data(), part.size(), parser_->error));
-  parser_->bytes += read.size();
-  parser_->line += static_cast<std::size_t>(std::ranges::count(read, '\n'));
-  return !parser_->error;
-}
-
-Result<JsonValue, std::string> JsonReader::finish() {
-  if (!parser_->error) parser_->parser.finish(parser_->error);
-  if (parser_->error)
-    return fmt::format("invalid JSON: {} at byte {}{}", parser_->error.message(), parser_->bytes + 1,
-                       parser_->line > 1 ? fmt::format(" (line {})", parser_->line) : "");
-  JsonValue value = parser_->parser.release();
+  JsonValue value = parser.release();
   if (!is_finite(value)) return std::string("invalid JSON: a number is out of range");
   return value;
-}
-
-Result<JsonValue, std::string> read_json(std::string_view text) {
-  JsonReader reader;
-  reader.write(text);
-  return reader.finish();
 }
 
 std::optional<std::int64_t> integer_in(const JsonValue& value) {

@@ -3,7 +3,6 @@
 
 #include <boost/json/value.hpp>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,25 +22,12 @@ inline constexpr std::size_t kJsonDepthMax = 80;
 void write_json(const JsonValue& value, std::string& out);
 std::string to_json(const JsonValue& value);
 
+// Returns whether copying or writing the value takes more than about a millisecond. Takes less itself.
+bool is_long(const JsonValue& value);
+
 // Reads one value, which only white space may surround and a byte order mark precede. The last of several equal names
 // wins. The error is text for people.
 Result<JsonValue, std::string> read_json(std::string_view text);
-
-// Reads one value from a text in parts, because reading all of it at once would take too long.
-class JsonReader {
- public:
-  JsonReader();
-  ~JsonReader();
-
-  // Returns false after an error.
-  bool write(std::string_view part);
-  // Ends the text.
-  Result<JsonValue, std::string> finish();
-
- private:
-  struct Parser;
-  std::unique_ptr<Parser> parser_;
-};
 
 // The value if it is a whole number of this range.
 std::optional<std::int64_t> integer_in(const JsonValue& value);

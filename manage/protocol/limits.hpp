@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 namespace warren::manage::limits {
 
@@ -22,6 +23,13 @@ inline constexpr std::size_t kColumnsMax = 64;
 inline constexpr std::size_t kQueriedQueuesMax = 10'000;
 // Queues transferred by one request.
 inline constexpr std::size_t kTransfersMax = 1000;
+// Objects of a list that is not sent in parts, times the samples of each counter.
+inline constexpr std::size_t kSampledMax = 150'000;
+
+// Work of one step of a request on the thread of a shard, in units of WorkBudget: about 1 ms.
+inline constexpr std::int64_t kStepUnits = 100'000;
+// More rows are sorted and converted on another thread.
+inline constexpr std::size_t kShortRowsMax = 1000;
 
 // Time limit for the comparison of a queue with its mirrors.
 inline constexpr int kVerifyTimeoutMax_ms = 600'000;

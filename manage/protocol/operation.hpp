@@ -19,6 +19,10 @@ enum class RequiredTag : std::uint8_t { none, management, policymaker, monitorin
 // The state that the broker inside the process must have.
 enum class AppState : std::uint8_t { any, running, stopped };
 
+// The kind of data that an operation adds to the broker. As a publisher of AMQP is blocked, it fails while a node has
+// an alarm: for definitions that of the memory, for messages also that of the disk.
+enum class Adds : std::uint8_t { nothing, definitions, messages };
+
 // The type of the result.
 enum class ResultShape : std::uint8_t {
   nothing,         // null
@@ -92,12 +96,14 @@ struct ShardQueryStep;
 struct NodeCommandStep;
 struct AmqpStep;
 struct TextStep;
+struct LaterStep;
 struct Route;
 // An AdminResult ends the request.
-using RequestStep = std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep>;
+using RequestStep = std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep, LaterStep>;
 
 // Returns the first step of an operation. Requires: the required arguments are present, and all have their declared
-// types; those of a listing include "columns".
+// types; those of a listing include "columns". It runs on the thread of a shard, so it visits queues, exchanges and
+// bindings with a CatalogScan (manage/service/catalog_scan.hpp).
 using Handler = RequestStep (*)(const JsonMap& arguments, const AdminContext& context);
 // In place of a handler: warrenctl runs the command itself, or with other operations.
 inline constexpr Handler kRunByTool = nullptr;
@@ -117,6 +123,7 @@ struct Operation {
   int timeout_s = 0;             // 0: no timeout
   ColumnSpecs columns = {};      // for ResultShape::rows
   std::initializer_list<std::string_view> shown = {};  // the columns if a command names none; empty: all
+  Adds adds = Adds::nothing;
   Handler run;
   RequiredTag required_tag = RequiredTag::administrator;
   std::initializer_list<Route> routes = {};

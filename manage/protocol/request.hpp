@@ -28,6 +28,8 @@ struct AdminError {
 
 using AdminResult = Result<JsonValue, AdminError>;
 
+inline bool is_long(const AdminResult& result) { return is_long(result ? *result : result.error().details); }
+
 // The most bytes that a request may have whose line begins like this. The line of import_definitions may be longer than
 // others.
 std::size_t request_bytes_max(std::string_view line);

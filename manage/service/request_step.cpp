@@ -7,8 +7,10 @@
 #include "amqp/reply_codes.hpp"
 #include "base/limits.hpp"
 #include "base/regex.hpp"
+#include "broker/session/context.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/protocol/limits.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -28,6 +30,16 @@ std::optional<AdminError> check_state(AppState required, const AdminContext& con
     return context.condition.waits_for.empty() ? app_must_run() : still_starting(context);
   if (required == AppState::stopped && context.app_running) return app_must_stop();
   return std::nullopt;
+}
+
+std::optional<AdminError> check_alarms(Adds adds, std::uint8_t alarms) {
+  const bool lacks_memory = adds != Adds::nothing && (alarms & broker::session::kMemoryAlarm) != 0;
+  const bool lacks_disk = adds == Adds::messages && (alarms & broker::session::kDiskAlarm) != 0;
+  if (!lacks_memory && !lacks_disk) return std::nullopt;
+  return AdminError{fmt::format("a node has a {} alarm; try again when it has ended", lacks_memory ? "memory" : "disk"),
+                    kTemporary,
+                    "alarm",
+                    {}};
 }
 
 // Arguments that the protocol limits.
@@ -63,6 +75,17 @@ std::size_t bytes_of(const Row& row) {
   return bytes;
 }
 
+AdminError task_error(const AmqpFailure& failure) {
+  // connection.open has one code for missing permissions and for limits.
+  if (failure.text.starts_with("NOT_ALLOWED - access to vhost") && failure.text.ends_with('\''))
+    return {failure.text, kUnavailable, "access_refused", {}};
+  switch (static_cast<amqp::ReplyCode>(failure.code)) {
+    case amqp::ReplyCode::access_refused: return {failure.text, kUnavailable, "access_refused", {}};
+    case amqp::ReplyCode::not_found: return {failure.text, kUnavailable, "not_found", {}};
+    default: return {failure.text, kUnavailable, "refused", {}};
+  }
+}
+
 // Converts a node's reply to the result of the request.
 struct ResultBuilder {
   NodeCommandStep finished;
@@ -88,63 +111,98 @@ struct ResultBuilder {
 RequestStep first_step(const Operation& operation, JsonMap arguments, const AdminContext& context) {
   if (auto error = check_names(arguments)) return AdminResult(std::move(*error));
   if (auto error = check_state(operation.app, context)) return AdminResult(std::move(*error));
+  if (auto error = check_alarms(operation.adds, context.condition.alarms)) return AdminResult(std::move(*error));
   if (operation.run == kRunByTool)
     return refuse("this operation is run by warrenctl, not by a node", kUsage, "not_of_a_node");
   return operation.run(complete(operation, std::move(arguments)), context);
 }
 
 RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context) {
-  if (finished.include_down) std::ranges::move(down_queues(finished.query, context), std::back_inserter(rows));
-  std::size_t bytes = 0;
-  for (const Row& row : rows) bytes += bytes_of(row);
-  if (bytes > limits::kResponseBytesMax)
-    return AdminResult(
-        AdminError{"the result is too large: request fewer columns or one virtual host", kUnavailable, "too_long", {}});
-  std::ranges::sort(rows, {}, &Row::sort_key);
-  if (finished.next_step != nullptr) return finished.next_step(rows, finished.arguments, context);
-  JsonList list;
-  list.reserve(rows.size());
-  for (Row& row : rows) list.emplace_back(std::move(row.cells));
-  return AdminResult(std::move(list));
+  if (finished.query.only.empty() && finished.query.samples.exceed_limit(rows.size()))
+    return AdminResult(too_many_samples());
+  if (finished.include_down) return list_down_queues(finished.query, std::move(rows), context);
+  if (!finished.next_step) return rows_result(std::move(rows));
+  const auto held = std::make_shared<Rows>(std::move(rows));
+  return compute_then(
+      held->size() > limits::kShortRowsMax, [held] { std::ranges::sort(*held, {}, &Row::sort_key); }, context,
+      [held, step = std::move(finished)](const AdminContext& now) {
+        return step.next_step(std::move(*held), step.arguments, now);
+      });
 }
 
 AdminResult next_step(NodeCommandStep finished, NodeReply reply) {
   return std::visit(ResultBuilder{std::move(finished)}, reply);
 }
 
-AdminResult next_step(const AmqpStep& finished, const AmqpTaskResult& result) {
-  if (result)
-    return finished.on_replies == nullptr ? AdminResult(JsonValue()) : finished.on_replies(*result, finished.arguments);
-  // connection.open has one code for missing permissions and for limits.
-  if (result.error().text.starts_with("NOT_ALLOWED - access to vhost") && result.error().text.ends_with('\''))
-    return AdminError{result.error().text, kUnavailable, "access_refused", {}};
-  switch (static_cast<amqp::ReplyCode>(result.error().code)) {
-    case amqp::ReplyCode::access_refused: return AdminError{result.error().text, kUnavailable, "access_refused", {}};
-    case amqp::ReplyCode::not_found: return AdminError{result.error().text, kUnavailable, "not_found", {}};
-    default: return AdminError{result.error().text, kUnavailable, "refused", {}};
-  }
+RequestStep next_step(const AmqpStep& finished, AmqpTaskResult result) {
+  if (!result) return AdminResult(task_error(result.error()));
+  if (finished.on_replies == nullptr) return AdminResult(JsonValue());
+  const bool has_messages = std::ranges::count(*result, amqp::BasicGetOk::id, &AmqpReply::id) != 0;
+  return compute_result(has_messages, [on_replies = finished.on_replies, arguments = finished.arguments,
+                                       replies = std::move(*result)] { return on_replies(replies, arguments); });
+}
+
+// ---- long work ----
+
+RequestStep compute_then(bool takes_long, std::function<void()> compute, const AdminContext& context,
+                         std::function<RequestStep(const AdminContext&)> resume) {
+  if (takes_long) return LaterStep{std::move(resume), std::move(compute)};
+  compute();
+  return resume(context);
+}
+
+RequestStep compute_result(bool takes_long, std::function<AdminResult()> compute) {
+  if (!takes_long) return compute();
+  const auto result = std::make_shared<AdminResult>(JsonValue());
+  return LaterStep{[result](const AdminContext&) -> RequestStep { return std::move(*result); },
+                   [result, compute = std::move(compute)] { *result = compute(); }};
+}
+
+RequestStep and_then(RequestStep step, std::function<RequestStep(AdminResult)> then) {
+  auto* later = std::get_if<LaterStep>(&step);
+  if (later == nullptr) return then(std::get<AdminResult>(std::move(step)));
+  later->resume = [first = std::move(later->resume), then = std::move(then)](const AdminContext& context) {
+    return and_then(first(context), then);
+  };
+  return step;
+}
+
+RequestStep rows_result(Rows rows) {
+  const bool takes_long = rows.size() > limits::kShortRowsMax;
+  return compute_result(takes_long, [held = std::make_shared<Rows>(std::move(rows))]() -> AdminResult {
+    Rows all = std::move(*held);
+    std::size_t bytes = 0;
+    for (const Row& row : all) bytes += bytes_of(row);
+    if (bytes > limits::kResponseBytesMax)
+      return AdminError{
+          "the result is too large: request fewer columns or one virtual host", kUnavailable, "too_long", {}};
+    std::ranges::sort(all, {}, &Row::sort_key);
+    JsonList list;
+    list.reserve(all.size());
+    for (Row& row : all) list.emplace_back(std::move(row.cells));
+    return JsonValue(std::move(list));
+  });
+}
+
+AdminError too_many_samples() {
+  return {fmt::format("a list has at most {} samples of a counter in all: request fewer samples, or one object",
+                      limits::kSampledMax),
+          kUsage,
+          "bad_request",
+          {}};
 }
 
 // ---- shared by several handlers ----
 
-Rows down_queues(const ShardQuery& query, const AdminContext& context) {
-  const broker::Catalog& catalog = context.catalog;
-  Rows rows;
-  const auto add = [&](const broker::QueueDefinition& queue) {
-    const bool down = !catalog.node_running(queue.owner);
-    const bool unreachable =
-        std::ranges::find(context.condition.unreachable, queue.owner) != context.condition.unreachable.end();
-    const QueueListing listing{catalog, queue, nullptr, {}, !down};
-    if ((down || unreachable) && matches_query(query, listing)) rows.push_back(queue_row(query, listing));
+RequestStep list_down_queues(const ShardQuery& query, Rows rows, const AdminContext& context) {
+  CatalogScan scan{.queues = queues_in(context.catalog, query.vhost), .rows = std::move(rows)};
+  scan.on_queue = [query](CatalogScan& self, const broker::QueueDefinition& queue, const AdminContext& now) {
+    const bool down = !now.catalog.node_running(queue.owner);
+    const bool unreachable = std::ranges::count(now.condition.unreachable, queue.owner) != 0;
+    const QueueListing listing{now.catalog, queue, nullptr, {}, !down};
+    if ((down || unreachable) && matches_query(query, listing)) self.rows.push_back(queue_row(query, listing));
   };
-  for (const QueueId id : query.only)
-    if (const broker::QueueDefinition* queue = catalog.queue(id)) add(*queue);
-  if (query.only.empty())
-    catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-      if (query.vhost.empty() || vhost.name == query.vhost) catalog.for_each_queue(vhost.id, add);
-    });
-  std::ranges::sort(rows, {}, &Row::sort_key);
-  return rows;
+  return run_scan(std::move(scan), context);
 }
 
 RequestStep propose(broker::Command command, JsonValue when_done) {

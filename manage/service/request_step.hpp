@@ -24,6 +24,7 @@ struct NodeCondition {
   std::string waits_for = {};    // why the broker does not run yet; empty: it runs, or an operator stopped it
   std::string no_majority = {};  // missing members; empty: the node reaches a majority of its cluster
   std::vector<NodeId> unreachable = {};
+  std::uint8_t alarms = 0;  // of any node, that block publishers: a set of broker::session::Alarm
 };
 
 // The node's state at the time of an input. Valid for one step only.
@@ -69,10 +70,17 @@ struct TextStep {
 struct ShardQueryStep {
   ShardQuery query;
   bool local_only = false;    // otherwise of all running nodes
-  bool include_down = false;  // add queues whose node is down
-  // Computes the next step from the rows; null: the rows are the result.
-  RequestStep (*next_step)(const Rows& rows, const JsonMap& arguments, const AdminContext& context) = nullptr;
+  bool include_down = false;  // add queues whose node is down; not with next_step
+  // Computes the next step from the sorted rows; null: the rows are the result.
+  std::function<RequestStep(Rows rows, const JsonMap& arguments, const AdminContext& context)> next_step = {};
   JsonMap arguments = {};
+};
+
+// The request continues after other work of the shard.
+struct LaterStep {
+  std::function<RequestStep(const AdminContext& context)> resume;
+  // Runs before it on another thread, for long work on values that only the request has; null: there is none.
+  std::function<void()> compute = {};
 };
 
 // Calls the handler. The result is an error if the broker does not have the state that the operation requires.
@@ -82,7 +90,22 @@ RequestStep first_step(const Operation& operation, JsonMap arguments, const Admi
 RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context);
 // Ends the request.
 AdminResult next_step(NodeCommandStep finished, NodeReply reply);
-AdminResult next_step(const AmqpStep& finished, const AmqpTaskResult& result);
+// The next step is the result, or computes it.
+RequestStep next_step(const AmqpStep& finished, AmqpTaskResult result);
+
+// ---- long work ----
+
+// Calls compute() and then resume(): at once, or as a LaterStep if `takes_long`.
+RequestStep compute_then(bool takes_long, std::function<void()> compute, const AdminContext& context,
+                         std::function<RequestStep(const AdminContext&)> resume);
+// Ends the request with the result of compute(), which runs on another thread if `takes_long`.
+RequestStep compute_result(bool takes_long, std::function<AdminResult()> compute);
+// Continues with then(result) after the step. Requires: it is a result, or LaterSteps lead to one.
+RequestStep and_then(RequestStep step, std::function<RequestStep(AdminResult)> then);
+// Ends the request with the cells of the rows, in the order of their keys.
+RequestStep rows_result(Rows rows);
+// The error for SampleRanges::exceed_limit().
+AdminError too_many_samples();
 
 // ---- shared by several handlers ----
 
@@ -90,8 +113,8 @@ AdminResult next_step(const AmqpStep& finished, const AmqpTaskResult& result);
 // this object, which has the rows as kConsumerDetails.
 ShardQueryStep consumers_step(ShardQuery query, std::optional<JsonMap> object = std::nullopt);
 inline constexpr std::string_view kConsumerDetails = "consumer_details";
-// Queues whose node is down or unreachable, with the columns of the query.
-Rows down_queues(const ShardQuery& query, const AdminContext& context);
+// Ends the request with `rows` and the queues whose node is down or unreachable, with the columns of the query.
+RequestStep list_down_queues(const ShardQuery& query, Rows rows, const AdminContext& context);
 // Proposes a change of the catalog; `when_done` is the result after its commit.
 RequestStep propose(broker::Command command, JsonValue when_done = {});
 // Ends the request with an error.

@@ -1,6 +1,7 @@
 // Queries to all shards of all running nodes, and their results.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -48,6 +49,11 @@ struct SampleRanges {
   broker::SampleTimes msg_rates;
   broker::SampleTimes data_rates;
   broker::SampleTimes node_stats;
+
+  // The samples of the kind that has the most.
+  std::size_t most() const { return std::max({lengths.count, msg_rates.count, data_rates.count, node_stats.count}); }
+  // Whether a list of this many objects has too many samples. Two are needed for every rate.
+  bool exceed_limit(std::size_t objects) const { return most() > 2 && objects * most() > limits::kSampledMax; }
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

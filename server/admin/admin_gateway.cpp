@@ -10,6 +10,7 @@
 #include "manage/http/routes.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/protocol/limits.hpp"
+#include "server/admin/offload.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 
@@ -57,11 +58,13 @@ void AdminGateway::on_request(const manage::AdminRequest& request, std::string_v
 }
 
 void AdminGateway::run_here(const manage::AdminRequest& request, std::string_view author, ResultHandler answer) {
-  run(manage::first_step(request, context()), {}, change_of(request, author),
-      [answer = std::move(answer)](HttpResult found) {
-        if (!found.rest) return answer(manage::mark_incomplete(std::move(found.result), found.unanswered));
-        collect(std::string(*found.result->if_string()), std::move(found.rest), answer);
-      });
+  manage::AdminContext now = context();
+  // The node needs the definitions of its configuration even if it has an alarm.
+  if (author == kFileAuthor) now.condition.alarms = 0;
+  run(manage::first_step(request, now), {}, change_of(request, author), [answer = std::move(answer)](HttpResult found) {
+    if (!found.rest) return answer(manage::mark_incomplete(std::move(found.result), found.unanswered));
+    collect(std::string(*found.result->if_string()), std::move(found.rest), answer);
+  });
 }
 
 HttpRequestHandler AdminGateway::on_own_thread(HttpMethod method) {
@@ -139,13 +142,14 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
     });
   }
   if (auto* rows = std::get_if<manage::ShardQueryStep>(&step)) return run_query(id, std::move(*rows));
+  if (auto* later = std::get_if<manage::LaterStep>(&step)) return run_later(id, std::move(*later));
   if (auto* client = std::get_if<manage::AmqpStep>(&step)) {
     found->second.changes_something |= client->changes_definitions;
     manage::AmqpTask task = std::move(client->task);
     const std::string vhost = client->vhost;
     return admin_.run(std::move(task), found->second.user, vhost,
-                      [this, id, step = std::move(*client)](const manage::AmqpTaskResult& result) {
-                        run_step(id, manage::next_step(step, result));
+                      [this, id, step = std::move(*client)](manage::AmqpTaskResult result) {
+                        run_step(id, manage::next_step(step, std::move(result)));
                       });
   }
   auto& command = std::get<manage::NodeCommandStep>(step);
@@ -154,6 +158,15 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   admin_.run(std::move(wanted), found->second.user, [this, id, step = std::move(command)](manage::NodeReply reply) {
     run_step(id, manage::next_step(step, std::move(reply)));
   });
+}
+
+void AdminGateway::run_later(RequestId id, manage::LaterStep step) {
+  auto resume = [this, id, next = std::move(step.resume)] {
+    if (const auto request = pending_.find(id); request != pending_.end())
+      run_step(id, next(context(request->second.user)));
+  };
+  if (step.compute) return offload(context_.get_executor(), std::move(step.compute), std::move(resume));
+  boost::asio::post(context_, std::move(resume));
 }
 
 void AdminGateway::run_query(RequestId id, manage::ShardQueryStep step) {

@@ -58,6 +58,7 @@ class AdminGateway {
   void run(manage::RequestStep step, std::string user, Change change, HttpResultHandler answer);
   // Answers the request if the step is its result. Ignores requests that were answered already.
   void run_step(RequestId id, manage::RequestStep step);
+  void run_later(RequestId id, manage::LaterStep step);
   void run_query(RequestId id, manage::ShardQueryStep step);
   void start_timer();
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "manage/protocol/limits.hpp"
+#include "server/admin/offload.hpp"
 
 namespace warren::server {
 
@@ -53,13 +54,20 @@ void ControlConnection::on_request_line(std::string_view line) {
   const auto answered = std::make_shared<std::atomic<bool>>(false);
   on_request_(std::move(*request), [self = shared_from_this(), answered](manage::AdminResult answer) {
     if (answered->exchange(true)) return;
-    asio::post(self->socket_.get_executor(), [self, answer = std::move(answer)] { self->send_result(answer, false); });
+    asio::post(self->socket_.get_executor(),
+               [self, answer = std::move(answer)]() mutable { self->send_result(std::move(answer), false); });
   });
 }
 
-void ControlConnection::send_result(const manage::AdminResult& answer, bool last) {
-  output_ = manage::encode_result(answer);
-  output_ += '\n';
+void ControlConnection::send_result(manage::AdminResult answer, bool last) {
+  const bool takes_long = manage::is_long(answer);
+  offload_if(
+      takes_long, socket_.get_executor(), [answer = std::move(answer)] { return manage::encode_result(answer) + '\n'; },
+      [self = shared_from_this(), last](std::string line) { self->send_line(std::move(line), last); });
+}
+
+void ControlConnection::send_line(std::string line, bool last) {
+  output_ = std::move(line);
   start_idle_timer();
   asio::async_write(socket_, asio::buffer(output_), [self = shared_from_this(), last](error_code error, std::size_t) {
     self->idle_timer_.cancel();

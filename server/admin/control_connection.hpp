@@ -29,7 +29,8 @@ class ControlConnection : public std::enable_shared_from_this<ControlConnection>
   void read();
   void read_line(std::size_t bytes_max);
   void on_request_line(std::string_view line);
-  void send_result(const manage::AdminResult& answer, bool last);
+  void send_result(manage::AdminResult answer, bool last);
+  void send_line(std::string line, bool last);
   void start_idle_timer();
   void close();
 

@@ -14,6 +14,7 @@
 #include "manage/listings/cluster_status.hpp"
 #include "manage/service/errors.hpp"
 #include "persist/disk/backup.hpp"
+#include "server/admin/offload.hpp"
 #include "server/admin/task_connection.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
@@ -44,7 +45,7 @@ NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluste
       threads_(threads),
       peer_driver_(peer_driver),
       process_(std::move(process)),
-      forwarder_(peer_driver.peers()),
+      forwarder_(peer_driver.peers(), threads_.front()->context()),
       operations_(identity_, random_identity()),
       membership_check_(identity_, settings.cluster.seeds),
       formation_service_(identity_),
@@ -58,7 +59,7 @@ const broker::Catalog& NodeAdmin::catalog() const { return shard().catalog(); }
 
 manage::NodeCondition NodeAdmin::condition() const {
   const cluster::MembershipView cluster = view();
-  return {cluster.waits_for(), cluster.no_majority(), cluster.unreachable_peers()};
+  return {cluster.waits_for(), cluster.no_majority(), cluster.unreachable_peers(), shard().blocking_alarms()};
 }
 
 // ---- commands ----
@@ -125,7 +126,10 @@ void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
 
 void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
   const manage::ImportContext context{catalog(), request.salt, request.vhost};
-  continue_reading(std::make_shared<manage::ImportReader>(std::move(request.json), context), std::move(from));
+  const auto reader = std::make_shared<manage::ImportReader>(std::move(request.json), context);
+  offload(
+      threads_.front()->context().get_executor(), [reader] { reader->parse(); },
+      [this, reader, from = std::move(from)] { continue_reading(reader, from); });
 }
 
 void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from) {
@@ -133,14 +137,25 @@ void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, R
     return boost::asio::post(threads_.front()->context(), [this, reader, from = std::move(from)]() mutable {
       continue_reading(std::move(reader), std::move(from));
     });
-  auto commands = reader->take_result();
-  if (!commands)
-    return from.answer(manage::AdminError{commands.error(), manage::kDataError, "invalid_definitions", {}});
-  manage::ImportDefinitions import{*std::move(commands)};
-  on(import, from);
+  offload_if(
+      true, threads_.front()->context().get_executor(), [reader] { return reader->take_result(); },
+      [this, from = std::move(from)](Result<std::vector<manage::ImportCommand>, std::string> commands) mutable {
+        if (!commands)
+          return from.answer(manage::AdminError{commands.error(), manage::kDataError, "invalid_definitions", {}});
+        manage::ImportDefinitions import{std::move(*commands)};
+        on(import, from);
+      });
 }
 
 void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {
+  // Replies to commands that need no sync come at once, and this thread would do nothing else until the last one.
+  constexpr std::size_t kCallsPerTurnMax = 256;
+  if (import->calls_in_turn++ == 0)
+    boost::asio::post(threads_.front()->context(), [this, import] {
+      import->calls_in_turn = 0;
+      if (import->from.answer && !import->run.is_waiting()) continue_import(import);
+    });
+  if (import->calls_in_turn > kCallsPerTurnMax) return;
   for (broker::Command& command : import->run.take(catalog()))
     propose(hold({import->from.user,
                   [this, import](const manage::NodeReply& reply) {

@@ -128,6 +128,7 @@ class NodeAdmin {
   struct Import {
     manage::ImportRun run;
     Requester from;
+    std::size_t calls_in_turn = 0;  // of continue_import(), since this thread has last done other work
   };
   // Reads the next part of a file, and at its end starts the import. Other work of this thread runs in between.
   void continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from);

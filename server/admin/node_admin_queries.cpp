@@ -5,12 +5,25 @@
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/node_cells.hpp"
 #include "server/admin/node_admin.hpp"
+#include "server/admin/offload.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {
 namespace {
 
 constexpr int kRowsTimeout_ms = 5000;
+// More rows, or a longer text of rows, are converted on another thread.
+constexpr std::size_t kEncodedRowsMax = 16;
+constexpr std::size_t kDecodedBytesMax = 64 << 10;
+
+// None: the text is no valid response.
+std::optional<manage::Rows> rows_in_response(const std::string& text) {
+  cluster::RpcMessage message;
+  const auto* answer = cluster::decode(text, message) ? std::get_if<cluster::QueryResponse>(&message) : nullptr;
+  if (answer == nullptr) return std::nullopt;
+  Result<manage::Rows, std::string> rows = manage::decode_rows(answer->rows);
+  return rows ? std::optional(std::move(*rows)) : std::nullopt;
+}
 
 std::set<NodeId> owners_of(const std::vector<QueueId>& queues, const broker::Catalog& catalog) {
   std::set<NodeId> owners;
@@ -41,15 +54,17 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
   const std::string line = cluster::encode(cluster::QueryRequest{manage::encode_query(query)});
   const int timeout_ms = kRowsTimeout_ms + static_cast<int>(query.timeout_ms);
   for (const broker::NodeDefinition* node : others)
-    peer_driver_.peers().call(
-        node->host, node->cluster_port, line, timeout_ms, [this, number, name = node->name](bool ok, std::string text) {
-          cluster::RpcMessage message;
-          const auto* answer =
-              ok && cluster::decode(text, message) ? std::get_if<cluster::QueryResponse>(&message) : nullptr;
-          if (answer == nullptr) return on_unanswered(number, name);
-          Result<manage::Rows, std::string> rows = manage::decode_rows(answer->rows);
-          rows ? on_rows(number, *std::move(rows)) : on_unanswered(number, name);
-        });
+    peer_driver_.peers().call(node->host, node->cluster_port, line, timeout_ms,
+                              [this, number, name = node->name](bool ok, std::string text) {
+                                if (!ok) return on_unanswered(number, name);
+                                const bool takes_long = text.size() > kDecodedBytesMax;
+                                offload_if(
+                                    takes_long, threads_.front()->context().get_executor(),
+                                    [text = std::move(text)] { return rows_in_response(text); },
+                                    [this, number, name](std::optional<manage::Rows> rows) {
+                                      rows ? on_rows(number, std::move(*rows)) : on_unanswered(number, name);
+                                    });
+                              });
   run_local(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
 }
 
@@ -82,11 +97,11 @@ void NodeAdmin::on_query_results(std::vector<shard::QueryResult> results) {
 void NodeAdmin::on_rows(std::uint64_t number, manage::Rows rows) {
   const auto at = pending_listings_.find(number);
   if (at == pending_listings_.end()) return;
+  if (rows.size() > at->second.rows.size()) rows.swap(at->second.rows);
   std::ranges::move(rows, std::back_inserter(at->second.rows));
   if (--at->second.pending > 0) return;
   PendingListing done = std::move(at->second);
   pending_listings_.erase(at);
-  std::ranges::stable_sort(done.rows, {}, &manage::Row::sort_key);
   done.on_done(std::move(done.rows), std::move(done.unanswered));
 }
 
@@ -102,8 +117,12 @@ bool NodeAdmin::on_query(std::uint64_t rpc_id, const std::string& request) {
   if (rows == nullptr) return false;
   const std::optional<manage::ShardQuery> wanted = manage::decode_query(rows->line);
   if (!wanted) return peer_driver_.peers().reply(rpc_id, {}), true;
-  run_local(*wanted, [this, rpc_id](const manage::Rows& found) {
-    peer_driver_.peers().reply(rpc_id, cluster::encode(cluster::QueryResponse{manage::encode_rows(found)}));
+  run_local(*wanted, [this, rpc_id](manage::Rows found) {
+    const bool takes_long = found.size() > kEncodedRowsMax;
+    offload_if(
+        takes_long, threads_.front()->context().get_executor(),
+        [found = std::move(found)] { return cluster::encode(cluster::QueryResponse{manage::encode_rows(found)}); },
+        [this, rpc_id](std::string text) { peer_driver_.peers().reply(rpc_id, std::move(text)); });
   });
   return true;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "manage/service/errors.hpp"
+#include "server/admin/offload.hpp"
 
 namespace warren::server {
 namespace {
@@ -11,6 +12,8 @@ namespace {
 constexpr int kForwardTimeout_ms = 115'000;
 // A request is JSON. The RPCs between nodes begin with an RpcTag, and no tag has this value.
 constexpr char kFirstByte = '{';
+// A longer result is read on another thread.
+constexpr std::size_t kShortResultBytes = 64 << 10;
 
 manage::AdminResult read_result(const std::string& node, bool ok, const std::string& text) {
   if (!ok) return manage::not_forwarded(node, text);
@@ -24,15 +27,21 @@ void RequestForwarder::forward(const manage::AdminRequest& request, const cluste
                                ResultHandler answer) {
   if (to.host.empty()) return answer(manage::not_forwarded(request.node, "its name has no host"));
   peers_.call(to.host, to.port, manage::encode_request(request), kForwardTimeout_ms,
-              [node = request.node, answer = std::move(answer)](bool ok, const std::string& text) {
-                answer(read_result(node, ok, text));
+              [this, node = request.node, answer = std::move(answer)](bool ok, std::string text) {
+                const bool takes_long = text.size() > kShortResultBytes;
+                offload_if(
+                    takes_long, context_.get_executor(),
+                    [node, ok, text = std::move(text)] { return read_result(node, ok, text); }, answer);
               });
 }
 
 bool RequestForwarder::on_rpc(std::uint64_t rpc_id, const std::string& bytes) {
   if (!bytes.starts_with(kFirstByte)) return false;
-  const auto reply = [this, rpc_id](const manage::AdminResult& result) {
-    peers_.reply(rpc_id, manage::encode_result(result));
+  const auto reply = [this, rpc_id](manage::AdminResult result) {
+    const bool takes_long = manage::is_long(result);
+    offload_if(
+        takes_long, context_.get_executor(), [result = std::move(result)] { return manage::encode_result(result); },
+        [this, rpc_id](std::string text) { peers_.reply(rpc_id, std::move(text)); });
   };
   const auto request = manage::decode_request(bytes);
   if (!request)

@@ -1,6 +1,7 @@
 // Passes requests of operators on to other nodes with the same cluster secret, members or not, and runs theirs.
 #pragma once
 
+#include <boost/asio/io_context.hpp>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -17,7 +18,8 @@ class RequestForwarder {
  public:
   using RunHandler = std::function<void(const manage::AdminRequest&, ResultHandler)>;
 
-  explicit RequestForwarder(Peers& peers) : peers_(peers) {}
+  // `context`: of their thread.
+  RequestForwarder(Peers& peers, boost::asio::io_context& context) : peers_(peers), context_(context) {}
 
   // `run` runs requests of other nodes here. Until it is set, they are rejected.
   void set_run(RunHandler run) { run_ = std::move(run); }
@@ -28,6 +30,7 @@ class RequestForwarder {
 
  private:
   Peers& peers_;
+  boost::asio::io_context& context_;
   RunHandler run_;
 };
 

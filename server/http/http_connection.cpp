@@ -8,6 +8,7 @@
 #include <boost/beast/http/read.hpp>
 #include <utility>
 
+#include "server/admin/offload.hpp"
 #include "server/http/http_headers.hpp"
 #include "server/http/request_checks.hpp"
 
@@ -31,6 +32,21 @@ constexpr std::string_view kClosedByOperator = "Closed via management plugin";
 
 manage::HttpResponse too_long(std::size_t bytes_max) {
   return manage::bad_request(fmt::format("the request body has more than {} bytes (http.max_body_size)", bytes_max));
+}
+
+// Writes the list in parts, and frees what it has written.
+TextReader list_reader(std::shared_ptr<manage::JsonList> list) {
+  return [list = std::move(list), next = std::make_shared<std::size_t>(0)](const TextPartHandler& on_part) {
+    constexpr std::size_t kListPartBytes = 64 << 10;
+    TextPart part;
+    for (; *next < list->size() && part.text.size() < kListPartBytes; ++*next) {
+      part.text += *next == 0 ? '[' : ',';
+      manage::write_json(std::exchange((*list)[*next], nullptr), part.text);
+    }
+    part.is_last = *next == list->size();
+    if (part.is_last) part.text += ']';
+    on_part(std::move(part));
+  };
 }
 
 }  // namespace
@@ -179,9 +195,17 @@ void HttpConnection::on_request() {
   site_->on_request(caller_, call_, once(&HttpConnection::on_result));
 }
 
-void HttpConnection::on_result(const HttpResult& found) {
+void HttpConnection::on_result(HttpResult found) {
   if (found.login != HttpAuth::authenticated) return send_response(login_refusal(found.login));
-  send_response(manage::respond(*call_, found.result, found.unanswered), found.rest);
+  const bool takes_long = manage::takes_long_to_respond(*call_, found.result);
+  TextReader rest = std::move(found.rest);
+  offload_if(
+      takes_long, stream_.get_executor(),
+      [call = call_, found = std::move(found)] { return manage::respond(*call, found.result, found.unanswered); },
+      [self = shared_from_this(), rest = std::move(rest)](manage::HttpResponse response) {
+        TextReader text = response.long_list ? list_reader(std::move(response.long_list)) : rest;
+        self->send_response(std::move(response), std::move(text));
+      });
 }
 
 void HttpConnection::end_request() {

@@ -54,7 +54,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   void accept_body();
   void read_body();
   void on_request();
-  void on_result(const HttpResult& found);
+  void on_result(HttpResult found);
   void end_request();
 
   // between header and body: http_admission.cpp
@@ -79,8 +79,9 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
   // Returns a callback for another thread. Its first call runs `handler` on this connection's thread and gives up the
   // reference, so that the connection is destroyed there.
-  template <class Value>
-  auto once(void (HttpConnection::*handler)(const Value&)) {
+  template <class Parameter>
+  auto once(void (HttpConnection::*handler)(Parameter)) {
+    using Value = std::remove_cvref_t<Parameter>;
     struct Call {
       std::shared_ptr<HttpConnection> connection;
       std::atomic<bool> is_done = false;
@@ -88,9 +89,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     return
         [executor = stream_.get_executor(), handler, call = std::make_shared<Call>(shared_from_this())](Value value) {
           if (call->is_done.exchange(true)) return;
-          boost::asio::post(executor, [self = std::move(call->connection), handler, value = std::move(value)] {
-            (*self.*handler)(value);
-          });
+          boost::asio::post(executor, [self = std::move(call->connection), handler,
+                                       value = std::move(value)]() mutable { (*self.*handler)(std::move(value)); });
         };
   }
 

@@ -294,6 +294,7 @@ Events describe(const broker::NodeDraining& change, const Names& names) {
                        names.node(change.node));
 }
 
+Events describe(const broker::ReassignmentChanged&, const Names&) { return {}; }
 Events describe(const broker::ClusterNameChanged&, const Names&) { return {}; }
 Events describe(const std::vector<MirrorEvent>& mirror_changes, const QueueDefinition& queue, const Names& names) {
   Events events;

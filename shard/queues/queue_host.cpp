@@ -59,9 +59,13 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
 
 void QueueHost::create(const broker::QueueDefinition& definition, std::optional<broker::QueueContents> contents,
                        const Now& now) {
-  broker::PolicyList::EffectivePolicyPtr policy = catalog_.policy_of(definition.ref.id);
+  // The policies of a tenant may be expensive to search, and a node starts all its queues in one step.
+  const bool defers_policy = policy_sweep_.work().spent() && !contents && definition.mirrors.empty();
+  broker::PolicyList::EffectivePolicyPtr policy = defers_policy ? nullptr : catalog_.policy_of(definition.ref.id);
   auto hosted = std::make_unique<LocalQueue>(definition, settings_of(definition, policy), now);
   hosted->policy = std::move(policy);
+  hosted->lacks_settings = defers_policy;
+  if (defers_policy) policy_sweep_.add(definition.ref.id);
   if (contents) hosted->load(*std::move(contents), definition.contested);
   paging_.lists().update(hosted->paged);
   hosted->last_used = statistics_.interval();
@@ -72,21 +76,36 @@ void QueueHost::create(const broker::QueueDefinition& definition, std::optional<
 }
 
 void QueueHost::apply_policies(bool to_all, const Now& now, HostEffects effects) {
-  queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
-    broker::PolicyList::EffectivePolicyPtr policy = catalog_.policy_of(id);
-    if (policy == hosted->policy && !to_all) return;
-    const broker::QueueDefinition* definition = catalog_.queue(id);
-    if (definition == nullptr) return;
-    const broker::QueueSettings settings = settings_of(*definition, policy);
-    hosted->policy = std::move(policy);
-    // Messages that leave now already go to the new dead-letter exchange.
-    hosted->set_dead_letter_target(settings.dead_letter);
-    broker::QueueEffects out = queue_effects(*hosted, effects);
-    hosted->queue->apply_settings(settings, now, out);
-    if (hosted->replicator != nullptr) update_replicator(*hosted, *definition);
-    check_preferred_owner(*hosted, now);
-    mark_dirty(*hosted);
+  if (to_all)
+    queues_.for_each([](QueueId, const std::unique_ptr<LocalQueue>& hosted) { hosted->lacks_settings = true; });
+  policy_sweep_.add_all();
+  policy_sweep_.run(queues_, [&](QueueId id) {
+    if (LocalQueue* hosted = find(id)) apply_policy(*hosted, now, effects);
   });
+}
+
+void QueueHost::continue_policies(const Now& now, HostEffects effects) {
+  policy_sweep_.work().refill();
+  policy_sweep_.run(queues_, [&](QueueId id) {
+    if (LocalQueue* hosted = find(id)) apply_policy(*hosted, now, effects);
+  });
+}
+
+void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects) {
+  broker::PolicyList::EffectivePolicyPtr policy = catalog_.policy_of(hosted.ref.id);
+  if (!std::exchange(hosted.lacks_settings, false) && policy == hosted.policy) return;
+  mark_dirty(hosted);
+  const broker::QueueDefinition* definition = catalog_.queue(hosted.ref.id);
+  if (definition == nullptr) return;
+  WorkBudget::spend_from_all(PolicySweep::kChangeUnits);
+  const broker::QueueSettings settings = settings_of(*definition, policy);
+  hosted.policy = std::move(policy);
+  // Messages that leave now already go to the new dead-letter exchange.
+  hosted.set_dead_letter_target(settings.dead_letter);
+  broker::QueueEffects out = queue_effects(hosted, effects);
+  hosted.queue->apply_settings(settings, now, out);
+  if (hosted.replicator != nullptr) update_replicator(hosted, *definition);
+  check_preferred_owner(hosted, now);
 }
 
 void QueueHost::on_deleted(QueueId id, HostEffects effects) {
@@ -140,6 +159,7 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
     commands = {commands.begin(), std::remove_if(commands.begin(), commands.end(), invalid)};
     if (commands.empty()) return true;
   }
+  if (has_outdated_policies()) apply_policy(*hosted, now, effects);
   if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
   broker::QueueEffects out = queue_effects(*hosted, effects);
   hosted->queue->step(commands, now, out);
@@ -152,6 +172,7 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
 std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
                                     const Now& now, HostEffects effects) {
   LocalQueue& hosted = *find(id);
+  if (has_outdated_policies()) apply_policy(hosted, now, effects);
   broker::QueueEffects out = queue_effects(hosted, effects);
   mark_dirty(hosted);
   return hosted.queue->remove_ready(level, removals, now, out);
@@ -167,6 +188,8 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     LocalQueue* hosted = find(id);
     if (hosted == nullptr) continue;
     hosted->dirty = false;
+    // apply_policy() will mark it again.
+    if (hosted->lacks_settings) continue;
     broker::QueueEffects out = queue_effects(*hosted, effects);
     hosted->queue->end_batch(now, out);
     statistics_.end_call(hosted->traffic, *hosted->queue);
@@ -191,6 +214,7 @@ void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
   LocalQueue* hosted = find(id);
   if (hosted == nullptr) return;
   hosted->scheduled_ms = kNever;
+  if (has_outdated_policies()) apply_policy(*hosted, now, effects);
   broker::QueueEffects out = queue_effects(*hosted, effects);
   if (hosted->queue->next_deadline() <= now.instant_ms) hosted->queue->tick(now, out);
   if (hosted->transfer_retry_ms <= now.instant_ms) check_preferred_owner(*hosted, now);

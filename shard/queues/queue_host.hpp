@@ -22,6 +22,7 @@
 #include "mirror/verification.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
 #include "shard/queues/divergent_messages.hpp"
+#include "shard/queues/policy_sweep.hpp"
 #include "shard/queues/queue_paging.hpp"
 #include "shard/queues/queue_statistics.hpp"
 #include "shard/queues/timers.hpp"
@@ -75,7 +76,10 @@ class QueueHost {
         statistics_(catalog) {}
 
   // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
-  void begin_step(broker::StatsInterval interval) { statistics_.begin_step(interval, queues_.size()); }
+  void begin_step(broker::StatsInterval interval) {
+    statistics_.begin_step(interval, queues_.size());
+    policy_sweep_.work().refill();
+  }
 
   void create(const broker::QueueDefinition& definition, const Now& now);
   // Must be called before any queue is restored.
@@ -84,8 +88,11 @@ class QueueHost {
   void restore(broker::RecoveredQueue recovered, const Now& now);
   // Erases recovered contents of a queue that this node neither owns nor mirrors any more.
   void drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects);
-  // Policies were set or cleared: applies the new settings of the queues concerned. end_batch must follow.
+  // Policies were set or cleared: applies the new settings of as many queues as the step allows. Each other queue gets
+  // them before its next input, or from continue_policies(). end_batch must follow both.
   void apply_policies(bool to_all, const Now& now, HostEffects effects);
+  void continue_policies(const Now& now, HostEffects effects);
+  bool has_outdated_policies() const { return !policy_sweep_.idle(); }
   // The queue was deleted: cancels its consumers and drops its contents.
   void on_deleted(QueueId id, HostEffects effects);
 
@@ -217,8 +224,9 @@ class QueueHost {
     Position copied_end = 0;
     std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
     broker::StatsInterval last_used = 0;
-    bool dirty = false;       // has had input in this batch
-    bool is_pending = false;  // is in pending_
+    bool dirty = false;           // has had input in this batch
+    bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
+    bool is_pending = false;      // is in pending_
   };
 
   LocalQueue* find(QueueId id);
@@ -229,6 +237,8 @@ class QueueHost {
   broker::QueueSettings settings_of(const broker::QueueDefinition& definition,
                                     const broker::PolicyList::EffectivePolicyPtr& policy) const;
   broker::QueueEffects queue_effects(LocalQueue& hosted, HostEffects effects);
+  // While a sweep is in progress, this must precede every input of a queue.
+  void apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects);
   void mark_dirty(LocalQueue& hosted);
   void schedule(LocalQueue& hosted);
   void erase(LocalQueue& hosted);
@@ -278,6 +288,7 @@ class QueueHost {
   std::vector<broker::QueueUnused> unused_queues_;
   broker::DroppedMessages dropped_;
   QueueStatistics statistics_;
+  PolicySweep policy_sweep_;
 };
 
 }  // namespace warren::shard

@@ -97,37 +97,21 @@ manage::JsonMap usage_cells(const manage::SampleRanges& samples, const broker::T
           {"sockets_used", counter_cell(values, [](const NodeUsage& one) { return one.connections; })}};
 }
 
-manage::Rows vhost_count_rows(const manage::SampleRanges& samples, const broker::Catalog& catalog,
-                              const QueueHost& queues, const SessionHost& sessions) {
-  manage::Rows rows;
-  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    const broker::VhostTraffic* traffic = sessions.counts().find(vhost.id);
-    const broker::Tracked<broker::MessageCounts>* messages = traffic == nullptr ? nullptr : &traffic->messages;
-    const broker::Tracked<broker::SocketCounts>* sockets = traffic == nullptr ? nullptr : &traffic->sockets;
-    manage::JsonMap cells{{"name", vhost.name},
-                          {"message_stats", manage::client_counts(values_at(messages, samples.msg_rates))}};
-    add_bytes(cells, values_at(sockets, samples.data_rates));
-    manage::add_depth(cells, values_at(queues.statistics().depth(vhost.id), samples.lengths));
-    rows.push_back({vhost.name, std::move(cells)});
-  });
-  return rows;
+manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::VhostDefinition& vhost,
+                            const QueueHost& queues, const SessionHost& sessions) {
+  const broker::VhostTraffic* traffic = sessions.counts().find(vhost.id);
+  const broker::Tracked<broker::MessageCounts>* messages = traffic == nullptr ? nullptr : &traffic->messages;
+  const broker::Tracked<broker::SocketCounts>* sockets = traffic == nullptr ? nullptr : &traffic->sockets;
+  manage::JsonMap cells{{"name", vhost.name},
+                        {"message_stats", manage::client_counts(values_at(messages, samples.msg_rates))}};
+  add_bytes(cells, values_at(sockets, samples.data_rates));
+  manage::add_depth(cells, values_at(queues.statistics().depth(vhost.id), samples.lengths));
+  return {vhost.name, std::move(cells)};
 }
 
-manage::Rows exchange_count_rows(const manage::SampleRanges& samples, const broker::Catalog& catalog,
-                                 const SessionHost& sessions) {
-  const auto counts_of = [&samples](const broker::Tracked<broker::MessageCounts>* counts) {
-    return manage::exchange_counts(values_at(counts, samples.msg_rates));
-  };
-  manage::Rows rows{{{}, {{"message_stats", counts_of(nullptr)}}}};
-  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    catalog.for_each_exchange(vhost.id, [&](const broker::Exchange& exchange) {
-      const auto* counts = sessions.counts().find(exchange.definition.id);
-      if (counts == nullptr) return;
-      rows.push_back(
-          {{}, {{"vhost", vhost.name}, {"name", exchange.definition.name}, {"message_stats", counts_of(counts)}}});
-    });
-  });
-  return rows;
+manage::Row exchange_count_row(const manage::SampleRanges& samples,
+                               const broker::Tracked<broker::MessageCounts>* counts) {
+  return {{}, {{"message_stats", manage::exchange_counts(values_at(counts, samples.msg_rates))}}};
 }
 
 }  // namespace warren::shard

@@ -25,11 +25,10 @@ manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catal
                             const SessionHost& sessions);
 // "mem_used", "disk_free" and "sockets_used".
 manage::JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage);
-// A row for each vhost.
-manage::Rows vhost_count_rows(const manage::SampleRanges& samples, const broker::Catalog& catalog,
-                              const QueueHost& queues, const SessionHost& sessions);
-// A row for each exchange with messages, and one without a name, whose counters are 0.
-manage::Rows exchange_count_rows(const manage::SampleRanges& samples, const broker::Catalog& catalog,
-                                 const SessionHost& sessions);
+manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::VhostDefinition& vhost,
+                            const QueueHost& queues, const SessionHost& sessions);
+// The counters of an exchange, without its names. `counts`: null for a row whose counters are 0.
+manage::Row exchange_count_row(const manage::SampleRanges& samples,
+                               const broker::Tracked<broker::MessageCounts>* counts);
 
 }  // namespace warren::shard

@@ -7,14 +7,15 @@
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/listings/session_rows.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::shard {
 namespace {
 
-// Work on listings in one step, and for each row and cell, in units of WorkBudget.
+// Work on listings in one step, and for each object, in units of WorkBudget. Its cells count by themselves.
 constexpr std::int64_t kListingUnits = 30'000;
-constexpr std::uint64_t kRowUnits = 50;
-constexpr std::uint64_t kCellUnits = 10;
+constexpr std::uint64_t kListedObjectUnits = 50;
+constexpr std::uint64_t kCountRowUnits = 300;
 
 void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catalog, QueueId id, const QueueHost& queues,
                    manage::Rows& rows) {
@@ -44,6 +45,19 @@ void examine_replays(const QueueHost& queues, std::string_view node, manage::Pro
   });
 }
 
+// Only exchanges with counters get a row.
+void add_exchange_counts(const manage::ShardQuery& query, const broker::Catalog& catalog, ExchangeId id,
+                         const SessionHost& sessions, manage::Rows& rows) {
+  const broker::Exchange* exchange = catalog.exchange(id);
+  const auto* counts = sessions.counts().find(id);
+  if (exchange == nullptr || counts == nullptr) return;
+  if (!query.name.empty() && exchange->definition.name != query.name) return;
+  WorkBudget::spend_from_all(kCountRowUnits);
+  manage::Row& row = rows.emplace_back(exchange_count_row(query.samples, counts));
+  row.cells["vhost"] = manage::vhost_name(catalog, exchange->definition.vhost);
+  row.cells["name"] = exchange->definition.name;
+}
+
 void close_sessions(const manage::ShardQuery& query, SessionHost& sessions, manage::Rows& rows) {
   sessions.close(query.reason, [&](const broker::session::SessionState& session) {
     const bool matches = manage::matches_query(query, session);
@@ -65,17 +79,25 @@ void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, 
   if (query.kind == manage::QueryKind::verification) return verify_requests_.start(input.query_id, query, queues, now);
   if (query.kind >= manage::QueryKind::browsing && query.kind <= manage::QueryKind::jobs)
     return messages_.start(input, catalog, queues, now);
-  if (query.kind <= manage::QueryKind::consumers || query.kind == manage::QueryKind::problems)
-    return start_listing(input.query_id, std::move(query), queues, sessions);
-  results_.push_back({input.query_id, rows_of(query, catalog, queues, sessions, now)});
+  if (query.kind <= manage::QueryKind::consumers || query.kind == manage::QueryKind::problems ||
+      query.kind == manage::QueryKind::vhost_counts || query.kind == manage::QueryKind::exchange_counts)
+    return start_listing(input.query_id, std::move(query), catalog, queues, sessions);
+  results_.push_back({input.query_id, rows_of(query, queues, sessions, now)});
 }
 
 // ---- listings ----
 
-void ShardQueries::start_listing(std::uint64_t query_id, manage::ShardQuery query, const QueueHost& queues,
-                                 const SessionHost& sessions) {
+void ShardQueries::start_listing(std::uint64_t query_id, manage::ShardQuery query, const broker::Catalog& catalog,
+                                 const QueueHost& queues, const SessionHost& sessions) {
   Listing& listing = listings_.emplace_back(Listing{query_id, std::move(query), {}, {}, {}});
-  if (listing.query.kind != manage::QueryKind::queues && listing.query.kind != manage::QueryKind::problems) {
+  if (listing.query.kind == manage::QueryKind::vhost_counts) {
+    catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+      if (listing.query.name.empty() || vhost.name == listing.query.name) listing.vhosts.push_back(vhost.id);
+    });
+  } else if (listing.query.kind == manage::QueryKind::exchange_counts) {
+    listing.rows.push_back(exchange_count_row(listing.query.samples, nullptr));
+    listing.exchanges = manage::exchanges_in(catalog, listing.query.vhost);
+  } else if (listing.query.kind != manage::QueryKind::queues && listing.query.kind != manage::QueryKind::problems) {
     sessions.inspect([&](const broker::session::Session& session) {
       const broker::session::SessionState& state = session.session_state();
       if (manage::matches_query(listing.query, state)) listing.sessions.push_back(state.self.id);
@@ -87,44 +109,68 @@ void ShardQueries::start_listing(std::uint64_t query_id, manage::ShardQuery quer
   }
 }
 
+bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, const QueueHost& queues,
+                              const SessionHost& sessions, const WorkBudget& work) {
+  const manage::ShardQuery& query = listing.query;
+  // The node that asked then reports an error.
+  if (query.only.empty() && query.samples.exceed_limit(listing.rows.size())) return false;
+  if (!listing.queues.empty()) {
+    if (query.kind == manage::QueryKind::problems)
+      examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.problems);
+    else
+      add_queue_row(query, catalog, listing.queues.back(), queues, listing.rows);
+    listing.queues.pop_back();
+  } else if (!listing.sessions.empty()) {
+    if (const broker::session::Session* session = sessions.session(listing.sessions.back()))
+      listing.of_session.add_rows(
+          query,
+          {catalog, *session, {}, sessions.consumer_timeout_ms(), sessions.has_alarm(), sessions.counts().interval()},
+          work, listing.rows);
+    else
+      listing.of_session = {};
+    if (!listing.of_session.is_midway()) listing.sessions.pop_back();
+  } else if (!listing.vhosts.empty()) {
+    WorkBudget::spend_from_all(kCountRowUnits);
+    if (const broker::VhostDefinition* vhost = catalog.vhost(listing.vhosts.back()))
+      listing.rows.push_back(vhost_count_row(query.samples, *vhost, queues, sessions));
+    listing.vhosts.pop_back();
+  } else if (!listing.exchanges.empty()) {
+    add_exchange_counts(query, catalog, listing.exchanges.back(), sessions, listing.rows);
+    listing.exchanges.pop_back();
+  } else {
+    return false;
+  }
+  return true;
+}
+
+// Listings take turns, so that a long one does not delay a short one.
 void ShardQueries::continue_listings(const broker::Catalog& catalog, const QueueHost& queues,
                                      const SessionHost& sessions) {
+  if (listings_.empty()) return;
   WorkBudget work;
   work.refill(kListingUnits);
+  listings_.push_back(std::move(listings_.front()));
+  listings_.pop_front();
   while (!listings_.empty() && !work.spent()) {
     Listing& listing = listings_.front();
-    const std::size_t before = listing.rows.size();
-    if (!listing.queues.empty()) {
-      if (listing.query.kind == manage::QueryKind::problems)
-        examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.problems);
-      else
-        add_queue_row(listing.query, catalog, listing.queues.back(), queues, listing.rows);
-      listing.queues.pop_back();
-    } else if (!listing.sessions.empty()) {
-      if (const broker::session::Session* session = sessions.session(listing.sessions.back()))
-        manage::add_session_rows(
-            listing.query,
-            {catalog, *session, {}, sessions.consumer_timeout_ms(), sessions.has_alarm(), sessions.counts().interval()},
-            listing.rows);
-      listing.sessions.pop_back();
-    } else {
-      if (listing.query.kind == manage::QueryKind::problems) {
-        manage::find_client_problems(sessions.counts(), catalog, listing.problems);
-        examine_replays(queues, sessions.node_name(), listing.problems);
-      }
-      listing.problems.append_rows(listing.rows);
-      results_.push_back({listing.query_id, std::move(listing.rows)});
-      listings_.pop_front();
+    if (visit_next(listing, catalog, queues, sessions, work)) {
+      work.spend(kListedObjectUnits);
       continue;
     }
-    work.spend(kRowUnits + (listing.rows.size() - before) * kCellUnits * listing.query.columns.size());
+    if (listing.query.kind == manage::QueryKind::problems) {
+      manage::find_client_problems(sessions.counts(), catalog, listing.problems);
+      examine_replays(queues, sessions.node_name(), listing.problems);
+    }
+    listing.problems.append_rows(listing.rows);
+    results_.push_back({listing.query_id, std::move(listing.rows)});
+    listings_.pop_front();
   }
 }
 
 // ---- other queries ----
 
-manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const broker::Catalog& catalog,
-                                   const QueueHost& queues, SessionHost& sessions, const Now& now) {
+manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const QueueHost& queues, SessionHost& sessions,
+                                   const Now& now) {
   using manage::QueryKind;
   manage::Rows rows;
   switch (query.kind) {
@@ -134,8 +180,6 @@ manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const broker
       rows.push_back(totals_row(query.samples, queues, sessions));
       rows.back().cells["usage"] = usage_cells(query.samples, usage_);
       return rows;
-    case QueryKind::vhost_counts: return vhost_count_rows(query.samples, catalog, queues, sessions);
-    case QueryKind::exchange_counts: return exchange_count_rows(query.samples, catalog, sessions);
     case QueryKind::history_reset:
       if (query.name.empty() || query.name == sessions.node_name()) history_start_ = broker::interval_at(now.wall_s);
       return rows;

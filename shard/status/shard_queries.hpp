@@ -8,6 +8,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "manage/doctor/problem.hpp"
 #include "manage/listings/node_cells.hpp"
+#include "manage/listings/session_rows.hpp"
 #include "shard/events/timeline.hpp"
 #include "shard/messages/message_inspector.hpp"
 #include "shard/queues/queue_host.hpp"
@@ -38,7 +39,7 @@ class ShardQueries {
   Timeline& timeline() { return timeline_; }
 
  private:
-  // The queues or sessions that a listing has not visited yet, and the rows of visited ones. Objects that are created
+  // The objects that a listing has not visited yet, and the rows of visited ones. Objects that are created
   // meanwhile are left out.
   struct Listing {
     std::uint64_t query_id;
@@ -47,13 +48,18 @@ class ShardQueries {
     std::vector<SessionId> sessions;
     manage::Rows rows;
     manage::ProblemList problems = {};
+    std::vector<VhostId> vhosts = {};
+    std::vector<ExchangeId> exchanges = {};
+    manage::SessionRows of_session = {};  // the last of `sessions`
   };
 
-  void start_listing(std::uint64_t query_id, manage::ShardQuery query, const QueueHost& queues,
-                     const SessionHost& sessions);
+  void start_listing(std::uint64_t query_id, manage::ShardQuery query, const broker::Catalog& catalog,
+                     const QueueHost& queues, const SessionHost& sessions);
+  // Visits the next object. False: there is none.
+  static bool visit_next(Listing& listing, const broker::Catalog& catalog, const QueueHost& queues,
+                         const SessionHost& sessions, const WorkBudget& work);
   void continue_listings(const broker::Catalog& catalog, const QueueHost& queues, const SessionHost& sessions);
-  manage::Rows rows_of(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
-                       SessionHost& sessions, const Now& now);
+  manage::Rows rows_of(const manage::ShardQuery& query, const QueueHost& queues, SessionHost& sessions, const Now& now);
 
   std::deque<Listing> listings_;
   std::vector<QueryResult> results_;

@@ -20,7 +20,7 @@ broker_tests = files(
   'catalog/policies/erlang_terms_test.cpp',
   'catalog/policies/merge_test.cpp',
   'catalog/policies/mirror_keys_test.cpp',
-  'catalog/policies/policies_test.cpp',
+  'catalog/policies/policy_commands_test.cpp',
   'catalog/policies/policy_checks_test.cpp',
   'catalog/policies/policy_list_test.cpp',
   'catalog/tenants_test.cpp',

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/limits.hpp"
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
@@ -17,12 +18,8 @@ void drop(QueueAssignment& assignment, NodeId node) {
   std::erase(assignment.in_sync, node);
 }
 
-bool wants_mirrors(const QueueRecord& queue) {
-  return !queue.definition.exclusive() && is_mirrored(queue.policy.get());
-}
-
 MirrorSpec spec_for(const Catalog& catalog, const QueueRecord& queue) {
-  return wants_mirrors(queue) ? mirror_spec(catalog, queue.policy.get()) : MirrorSpec{};
+  return catalog.has_mirror_policy(queue) ? mirror_spec(catalog, catalog.policy_of(queue)) : MirrorSpec{};
 }
 
 // Makes the oldest in-sync mirror the owner. Without one, `allow_unsynced` selects the oldest mirror.
@@ -54,7 +51,12 @@ QueueAssignment assignment_of(const QueueDefinition& queue) { return {queue.owne
 
 bool Catalog::has_mirror_policy(QueueId queue) const {
   const QueueRecord* found = topology_.queue(queue);
-  return found != nullptr && wants_mirrors(*found);
+  return found != nullptr && has_mirror_policy(*found);
+}
+
+bool Catalog::has_mirror_policy(const QueueRecord& queue) const {
+  return !queue.definition.exclusive() && policies_of(queue.definition.vhost).sets_mirrors() &&
+         is_mirrored(policy_of(queue));
 }
 
 void Catalog::Assigner::assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const {
@@ -80,10 +82,16 @@ void Catalog::Assigner::reassign(QueueRecord& queue) {
   apply(queue, std::move(next));
 }
 
+void Catalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId from) {
+  if (vhost.reassign_from && vhost.reassign_from <= from) return;
+  vhost.reassign_from = from;
+  changes_.push_back(ReassignmentChanged{vhost.id});
+}
+
 NodeId Catalog::preferred_owner(QueueId id) const {
   const QueueRecord* queue = topology_.queue(id);
-  if (queue == nullptr || queue->definition.in_sync.empty() || !wants_mirrors(*queue)) return {};
-  const MirrorSpec spec = mirror_spec(*this, queue->policy.get());
+  if (queue == nullptr || queue->definition.in_sync.empty() || !has_mirror_policy(*queue)) return {};
+  const MirrorSpec spec = mirror_spec(*this, policy_of(*queue));
   const NodeId owner = queue->definition.owner;
   if (spec.mode != MirrorSpec::Mode::nodes || contains(spec.nodes, owner)) return {};
   const NodeId next =
@@ -123,12 +131,8 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
 
 template <class Wanted>
 std::vector<QueueRecord*> Catalog::Assigner::queues(const Wanted& wanted) const {
-  std::vector<QueueRecord*> found;
-  catalog_.topology_.for_each_queue([&](QueueRecord& queue) {
-    if (wanted(queue)) found.push_back(&queue);
-  });
-  std::ranges::sort(found, {}, [](const QueueRecord* queue) { return queue->definition.ref.id; });
-  return found;
+  const Topology& topology = catalog_.topology_;
+  return topology.oldest_queues(topology.queue_count(), wanted);
 }
 
 void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
@@ -145,7 +149,7 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
   QueueAssignment assignment = assignment_of(queue.definition);
   drop(assignment, node);
   const bool allow_unsynced =
-      reason == NodeExit::removal || allows_unsynced_owner(queue.policy.get(), reason == NodeExit::shutdown);
+      reason == NodeExit::removal || allows_unsynced_owner(catalog_.policy_of(queue), reason == NodeExit::shutdown);
   if (assignment.owner == node) elect_owner(assignment, allow_unsynced);
   const MirrorSpec spec = spec_for(catalog_, queue);
   if (spec.mode == MirrorSpec::Mode::exactly)
@@ -161,7 +165,8 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
 // cannot mistake new messages for those it has.
 void Catalog::Assigner::bump_epochs(NodeId node) {
   const auto owned = [&](const QueueRecord& queue) {
-    return queue.definition.owner == node && (wants_mirrors(queue) || queue.definition.mirrors_version != 0);
+    return queue.definition.owner == node &&
+           (queue.definition.mirrors_version != 0 || catalog_.has_mirror_policy(queue));
   };
   for (QueueRecord* queue : queues(owned)) {
     bump_epoch(*queue, node);
@@ -173,7 +178,7 @@ void Catalog::Assigner::bump_epochs(NodeId node) {
 
 void Catalog::Assigner::bump_epochs() {
   const auto mirrored = [&](const QueueRecord& queue) {
-    return wants_mirrors(queue) || queue.definition.mirrors_version != 0;
+    return queue.definition.mirrors_version != 0 || catalog_.has_mirror_policy(queue);
   };
   for (QueueRecord* queue : queues(mirrored)) {
     QueueDefinition& definition = queue->definition;
@@ -188,9 +193,14 @@ void Catalog::Assigner::add_node(NodeId node) {
   if (member == nullptr || !member->running || member->draining || member->kind == NodeKind::witness) return;
   const auto missing = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
-    return wants_mirrors(queue) && definition.owner != node && !contains(definition.mirrors, node);
+    return definition.owner != node && !contains(definition.mirrors, node) && catalog_.has_mirror_policy(queue);
   };
+  std::size_t visited = 0;
   for (QueueRecord* queue : queues(missing)) {
+    if (++visited > limits::kReassignedPerCommandMax && catalog_.changes_in_parts()) {
+      reassign_later(catalog_.tenants_.vhost(queue->definition.vhost)->definition, queue->definition.ref.id);
+      continue;
+    }
     const MirrorSpec spec = spec_for(catalog_, *queue);
     QueueAssignment assignment = assignment_of(queue->definition);
     const bool named = spec.mode == MirrorSpec::Mode::nodes && contains(spec.nodes, node);

@@ -21,6 +21,8 @@ class Catalog::Assigner {
   void assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const;
   // Assigns the queue according to its current policy.
   void reassign(QueueRecord& queue);
+  // Leaves the queues of the vhost from this id on to ReassignMirrors.
+  void reassign_later(VhostDefinition& vhost, QueueId from);
   // Sets owner and mirrors. A new owner begins a new epoch.
   void apply(QueueRecord& queue, QueueAssignment assignment);
 
@@ -31,7 +33,7 @@ class Catalog::Assigner {
   void bump_epochs(NodeId node);
   // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay.
   void bump_epochs();
-  // Makes the node a mirror wherever the policy wants one more.
+  // Makes the node a mirror wherever the policy wants one more; of many queues, later.
   void add_node(NodeId node);
 
   // Returns the assignment that the policy wants in the end.

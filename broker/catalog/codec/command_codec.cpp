@@ -245,6 +245,12 @@ void fields(IsCommand<SyncMirrors> auto& command, auto& visit) {
   visit.flag(2, command.on);
 }
 
+void fields(IsCommand<ReassignMirrors> auto& command, auto& visit) {
+  visit.number(1, command.vhost.value);
+  visit.number(2, command.from.value);
+  visit.number(3, command.through.value);
+}
+
 void fields(IsCommand<TransferOwner> auto& command, auto& visit) {
   visit.number(1, command.queue.value);
   visit.number(2, command.epoch.value);
@@ -296,6 +302,7 @@ constexpr CommandTag tag_of(const SetPolicy&) { return CommandTag::set_policy; }
 constexpr CommandTag tag_of(const ClearPolicy&) { return CommandTag::clear_policy; }
 constexpr CommandTag tag_of(const SetInSync&) { return CommandTag::set_in_sync; }
 constexpr CommandTag tag_of(const TransferOwner&) { return CommandTag::transfer_owner; }
+constexpr CommandTag tag_of(const ReassignMirrors&) { return CommandTag::reassign_mirrors; }
 constexpr CommandTag tag_of(const SyncMirrors&) { return CommandTag::sync_mirrors; }
 constexpr CommandTag tag_of(const SetVhostMetadata&) { return CommandTag::set_vhost_metadata; }
 constexpr CommandTag tag_of(const SetUserLimits&) { return CommandTag::set_user_limits; }

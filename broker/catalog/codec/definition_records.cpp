@@ -55,6 +55,7 @@ void fields(IsOne<VhostDefinition> auto& vhost, Visitor& visit) {
   visit.texts(5, vhost.metadata.tags);
   visit.text(6, vhost.metadata.default_queue_type);
   visit.flag(7, vhost.metadata.tracing);
+  visit.number(8, vhost.reassign_from.value);
 }
 
 template <class Visitor>

@@ -77,7 +77,7 @@ class Catalog::Restorer {
     VhostRecord* vhost = catalog_.tenants_.vhost(policy.vhost);
     if (vhost == nullptr)
       return add_warning(warnings_, "recovery: policy " + in_quotes(policy.name) + missing_vhost_text(policy.vhost));
-    if (!Regex::parse(policy.pattern))
+    if (!Regex::compile(policy.pattern))
       add_warning(warnings_, "recovery: policy " + in_quotes(policy.name) + " has no effect: invalid pattern");
     vhost->policies.set(std::move(policy));
   }
@@ -100,9 +100,7 @@ class Catalog::Restorer {
       return add_warning(warnings_, name + " is stored twice; skipped the later one");
     if (!exchange.arguments.empty() && type->check_arguments(exchange.arguments))
       add_warning(warnings_, name + " has arguments without effect: its type rejects them");
-
-    PolicyList::EffectivePolicyPtr policy = vhost->policies.for_exchange(exchange.name);
-    catalog_.topology_.insert(std::move(exchange), std::move(policy));
+    catalog_.topology_.insert(std::move(exchange));
   }
 
   void restore(QueueDefinition& queue) {
@@ -113,9 +111,7 @@ class Catalog::Restorer {
       return add_warning(warnings_,
                          "recovery: queue " + in_quotes(queue.name) + " is stored twice; skipped the later one");
     restore_mirrors(queue);
-
-    PolicyList::EffectivePolicyPtr policy = vhost->policies.for_queue(queue.name, queue.type);
-    catalog_.topology_.insert(std::move(queue), std::move(policy));
+    catalog_.topology_.insert(std::move(queue));
   }
 
   void restore(NumberedBinding& binding) {

@@ -1,8 +1,10 @@
 #include "broker/catalog/policies/policy_list.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <tuple>
 
+#include "base/work_budget.hpp"
 #include "broker/catalog/policies/mirror_keys.hpp"
 
 namespace warren::broker {
@@ -38,6 +40,10 @@ bool same(const PolicyDefinition& a, const PolicyDefinition& b) {
   return a.pattern == b.pattern && a.apply_to == b.apply_to && a.priority == b.priority && a.definition == b.definition;
 }
 
+std::size_t count_of(std::string_view key, const PolicyDefinition& policy) {
+  return policy.definition.find(key) == nullptr ? 0 : 1;
+}
+
 bool before(const PolicyDefinition& a, const PolicyDefinition& b) {
   return std::tie(b.priority, a.name) < std::tie(a.priority, b.name);
 }
@@ -55,12 +61,15 @@ bool PolicyList::set(PolicyDefinition policy) {
   if (slot != nullptr && same(slot->definition, policy)) return false;
   if (slot != nullptr) drop_cached(*slot);
   slot = std::make_unique<StoredPolicy>();
-  if (Result<Regex, std::string> pattern = Regex::parse(policy.pattern)) slot->pattern = std::move(*pattern);
+  if (Result<Regex, std::string> pattern = Regex::compile(policy.pattern)) slot->pattern = std::move(*pattern);
   slot->definition = std::move(policy);
   std::vector<const StoredPolicy*>& order = by_priority_[static_cast<std::size_t>(kind)];
   const auto behind = std::ranges::find_if(
       order, [&](const StoredPolicy* other) { return before(slot->definition, other->definition); });
   order.insert(behind, slot.get());
+  with_mirrors_ += count_of(kMirrorModeKey, slot->definition);
+  with_alternate_ += count_of(kAlternateExchangeKey, slot->definition);
+  ++version_;
   return true;
 }
 
@@ -75,14 +84,29 @@ bool PolicyList::clear(PolicyKind kind, std::string_view name) {
 void PolicyList::drop_cached(const StoredPolicy& held) {
   std::erase(by_priority_[static_cast<std::size_t>(held.definition.kind)], &held);
   std::erase_if(effective_, [&](const auto& one) { return one.first.first == &held || one.first.second == &held; });
+  with_mirrors_ -= count_of(kMirrorModeKey, held.definition);
+  with_alternate_ -= count_of(kAlternateExchangeKey, held.definition);
+  ++version_;
+}
+
+void PolicyList::update(Match& match, std::string_view name, std::optional<QueueType> queue) {
+  if (match.version == version_) return;
+  const std::int64_t began = WorkBudget::spent_by_thread();
+  match.policy = find_effective(name, queue);
+  match.version = version_;
+  match.units = WorkBudget::spent_by_thread() - began;
 }
 
 const PolicyList::StoredPolicy* PolicyList::find_match(PolicyKind kind, std::string_view name,
                                                        std::optional<QueueType> queue) const {
+  const std::int64_t end = WorkBudget::spent_by_thread() + kNameUnitsMax;
   for (const StoredPolicy* held : by_priority_[static_cast<std::size_t>(kind)]) {
+    const std::int64_t units = limits_work_ ? std::min(end - WorkBudget::spent_by_thread(), Regex::kSearchUnitsMax)
+                                            : std::numeric_limits<std::int64_t>::max();
+    if (units <= 0) break;
     const ApplyTo apply_to = held->definition.apply_to;
     const bool applies = queue ? applies_to_queues(apply_to, *queue) : applies_to_exchanges(apply_to);
-    if (applies && held->pattern && held->pattern->matches(name)) return held;
+    if (applies && held->pattern && held->pattern->matches(name, units)) return held;
   }
   return nullptr;
 }

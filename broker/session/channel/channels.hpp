@@ -24,6 +24,10 @@ class Channels {
     const std::unique_ptr<Channel>* found = channels_.find(number);
     return last_found_ = found == nullptr ? nullptr : found->get();
   }
+  const Channel* find(ChannelNumber number) const {
+    const std::unique_ptr<Channel>* found = channels_.find(number);
+    return found == nullptr ? nullptr : found->get();
+  }
   // Returns the channel if it is open, and not another one that reuses the number.
   Channel* find_open(ChannelRef ref) {
     Channel* found = find(ref.number);

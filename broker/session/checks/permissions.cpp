@@ -35,7 +35,7 @@ bool UserPermissions::rule_allows(Rule& rule, std::string_view name) {
   if (rule.text == kEverything) return true;
   if (rule.text.empty()) return false;  // an empty regular expression would match every name
   if (!std::exchange(rule.is_parsed, true)) {
-    if (Result<Regex, std::string> pattern = Regex::parse(rule.text)) rule.pattern = std::move(*pattern);
+    if (Result<Regex, std::string> pattern = Regex::compile(rule.text)) rule.pattern = std::move(*pattern);
   } else if (rule.last_name == name) {
     return rule.last_result;
   }

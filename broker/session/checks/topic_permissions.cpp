@@ -56,7 +56,7 @@ const TopicPermissions::Rule& TopicPermissions::find_or_add_rule(std::string tex
   }
   if (rules_.size() == kRulesMax) rules_.erase(rules_.begin());
   Rule& added = rules_.emplace_back();
-  if (Result<Regex, std::string> pattern = Regex::parse(text)) added.pattern = std::move(*pattern);
+  if (Result<Regex, std::string> pattern = Regex::compile(text)) added.pattern = std::move(*pattern);
   added.text = std::move(text);
   return added;
 }

@@ -10,6 +10,11 @@ namespace {
 // Longest wait for nodes that have not confirmed an applied change.
 constexpr Instant kApplyWaitAtMost_ms = 150;
 
+// Must be decided when the command is applied: later, another client may have declared the deleted object again.
+void find_next_part(LocalProposal& own, const ClusterView& view) {
+  if (own.part) own.part = own.error ? std::nullopt : view.catalog.rest_of(*own.part);
+}
+
 }  // namespace
 
 void Proposals::step(CommandApplied input, const ClusterView& view, Instant now, StepEffects& effects) {
@@ -28,6 +33,7 @@ void Proposals::step(CommandApplied input, const ClusterView& view, Instant now,
     own->applied_at = now;
     own->changed = input.changed;
     own->error = std::move(input.error);
+    find_next_part(*own, view);
   }
   complete_if_done(logged.seq, view, now, effects);
 }
@@ -45,6 +51,7 @@ void Proposals::step(SnapshotApplied input, const ClusterView& view, Instant now
     own->applied = true;
     own->error = dedup_.rejection_of(self, seq);
     own->changed = !own->error;
+    find_next_part(*own, view);
     own->index = view.raft.applied;
     own->applied_at = now;
     complete_if_done(seq, view, now, effects);

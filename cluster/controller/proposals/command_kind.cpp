@@ -5,6 +5,14 @@
 #include <variant>
 
 namespace warren::cluster {
+namespace {
+
+template <class... Kinds>
+bool is_one_of(const broker::Command& command) {
+  return (std::holds_alternative<Kinds>(command) || ...);
+}
+
+}  // namespace
 
 bool is_transient(const broker::Command& command, const broker::Catalog& catalog) {
   const auto survives = [&](VhostId vhost, const std::string& queue) {
@@ -30,17 +38,17 @@ bool is_transient(const broker::Command& command, const broker::Catalog& catalog
 
 // Clean-up after an event and changes of mirrors need no disc node (ARCHITECTURE.md, Definitions).
 raft::EntryType entry_type_of(const broker::Command& command) {
-  const bool topology = std::holds_alternative<broker::DeleteExclusiveQueues>(command) ||
-                        std::holds_alternative<broker::SetInSync>(command) ||
-                        std::holds_alternative<broker::TransferOwner>(command) ||
-                        std::holds_alternative<broker::SyncMirrors>(command);
+  const bool topology =
+      std::holds_alternative<broker::DeleteExclusiveQueues>(command) ||
+      std::holds_alternative<broker::SetInSync>(command) || std::holds_alternative<broker::TransferOwner>(command) ||
+      std::holds_alternative<broker::SyncMirrors>(command) || std::holds_alternative<broker::ReassignMirrors>(command);
   return topology ? kTopology : kDefinitions;
 }
 
-bool is_removal(const broker::Command& command) {
-  return std::holds_alternative<broker::DeleteExchange>(command) ||
-         std::holds_alternative<broker::DeleteQueue>(command) ||
-         std::holds_alternative<broker::DeleteExclusiveQueues>(command);
+bool may_have_parts(const broker::Command& command) {
+  using namespace broker;
+  return is_one_of<DeleteExchange, DeleteQueue, DeleteExclusiveQueues, DeleteVhost, SetPolicy, ClearPolicy,
+                   ReassignMirrors, NodeUp, NodeDown, RemoveNode>(command);
 }
 
 QueueId deleted_queue(const broker::Command& command) {

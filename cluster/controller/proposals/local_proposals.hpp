@@ -28,9 +28,10 @@ struct LocalProposal {
   SessionRef session;  // waits for a ProposalReply
   broker::ChannelRef channel;
   AdminRequestId admin_request = 0;
-  QueueId deleted_queue;                   // this queue waits for its deletion
-  std::optional<broker::Command> removal;  // a removal, proposed again until it is complete
-  NodeId marks_down;                       // the proposal marks this node as down
+  QueueId deleted_queue;  // this queue waits for its deletion
+  // Until it is applied, the command if it may have parts. Then the next part, if there is one.
+  std::optional<broker::Command> part;
+  NodeId marks_down;  // the proposal marks this node as down
   Instant created_at = 0;
   Instant sent_at = 0;
   bool sent = false;       // to the current leader

@@ -63,7 +63,7 @@ LocalProposal& Proposals::add(raft::EntryType type, std::string user, const brok
                                            is_transient(command, view.catalog), std::move(user),
                                            broker::encode(command), pending_.lowest_pending()});
   proposal.deleted_queue = deleted_queue(command);
-  if (is_removal(command)) proposal.removal = command;
+  if (may_have_parts(command)) proposal.part = command;
   return pending_.add(std::move(proposal));
 }
 
@@ -216,6 +216,7 @@ void Proposals::step(const Update&, const ClusterView& view, Instant now, StepEf
   reject_unreachable(view, now, effects);
   check_pending_removals(view, now, effects);
   complete_applied(view, now, effects);
+  continue_reassignment(view, now);
   send(view, now, effects);
 }
 
@@ -297,16 +298,29 @@ void Proposals::on_result(const ForwardResult& result, const ClusterView& view, 
 void Proposals::complete_if_done(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects) {
   LocalProposal* own = pending_.find(seq);
   if (own == nullptr || !own->is_done()) return;
-  if (own->removal && !own->error && view.catalog.is_unfinished(*own->removal))
-    return continue_removal(seq, view, now, effects);
+  if (own->part) return propose_next_part(seq, view, now, effects);
   if (is_applied_everywhere(*own, view, now)) complete(seq, std::move(own->error), effects);
 }
 
-// Proposes a removal again that one command did not complete. It is sent with the next update, because Raft is
-// applying entries now.
-void Proposals::continue_removal(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects) {
+// The leader takes over a reassignment of mirrors that has no requester, or whose node has failed.
+void Proposals::continue_reassignment(const ClusterView& view, Instant now) {
+  if (!view.is_leader()) return;
+  const broker::VhostDefinition* unfinished = nullptr;
+  view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    if (vhost.reassign_from) unfinished = &vhost;
+  });
+  const auto reassigns = [](const LocalProposal& own) {
+    return own.part && std::holds_alternative<broker::ReassignMirrors>(*own.part);
+  };
+  if (unfinished != nullptr && std::ranges::none_of(pending_.all(), reassigns))
+    add(kTopology, {}, *view.catalog.next_reassignment(unfinished), view, now);
+}
+
+// The next part is sent with the next update, because Raft is applying entries now.
+void Proposals::propose_next_part(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects) {
   const LocalProposal former = pending_.take(seq);
-  LocalProposal& own = add(former.type, former.user(), *former.removal, view, now);
+  LocalProposal& own = add(former.type, former.user(), *former.part, view, now);
+  own.marks_down = former.marks_down;
   own.session = former.session;
   own.channel = former.channel;
   own.admin_request = former.admin_request;

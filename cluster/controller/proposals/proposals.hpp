@@ -103,7 +103,8 @@ class Proposals {
   void on_result(const ForwardResult& result, const ClusterView& view, Instant now, StepEffects& effects);
   void complete_if_done(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects);
   void complete(ProposalSeq seq, std::optional<broker::ClientError> error, StepEffects& effects);
-  void continue_removal(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects);
+  void continue_reassignment(const ClusterView& view, Instant now);
+  void propose_next_part(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects);
   void complete_applied(const ClusterView& view, Instant now, StepEffects& effects);
   bool is_applied_everywhere(const LocalProposal& own, const ClusterView& view, Instant now) const;
 

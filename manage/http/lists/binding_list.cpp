@@ -1,5 +1,6 @@
 #include "manage/http/lists/binding_list.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -8,24 +9,30 @@
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/page.hpp"
+#include "manage/http/responses.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/parts.hpp"
 #include "manage/listings/sorted_runs.hpp"
 #include "manage/protocol/url_encoding.hpp"
+#include "manage/service/catalog_scan.hpp"
 #include "manage/service/text_source.hpp"
 
 namespace warren::manage {
 namespace {
 
-// About a millisecond of work each.
+// About a millisecond of work.
 constexpr std::size_t kQueueNamesPerStep = 5000;
-constexpr std::size_t kBindingsPerStep = 200;
+// Converting and writing a row takes longer than making it.
+constexpr std::int64_t kBindingRowsUnits = limits::kStepUnits / 3;
+constexpr std::uint64_t kDestinationUnits = 20;
 
-void append_rows(JsonList rows, JsonList& to) {
-  for (JsonValue& row : rows) to.push_back(std::move(row));
+// Appends the next bindings to the queue. The first is that of the default exchange.
+void add_rows_to(const broker::QueueDefinition& queue, const broker::Catalog& catalog, const ColumnNames& columns,
+                 BindingCursor& cursor, const WorkBudget& work, Rows& rows) {
+  if (!cursor.is_midway()) rows.push_back(default_binding_row(catalog, queue, columns));
+  cursor.add_rows(catalog, catalog.bindings_of(queue.ref.id), columns, work, rows);
 }
 
-// The exchanges of all vhosts have few bindings to each other, so they take one step per vhost.
 class BindingList final : public TextSource {
  public:
   BindingList(ApiRequest request, const AdminContext& context) : request_(std::move(request)) {
@@ -46,6 +53,9 @@ class BindingList final : public TextSource {
     if (vhost_ == vhosts_.size()) return text += ']', TextEnds{};
     if (vhost == nullptr || !step_in(*vhost, context.catalog, text)) {
       names_.clear();
+      queue_.clear();
+      exchanges_.clear();
+      cursor_ = {};
       parts_.reset();
       is_collected_ = false;
       ++vhost_;
@@ -57,17 +67,34 @@ class BindingList final : public TextSource {
   // False: all bindings of the vhost have been written.
   bool step_in(const broker::VhostDefinition& vhost, const broker::Catalog& catalog, std::string& text) {
     if (!is_collected_) return collect(vhost, catalog), true;
-    JsonList rows;
-    while (rows.size() < kBindingsPerStep && !names_.empty())
-      if (const broker::QueueDefinition* queue = catalog.find_queue(vhost.id, names_.take()))
-        append_rows(binding_rows_to(catalog, *queue, columns_), rows);
-    const bool is_last = names_.empty();
-    if (is_last)
-      catalog.for_each_exchange(vhost.id, [&](const broker::Exchange& exchange) {
-        append_rows(binding_rows_to(catalog, exchange, columns_), rows);
-      });
-    write(rows, text);
-    return !is_last;
+    WorkBudget work;
+    work.refill(kBindingRowsUnits);
+    Rows rows;
+    while (!work.spent() && !is_written()) {
+      const auto before = static_cast<std::ptrdiff_t>(rows.size());
+      add_next(vhost, catalog, work, rows);
+      std::ranges::sort(rows.begin() + before, rows.end(), {}, &Row::sort_key);
+      work.spend(kDestinationUnits);
+    }
+    write(std::move(rows), text);
+    return !is_written();
+  }
+
+  bool is_written() const { return queue_.empty() && names_.empty() && exchanges_.empty(); }
+
+  // Adds bindings to one queue or exchange.
+  void add_next(const broker::VhostDefinition& vhost, const broker::Catalog& catalog, const WorkBudget& work,
+                Rows& rows) {
+    if (queue_.empty() && !names_.empty()) queue_ = names_.take();
+    const broker::QueueDefinition* queue = queue_.empty() ? nullptr : catalog.find_queue(vhost.id, queue_);
+    const broker::Exchange* exchange = queue_.empty() ? catalog.exchange(exchanges_.back()) : nullptr;
+    if (queue != nullptr)
+      add_rows_to(*queue, catalog, columns_, cursor_, work, rows);
+    else if (exchange != nullptr)
+      cursor_.add_rows(catalog, exchange->incoming, columns_, work, rows);
+    else
+      cursor_ = {};
+    if (!cursor_.is_midway()) queue_.empty() ? exchanges_.pop_back() : queue_.clear();
   }
 
   void collect(const broker::VhostDefinition& vhost, const broker::Catalog& catalog) {
@@ -78,10 +105,16 @@ class BindingList final : public TextSource {
     });
     names_.add(std::move(names), SIZE_MAX);
     is_collected_ = !parts_->advance();
+    if (!is_collected_) return;
+    catalog.for_each_exchange(vhost.id, [this](const broker::Exchange& exchange) {
+      if (exchange.incoming_count != 0) exchanges_.push_back(exchange.definition.id);
+    });
   }
 
-  void write(const JsonList& rows, std::string& text) {
-    JsonList objects = api_objects(request_, rows);
+  void write(Rows rows, std::string& text) {
+    JsonList cells;
+    for (Row& row : rows) cells.emplace_back(std::move(row.cells));
+    JsonList objects = api_objects(request_, cells);
     select_columns(objects, request_.query);
     for (const JsonValue& object : objects) {
       text += std::exchange(is_first_, false) ? "\n" : ",\n";
@@ -95,6 +128,9 @@ class BindingList final : public TextSource {
   std::size_t vhost_ = 0;       // being written
   std::optional<Parts> parts_;  // of its queues
   SortedRuns<std::string, std::less<>> names_{std::less<>()};
+  std::string queue_;                  // taken from names_, and being written; empty: none
+  std::vector<ExchangeId> exchanges_;  // follow the queues
+  BindingCursor cursor_;
   bool is_collected_ = false;  // names_ is complete
   bool has_begun_ = false;
   bool is_first_ = true;
@@ -111,32 +147,39 @@ RequestStep bindings_step(const ApiRequest& request, const AdminContext& context
   };
   const ColumnNames columns = columns_of(kBindingColumns);
   const std::string_view path = request.route->path;
+  const auto missing = [] { return AdminResult(AdminError{"Not Found", kUnavailable, "not_found", {}}); };
+  CatalogScan scan;
   if (!request.path.contains("destination")) {
     const broker::Exchange* source = exchange_in("source");
-    if (source == nullptr) return AdminResult(AdminError{"Not Found", kUnavailable, "not_found", {}});
-    if (source->is_default()) return AdminResult(binding_rows(context.catalog, vhost->name, columns));
-    return AdminResult(binding_rows_from(context.catalog, *source, columns));
-  }
-  if (path.find("/q/") == std::string_view::npos && !path.starts_with("/api/queues/")) {
+    if (source == nullptr) return missing();
+    scan = binding_scan(context.catalog, vhost->name, columns);
+    scan.exchanges = {source->definition.id};
+    if (!source->is_default()) scan.queues.clear();
+  } else if (path.find("/q/") == std::string_view::npos && !path.starts_with("/api/queues/")) {
     const broker::Exchange* exchange = exchange_in("destination");
-    if (exchange == nullptr) return AdminResult(AdminError{"Not Found", kUnavailable, "not_found", {}});
-    return AdminResult(binding_rows_to(context.catalog, *exchange, columns));
+    if (exchange == nullptr) return missing();
+    scan.exchanges = {exchange->definition.id};
+    scan.on_exchange = [columns](CatalogScan& self, const broker::Exchange& to, const AdminContext& now) {
+      self.bindings.add_rows(now.catalog, to.incoming, columns, self.work, self.rows);
+    };
+  } else {
+    const broker::QueueDefinition* queue = context.catalog.find_queue(vhost->id, text_of(request.path, "destination"));
+    if (queue == nullptr) return missing();
+    scan.queues = {queue->ref.id};
+    scan.on_queue = [columns](CatalogScan& self, const broker::QueueDefinition& to, const AdminContext& now) {
+      add_rows_to(to, now.catalog, columns, self.bindings, self.work, self.rows);
+    };
   }
-  const broker::QueueDefinition* queue = context.catalog.find_queue(vhost->id, text_of(request.path, "destination"));
-  if (queue == nullptr) return AdminResult(AdminError{"Not Found", kUnavailable, "not_found", {}});
-  return AdminResult(binding_rows_to(context.catalog, *queue, columns));
+  return run_scan(std::move(scan), context);
 }
 
 RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& context) {
   if (parameter(request.query, "sort").empty()) return TextStep{std::make_shared<BindingList>(request, context)};
-  JsonList rows;
-  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    append_rows(binding_rows(context.catalog, vhost.name, columns_of(kBindingColumns)), rows);
-  });
-  JsonList objects = api_objects(request, rows);
-  sort_objects(objects, request.query);
-  select_columns(objects, request.query);
-  return AdminResult(JsonValue(to_json(objects)));
+  return run_scan(binding_scan(context.catalog, text_of(request.path, "vhost"), columns_of(kBindingColumns)), context);
+}
+
+HttpResponse respond_bindings(const ApiRequest& request, const AdminResult& result) {
+  return result && result->is_array() ? respond_plain_list(request, result) : respond_text(request, result);
 }
 
 }  // namespace warren::manage

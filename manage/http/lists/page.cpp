@@ -73,7 +73,7 @@ Result<NameFilter, AdminError> NameFilter::read(const QueryParameters& query) {
     return filter;
   }
   if (wanted.size() > kPatternBytesMax) return invalid_page("the regular expression is too long");
-  Result<Regex, std::string> pattern = Regex::parse("(?i)" + wanted);
+  Result<Regex, std::string> pattern = Regex::compile("(?i)" + wanted);
   if (!pattern) return invalid_page(std::move(pattern.error()));
   filter.pattern_ = std::make_shared<const Regex>(std::move(*pattern));
   return filter;

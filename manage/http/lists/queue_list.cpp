@@ -17,12 +17,14 @@ namespace {
 
 // About a millisecond of work each.
 constexpr std::size_t kIdsPerStep = 30'000;
-constexpr std::size_t kNamesPerStep = 5000;
-constexpr std::size_t kKeysPerStep = 500;
 constexpr std::size_t kSkippedPerStep = 5000;
-constexpr std::size_t kRowsPerStep = 100;
 constexpr std::size_t kVhostsPerStep = 100;
-static_assert(kKeysPerStep <= limits::kQueriedQueuesMax);
+// In units of WorkBudget: the name of a queue, the value by which it is sorted, and its whole row.
+constexpr std::uint64_t kNameUnits = 20;
+constexpr std::uint64_t kKeyUnits = 200;
+constexpr std::uint64_t kWrittenRowUnits = 1000;
+constexpr std::uint64_t kSampleUnits = 400;  // of all counters of a queue
+static_assert(limits::kStepUnits / kKeyUnits < limits::kQueriedQueuesMax);
 
 // Whether one of two paths such as "a.b" is part of the other one.
 bool overlaps(std::string_view a, std::string_view b) {
@@ -124,6 +126,7 @@ QueueList::QueueList(ApiRequest request, std::optional<Page> page, NameFilter fi
           columns_with([this](const ColumnSpec& column) { return !sort_.empty() && overlaps(column.field, sort_); })),
       columns_(response_columns(request_.query)),
       vhosts_(visible_vhosts(request_, context.catalog)),
+      samples_(sample_ranges(request_)->most()),
       entries_(Order{parameter(request_.query, "sort_reverse") == "true"}) {}
 
 TextProgress QueueList::step(Rows rows, const AdminContext& context, std::string& text) {
@@ -144,10 +147,11 @@ TextProgress QueueList::step(Rows rows, const AdminContext& context, std::string
 
 TextProgress QueueList::collect(const AdminContext& context, std::string& text) {
   // Many small vhosts take one step together.
-  const std::size_t before = total_;
-  for (std::size_t vhosts = 0; vhosts < kVhostsPerStep && total_ - before < kRowsPerStep; ++vhosts) {
+  WorkBudget work;
+  work.refill(limits::kStepUnits);
+  for (std::size_t vhosts = 0; vhosts < kVhostsPerStep && !work.spent(); ++vhosts) {
     if (vhost_ == vhosts_.size()) return begin(context, text);
-    TextProgress progress = collect_some(context);
+    TextProgress progress = collect_some(context, work);
     if (phase_ != Phase::collecting) return progress;
   }
   return TextContinues{};
@@ -164,20 +168,19 @@ void QueueList::find_queues(const AdminContext& context) {
   if (!parts_->advance()) parts_.reset();
 }
 
-TextProgress QueueList::collect_some(const AdminContext& context) {
+TextProgress QueueList::collect_some(const AdminContext& context, WorkBudget& work) {
   if (found_.empty()) find_queues(context);
   const bool needs_keys = !sort_columns_.empty() && sort_ != "name" && sort_ != "vhost";
-  const std::size_t count = std::min(found_.size(), needs_keys ? kKeysPerStep : kNamesPerStep);
   queried_.clear();
-  unsorted_.reserve(count);
-  for (const QueueId id : std::span(found_).last(count)) {
-    const broker::QueueDefinition* queue = context.catalog.queue(id);
+  for (; !found_.empty() && !work.spent(); found_.pop_back()) {
+    const broker::QueueDefinition* queue = context.catalog.queue(found_.back());
+    work.spend(kNameUnits);
     total_ += queue == nullptr ? 0 : 1;
     if (queue == nullptr || !filter_.matches(queue->name)) continue;
+    if (needs_keys) work.spend(kKeyUnits + variable_units(*queue, context));
     unsorted_.push_back({known_key(*queue), static_cast<std::uint32_t>(vhost_), queue->name});
-    queried_.push_back(id);
+    queried_.push_back(queue->ref.id);
   }
-  found_.resize(found_.size() - count);
   if (found_.empty() && !parts_) ++vhost_;
   matching_ += unsorted_.size();
   if (needs_keys && !unsorted_.empty() && need_stats(sort_columns_)) {
@@ -188,6 +191,14 @@ TextProgress QueueList::collect_some(const AdminContext& context) {
   }
   needs_keys ? add_keys({}, context) : entries_.add(std::exchange(unsorted_, {}), page_ ? page_->end() : SIZE_MAX);
   return TextContinues{};
+}
+
+// The work for the parts of a row whose size a client decides.
+std::uint64_t QueueList::variable_units(const broker::QueueDefinition& queue, const AdminContext& context) const {
+  const auto policy = context.catalog.policy_of(queue.ref.id);
+  const std::size_t bytes =
+      amqp::encoded_size(queue.arguments) + (policy == nullptr ? 0 : amqp::encoded_size(policy->settings));
+  return 2 * bytes + (samples_ > 2 ? samples_ * kSampleUnits : 0);
 }
 
 // Null: unknown, or not needed.
@@ -235,16 +246,20 @@ TextProgress QueueList::select(const AdminContext& context, std::string& text) {
     entries_.take();
   }
   queried_.clear();
-  while (queried_.size() < kRowsPerStep && left_ > 0 && !entries_.empty()) {
+  WorkBudget work;
+  work.refill(limits::kStepUnits);
+  while (!work.spent() && left_ > 0 && !entries_.empty()) {
     const Entry entry = entries_.take();
     const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhosts_[entry.vhost]);
     const broker::QueueDefinition* queue =
         vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, entry.name);
     // It may have been deleted meanwhile.
+    work.spend(queue == nullptr ? kNameUnits : kWrittenRowUnits + variable_units(*queue, context));
     if (queue == nullptr) continue;
     --left_;
     queried_.push_back(queue->ref.id);
   }
+  if (queried_.empty() && work.spent()) return TextContinues{};
   if (queried_.empty()) return write_end(text), TextEnds{};
   if (!need_stats(columns_)) return write({}, context, text), TextContinues{};
   phase_ = Phase::awaiting_rows;

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/work_budget.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/routes.hpp"
@@ -41,7 +42,8 @@ class QueueList final : public TextSource {
 
   TextProgress collect(const AdminContext& context, std::string& text);
   void find_queues(const AdminContext& context);
-  TextProgress collect_some(const AdminContext& context);
+  TextProgress collect_some(const AdminContext& context, WorkBudget& work);
+  std::uint64_t variable_units(const broker::QueueDefinition& queue, const AdminContext& context) const;
   void add_keys(const Rows& rows, const AdminContext& context);
   JsonValue known_key(const broker::QueueDefinition& queue) const;
   TextProgress begin(const AdminContext& context, std::string& text);
@@ -56,6 +58,7 @@ class QueueList final : public TextSource {
   const std::vector<std::string> sort_columns_;  // that have the value by which the request sorts
   const std::vector<std::string> columns_;       // that the response has
   std::vector<std::string> vhosts_;              // in order
+  const std::size_t samples_;                    // of a counter, at most
   Phase phase_ = Phase::collecting;
   std::size_t vhost_ = 0;        // being collected
   std::optional<Parts> parts_;   // of that vhost; none: not begun

@@ -163,10 +163,10 @@ TEST_CASE("one command deletes a bounded number of an exchange's bindings, and t
   const DeleteExchange command{world.vhost(), "x"};
   CHECK(world.apply(command).size() == limits::kRemovedPerCommandMax);
   CHECK(world.has_exchange("x"));
-  CHECK(world.catalog().is_unfinished(command));
+  CHECK(world.catalog().rest_of(command).has_value());
   CHECK(world.apply(command).size() == 2);
   CHECK_FALSE(world.has_exchange("x"));
-  CHECK_FALSE(world.catalog().is_unfinished(command));
+  CHECK_FALSE(world.catalog().rest_of(command).has_value());
 }
 
 TEST_CASE("8.2/122 an auto-delete exchange that was never bound stays") {

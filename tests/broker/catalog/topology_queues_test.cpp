@@ -96,11 +96,11 @@ TEST_CASE("one command deletes a bounded number of bindings and queues, and the 
   for (std::size_t i = 0; i < kBindings; ++i) world.bind("amq.direct", "q", std::to_string(i));
   const DeleteExclusiveQueues command{kAlice};
   CHECK(world.apply(command).size() == limits::kRemovedPerCommandMax);
-  CHECK(world.catalog().is_unfinished(command));
+  CHECK(world.catalog().rest_of(command).has_value());
   CHECK(world.catalog().binding_count() == 10);
   CHECK(world.has_queue("q"));
   CHECK(world.apply(command).size() == 12);
-  CHECK_FALSE(world.catalog().is_unfinished(command));
+  CHECK_FALSE(world.catalog().rest_of(command).has_value());
   CHECK(world.catalog().queue_count() == 0);
 }
 

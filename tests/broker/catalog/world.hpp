@@ -19,6 +19,14 @@ using Names = std::vector<std::string>;
 
 inline amqp::Table table(std::vector<std::pair<std::string, amqp::Value>> entries) { return {std::move(entries)}; }
 
+// `queue`: none for an exchange.
+inline PolicyList::EffectivePolicyPtr policy_for(PolicyList& list, std::string_view name,
+                                                 std::optional<QueueType> queue = QueueType::classic) {
+  PolicyList::Match match;
+  list.update(match, name, queue);
+  return match.policy;
+}
+
 class CatalogFixture {
  public:
   CatalogFixture() {

@@ -70,6 +70,7 @@ TEST_CASE("a large file is read in several steps") {
     json += (i == 0 ? "" : ",") + (R"({"vhost": "v", "name": "q)" + std::to_string(i)) + "\"}";
   const broker::Catalog catalog;
   ImportReader reader(json + "]}", {catalog, 7});
+  reader.parse();
   int steps = 1;
   while (reader.step()) ++steps;
   CHECK(steps > 4);

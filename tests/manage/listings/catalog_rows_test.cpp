@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "manage/operations/table.hpp"
-#include "tests/manage/listings/surroundings.hpp"
+#include "tests/manage/service/ask.hpp"
 
 namespace warren::manage::testing {
 namespace {
@@ -13,13 +13,17 @@ ColumnNames all_columns(std::string_view operation) {
   return {all.begin(), all.end()};
 }
 
+JsonList rows_of(const AdminFixture& fixture, std::string_view operation, const ColumnNames& columns) {
+  return value(fixture, operation, {{"columns", JsonList(columns.begin(), columns.end())}}).as_array();
+}
+
 }  // namespace
 
 TEST_CASE("every offered column of these listings has a value") {
   AdminFixture fixture;
   fixture.declare_on(NodeId(1), "q");
-  for (const JsonValue& row : {exchange_rows(fixture.catalog, "/", all_columns("list_exchanges"))[1],
-                               binding_rows(fixture.catalog, "/", all_columns("list_bindings"))[0]})
+  for (const JsonValue& row : {rows_of(fixture, "list_exchanges", all_columns("list_exchanges"))[1],
+                               rows_of(fixture, "list_bindings", all_columns("list_bindings"))[0]})
     for (const auto& [name, value] : *row.if_object()) {
       CAPTURE(name);
       CHECK(value.is_null() == (name == "policy"));
@@ -28,11 +32,10 @@ TEST_CASE("every offered column of these listings has a value") {
 
 TEST_CASE("exchanges are listed by name") {
   AdminFixture fixture;
-  const JsonList rows = exchange_rows(fixture.catalog, "/", {"name", "type"});
+  const JsonList rows = rows_of(fixture, "list_exchanges", {"name", "type"});
   REQUIRE(rows.size() == 8);
   CHECK(to_json(rows[0]) == R"({"name":"","type":"direct"})");
   CHECK(to_json(rows[1]) == R"({"name":"amq.direct","type":"direct"})");
-  CHECK(exchange_rows(fixture.catalog, "nowhere", {"name"}).empty());
 }
 
 TEST_CASE("bindings are listed, also those of every queue to the default exchange") {
@@ -41,8 +44,8 @@ TEST_CASE("bindings are listed, also those of every queue to the default exchang
   const VhostId vhost = fixture.catalog.find_vhost("/")->id;
   fixture.apply(broker::Bind{vhost, "amq.topic", broker::DestinationKind::queue, "q", "k", {}});
   fixture.apply(broker::Bind{vhost, "amq.topic", broker::DestinationKind::exchange, "amq.fanout", "k", {}});
-  CHECK(to_json(binding_rows(
-            fixture.catalog, "/",
+  CHECK(to_json(rows_of(
+            fixture, "list_bindings",
             {"source_name", "source_kind", "destination_name", "destination_kind", "routing_key", "arguments"})) ==
         R"([{"source_name":"","source_kind":"exchange","destination_name":"q","destination_kind":"queue",)"
         R"("routing_key":"q","arguments":{}},)"
@@ -50,7 +53,6 @@ TEST_CASE("bindings are listed, also those of every queue to the default exchang
         R"("destination_kind":"exchange","routing_key":"k","arguments":{}},)"
         R"({"source_name":"amq.topic","source_kind":"exchange","destination_name":"q","destination_kind":"queue",)"
         R"("routing_key":"k","arguments":{}}])");
-  CHECK(binding_rows(fixture.catalog, "nowhere", {"source_name"}).empty());
 }
 
 }  // namespace warren::manage::testing

@@ -24,7 +24,7 @@ TEST_CASE("all properties survive the way from JSON to JSON") {
       R"("type":"f","user_id":"g","app_id":"h","cluster_id":"i","delivery_mode":2,"priority":3,"timestamp":4,"headers":{"n":{"m":1}}})";
   const auto properties = properties_in(text);
   REQUIRE(properties.ok());
-  CHECK(to_json(*message_cells(reply_with("x", *properties), false, -1).if_contains("properties")) == text);
+  CHECK(to_json(*message_cells(reply_with("x", *properties), false).if_contains("properties")) == text);
 }
 
 TEST_CASE("properties of a wrong type are rejected with their name") {
@@ -37,13 +37,15 @@ TEST_CASE("properties of a wrong type are rejected with their name") {
 }
 
 TEST_CASE("a payload that is no text is encoded, and a long one is cut") {
-  const JsonMap text = message_cells(reply_with("hello"), false, 2);
+  AmqpReply cut = reply_with("he");
+  cut.cut_bytes = 3;
+  const JsonMap text = message_cells(cut, false);
   CHECK(text.at("payload") == "he");
   CHECK(text.at("payload_bytes") == 5);
   CHECK(text.at("payload_encoding") == "string");
   CHECK(text.at("message_count") == 3);
-  CHECK(message_cells(reply_with("\xff"), false, -1).at("payload_encoding") == "base64");
-  CHECK(message_cells(reply_with("a"), true, -1).at("payload") == "YQ==");
+  CHECK(message_cells(reply_with("\xff"), false).at("payload_encoding") == "base64");
+  CHECK(message_cells(reply_with("a"), true).at("payload") == "YQ==");
 }
 
 }  // namespace warren::manage

@@ -9,6 +9,7 @@
 
 #include "amqp/frame_writer.hpp"
 #include "broker/session/session.hpp"
+#include "manage/listings/session_rows.hpp"
 #include "manage/protocol/json.hpp"
 #include "manage/service/shard_query.hpp"
 #include "tests/broker/session/method_reader.hpp"
@@ -64,6 +65,11 @@ class AdminFixture : public broker::session::testing::SessionFixture {
 
 inline ShardQuery query_for(QueryKind subject, std::vector<std::string> columns, std::string vhost = "/") {
   return {subject, std::move(vhost), std::move(columns)};
+}
+
+// Adds all rows of a session.
+inline void add_session_rows(const ShardQuery& query, const SessionListing& listing, Rows& rows) {
+  SessionRows().add_rows(query, listing, {}, rows);
 }
 
 // The cells of a row, for comparison.

@@ -14,7 +14,7 @@ std::string reason(const char* exchange, const char* key, const amqp::Table& arg
   fixture.declare_on(NodeId(1), "q");
   const VhostId vhost = fixture.queue("q").vhost;
   fixture.apply(broker::Bind{vhost, exchange, broker::DestinationKind::queue, "q", key, arguments});
-  const JsonMap route = explain_route(fixture.catalog, *fixture.catalog.find_exchange(vhost, exchange), question);
+  const JsonMap route = *explain_route(fixture.catalog, *fixture.catalog.find_exchange(vhost, exchange), question);
   return list_of(route, "queues").empty() ? text_in(list_of(route, "bindings").at(0).as_object(), "reason") : "routed";
 }
 

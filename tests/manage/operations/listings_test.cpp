@@ -41,10 +41,10 @@ TEST_CASE("queues of a running but unreachable node are listed as unreachable") 
   fixture.declare_on(NodeId(1), "q");
   AdminContext facts = admin_context(fixture);
   const ShardQuery question = query_for(QueryKind::queues, {"name", "state"});
-  CHECK(down_queues(question, facts).empty());
+  const auto listed = [&] { return to_json(*std::get<AdminResult>(list_down_queues(question, {}, facts))); };
+  CHECK(listed() == "[]");
   facts.condition.unreachable = {NodeId(1)};
-  REQUIRE(down_queues(question, facts).size() == 1);
-  CHECK(cells_text(down_queues(question, facts).front()) == R"({"name":"q","state":"unreachable"})");
+  CHECK(listed() == R"([{"name":"q","state":"unreachable"}])");
 }
 
 TEST_CASE("a missing vhost has no rows") {

@@ -41,7 +41,7 @@ TEST_CASE("messages are requeued, removed or dead-lettered as the ackmode says")
   const AdminFixture fixture;
   CHECK(client_step(fixture, "get_messages", get("ack_requeue_true")).task.steps().size() == 1);
   CHECK(client_step(fixture, "get_messages", get("reject_requeue_false")).task.steps().size() == 2);
-  CHECK(client_step(fixture, "get_messages", get("ack_requeue_false")).task.steps().front().replies == 2);
+  CHECK(client_step(fixture, "get_messages", get("ack_requeue_false")).task.steps().front().times == 2);
   for (const JsonMap& bad : {get("x"), get("ack_requeue_true", "-1"), get("ack_requeue_true", "x")})
     CHECK(request_error(fixture, "get_messages", bad).code == kDataError);
 }

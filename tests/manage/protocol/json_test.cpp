@@ -116,15 +116,12 @@ TEST_CASE("valid UTF-8 is unchanged, and other bytes become the replacement char
   }
 }
 
-TEST_CASE("a text may be read in parts") {
-  JsonReader reader;
-  for (const char* part : {"{\"a", "b\":[1", "2,3", "]}"}) CHECK(reader.write(part));
-  CHECK(to_json(*reader.finish()) == R"({"ab":[12,3]})");
-  JsonReader broken;
-  CHECK(broken.write("[1,"));
-  CHECK_FALSE(broken.write("]"));
-  CHECK_FALSE(broken.write("2]"));
-  CHECK(broken.finish().error().ends_with("at byte 4"));
+TEST_CASE("an error names its position") { CHECK(read_json("[1,]2]").error().ends_with("at byte 4")); }
+
+TEST_CASE("a value is long if it has many values or much text, at any depth") {
+  CHECK_FALSE(is_long(JsonList(100, "text")));
+  CHECK(is_long(JsonMap{{"a", JsonList(20'000)}}));
+  CHECK(is_long(JsonMap{{"a", std::string(1 << 20, 'x')}}));
 }
 
 }  // namespace warren::manage

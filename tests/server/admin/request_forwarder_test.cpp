@@ -10,8 +10,8 @@ namespace {
 struct ForwardingNodes : PeersFixture {
   PeerNode near{*this, NodeId(1)};
   PeerNode far{*this, NodeId(2)};
-  RequestForwarder sender{*near.peers};
-  RequestForwarder receiver{*far.peers};
+  RequestForwarder sender{*near.peers, io};
+  RequestForwarder receiver{*far.peers, io};
   std::optional<manage::AdminResult> result;
 
   void forward(const manage::AdminRequest& request, std::uint16_t port) {

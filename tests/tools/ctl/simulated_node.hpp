@@ -46,7 +46,7 @@ class SimulatedNode {
   manage::Rows query_rows(const manage::ShardQuery& query) {
     manage::Rows rows;
     if (query.kind != manage::QueryKind::queues) {
-      manage::add_session_rows(query, {fixture.catalog, fixture.session}, rows);
+      manage::testing::add_session_rows(query, {fixture.catalog, fixture.session}, rows);
       return rows;
     }
     const broker::QueueStats stats{3, 1, 0, 300, 5000};

@@ -75,7 +75,7 @@ TEST_CASE("an exchange with arguments that are no longer valid is restored, and 
 TEST_CASE("an alternate exchange that is not a string is restored and has no effect") {
   Catalog catalog;
   CHECK(restore_warnings(catalog, definitions("fanout", table({{"alternate-exchange", 1}}))).empty());
-  CHECK_FALSE(catalog.find_exchange(kVhost, "x")->has_alternate);
+  CHECK(catalog.alternate_of(*catalog.find_exchange(kVhost, "x")) == nullptr);
   CHECK(route_count(catalog, "k") == 0);
 }
 

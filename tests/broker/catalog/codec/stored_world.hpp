@@ -93,7 +93,7 @@ class CatalogText {
   void add(const Catalog& catalog, const VhostDefinition& vhost) {
     const std::string at = number(vhost.id);
     add_line({"vhost", at, vhost.name, limit(vhost.limits.connections), limit(vhost.limits.queues),
-              vhost.metadata.description, vhost.metadata.default_queue_type});
+              vhost.metadata.description, vhost.metadata.default_queue_type, number(vhost.reassign_from)});
     for (const std::string& tag : vhost.metadata.tags) add_line({"vhost tag", at, tag});
     add_parameters(catalog, vhost.id);
     catalog.for_each_topic_permission(vhost.id, [&](const TopicPermissionDefinition& permission) {
@@ -109,7 +109,8 @@ class CatalogText {
                 policy.pattern, std::string(apply_to_name(policy.apply_to)), std::to_string(policy.priority),
                 amqp::print(policy.definition)});
     });
-    catalog.for_each_exchange(vhost.id, [&](const Exchange& exchange) { add(exchange); });
+    catalog.for_each_exchange(vhost.id,
+                              [&](const Exchange& exchange) { add(exchange, catalog.alternate_of(exchange)); });
     catalog.for_each_queue(vhost.id, [&](const QueueDefinition& queue) {
       add_line({"queue", number(queue.ref.id), number(queue.ref.epoch), number(queue.vhost), queue.name,
                 flag_text(queue.durable), flag_text(queue.auto_delete), amqp::print(queue.arguments),
@@ -125,11 +126,11 @@ class CatalogText {
   }
 
   // Adds the exchange and its bindings in their order.
-  void add(const Exchange& exchange) {
+  void add(const Exchange& exchange, const std::string* alternate) {
     const ExchangeDefinition& fields = exchange.definition;
     add_line({"exchange", number(fields.id), number(fields.vhost), fields.name, fields.type, flag_text(fields.durable),
               flag_text(fields.auto_delete), flag_text(fields.internal), amqp::print(fields.arguments),
-              std::string(exchange.alternate)});
+              alternate == nullptr ? "" : *alternate});
     std::string outgoing = "out of exchange " + number(fields.id);
     for (const Binding& binding : exchange.outgoing) {
       outgoing += " " + std::to_string(binding.number);

@@ -15,7 +15,7 @@ std::string merged(std::vector<std::pair<std::string, amqp::Value>> user,
             .name = "o",
             .pattern = "q",
             .definition = table(std::move(operators))});
-  return amqp::print(list.for_queue("q")->settings);
+  return amqp::print(policy_for(list, "q")->settings);
 }
 
 amqp::Value value_of(std::int64_t value) { return value; }

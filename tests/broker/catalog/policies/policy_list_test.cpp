@@ -19,11 +19,11 @@ TEST_CASE("the matching policy with the highest priority is effective") {
   list.set(policy("low", "^q"));
   list.set(policy("high", "^q1", 5));
   list.set(policy("below", "", -5));
-  CHECK(user_of(list.for_queue("q1")) == "high");
-  CHECK(user_of(list.for_queue("q2")) == "low");
-  CHECK(user_of(list.for_queue("other")) == "below");
+  CHECK(user_of(policy_for(list, "q1")) == "high");
+  CHECK(user_of(policy_for(list, "q2")) == "low");
+  CHECK(user_of(policy_for(list, "other")) == "below");
   list.clear(PolicyKind::user, "below");
-  CHECK(list.for_queue("other") == nullptr);
+  CHECK(policy_for(list, "other") == nullptr);
 }
 
 TEST_CASE("among equal priorities the first name wins, whatever the order in which they were set") {
@@ -31,9 +31,9 @@ TEST_CASE("among equal priorities the first name wins, whatever the order in whi
   list.set(policy("b", ".*"));
   list.set(policy("a", ".*"));
   list.set(policy("c", ".*"));
-  CHECK(user_of(list.for_queue("q")) == "a");
+  CHECK(user_of(policy_for(list, "q")) == "a");
   list.set(policy("a", ".*", -1));
-  CHECK(user_of(list.for_queue("q")) == "b");
+  CHECK(user_of(policy_for(list, "q")) == "b");
 }
 
 TEST_CASE("a policy applies to queues, to exchanges or to both") {
@@ -42,44 +42,44 @@ TEST_CASE("a policy applies to queues, to exchanges or to both") {
   list.set(policy("x", ".*", 3, PolicyKind::user, ApplyTo::exchanges));
   list.set(policy("s", ".*", 9, PolicyKind::user, ApplyTo::streams));
   list.set(policy("all", ".*", 1));
-  CHECK(user_of(list.for_queue("n")) == "q");
-  CHECK(user_of(list.for_exchange("n")) == "x");
+  CHECK(user_of(policy_for(list, "n")) == "q");
+  CHECK(user_of(policy_for(list, "n", std::nullopt)) == "x");
   list.clear(PolicyKind::user, "q");
-  CHECK(user_of(list.for_queue("n")) == "all");
+  CHECK(user_of(policy_for(list, "n")) == "all");
 }
 
 TEST_CASE("a user policy and an operator policy are effective together") {
   PolicyList list;
   list.set(policy("p", ".*", 0, PolicyKind::user, ApplyTo::all, 3));
   list.set(policy("p", ".*", 0, PolicyKind::operators, ApplyTo::all, 2));
-  const auto both = list.for_queue("q");
+  const auto both = policy_for(list, "q");
   CHECK(both->user == "p");
   CHECK(both->operators == "p");
   CHECK(amqp::print(both->settings) == "{max-length=2}");
   list.clear(PolicyKind::user, "p");
-  CHECK(list.for_queue("q")->user == "");
-  CHECK(list.for_queue("q")->operators == "p");
+  CHECK(policy_for(list, "q")->user == "");
+  CHECK(policy_for(list, "q")->operators == "p");
 }
 
 TEST_CASE("the effective policy stays the same object until it changes") {
   PolicyList list;
   list.set(policy("a", "^a"));
   list.set(policy("b", "^b"));
-  const auto a = list.for_queue("a1");
-  const auto b = list.for_queue("b1");
-  CHECK(list.for_queue("a2") == a);
+  const auto a = policy_for(list, "a1");
+  const auto b = policy_for(list, "b1");
+  CHECK(policy_for(list, "a2") == a);
   CHECK_FALSE(list.set(policy("a", "^a")));
-  CHECK(list.for_queue("a1") == a);
+  CHECK(policy_for(list, "a1") == a);
   CHECK(list.set(policy("a", "^a", 0, PolicyKind::user, ApplyTo::all, 9)));
-  CHECK(list.for_queue("a1") != a);
-  CHECK(list.for_queue("b1") == b);
+  CHECK(policy_for(list, "a1") != a);
+  CHECK(policy_for(list, "b1") == b);
   CHECK_FALSE(list.clear(PolicyKind::operators, "a"));
 }
 
 TEST_CASE("a policy with an invalid pattern matches nothing") {
   PolicyList list;
   list.set(policy("p", "("));
-  CHECK(list.for_queue("(") == nullptr);
+  CHECK(policy_for(list, "(") == nullptr);
   CHECK(list.find(PolicyKind::user, "p")->pattern == "(");
   CHECK(list.size() == 1);
 }

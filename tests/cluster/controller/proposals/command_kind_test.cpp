@@ -34,9 +34,9 @@ TEST_CASE("clean-up and changes of mirrors are topology, which needs no disc nod
 
 TEST_CASE("a deletion names its queue") {
   CHECK(deleted_queue(broker::DeleteQueue{QueueId(5)}) == QueueId(5));
-  CHECK(is_removal(broker::DeleteQueue{QueueId(5)}));
+  CHECK(may_have_parts(broker::DeleteQueue{QueueId(5)}));
   CHECK_FALSE(deleted_queue(broker::AddVhost{"v"}));
-  CHECK_FALSE(is_removal(broker::AddVhost{"v"}));
+  CHECK_FALSE(may_have_parts(broker::AddVhost{"v"}));
 }
 
 }  // namespace warren::command_kind_test

@@ -86,8 +86,8 @@ TEST_CASE("a policy sets the alternate exchange, unless an argument does") {
   world.apply(with_alternate_exchange("^x|^own", "b"));
   CHECK(world.route("x", "k").empty());
   world.apply(ClearPolicy{"/", PolicyKind::user, "ae"});
-  CHECK_FALSE(world.exchange_record("x").has_alternate);
-  CHECK(world.exchange_record("own").alternate == "b");
+  CHECK(world.catalog().alternate_of(world.exchange_record("x")) == nullptr);
+  CHECK(*world.catalog().alternate_of(world.exchange_record("own")) == "b");
 }
 
 TEST_CASE("a policy without effect on routes does not invalidate cached routes") {

@@ -1,0 +1,150 @@
+#include "broker/catalog/policies/policy_commands.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/limits.hpp"
+#include "broker/catalog/assignment/assigner.hpp"
+#include "broker/catalog/assignment/mirror_spec.hpp"
+#include "broker/catalog/policies/policy_checks.hpp"
+
+namespace warren::broker {
+namespace {
+
+// The searches in policies for one ReassignMirrors, in units of WorkBudget.
+constexpr std::int64_t kReassignmentUnits = 500'000;
+
+std::vector<QueueRecord*> queues_to_reassign(const Topology& topology, const VhostDefinition& vhost) {
+  return topology.oldest_queues(limits::kReassignedPerCommandMax, [&](const QueueRecord& queue) {
+    return queue.definition.vhost == vhost.id && queue.definition.ref.id >= vhost.reassign_from;
+  });
+}
+
+}  // namespace
+
+template <class Modify>
+void Catalog::PolicyCommands::change_policies(VhostRecord& vhost, Change change, const Modify& modify) {
+  const VhostId id = vhost.definition.id;
+  const bool had_mirrors = vhost.policies.sets_mirrors();
+  const bool had_alternates = vhost.policies.sets_alternates();
+  // Nodes of the first feature level reassign at once, and only the queues whose effective policy changes.
+  std::vector<std::pair<QueueRecord*, PolicyList::EffectivePolicyPtr>> former;
+  if (!catalog_.changes_in_parts())
+    for (QueueRecord* queue : catalog_.topology_.oldest_queues(
+             catalog_.queue_count(id), [id](const QueueRecord& one) { return one.definition.vhost == id; }))
+      former.emplace_back(queue, catalog_.policy_of(queue->definition.ref.id));
+  if (!modify()) return;
+  changes_.push_back(std::move(change));
+  catalog_.alternates_changed_ = had_alternates || vhost.policies.sets_alternates();
+  if (!had_mirrors && !vhost.policies.sets_mirrors()) return;
+  Assigner assigner(catalog_, changes_);
+  for (const auto& [queue, before] : former) {
+    const EffectivePolicy* policy = catalog_.policy_of(*queue);
+    if (policy != before.get() && (is_mirrored(before.get()) || is_mirrored(policy))) assigner.reassign(*queue);
+  }
+  if (catalog_.changes_in_parts() && catalog_.node_count() > 1 && catalog_.queue_count(id) != 0)
+    assigner.reassign_later(vhost.definition, QueueId(1));
+}
+
+CheckError Catalog::PolicyCommands::execute(const SetPolicy& command) {
+  VhostRecord* vhost = catalog_.tenants_.vhost(command.vhost);
+  if (vhost == nullptr) return unknown_vhost(command.vhost);
+  if (CheckError error = check_policy(command.policy)) return error;
+  PolicyList& policies = vhost->policies;
+  const bool known = policies.find(command.policy.kind, command.policy.name) != nullptr;
+  if (!known && policies.size() >= limits::kPoliciesMax)
+    return validation_failed("a virtual host has at most " + std::to_string(limits::kPoliciesMax) + " policies");
+  PolicyDefinition policy = command.policy;
+  policy.vhost = vhost->definition.id;
+  change_policies(*vhost, PolicySet{policy.vhost, policy.kind, policy.name},
+                  [&] { return policies.set(std::move(policy)); });
+  return {};
+}
+
+CheckError Catalog::PolicyCommands::execute(const ClearPolicy& command) {
+  VhostRecord* vhost = catalog_.tenants_.vhost(command.vhost);
+  if (vhost == nullptr) return unknown_vhost(command.vhost);
+  change_policies(*vhost, PolicyCleared{vhost->definition.id, command.kind, command.name},
+                  [&] { return vhost->policies.clear(command.kind, command.name); });
+  return {};
+}
+
+CheckError Catalog::PolicyCommands::execute(const ReassignMirrors& command) {
+  VhostRecord* record = catalog_.tenants_.vhost(command.vhost);
+  if (record == nullptr || !command.from || record->definition.reassign_from != command.from) return {};
+  VhostDefinition& vhost = record->definition;
+  const std::vector<QueueRecord*> queues = queues_to_reassign(catalog_.topology_, vhost);
+  const bool is_last = queues.size() < limits::kReassignedPerCommandMax;
+  vhost.reassign_from = is_last ? QueueId() : QueueId(queues.back()->definition.ref.id.value + 1);
+  for (QueueRecord* queue : queues) {
+    if (queue->definition.ref.id > command.through) {
+      vhost.reassign_from = queue->definition.ref.id;
+      break;
+    }
+    if (!queue->definition.mirrors.empty() || catalog_.has_mirror_policy(*queue))
+      Assigner(catalog_, changes_).reassign(*queue);
+  }
+  changes_.push_back(ReassignmentChanged{vhost.id});
+  return {};
+}
+
+std::optional<Command> Catalog::next_reassignment(const VhostDefinition* vhost) const {
+  if (vhost == nullptr || !vhost->reassign_from) return std::nullopt;
+  ReassignMirrors part{vhost->id, vhost->reassign_from, vhost->reassign_from};
+  // Other nodes search even if this one knows the result.
+  std::int64_t units = 0;
+  for (const QueueRecord* queue : queues_to_reassign(topology_, *vhost)) {
+    if (units >= kReassignmentUnits) break;
+    (void)policy_of(*queue);
+    units += queue->policy.units;
+    part.through = queue->definition.ref.id;
+  }
+  return part;
+}
+
+// ---- lookups ----
+
+const PolicyDefinition* Catalog::find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const {
+  const VhostRecord* record = tenants_.vhost(vhost);
+  return record == nullptr ? nullptr : record->policies.find(kind, name);
+}
+
+PolicyList& Catalog::policies_of(VhostId vhost) const {
+  PolicyList& policies = tenants_.vhost(vhost)->policies;
+  policies.limit_work(feature_level() != kFirstFeatureLevel);
+  return policies;
+}
+
+const EffectivePolicy* Catalog::policy_of(const QueueRecord& queue) const {
+  policies_of(queue.definition.vhost).update(queue.policy, queue.definition.name, queue.definition.type);
+  return queue.policy.policy.get();
+}
+
+PolicyList::EffectivePolicyPtr Catalog::policy_of(QueueId queue) const {
+  const QueueRecord* found = topology_.queue(queue);
+  return found == nullptr || policy_of(*found) == nullptr ? nullptr : found->policy.policy;
+}
+
+PolicyList::EffectivePolicyPtr Catalog::policy_of(const Exchange& exchange) const {
+  policies_of(exchange.definition.vhost).update(exchange.policy, exchange.definition.name, std::nullopt);
+  return exchange.policy.policy;
+}
+
+PolicyList::EffectivePolicyPtr Catalog::policy_for_queue(const QueueDefinition& wanted) const {
+  PolicyList::Match match;
+  if (vhost(wanted.vhost) != nullptr) policies_of(wanted.vhost).update(match, wanted.name, wanted.type);
+  return match.policy;
+}
+
+// The default exchange has no alternate exchange.
+const std::string* Catalog::alternate_of(const Exchange& exchange) const {
+  const amqp::Value* name = exchange.definition.arguments.find(kAlternateExchange);
+  if (name != nullptr && name->text() != nullptr) return name->text();
+  if (exchange.is_default() || !policies_of(exchange.definition.vhost).sets_alternates()) return nullptr;
+  const PolicyList::EffectivePolicyPtr policy = policy_of(exchange);
+  name = policy == nullptr ? nullptr : policy->settings.find(kAlternateExchangeKey);
+  return name == nullptr ? nullptr : name->text();
+}
+
+}  // namespace warren::broker

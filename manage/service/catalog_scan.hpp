@@ -1,0 +1,42 @@
+// Visits queues and exchanges of this node's catalog, as many in each step as its work budget allows.
+#pragma once
+
+#include <functional>
+#include <string_view>
+#include <vector>
+
+#include "base/work_budget.hpp"
+#include "manage/listings/catalog_rows.hpp"
+#include "manage/service/request_step.hpp"
+
+namespace warren::manage {
+
+// Objects that are created meanwhile are left out, and so are those that are deleted before their visit.
+struct CatalogScan {
+  template <class Object>
+  using Visit = std::function<void(CatalogScan& self, const Object& object, const AdminContext& context)>;
+
+  // Not visited yet. The last one comes first, and queues come before exchanges.
+  std::vector<QueueId> queues = {};
+  std::vector<ExchangeId> exchanges = {};
+  Visit<broker::QueueDefinition> on_queue = {};
+  Visit<broker::Exchange> on_exchange = {};
+  // Follows the last visit, and may take the rows; null: they are the result.
+  std::function<RequestStep(Rows& rows, const AdminContext& context)> finish = {};
+  Rows rows = {};
+  // For visits that list bindings: the object is visited again while the cursor is midway.
+  BindingCursor bindings = {};
+  WorkBudget work = {};  // of the current step
+};
+
+// The objects of a vhost; if the name is empty, of all vhosts.
+std::vector<QueueId> queues_in(const broker::Catalog& catalog, std::string_view vhost);
+std::vector<ExchangeId> exchanges_in(const broker::Catalog& catalog, std::string_view vhost);
+
+// Does the first step of the scan, and returns the next step of the request.
+RequestStep run_scan(CatalogScan scan, const AdminContext& context);
+
+// Lists the bindings of a vhost, or of all, with that of every queue to the default exchange.
+CatalogScan binding_scan(const broker::Catalog& catalog, std::string_view vhost, const ColumnNames& columns);
+
+}  // namespace warren::manage

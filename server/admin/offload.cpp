@@ -1,0 +1,40 @@
+#include "server/admin/offload.hpp"
+
+#include <boost/asio/execution/context.hpp>
+#include <boost/asio/execution_context.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/query.hpp>
+#include <boost/asio/thread_pool.hpp>
+
+namespace warren::server {
+namespace {
+
+// The threads of one io_context.
+class OffloadService final : public boost::asio::execution_context::service {
+ public:
+  static inline boost::asio::execution_context::id id;
+
+  explicit OffloadService(boost::asio::execution_context& context) : service(context) {}
+  boost::asio::thread_pool& threads() { return *threads_; }
+
+ private:
+  // One computation need not wait for a longer one.
+  static constexpr std::size_t kThreads = 2;
+
+  void shutdown() override { threads_.reset(); }
+
+  std::unique_ptr<boost::asio::thread_pool> threads_ = std::make_unique<boost::asio::thread_pool>(kThreads);
+};
+
+}  // namespace
+
+void offload(const boost::asio::any_io_executor& executor, std::function<void()> compute, std::function<void()> then) {
+  auto& context = boost::asio::query(executor, boost::asio::execution::context);
+  boost::asio::post(boost::asio::use_service<OffloadService>(context).threads(),
+                    [executor, compute = std::move(compute), then = std::move(then)]() mutable {
+                      std::exchange(compute, nullptr)();
+                      boost::asio::post(executor, std::move(then));
+                    });
+}
+
+}  // namespace warren::server
