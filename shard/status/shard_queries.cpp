@@ -82,7 +82,7 @@ void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, 
   if (query.kind <= manage::QueryKind::consumers || query.kind == manage::QueryKind::problems ||
       query.kind == manage::QueryKind::vhost_counts || query.kind == manage::QueryKind::exchange_counts)
     return start_listing(input.query_id, std::move(query), catalog, queues, sessions);
-  results_.push_back({input.query_id, rows_of(query, queues, sessions, now)});
+  results_.push_back({input.query_id, rows_of(query, catalog, queues, sessions, now)});
 }
 
 // ---- listings ----
@@ -169,8 +169,8 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
 
 // ---- other queries ----
 
-manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const QueueHost& queues, SessionHost& sessions,
-                                   const Now& now) {
+manage::Rows ShardQueries::rows_of(const manage::ShardQuery& query, const broker::Catalog& catalog,
+                                   const QueueHost& queues, SessionHost& sessions, const Now& now) {
   using manage::QueryKind;
   manage::Rows rows;
   switch (query.kind) {

@@ -59,7 +59,8 @@ class ShardQueries {
   static bool visit_next(Listing& listing, const broker::Catalog& catalog, const QueueHost& queues,
                          const SessionHost& sessions, const WorkBudget& work);
   void continue_listings(const broker::Catalog& catalog, const QueueHost& queues, const SessionHost& sessions);
-  manage::Rows rows_of(const manage::ShardQuery& query, const QueueHost& queues, SessionHost& sessions, const Now& now);
+  manage::Rows rows_of(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
+                       SessionHost& sessions, const Now& now);
 
   std::deque<Listing> listings_;
   std::vector<QueryResult> results_;
