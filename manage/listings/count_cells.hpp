@@ -8,6 +8,7 @@
 
 #include "base/work_budget.hpp"
 #include "broker/counts/counts.hpp"
+#include "broker/counts/history.hpp"
 #include "manage/protocol/json.hpp"
 
 namespace warren::manage {
