@@ -103,6 +103,7 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
       if (mutant("drop_batches_of_restarted_node") && up->restarted) actions.push_back(DropPeer{{up->node}});
       return;
     }
+    lists_former_process_ &= !is_registered();
     // If a former process of this node went up, this is an old entry, and the catalog does not have all queues yet.
     if (queues_run_) {
       resync_after_isolation(actions);
@@ -172,6 +173,8 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
   for (std::string& warning : image.restore(catalog_).warnings)
     actions.push_back(WriteLog{{std::move(warning), LogLevel::warning}});
   actions.push_back(std::move(replaced));
+  const broker::NodeDefinition* self = catalog_.node(self_);
+  lists_former_process_ = (self == nullptr || self->incarnation != incarnation_) && !mutant("serve_as_former_process");
   for (const QueueOwnership& queue : former.queues)
     if (same_queue(queue, catalog_) == nullptr) actions.push_back(ReviewMissingQueue{queue});
   for (const broker::VhostDefinition& vhost : former.vhosts)

@@ -106,6 +106,9 @@ class CatalogReplica {
 
   const broker::Catalog& catalog() const { return catalog_; }
   bool queues_run() const { return queues_run_; }
+  // Whether a snapshot lists another process of this node. Then the queues must rest although they run: this process
+  // may lack messages that the listed one had, and as their owner it would remove them from the mirrors.
+  bool lists_former_process() const { return lists_former_process_; }
   // Whether this node is up according to the catalog, and neither draining nor stopped by an operator.
   bool is_serving() const { return is_registered() && !refuses_clients_ && !catalog_.node(self_)->draining; }
   bool refuses_clients() const { return refuses_clients_; }
@@ -164,6 +167,7 @@ class CatalogReplica {
   std::uint64_t incarnation_;
   broker::Catalog catalog_;
   bool queues_run_ = false;
+  bool lists_former_process_ = false;
   bool refuses_clients_ = false;
 };
 

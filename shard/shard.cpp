@@ -90,6 +90,7 @@ void Shard::on(Tick&) {
   if (controller_) controller_->controller().tick(now_.instant_ms);
   apply_peer_status();
   if (now_.instant_ms >= reconciler_.change_deadline()) reconciler_.end_generation_change(host_effects());
+  if (now_.instant_ms >= reconciler_.kept_deadline()) reconciler_.drop_kept_copies(now_, host_effects());
   if (!order_barriers_.idle()) {
     order_barriers_.expire(now_.instant_ms);
     release_barriers();
@@ -217,9 +218,10 @@ Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped() || queues_.has_outdated_policies())
     return now;
-  Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
-                           order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
-                           shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline()});
+  Instant next =
+      std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
+                reconciler_.kept_deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
+                shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline()});
   if (controller_) next = std::min(next, controller_->controller().deadline());
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));

@@ -36,7 +36,6 @@ struct NodeDefinition {
   // The node is down, but its process may still run: its transient and exclusive queues are kept.
   bool may_return = false;
   FeatureLevel feature_level = kFirstFeatureLevel;  // as last announced; never below the committed level
-  Revision down_at = {};                            // of the catalog before the node was last marked down
 };
 
 // None: no limit.
@@ -182,7 +181,6 @@ inline constexpr std::size_t kGenerationsMax = 16;
 
 // The state of a log when a forced recovery began a generation from it.
 struct GenerationStart {
-  Revision revision = {};
   Epoch epoch = {};    // the highest one
   QueueId queue = {};  // the last id assigned
   std::uint64_t epoch_offset = 0;
@@ -190,10 +188,9 @@ struct GenerationStart {
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
-    visit.number(1, self.revision.value);
-    visit.number(2, self.epoch.value);
-    visit.number(3, self.queue.value);
-    visit.number(4, self.epoch_offset);
+    visit.number(1, self.epoch.value);
+    visit.number(2, self.queue.value);
+    visit.number(3, self.epoch_offset);
   }
 };
 

@@ -152,7 +152,6 @@ CheckError Catalog::NodeCommands::execute(const NodeDown& command) {
   node->may_return = command.may_return;
   if (std::exchange(node->running, false)) {
     ++node->down_count;
-    node->down_at = catalog_.revision();
     changes_.push_back(NodeWentDown{node->id});
     const bool continues = command.may_continue && catalog_.feature_level() >= kPartitionEpochs.level;
     const NodeExit unannounced = continues ? NodeExit::partition : NodeExit::failure;

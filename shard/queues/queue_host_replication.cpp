@@ -29,20 +29,22 @@ bool QueueHost::is_marked_down(NodeId self) const {
   return catalog_.node(self) != nullptr && !catalog_.node_running(self);
 }
 
-void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects) {
+void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects,
+                          bool keeps_copy) {
   const QueueId id = definition.ref.id;
   const bool is_mirror = contains(definition.mirrors, self);
   LocalQueue* hosted = find(id);
   mirror::Mirror* mirror = mirrors_.find(id);
   if (definition.owner != self) {
-    if (hosted != nullptr || (mirror == nullptr && is_mirror)) {
+    if (hosted != nullptr || (mirror == nullptr && (is_mirror || keeps_copy))) {
       broker::QueueContents contents =
           hosted == nullptr ? broker::QueueContents() : take_contents(*hosted, definition, effects);
       mirrors_.add(definition, settings_of(definition, catalog_.policy_of(id)), std::move(contents));
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
       mirror->set_epoch(definition.ref);
     }
-    if (!is_mirror && !is_marked_down(self)) mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
+    if (!is_mirror && !keeps_copy && !is_marked_down(self))
+      mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
     return;
   }
   const bool has_moved = mirror != nullptr;

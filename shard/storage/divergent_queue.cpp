@@ -46,7 +46,7 @@ std::vector<broker::GenerationStart> starts_since_common(const broker::Generatio
   for (std::size_t age = 0; age < history.ids.size() && !other.contains(history.ids.rbegin()[age]); ++age)
     // An older version recorded only the start of the log's own generation.
     starts.push_back(age < history.starts.size() ? history.starts.rbegin()[age]
-                                                 : broker::GenerationStart{{}, history.floor, history.queues});
+                                                 : broker::GenerationStart{history.floor, history.queues});
   return starts;
 }
 

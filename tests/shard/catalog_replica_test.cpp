@@ -116,6 +116,16 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a queue that a snapshot lacks is reviewed, be
   CHECK(find<ReviewMissingQueue>(actions)->queue.name == "q");
 }
 
+TEST_CASE_FIXTURE(ReplicaFixture, "the queues rest while a snapshot lists a former process of this node") {
+  go_up();
+  replace_after({});
+  CHECK_FALSE(replica.lists_former_process());
+  replace_after({broker::NodeUp{kSelf, kFormerProcess, "h", 1}});
+  CHECK(replica.lists_former_process());
+  go_up();
+  CHECK_FALSE(replica.lists_former_process());
+}
+
 TEST_CASE_FIXTURE(ReplicaFixture,
                   "a node that was marked as down drops what its peers have here, and reconciles its queues") {
   go_up();

@@ -161,6 +161,17 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
   apply(queue, std::move(assignment));
 }
 
+void Catalog::Assigner::remove_mirrors(const std::vector<NodeId>& nodes) {
+  const auto is_orphaned = [&](const QueueRecord& queue) {
+    return !queue.definition.mirrors.empty() && contains(nodes, queue.definition.owner);
+  };
+  for (QueueRecord* queue : queues(is_orphaned)) {
+    QueueAssignment assignment = assignment_of(queue->definition);
+    for (const NodeId node : nodes) drop(assignment, node);
+    apply(*queue, std::move(assignment));
+  }
+}
+
 // A queue that was ever mirrored keeps getting new epochs. Positions are derived from the epoch, so a stale mirror
 // cannot mistake new messages for those it has.
 void Catalog::Assigner::bump_epochs(NodeId node) {

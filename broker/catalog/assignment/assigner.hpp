@@ -29,6 +29,9 @@ class Catalog::Assigner {
   // Removes the node from the mirrors. An in-sync mirror takes over the queues that it owns. Requires: the node is no
   // longer marked as running.
   void remove_node(NodeId node, NodeExit reason);
+  // The nodes are about to be removed together. None of them may take over a queue from another one: if they continue
+  // in a partition of their own, only the owner is sure to have all messages of its epoch.
+  void remove_mirrors(const std::vector<NodeId>& nodes);
   // Begins new epochs for the mirrored queues of the node, because another process of it owns them now.
   void bump_epochs(NodeId node);
   // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay.

@@ -34,7 +34,7 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   GenerationHistory& generations = counters_.generations;
   generations.floor = counters_.epoch_floor = std::max(last_epoch(), generation.unreported_epoch);
   generations.ids.push_back(generation.id);
-  generations.starts.push_back({counters_.revision, generations.floor, counters_.queue, counters_.epoch_offset});
+  generations.starts.push_back({generations.floor, counters_.queue, counters_.epoch_offset});
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
   if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());
   if (!mutant("repeat_epochs_after_fork")) {
@@ -45,6 +45,7 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   generations.queues = counters_.queue;
   // Above the floor even without a queue: a node that reports this epoch was part of this generation.
   counters_.epoch_floor = next_epoch(generations.floor, counters_.epoch_offset);
+  Assigner(*this, changes).remove_mirrors(generation.excluded_nodes);
   for (const NodeId excluded : generation.excluded_nodes) {
     const NodeDefinition* node = this->node(excluded);
     if (node == nullptr) continue;

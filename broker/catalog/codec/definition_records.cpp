@@ -27,7 +27,6 @@ void fields(IsOne<NodeDefinition> auto& node, Visitor& visit) {
   visit.number(8, node.down_count);
   visit.flag(9, node.may_return);
   visit.level(10, node.feature_level);
-  visit.number(11, node.down_at.value);
 }
 
 template <class Visitor>
