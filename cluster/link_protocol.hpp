@@ -127,6 +127,9 @@ std::string encode(const StreamState& state);
 bool decode(std::string_view bytes, Hello& hello);
 bool decode(std::string_view bytes, StreamState& state);
 
+// The error of a handshake with a node that has another secret.
+inline constexpr std::string_view kSecretsDifferText = "the cluster secrets differ";
+
 // Text received from a peer, shortened and without control characters, for log lines.
 std::string printable(std::string_view text);
 

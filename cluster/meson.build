@@ -32,7 +32,6 @@ cluster_sources = files(
   'membership/formation.cpp',
   'membership/formation_messages.cpp',
   'membership/formation_service.cpp',
-  'membership/founder_vote.cpp',
   'membership/membership_check.cpp',
   'membership/membership_io.cpp',
   'membership/membership_operations.cpp',

@@ -7,9 +7,7 @@ kind: ConfigMap
 metadata: {name: warren}
 data:
   rabbitmq.conf: |
-    cluster_formation.classic_config.nodes.1 = rabbit@warren-0.warren-nodes
-    cluster_formation.classic_config.nodes.2 = rabbit@warren-1.warren-nodes
-    cluster_formation.classic_config.nodes.3 = rabbit@warren-2.warren-nodes
+    cluster_formation.peer_discovery_backend = k8s
     cluster_formation.target_cluster_size_hint = 3
 ---
 apiVersion: v1
@@ -17,7 +15,7 @@ kind: Service
 metadata: {name: warren-nodes}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true  # a node is ready only when it has found its peers
+  publishNotReadyAddresses: true  # nodes must reach each other before they are ready
   selector: {app: warren}
   ports: [{name: cluster, port: 25672}]
 ---
@@ -41,7 +39,8 @@ metadata: {name: warren}
 spec:
   serviceName: warren-nodes
   replicas: 3
-  podManagementPolicy: Parallel  # a node waits for a majority
+  # OrderedReady works after an orderly stop. After a crash of all pods, the first one would wait for the second.
+  podManagementPolicy: Parallel
   selector: {matchLabels: {app: warren}}
   template:
     metadata: {labels: {app: warren}}
@@ -62,7 +61,10 @@ spec:
             - {name: RABBITMQ_DEFAULT_USER, value: admin}
             - {name: RABBITMQ_DEFAULT_PASS, valueFrom: {secretKeyRef: {name: warren, key: password}}}
           ports: [{name: amqp, containerPort: 5672}, {name: http, containerPort: 15672}, {name: metrics, containerPort: 15692}]
-          readinessProbe: {exec: {command: [warrenctl, -q, check_running]}, periodSeconds: 2, timeoutSeconds: 2}
+          readinessProbe:  # check_running needs a majority, but succeeds on a drained node
+            exec: {command: [sh, -c, "warrenctl -q check_running && warrenctl -q check_ready_for_clients"]}
+            periodSeconds: 2
+            timeoutSeconds: 2
           lifecycle: {preStop: {exec: {command: [warrenctl, -t, "120", await_online_synchronized_mirror]}}}
           resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}

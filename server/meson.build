@@ -73,6 +73,7 @@ server_control_sources = files(
   'membership/cluster_search_driver.cpp',
   'membership/identity_file.cpp',
   'membership/local_discovery.cpp',
+  'membership/seed_discovery.cpp',
   'metrics/metrics_scraper.cpp',
   'metrics/metrics_site.cpp',
   'server.cpp',

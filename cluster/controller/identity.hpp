@@ -33,6 +33,8 @@ struct NodeIdentity {
   // Whether the node serves clients from the start, or only after start_app.
   bool serves = true;
   FeatureLevel feature_level = kFeatureLevel;  // of this process
+  // It founded the cluster while seeds did not answer, and they may have one already (decision 35).
+  bool is_provisional = false;
 };
 
 struct ControllerSettings {

@@ -17,35 +17,27 @@ constexpr Instant kLogAgain_ms = 10'000;
 constexpr std::string_view kInvalidResponse = "the node sent an invalid response";
 
 FormationSettings formation_settings(const ClusterSearchSettings& settings) {
-  FormationSettings formation{{}, settings.seeds};
-  FormationMessage stored;
-  if (decode(settings.stored_vote, stored))
-    if (auto* vote = std::get_if<FormationResponse>(&stored)) formation.self = std::move(*vote);
-  formation.self.name = settings.name;
-  formation.self.incarnation = settings.incarnation;
-  formation.self.is_forming = true;
-  formation.self.started_at = settings.started_at;
-  return formation;
+  return {{.name = settings.name, .incarnation = settings.incarnation, .started_at = settings.started_at},
+          settings.source};
 }
 
 }  // namespace
 
 ClusterSearch::ClusterSearch(const ClusterSearchSettings& settings, Instant now)
-    : settings_(settings),
-      formation_(formation_settings(settings), now),
-      stored_vote_(settings.stored_vote),
-      log_at_(now + kLogAfter_ms) {}
+    : settings_(settings), formation_(formation_settings(settings), now), log_at_(now + kLogAfter_ms) {
+  formation_.set_seeds(settings.seeds, now);
+}
 
 void ClusterSearch::step(Instant now, ClusterSearchEffects& effects) {
   if (is_joining_) return;
   using Action = FormationDecision::Action;
   const FormationDecision decision = formation_.decide(now);
-  store_vote(effects);
   switch (decision.action) {
     case Action::fail: effects.error = decision.error; return;
     case Action::bootstrap:
       effects.log.emplace_back("formation: bootstrapping a new cluster");
       effects.identity = founder_identity(settings_.name, settings_.generation);
+      effects.identity->is_provisional = decision.is_provisional;
       return;
     case Action::join:
       is_joining_ = true;
@@ -55,7 +47,7 @@ void ClusterSearch::step(Instant now, ClusterSearchEffects& effects) {
     case Action::wait: break;
   }
   for (const std::string& seed : decision.seeds_to_query)
-    call(seed, CallKind::status, encode(formation_.make_request()), effects);
+    call(seed, CallKind::status, encode(FormationRequest{settings_.name}), effects);
   log_status(now, effects);
 }
 
@@ -70,23 +62,10 @@ void ClusterSearch::log_status(Instant now, ClusterSearchEffects& effects) {
   logged_status_ = std::move(status);
 }
 
-// A seed that restarts must keep its promises, or two seeds could each found a cluster.
-void ClusterSearch::store_vote(ClusterSearchEffects& effects) {
-  const std::optional<FormationResponse> vote = formation_.vote();
-  if (!vote) return;
-  std::string bytes = encode(*vote);
-  if (bytes == stored_vote_) return;
-  stored_vote_ = bytes;
-  effects.vote = std::move(bytes);
-}
-
-std::string ClusterSearch::on_request(std::string_view request, ClusterSearchEffects& effects) {
+std::string ClusterSearch::on_request(std::string_view request) const {
   FormationMessage message;
-  const auto* decoded = decode(request, message) ? std::get_if<FormationRequest>(&message) : nullptr;
-  if (decoded == nullptr) return {};
-  std::string response = encode(formation_.on_request(*decoded));
-  store_vote(effects);
-  return response;
+  if (!decode(request, message) || !std::holds_alternative<FormationRequest>(message)) return {};
+  return encode(formation_.response());
 }
 
 // ---- requests to seeds ----

@@ -18,19 +18,17 @@ struct ClusterSearchSettings {
   std::string name;
   broker::NodeKind kind = broker::NodeKind::disc;
   std::uint16_t cluster_port = 0;
-  std::vector<std::string> seeds = {};  // as configured; empty: nodes of this host with the same cluster name
+  SeedSource source = SeedSource::list;
+  std::vector<std::string> seeds = {};  // of a list, as configured
   std::uint64_t incarnation = 0;        // unique for every process; not zero
   std::uint64_t started_at = 0;         // microseconds since 1970
   std::uint64_t generation = 0;         // of the cluster that this node may found; random, not zero
-  std::string stored_vote = {};         // the last ClusterSearchEffects::vote of earlier processes
   FeatureLevel feature_level = kFeatureLevel;
 };
 
 // Effects, in the order in which the driver carries them out.
 struct ClusterSearchEffects {
   LogLines log;
-  std::optional<std::string>
-      vote;                    // make it durable before anything else leaves: another process may not contradict it
   std::vector<RpcCall> calls;  // answered with on_result()
   // The search has ended, with this identity or with an error for the operator. Do not call step() again.
   std::optional<NodeIdentity> identity;
@@ -44,14 +42,14 @@ class ClusterSearch {
 
   ClusterSearch(const ClusterSearchSettings& settings, Instant now);
 
-  // For a node without seeds: the names of the other nodes on this host with the same cluster name.
-  void set_local_nodes(const std::vector<std::string>& names) { formation_.set_local_nodes(names); }
+  // The present local nodes, or the present addresses from DNS.
+  void set_seeds(const std::vector<std::string>& seeds, Instant now) { formation_.set_seeds(seeds, now); }
   // The operator lets this node found a cluster without the missing seeds.
   void force_bootstrap() { formation_.force_bootstrap(); }
   void step(Instant now, ClusterSearchEffects& effects);
   void on_result(const RpcResult& result, Instant now, ClusterSearchEffects& effects);
-  // Returns the response to another node's request. Send it after the effects are carried out.
-  std::string on_request(std::string_view request, ClusterSearchEffects& effects);
+  // Returns the response to another node's request.
+  std::string on_request(std::string_view request) const;
 
   // Describes the missing nodes, as the end of a sentence ("waits for ...").
   std::string waits_for(Instant now) const { return formation_.describe_missing(now); }
@@ -71,7 +69,6 @@ class ClusterSearch {
   void on_join_response(const std::string& seed, const std::string& text, Instant now, ClusterSearchEffects& effects);
   void on_rejected(const std::string& seed, const std::string& why, Instant now, ClusterSearchEffects& effects);
   void log_status(Instant now, ClusterSearchEffects& effects);
-  void store_vote(ClusterSearchEffects& effects);
 
   const ClusterSearchSettings settings_;
   Formation formation_;
@@ -79,7 +76,6 @@ class ClusterSearch {
   std::uint64_t last_call_ = 0;
   bool is_joining_ = false;
   Instant rejected_since_ = kNever;  // by a cluster
-  std::string stored_vote_;
   std::string logged_status_;
   Instant log_at_;
 };

@@ -3,14 +3,15 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <iterator>
+#include <charconv>
 #include <utility>
+
+#include "cluster/link_protocol.hpp"
+#include "cluster/raft/limits.hpp"
 
 namespace warren::cluster {
 namespace {
 
-constexpr Instant kBallotTimeout_ms = 2000;
-constexpr int kBallotBackoffMax = 8;
 constexpr std::string_view kNoResponse = "no answer";
 
 std::string join_names(const std::vector<std::string>& texts) {
@@ -27,32 +28,42 @@ std::string seed_name(std::string_view configured) {
   return std::string(is_node_name(configured) ? configured.substr(0, configured.rfind(':')) : configured);
 }
 
-Formation::Formation(FormationSettings settings, Instant now) : self_(std::move(settings.self)), started_at_(now) {
-  for (const std::string& seed : settings.seeds) seeds_.push_back(seed_name(seed));
-  std::ranges::sort(seeds_);
-  seeds_.erase(std::unique(seeds_.begin(), seeds_.end()), seeds_.end());
-  seeds_text_ = join_names(seeds_);
-  for (const std::string& seed : seeds_)
-    if (seed != self_.name) peers_[seed];
-  if (std::ranges::binary_search(seeds_, self_.name)) start_voting(self_.name);
+std::vector<std::string> stateful_set_seeds(std::string_view node, std::uint32_t first, std::uint32_t count) {
+  const std::size_t at = node.find('@');
+  if (at == std::string_view::npos) return {};
+  const std::size_t end = std::min(node.find('.', at), node.size());
+  const std::size_t dash = node.rfind('-', end - 1);
+  if (dash == std::string_view::npos || dash < at) return {};
+  std::uint32_t own = 0;
+  const auto parsed = std::from_chars(node.data() + dash + 1, node.data() + end, own);
+  if (parsed.ec != std::errc() || parsed.ptr != node.data() + end || own < first) return {};
+  const std::size_t size = std::min(std::max<std::size_t>(std::size_t{own} - first + 1, count), limits::kMembersMax);
+  std::vector<std::string> seeds;
+  for (std::size_t offset = 0; offset < size; ++offset)
+    seeds.push_back(fmt::format("{}{}{}", node.substr(0, dash + 1), first + offset, node.substr(end)));
+  return seeds;
 }
 
-// A vote of an earlier process counts if it was on the same seeds.
-void Formation::start_voting(const std::string& self) {
-  founder_vote_.emplace(seeds_, self, self_.seeds == seeds_text_ ? self_.acceptor : AcceptorState{});
-}
-
-std::optional<FormationResponse> Formation::vote() const {
-  if (!founder_vote_ || !founder_vote_->acceptor().promised) return std::nullopt;
-  return FormationResponse{.seeds = seeds_text_, .acceptor = founder_vote_->acceptor()};
-}
-
-void Formation::set_local_nodes(const std::vector<std::string>& names) {
-  std::erase_if(peers_, [&](const auto& held) { return std::ranges::find(names, held.first) == names.end(); });
-  for (const std::string& name : names) peers_[name];
+Formation::Formation(FormationSettings settings, Instant now)
+    : self_(std::move(settings.self)), source_(settings.source), seeds_since_(now), own_seeds_{self_.name} {
+  self_.is_forming = true;
 }
 
 // ---- inputs ----
+
+void Formation::set_seeds(const std::vector<std::string>& seeds, Instant now) {
+  std::set<std::string> names;
+  for (const std::string& seed : seeds) names.insert(seed_name(seed));
+  if (names == seeds_) return;
+  seeds_ = std::move(names);
+  std::erase_if(peers_, [&](const auto& held) { return !seeds_.contains(held.first); });
+  for (const std::string& seed : seeds_)
+    if (!own_seeds_.contains(seed)) peers_[seed];
+  if (source_ == SeedSource::local) return;
+  seeds_since_ = now;
+  self_.seeds = join_names({seeds_.begin(), seeds_.end()});
+  self_.first_seed = seeds.empty() ? std::string() : seed_name(seeds.front());
+}
 
 void Formation::on_response(const std::string& seed, const FormationResponse& answer, Instant now) {
   const auto found = peers_.find(seed);
@@ -61,11 +72,12 @@ void Formation::on_response(const std::string& seed, const FormationResponse& an
   Peer& peer = found->second;
   peer.has_pending_request = false;
   peer.was_queried = true;
-  peer.error = check_response(seed, answer);
-  peer.next_request_at = now + (founder_vote_ && founder_vote_->is_proposing() ? 0 : kPollInterval_ms);
+  const bool is_other = is_node_name(seed) && answer.name != seed;
+  peer.error = is_other ? fmt::format("node {} answers there", answer.name) : std::string();
+  peer.next_request_at = now + kPollInterval_ms;
   peer.responded_at = now;
   peer.response = answer;
-  if (founder_vote_ && peer.error.empty()) founder_vote_->on_response(seed, answer.acceptor);
+  has_found_cluster_ |= !is_other && !answer.is_forming;
 }
 
 void Formation::on_failure(const std::string& seed, std::string why, Instant now) {
@@ -83,14 +95,8 @@ void Formation::on_own_address(const std::string& seed) {
   if (is_node_name(seed))
     configuration_error_ = fmt::format(
         "the configuration lists this node as {}, but its name is {}: start it with --name {}", seed, self_.name, seed);
-  else if (!founder_vote_)
-    start_voting(seed);
-}
-
-std::string Formation::check_response(const std::string& seed, const FormationResponse& answer) const {
-  if (is_node_name(seed) && answer.name != seed) return fmt::format("node {} answers there", answer.name);
-  if (answer.is_forming && answer.seeds != seeds_text_) return "its configuration lists other nodes";
-  return {};
+  else
+    own_seeds_.insert(seed);
 }
 
 // ---- decisions ----
@@ -115,17 +121,15 @@ FormationDecision Formation::decide(Instant now) {
   for (const auto& [seed, peer] : peers_)
     if (is_present(peer, now) && !peer.response->is_forming) return {What::join, seed, peer.response->lost_incarnation};
   if (bootstrap_forced_) return {What::bootstrap};
-  if (seeds_.empty() && is_oldest_local_node(now)) return {What::bootstrap};
-  if (founder_vote_) run_vote(now);
-  if (founder_vote_ && !founder_vote_->chosen_founder().empty() &&
-      founder_vote_->chosen_founder() == founder_vote_->self())
-    return {What::bootstrap};
+  if (source_ == SeedSource::local && is_oldest_local_node(now)) return {What::bootstrap};
+  if (source_ != SeedSource::local && is_founder(now))
+    return {.action = What::bootstrap, .is_provisional = source_ == SeedSource::dns || !missing_seeds(now).empty()};
   return {What::wait, {}, 0, {}, start_due_requests(now)};
 }
 
 // All nodes on one host see the same peers, so they agree on which one started first.
 bool Formation::is_oldest_local_node(Instant now) const {
-  if (now < started_at_ + kLocalDiscovery_ms) return false;
+  if (now < seeds_since_ + kLocalDiscovery_ms) return false;
   return std::ranges::all_of(peers_, [&](const auto& held) {
     const Peer& peer = held.second;
     return is_present(peer, now) &&
@@ -133,68 +137,28 @@ bool Formation::is_oldest_local_node(Instant now) const {
   });
 }
 
-std::set<std::string> Formation::present_seeds(Instant now) const {
-  std::set<std::string> there;
-  if (founder_vote_) there.insert(founder_vote_->self());
+const std::string* Formation::find_dissenter(Instant now) const {
   for (const auto& [seed, peer] : peers_)
-    if (is_present(peer, now)) there.insert(seed);
-  return there;
+    if (is_present(peer, now) && peer.response->first_seed != self_.first_seed) return &seed;
+  return nullptr;
 }
 
-void Formation::run_vote(Instant now) {
-  const std::set<std::string> there = present_seeds(now);
-  if (!can_vote(there, now)) {
-    quorum_since_ = kNever;
-    return;
-  }
-  if (quorum_since_ == kNever) quorum_since_ = now;
-  if (founder_vote_->is_proposing() && now < ballot_ends_at_) return;
-  founder_vote_->abort_ballot();
-  const Instant turn = this->ballot_delay(there);
-  if (now < std::max(quorum_since_, next_ballot_at_) + turn) return;
-  founder_vote_->start_ballot();
-  ballot_ends_at_ = now + kBallotTimeout_ms;
-  // Repeated ballots of a node that is not the accepted founder would only disturb the founder's: back off.
-  consecutive_ballots_ = turn == 0 ? 1 : std::min(consecutive_ballots_ + 1, kBallotBackoffMax);
-  next_ballot_at_ = now + kBallotStagger_ms * consecutive_ballots_;
-  for (auto& [seed, peer] : peers_) peer.next_request_at = now;
+// If the nodes list the same seeds in different orders, the first by name bootstraps when all of them know that.
+bool Formation::is_founder(Instant now) const {
+  if (seeds_.empty() || has_found_cluster_) return false;
+  if (find_dissenter(now) == nullptr) return own_seeds_.contains(self_.first_seed) && has_waited(now);
+  return own_seeds_.contains(*seeds_.begin()) && std::ranges::all_of(peers_, [&](const auto& held) {
+           return is_present(held.second, now) && held.second.response->seeds == self_.seeds;
+         });
 }
 
-// Waits until every seed was asked once, so that an existing cluster is found before a new one is bootstrapped.
-bool Formation::can_vote(const std::set<std::string>& there, Instant now) const {
-  if (!founder_vote_->is_quorum(there)) return false;
-  if (there.size() * 2 == seeds_.size()) return now >= started_at_ + kHalfQuorumAfter_ms;
-  return now >= started_at_ + kBallotStagger_ms ||
-         std::ranges::all_of(peers_, [](const auto& held) { return held.second.was_queried; });
-}
-
-// Staggers the seeds, because simultaneous ballots abort each other. An accepted founder goes first: it may already
-// have been chosen.
-Instant Formation::ballot_delay(const std::set<std::string>& there) const {
-  const std::string& self = founder_vote_->self();
-  std::set<std::string> accepted{founder_vote_->accepted_founder()};
-  for (const std::string& seed : there)
-    if (seed != self) accepted.insert(peers_.at(seed).response->acceptor.founder);
-  if (accepted.contains(self)) return 0;
-  const bool other = std::ranges::any_of(accepted, [&](const std::string& founder) { return there.contains(founder); });
-  return kBallotStagger_ms * (std::distance(there.begin(), there.find(self)) + (other ? 2 : 0));
-}
-
-// ---- messages ----
-
-FormationRequest Formation::make_request() const {
-  return {seeds_text_, founder_vote_ && founder_vote_->is_proposing() ? founder_vote_->request() : PaxosRequest(),
-          self_.name};
-}
-
-FormationResponse Formation::on_request(const FormationRequest& request) {
-  FormationResponse answer = self_;
-  answer.is_forming = true;
-  answer.seeds = seeds_text_;
-  answer.acceptor = {};
-  if (founder_vote_)
-    answer.acceptor = founder_vote_->on_request(request.seeds == seeds_text_ ? request.paxos : PaxosRequest());
-  return answer;
+// Every seed is asked first, so that an existing cluster is found. One with another secret runs, and may have one.
+bool Formation::has_waited(Instant now) const {
+  if (!std::ranges::all_of(peers_, [](const auto& held) { return held.second.was_queried; })) return false;
+  const bool has_majority = missing_seeds(now).size() * 2 < seeds_.size();
+  if (has_majority && source_ == SeedSource::list) return true;
+  const auto has_other_secret = [](const auto& held) { return held.second.error == kSecretsDifferText; };
+  return now >= seeds_since_ + kAloneAfter_ms && (has_majority || std::ranges::none_of(peers_, has_other_secret));
 }
 
 // ---- to operators ----
@@ -213,14 +177,15 @@ std::string Formation::describe_missing(Instant now) const {
     errors.push_back(fmt::format("{} ({})", seed, error.empty() ? kNoResponse : error));
   }
   const std::string names = join_names(errors);
-  if (seeds_.empty()) return names.empty() ? "the node that started first, which bootstraps the cluster" : names;
-  if (!founder_vote_)
-    return "a member of a cluster to join: " + (names.empty() ? "the other nodes are new, too" : names);
-  if (names.empty()) return "the vote on the node that bootstraps the cluster";
-  const bool enough = founder_vote_->is_quorum(present_seeds(now));
-  if (enough && !founder_vote_->chosen_founder().empty())
-    return fmt::format("{}, which bootstraps the cluster: {}", founder_vote_->chosen_founder(), names);
-  return fmt::format("{}; {} of {} seed nodes are reachable", names, present_seeds(now).size(), seeds_.size());
+  if (source_ == SeedSource::local)
+    return names.empty() ? "the node that started first, which bootstraps the cluster" : names;
+  if (seeds_.empty()) return "an address of cluster_formation.dns.hostname";
+  const std::string missing = names.empty() ? "" : "; missing: " + names;
+  if (has_found_cluster_) return "a member of its cluster to add it" + missing;
+  if (const std::string* other = find_dissenter(now))
+    return fmt::format("the same first seed node on all nodes: {} lists another one{}", *other, missing);
+  if (own_seeds_.contains(self_.first_seed)) return names.empty() ? "more addresses of other nodes" : names;
+  return fmt::format("{}, which bootstraps the cluster, or a member to join{}", self_.first_seed, missing);
 }
 
 }  // namespace warren::cluster

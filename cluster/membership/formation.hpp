@@ -1,24 +1,31 @@
 // Decides how a new node gets into its cluster: it joins one, bootstraps one, or waits for seed nodes. No I/O.
+//
+// Only the first seed bootstraps a cluster, so that a partition cannot lead to two (decision 35).
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/time.hpp"
 #include "cluster/membership/formation_messages.hpp"
-#include "cluster/membership/founder_vote.hpp"
 
 namespace warren::cluster {
 
+// Where the names of the other nodes come from.
+enum class SeedSource : std::uint8_t {
+  local,  // the nodes on this host with the same cluster name; the one that started first bootstraps
+  list,   // a list that never changes
+  dns,    // the addresses of a host name, which grow in number while nodes start
+};
+
 struct FormationSettings {
-  FormationResponse self;  // with the vote of an earlier process, if there was one (Formation::vote)
-  // As configured: "NAME@HOST" with or without ":PORT", or "HOST:PORT". If empty, the node forms a cluster with the
-  // nodes on the same host that have the same cluster name; the one that started first bootstraps it.
-  std::vector<std::string> seeds;
+  FormationResponse self;
+  SeedSource source = SeedSource::list;
 };
 
 struct FormationDecision {
@@ -28,27 +35,26 @@ struct FormationDecision {
   // The cluster has a member with this node's name that has run before: its last incarnation. Zero: there is none.
   std::uint64_t lost_incarnation = 0;
   std::string error = {};  // error message, if the action is `fail`
-  // Send make_request() to these, and report each result with on_response() or on_failure().
+  // Ask these for their cluster, and report each result with on_response() or on_failure().
   std::vector<std::string> seeds_to_query = {};
+  bool is_provisional = false;  // bootstrap: a node that has not answered may have a cluster already
 };
 
 class Formation {
  public:
   // Nodes on the same host that start at the same time have found each other by then.
   static constexpr Instant kLocalDiscovery_ms = 250;
-  // Half of the seeds may bootstrap a cluster only after this time, so that the other half can answer first.
-  static constexpr Instant kHalfQuorumAfter_ms = 3000;
+  // Without most other seeds the first one bootstraps only after this time, so that their cluster can answer first.
+  static constexpr Instant kAloneAfter_ms = 3000;
   static constexpr Instant kPollInterval_ms = 100;
   static constexpr Instant kRetryInterval_ms = 250;
   // An answer expires after this time.
   static constexpr Instant kResponseValidFor_ms = 3000;
-  // Each seed delays its ballot by this time for every reachable seed that precedes it in the list.
-  static constexpr Instant kBallotStagger_ms = 1000;
 
   Formation(FormationSettings settings, Instant now);
 
-  // For a node without seeds: the names of the other nodes on this host with the same cluster name.
-  void set_local_nodes(const std::vector<std::string>& names);
+  // The seeds in their order: "NAME@HOST" with or without ":PORT", or "HOST:PORT". Local nodes: the other ones.
+  void set_seeds(const std::vector<std::string>& seeds, Instant now);
   void on_response(const std::string& seed, const FormationResponse& answer, Instant now);
   void on_failure(const std::string& seed, std::string why, Instant now);
   // The operator lets this node bootstrap a cluster without the missing seeds.
@@ -56,11 +62,8 @@ class Formation {
   // Call it after every input, and at least every kPollInterval_ms.
   FormationDecision decide(Instant now);
 
-  // The vote of this node, if it is a seed. It must be durable before the node sends anything that depends on it.
-  std::optional<FormationResponse> vote() const;
-
-  FormationRequest make_request() const;
-  FormationResponse on_request(const FormationRequest& request);
+  // The answer to a node that asks for this node's cluster.
+  const FormationResponse& response() const { return self_; }
 
   // Describes the missing nodes, as the end of a sentence ("waits for ...").
   std::string describe_missing(Instant now) const;
@@ -80,29 +83,28 @@ class Formation {
   bool is_present(const Peer& peer, Instant now) const;
   std::vector<std::string> start_due_requests(Instant now);
   bool is_oldest_local_node(Instant now) const;
-  void run_vote(Instant now);
-  bool can_vote(const std::set<std::string>& there, Instant now) const;
-  Instant ballot_delay(const std::set<std::string>& there) const;
-  std::set<std::string> present_seeds(Instant now) const;
+  bool is_founder(Instant now) const;
+  bool has_waited(Instant now) const;
+  // A present seed that names another first seed; null: none does.
+  const std::string* find_dissenter(Instant now) const;
   void on_own_address(const std::string& seed);
-  void start_voting(const std::string& self);
-  std::string check_response(const std::string& seed, const FormationResponse& answer) const;
 
-  const FormationResponse self_;
-  const Instant started_at_;
-  std::vector<std::string> seeds_;  // sorted; node names without ports
-  std::string seeds_text_;
+  FormationResponse self_;
+  const SeedSource source_;
+  Instant seeds_since_;              // the last change of the seeds; for local nodes, the start
+  std::set<std::string> seeds_;      // node names without ports
+  std::set<std::string> own_seeds_;  // the name of this node, and addresses at which it has answered itself
   std::map<std::string, Peer> peers_;
-  std::optional<FounderVote> founder_vote_;  // only if this node is one of the seeds
-  int consecutive_ballots_ = 0;              // consecutive ballots of this node, at most kBallotBackoffMax
-  Instant next_ballot_at_ = 0;
-  Instant ballot_ends_at_ = kNever;
-  Instant quorum_since_ = kNever;  // since when a quorum of seeds is present
   std::string configuration_error_;
+  bool has_found_cluster_ = false;  // a seed has answered as a member, so this node must not bootstrap another one
   bool bootstrap_forced_ = false;
 };
 
 // Returns the configured text that identifies a seed: a node name loses its port.
 std::string seed_name(std::string_view configured);
+
+// The seeds of a pod of a StatefulSet, such as "rabbit@mq-2.nodes": its siblings from the ordinal `first` on, at least
+// `count` and up to itself. Empty if the first label of its host does not end with such an ordinal.
+std::vector<std::string> stateful_set_seeds(std::string_view node, std::uint32_t first, std::uint32_t count);
 
 }  // namespace warren::cluster

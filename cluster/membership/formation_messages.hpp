@@ -8,24 +8,19 @@
 #include <variant>
 
 #include "base/record_tags.hpp"
-#include "cluster/membership/founder_vote.hpp"
 
 namespace warren::cluster {
 
-// Asks a node for its cluster. From a new node it is also a Paxos request; from a member it asks whether the other
-// node lists it as a member, too.
+// Asks a node for its cluster. From a member it asks whether the other node lists it as a member, too. Fields 1 and 2
+// were those of a vote on the founder, as was field 6 of the response.
 struct FormationRequest {
   static constexpr RpcTag kTag = RpcTag::formation_request;
-  std::string seeds = {};  // of a new node, joined
-  PaxosRequest paxos = {};
   std::string name = {};         // of the sender
   std::uint64_t generation = 0;  // of a sender that is a member
   std::uint32_t node_id = 0;     // the sender's id in that cluster
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
-    visit.text(1, self.seeds);
-    visit.record(2, self.paxos);
     visit.text(3, self.name);
     visit.number(4, self.generation);
     visit.number(5, self.node_id);
@@ -47,11 +42,12 @@ struct FormationResponse {
   std::uint64_t incarnation = 0;  // incarnation of the process
   bool is_forming = false;        // not yet a member of a cluster
   std::uint64_t started_at = 0;   // microseconds since 1970
-  std::string seeds = {};         // of a new node, as is its vote
-  AcceptorState acceptor = {};
+  std::string seeds = {};         // of a new node: sorted and joined
   MemberState membership = MemberState::unknown;
   // If the asking node has lost its data: incarnation of the last process that had them, according to the cluster.
   std::uint64_t lost_incarnation = 0;
+  std::string first_seed = {};     // of a new node, in the order of its configuration
+  bool is_unused_founder = false;  // of a member: see MembershipView
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -60,9 +56,10 @@ struct FormationResponse {
     visit.flag(3, self.is_forming);
     visit.number(4, self.started_at);
     visit.text(5, self.seeds);
-    visit.record(6, self.acceptor);
     visit.choice(7, self.membership, MemberState::lost_data);
     visit.number(8, self.lost_incarnation);
+    visit.text(9, self.first_seed);
+    visit.flag(10, self.is_unused_founder);
   }
 };
 

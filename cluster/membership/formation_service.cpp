@@ -29,6 +29,7 @@ bool FormationService::on_request(std::uint64_t rpc_id, std::string_view request
     response.name = self_.name;
     response.incarnation = self_.incarnation;
     response.membership = membership(*question, view);
+    response.is_unused_founder = view.is_unused_founder();
     if (response.membership == MemberState::lost_data)
       response.lost_incarnation = view.catalog().find_node(question->name)->incarnation;
     effects.replies.push_back({rpc_id, encode(response)});

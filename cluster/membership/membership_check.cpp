@@ -27,8 +27,12 @@ std::string address_of(const broker::NodeDefinition& member) {
 
 }  // namespace
 
-MembershipCheck::MembershipCheck(NodeIdentity self, std::vector<std::string> seeds)
-    : self_(std::move(self)), seeds_(std::move(seeds)) {
+MembershipCheck::MembershipCheck(NodeIdentity self, std::vector<std::string> seeds) : self_(std::move(self)) {
+  set_seeds(std::move(seeds));
+}
+
+void MembershipCheck::set_seeds(std::vector<std::string> seeds) {
+  seeds_ = std::move(seeds);
   std::erase_if(seeds_, [&](const std::string& seed) { return seed_name(seed) == self_.name; });
 }
 
@@ -103,8 +107,19 @@ void MembershipCheck::on_seed_failure(const std::string& seed, const std::string
 void MembershipCheck::on_seed_response(const std::string& seed, const FormationResponse& response,
                                        const MembershipView& view, MembershipCheckEffects& effects) {
   if (response.is_forming) return;  // it is about to join
+  const bool is_elsewhere = response.membership == MemberState::other_cluster;
+  if (is_elsewhere && view.is_unused_founder()) {
+    // If both founders are unused, the first by name stays.
+    if (response.is_unused_founder && self_.name < response.name) return;
+    effects.has_found_cluster = true;
+    effects.log.push_back(
+        {fmt::format("formation: seed node {} has a cluster; this node gives up its unused one, and joins", seed),
+         LogLevel::warning});
+    return;
+  }
+  if (is_elsewhere && response.is_unused_founder) return;  // it is about to join
   std::erase(seeds_, seed);
-  if (response.membership != MemberState::other_cluster) return;
+  if (!is_elsewhere || !seeds_elsewhere_.insert(seed).second) return;
   effects.log.push_back(fault_line(
       LastingFault::seed_in_other_cluster,
       fmt::format("formation: this node is not in the cluster of seed node {}, but in another one ({}). 'warrenctl -n "

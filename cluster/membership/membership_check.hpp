@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +21,7 @@ struct MembershipCheckEffects {
   LogLines log;
   std::vector<RpcCall> calls;           // answered with on_result()
   std::vector<std::string> removed_by;  // nodes that say that the cluster has removed this node
+  bool has_found_cluster = false;       // of a seed; this node's provisional one should give way to it
 };
 
 class MembershipCheck {
@@ -30,6 +32,8 @@ class MembershipCheck {
   // `seeds`: as in the configuration.
   MembershipCheck(NodeIdentity self, std::vector<std::string> seeds);
 
+  // Replaces the seeds, when DNS has other ones.
+  void set_seeds(std::vector<std::string> seeds);
   void step(const MembershipView& view, Instant now, MembershipCheckEffects& effects);
   void on_result(const RpcResult& result, const MembershipView& view, MembershipCheckEffects& effects);
   // The majority has been unreachable for longer than a forced recovery takes.
@@ -52,6 +56,7 @@ class MembershipCheck {
   const NodeIdentity self_;
   std::vector<std::string> seeds_;         // nodes whose cluster is not known yet
   std::vector<std::string> logged_seeds_;  // unreachable seeds that were logged
+  std::set<std::string> seeds_elsewhere_;  // seeds in another cluster that were logged
   std::map<std::uint64_t, PendingCall> pending_calls_;
   std::uint64_t last_call_ = 0;
   unsigned steps_ = 0;

@@ -27,6 +27,9 @@ struct StoredIdentity {
   NodeIdentity identity;
   // The data belongs to a former identity and must be deleted before recovery.
   bool erase_data = false;
+
+  // The node has given up its provisional cluster: after its data, the identity is deleted too.
+  bool is_given_up() const { return erase_data && identity.is_provisional; }
 };
 
 // Asks another node whether its cluster lists this one as a member.

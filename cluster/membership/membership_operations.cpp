@@ -139,7 +139,17 @@ void MembershipOperations::on(const ServingChanged& input, const MembershipView&
     if (pending.first == input.on) effects.replies.push_back({pending.second, Done{}});
     return pending.first == input.on;
   });
-  if (change_ && change_->step == Step::stopping && !input.on) leave(view, effects);
+  if (!change_ || change_->step != Step::stopping || input.on) return;
+  if (!change_->gives_way) return leave(view, effects);
+  // A client may have used the node until now.
+  if (!view.is_unused_founder()) return fail(error_with("the node is in use"), effects);
+  store(self_, effects);
+}
+
+void MembershipOperations::on(const ClusterFound&, const MembershipView& view, MembershipEffects& effects) {
+  if (change_ || !view.controller().serves() || !view.is_unused_founder()) return;
+  change_ = {.step = Step::stopping, .was_serving = true, .gives_way = true};
+  effects.set_serving = false;
 }
 
 void MembershipOperations::on(const RpcResult& input, const MembershipView& view, MembershipEffects& effects) {

@@ -32,7 +32,11 @@ struct RemovedFromCluster {
   std::string according_to;
 };
 
-using MembershipInput = std::variant<OperatorRequest, ServingChanged, RpcResult, IdentityStored, RemovedFromCluster>;
+// A seed has a cluster. An unused founder deletes its data and starts again as a new node.
+struct ClusterFound {};
+
+using MembershipInput =
+    std::variant<OperatorRequest, ServingChanged, RpcResult, IdentityStored, RemovedFromCluster, ClusterFound>;
 
 // ---- effects ----
 
@@ -81,6 +85,7 @@ class MembershipOperations {
     std::vector<NodeId> elsewhere = {};  // members that are in other clusters by now
     bool is_returning = false;           // joins the cluster that it leaves
     bool was_serving = false;            // the broker starts again afterwards
+    bool gives_way = false;              // to the cluster of a seed; no operator waits
   };
 
   void on(const OperatorRequest& input, const MembershipView& view, MembershipEffects& effects);
@@ -88,6 +93,7 @@ class MembershipOperations {
   void on(const RpcResult& input, const MembershipView& view, MembershipEffects& effects);
   void on(const IdentityStored& input, const MembershipView& view, MembershipEffects& effects);
   void on(const RemovedFromCluster& input, const MembershipView& view, MembershipEffects& effects);
+  void on(const ClusterFound& input, const MembershipView& view, MembershipEffects& effects);
 
   void run(std::uint64_t request, const JoinCluster& command, const MembershipView& view, MembershipEffects&);
   void run(std::uint64_t request, const Reset& command, const MembershipView& view, MembershipEffects&);

@@ -37,6 +37,23 @@ bool MembershipView::is_only_disc_node() const {
   return is_clustered() && is_listed && kind() == broker::NodeKind::disc && !others;
 }
 
+bool MembershipView::is_unused_founder() const {
+  if (!self_.is_provisional || catalog_.counters().node != self_.self || catalog_.queue_count() != 0) return false;
+  std::size_t users = 0;
+  std::size_t vhosts = 0;
+  bool has_more = catalog_.binding_count() != 0;
+  catalog_.for_each_user([&](const broker::UserDefinition&) { ++users; });
+  catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    if (++vhosts > 1) return;
+    catalog_.for_each_policy(vhost.id, [&](const broker::PolicyDefinition&) { has_more = true; });
+    catalog_.for_each_exchange(vhost.id, [&](const broker::Exchange& exchange) {
+      const std::string& name = exchange.definition.name;
+      has_more |= !name.empty() && !name.starts_with("amq.");
+    });
+  });
+  return users <= 1 && vhosts <= 1 && !has_more;
+}
+
 bool MembershipView::is_up_to_date() const {
   return is_app_running() && controller_.status().leader && controller_.is_majority_reachable();
 }

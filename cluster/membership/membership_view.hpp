@@ -26,6 +26,9 @@ class MembershipView {
   bool is_app_running() const;
   bool is_clustered() const { return !controller_.peers().empty(); }
   bool is_only_disc_node() const;
+  // This node has founded its cluster provisionally, no other node has ever joined, and it has no definitions beyond
+  // one user and one vhost. It loses nothing if it joins another cluster.
+  bool is_unused_founder() const;
   // This node has the current list of members.
   bool is_up_to_date() const;
   // Returns a running and reachable member other than this node, or null.

@@ -29,6 +29,8 @@ using manage::admin_error;
 
 namespace {
 
+constexpr Instant kSeedLookupInterval_ms = 5000;
+
 cluster::NodeIdentity with_port(cluster::NodeIdentity identity, std::uint16_t port) {
   identity.cluster_port = port;
   return identity;
@@ -47,7 +49,9 @@ NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluste
       process_(std::move(process)),
       forwarder_(peer_driver.peers(), threads_.front()->context()),
       operations_(identity_, random_identity()),
-      membership_check_(identity_, settings.cluster.seeds),
+      membership_check_(identity_, listed_seeds(settings)),
+      dns_seeds_(threads_.front()->context().get_executor(), settings.cluster, kSeedLookupInterval_ms,
+                 [this](std::vector<std::string> seeds) { membership_check_.set_seeds(std::move(seeds)); }),
       formation_service_(identity_),
       check_timer_(threads_.front()->context()) {
   schedule_check();
@@ -79,7 +83,7 @@ void NodeAdmin::run(manage::AmqpTask task, std::string user, std::string vhost,
 void NodeAdmin::forward(const manage::AdminRequest& request, ResultHandler answer) {
   const broker::NodeDefinition* member = catalog().find_node(request.node);
   forwarder_.forward(request,
-                     member == nullptr ? resolve_seed(request.node, run_dir_)
+                     member == nullptr ? resolve_seed(request.node, run_dir_, default_seed_port(settings_.cluster))
                                        : cluster::SeedAddress{member->host, member->cluster_port},
                      std::move(answer));
 }
@@ -263,7 +267,7 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
   if (effects.force_recovery) threads_.front()->run_input(shard::ForceRecovery{});
   for (cluster::OperatorProposal& proposal : effects.proposals) propose(proposal.request, std::move(proposal.command));
   for (cluster::RpcCall& call : effects.calls)
-    send_call(peer_driver_.peers(), run_dir_, std::move(call),
+    send_call(peer_driver_.peers(), run_dir_, settings_.cluster, std::move(call),
               [this](const cluster::RpcResult& result) { step(result); });
   for (cluster::OperatorReply& one : effects.replies) reply_to_operator(std::move(one));
 }
@@ -306,6 +310,7 @@ void NodeAdmin::schedule_check() {
   check_timer_.expires_after(std::chrono::milliseconds(cluster::MembershipCheck::kInterval_ms));
   check_timer_.async_wait([this](boost::system::error_code error) {
     if (error) return;
+    if (identity_.is_provisional && !view().is_clustered()) dns_seeds_.refresh(read_clocks().instant_ms);
     cluster::MembershipCheckEffects effects;
     membership_check_.step(view(), read_clocks().instant_ms, effects);
     apply_effects(std::move(effects));
@@ -318,12 +323,14 @@ void NodeAdmin::schedule_check() {
 void NodeAdmin::apply_effects(cluster::MembershipCheckEffects effects) {
   for (const LogLine& line : effects.log) log(line);
   for (cluster::RpcCall& call : effects.calls)
-    send_call(peer_driver_.peers(), run_dir_, std::move(call), [this](const cluster::RpcResult& result) {
-      cluster::MembershipCheckEffects more;
-      membership_check_.on_result(result, view(), more);
-      apply_effects(std::move(more));
-    });
+    send_call(peer_driver_.peers(), run_dir_, settings_.cluster, std::move(call),
+              [this](const cluster::RpcResult& result) {
+                cluster::MembershipCheckEffects more;
+                membership_check_.on_result(result, view(), more);
+                apply_effects(std::move(more));
+              });
   for (std::string& node : effects.removed_by) step(cluster::RemovedFromCluster{std::move(node)});
+  if (effects.has_found_cluster) step(cluster::ClusterFound{});
 }
 
 void NodeAdmin::apply_effects(cluster::FormationServiceEffects effects) {

@@ -20,6 +20,7 @@
 #include "manage/service/request_step.hpp"
 #include "manage/service/shard_query.hpp"
 #include "server/admin/request_forwarder.hpp"
+#include "server/membership/seed_discovery.hpp"
 #include "server/password_hasher.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/settings/settings.hpp"
@@ -161,6 +162,7 @@ class NodeAdmin {
   std::map<std::uint64_t, PendingListing> pending_listings_;
   cluster::MembershipOperations operations_;
   cluster::MembershipCheck membership_check_;
+  DnsSeeds dns_seeds_;
   cluster::FormationService formation_service_;
   boost::asio::steady_timer check_timer_;
   bool has_logged_restore_wait_ = false;

@@ -112,9 +112,12 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   if (const std::optional<IdentityOnDisk> stored = read_identity(folder)) {
     if (!stored->error.empty()) log({stored->error, LogLevel::error});
     if (stored->erase_data) erase_data_files(folder), finish_restore();
-    if (stored->erase_data || !stored->error.empty())
+    if (stored->is_given_up()) {
+      erase_identity(folder);
+    } else if (stored->erase_data || !stored->error.empty()) {
       if (const Result<Done, std::string> written = write_identity(folder, {stored->identity}); !written)
         throw std::runtime_error(written.error());
+    }
   }
   wal_folder_ = or_throw(persist::DiskFolder::open(folder + "/journal"));
   store_folder_ = or_throw(persist::DiskFolder::open(folder + "/store"));

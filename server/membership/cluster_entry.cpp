@@ -96,7 +96,8 @@ cluster::NodeIdentity ClusterEntry::find_identity(bool is_new, StartupSocket& st
   if (const std::optional<IdentityOnDisk> stored = read_identity(settings_.data_dir)) {
     identity = stored_identity(*stored);
   } else {
-    const bool seeks = is_new && (settings_.cluster.name_given || !settings_.cluster.seeds.empty());
+    const bool seeks =
+        is_new && (settings_.cluster.name_given || seed_source(settings_.cluster) != cluster::SeedSource::local);
     identity = seeks ? find_cluster(startup) : cluster::founder_identity(settings_.name, random_identity());
     identity.cluster_port = settings_.cluster.port;
     write_or_throw(settings_, {identity});
@@ -124,6 +125,8 @@ cluster::NodeIdentity ClusterEntry::stored_identity(const cluster::StoredIdentit
 // Chooses another port if another program has taken it meanwhile.
 cluster::NodeIdentity ClusterEntry::find_cluster(StartupSocket& startup) {
   constexpr int kAttempts = 4;
+  if (seed_source(settings_.cluster) == cluster::SeedSource::list && listed_seeds(settings_).empty())
+    throw std::runtime_error(no_ordinal_text(settings_.name));
   publish_address();
   std::optional<ClusterSearchDriver> search;
   for (int attempt = 1; !search; ++attempt) try {

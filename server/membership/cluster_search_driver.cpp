@@ -16,6 +16,7 @@ namespace warren::server {
 namespace {
 
 constexpr Instant kNotifyInterval_ms = 10'000;
+constexpr Instant kLookupInterval_ms = 500;
 constexpr Instant kSlowAfter_ms = 5000;
 constexpr Instant kSlowInterval_ms = 100;
 
@@ -31,19 +32,19 @@ cluster::ClusterSearchSettings search_settings(const Settings& settings) {
   search.name = settings.name;
   search.kind = settings.cluster.kind;
   search.cluster_port = settings.cluster.port;
-  search.seeds = settings.cluster.seeds;
+  search.source = seed_source(settings.cluster);
+  search.seeds = listed_seeds(settings);
   search.incarnation = random_identity();
   search.started_at = wall_us();
   search.generation = random_identity();
-  search.stored_vote = read_founder_vote(settings.data_dir);
   return search;
 }
 
 }  // namespace
 
-void send_call(Peers& peers, const std::string& run_dir, cluster::RpcCall call,
+void send_call(Peers& peers, const std::string& run_dir, const ClusterSettings& settings, cluster::RpcCall call,
                std::function<void(const cluster::RpcResult&)> on_result) {
-  const cluster::SeedAddress to = resolve_seed(call.to, run_dir);
+  const cluster::SeedAddress to = resolve_seed(call.to, run_dir, default_seed_port(settings));
   peers.call(to.host, to.port, std::move(call.request), call.timeout_ms,
              [number = call.call, on_result = std::move(on_result)](bool ok, std::string text) {
                on_result({number, ok, std::move(text)});
@@ -56,6 +57,8 @@ ClusterSearchDriver::ClusterSearchDriver(const Settings& settings, const PeerSet
       run_dir_(std::move(run_dir)),
       startup_socket_(startup),
       search_(search_settings(settings), clock_ms()),
+      dns_seeds_(context_.get_executor(), settings.cluster, kLookupInterval_ms,
+                 [this](const std::vector<std::string>& seeds) { search_.set_seeds(seeds, clock_ms()); }),
       peers_(context_, link, events()),
       started_at_(clock_ms()) {}
 
@@ -73,25 +76,23 @@ PeerEvents ClusterSearchDriver::events() {
   events.on_connected = [](NodeId, std::uint64_t) {};
   events.log = [](const LogLine& line) { log(line); };
   events.on_rpc = [this](std::uint64_t rpc_id, const std::string& request) {
-    cluster::ClusterSearchEffects effects;
-    const std::string response = search_.on_request(request, effects);
-    apply_effects(std::move(effects));
-    if (error_.empty()) peers_.reply(rpc_id, response);
+    peers_.reply(rpc_id, search_.on_request(request));
   };
   return events;
 }
 
-void ClusterSearchDriver::find_local_nodes() {
-  if (!settings_.cluster.seeds.empty()) return;
+void ClusterSearchDriver::update_seeds() {
+  dns_seeds_.refresh(clock_ms());
+  if (seed_source(settings_.cluster) != cluster::SeedSource::local) return;
   std::vector<std::string> names;
   for (const LocalNode& node : registered_nodes(run_dir_))
     if (node.cluster_name == settings_.session.cluster_name && node.name != settings_.name) names.push_back(node.name);
-  search_.set_local_nodes(names);
+  search_.set_seeds(names, clock_ms());
 }
 
 cluster::NodeIdentity ClusterSearchDriver::run() {
   while (!has_ended()) {
-    find_local_nodes();
+    update_seeds();
     if (startup_socket_.is_forced()) search_.force_bootstrap();
     cluster::ClusterSearchEffects effects;
     search_.step(clock_ms(), effects);
@@ -110,12 +111,9 @@ cluster::NodeIdentity ClusterSearchDriver::run() {
 void ClusterSearchDriver::apply_effects(cluster::ClusterSearchEffects effects) {
   for (const LogLine& line : effects.log) log(line);
   if (!effects.error.empty()) error_ = effects.error;
-  if (effects.vote)
-    if (const Result<Done, std::string> stored = write_founder_vote(settings_.data_dir, *effects.vote); !stored)
-      error_ = stored.error();
   if (!error_.empty()) return;
   for (cluster::RpcCall& call : effects.calls)
-    send_call(peers_, run_dir_, std::move(call), [this](const cluster::RpcResult& result) {
+    send_call(peers_, run_dir_, settings_.cluster, std::move(call), [this](const cluster::RpcResult& result) {
       cluster::ClusterSearchEffects more;
       search_.on_result(result, clock_ms(), more);
       apply_effects(std::move(more));

@@ -8,13 +8,14 @@
 
 #include "cluster/membership/cluster_search.hpp"
 #include "server/admin/startup_socket.hpp"
+#include "server/membership/seed_discovery.hpp"
 #include "server/peers/peers.hpp"
 #include "server/settings/settings.hpp"
 
 namespace warren::server {
 
 // Sends the request to the address that its text means on this host, and passes on the result.
-void send_call(Peers& peers, const std::string& run_dir, cluster::RpcCall call,
+void send_call(Peers& peers, const std::string& run_dir, const ClusterSettings& settings, cluster::RpcCall call,
                std::function<void(const cluster::RpcResult&)> on_result);
 
 // Requires: the constructor's references outlive it.
@@ -31,7 +32,7 @@ class ClusterSearchDriver {
  private:
   bool has_ended() const { return identity_ || !error_.empty(); }
   PeerEvents events();
-  void find_local_nodes();
+  void update_seeds();
   void apply_effects(cluster::ClusterSearchEffects effects);
   void report_status();
 
@@ -40,6 +41,7 @@ class ClusterSearchDriver {
   StartupSocket& startup_socket_;
   boost::asio::io_context context_{1};
   cluster::ClusterSearch search_;
+  DnsSeeds dns_seeds_;
   Peers peers_;
   const Instant started_at_;
   std::optional<cluster::NodeIdentity> identity_;  // the result

@@ -25,8 +25,6 @@ constexpr const char* kCopySuffix = ".spare";
 
 std::string identity_path(const std::string& data_dir) { return data_dir + "/node"; }
 
-std::string founder_vote_path(const std::string& data_dir) { return data_dir + "/founder_vote"; }
-
 std::string error_of(const char* what, const std::string& path) {
   return fmt::format("{} {}: {}", what, path, std::strerror(errno));
 }
@@ -37,6 +35,7 @@ std::string identity_text(const StoredIdentity& stored) {
       "format {}\nname {}\nnode {}\nkind {}\ngeneration {}\nport {}\nfounder {:d}\nserves {:d}\nwipe {:d}\n", kFormat,
       identity.name, identity.self.value, cluster::node_kind_text(identity.kind), identity.generation,
       identity.cluster_port, identity.bootstraps, identity.serves, stored.erase_data);
+  if (identity.is_provisional) text += "provisional 1\n";
   for (const broker::NodeDefinition& contact : identity.known_nodes)
     text += fmt::format("contact {} {} {} {} {}\n", contact.id.value, contact.name,
                         cluster::node_kind_text(contact.kind), contact.host, contact.cluster_port);
@@ -57,6 +56,7 @@ bool parse_line(const std::string& line, StoredIdentity& stored) {
   if (key == "founder") return static_cast<bool>(words >> identity.bootstraps);
   if (key == "serves") return static_cast<bool>(words >> identity.serves);
   if (key == "wipe") return static_cast<bool>(words >> stored.erase_data);
+  if (key == "provisional") return static_cast<bool>(words >> identity.is_provisional);
   if (key != "contact") return key.empty();
   broker::NodeDefinition contact;
   if (!(words >> contact.id.value >> contact.name >> text >> contact.host >> contact.cluster_port)) return false;
@@ -179,12 +179,12 @@ void erase_data_files(const std::string& data_dir) {
   }
 }
 
-std::string read_founder_vote(const std::string& data_dir) { return read_copy(founder_vote_path(data_dir)).text; }
-
-Result<Done, std::string> write_founder_vote(const std::string& data_dir, std::string_view vote) {
-  Result<Done, std::string> written = write_file(founder_vote_path(data_dir), with_checksum(std::string(vote)));
-  if (written) sync_folder(data_dir);
-  return written;
+void erase_identity(const std::string& data_dir) {
+  for (const char* ending : {kCopySuffix, ""}) {
+    const std::string path = identity_path(data_dir) + ending;
+    if (::unlink(path.c_str()) != 0 && errno != ENOENT) throw std::runtime_error(error_of("cannot remove", path));
+  }
+  sync_folder(data_dir);
 }
 
 std::uint64_t random_identity() {

@@ -29,9 +29,8 @@ Result<Done, std::string> write_disc_identity(const std::string& data_dir);
 // Deletes the WALs and the store. The identity stays.
 void erase_data_files(const std::string& data_dir);
 
-// The vote of a new node on the founder of its cluster (cluster/membership/cluster_search); empty: none.
-std::string read_founder_vote(const std::string& data_dir);
-Result<Done, std::string> write_founder_vote(const std::string& data_dir, std::string_view vote);
+// The node is a new one afterwards. Throws std::runtime_error with a message.
+void erase_identity(const std::string& data_dir);
 
 // Returns a random number for a generation or an incarnation. Never 0.
 std::uint64_t random_identity();

@@ -30,7 +30,6 @@ std::uint64_t process_start_time(std::int64_t pid) {
 
 constexpr std::string_view kSuffix = ".cluster";
 constexpr std::size_t kNodesMax = 256;
-constexpr std::uint16_t kDefaultClusterPort = 25672;
 
 }  // namespace
 
@@ -73,10 +72,10 @@ std::vector<LocalNode> registered_nodes(const std::string& run_dir) {
   return nodes;
 }
 
-cluster::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir) {
+cluster::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir, std::uint16_t default_port) {
   cluster::SeedAddress address = cluster::parse_seed(named);
   if (address.port != 0) return address;
-  address.port = kDefaultClusterPort;
+  address.port = default_port;
   for (const LocalNode& node : registered_nodes(run_dir))
     if (node.name == named) address = {node.host, node.port};
   return address;

@@ -25,7 +25,7 @@ void unregister_node(const std::string& run_dir, const std::string& name);
 std::vector<LocalNode> registered_nodes(const std::string& run_dir);
 
 // Resolves NAME, NAME:PORT or HOST:PORT as an operator gives it. Without a port, uses the one that a node of this
-// machine has published, or the default.
-cluster::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir);
+// machine has published, or `default_port`.
+cluster::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir, std::uint16_t default_port);
 
 }  // namespace warren::server

@@ -79,7 +79,7 @@ Handshake::Step Handshake::on_hello(std::string_view payload) {
 }
 
 Handshake::Step Handshake::on_proof(std::string_view payload) {
-  if (!equal_proofs(payload, proof_of(connecting_))) return failed_step("the cluster secrets differ");
+  if (!equal_proofs(payload, proof_of(connecting_))) return failed_step(std::string(cluster::kSecretsDifferText));
   awaited_ = AwaitedFrame::nothing;
   Step step;
   step.done = true;

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "cluster/membership/formation.hpp"
+
 namespace warren::server {
 namespace {
 
@@ -18,6 +20,34 @@ std::string TlsFiles::check() const {
   for (const auto& [file, setting] :
        {std::pair(&authorities, "cacertfile"), std::pair(&certificate, "certfile"), std::pair(&key, "keyfile")})
     if (file->empty()) return fmt::format("TLS between nodes also needs cluster.ssl_options.{}", setting);
+  return {};
+}
+
+std::string_view backend_text(DiscoveryBackend backend) {
+  return backend == DiscoveryBackend::dns ? "dns" : backend == DiscoveryBackend::k8s ? "k8s" : "classic_config";
+}
+
+std::string no_ordinal_text(std::string_view node) {
+  return fmt::format(
+      "the peer discovery k8s needs the host name of a pod of a StatefulSet, such as rabbit@NAME-0.SERVICE, but this "
+      "node is {}: rename it, or set cluster_formation.k8s.seed_node",
+      node);
+}
+
+std::string check_discovery(const ClusterSettings& settings, std::string_view node, std::vector<std::string>& notices) {
+  using enum DiscoveryBackend;
+  const DiscoverySettings& discovery = settings.discovery;
+  if (discovery.backend == dns && discovery.dns_hostname.empty())
+    return "cluster_formation.peer_discovery_backend = dns needs cluster_formation.dns.hostname";
+  if (discovery.backend != dns && !discovery.dns_hostname.empty())
+    notices.emplace_back("cluster_formation.dns.hostname has no effect: the peer_discovery_backend is not dns");
+  if (discovery.backend != k8s && (!discovery.seed_node.empty() || discovery.ordinal_start != 0))
+    notices.emplace_back("cluster_formation.k8s.* has no effect: the peer_discovery_backend is not k8s");
+  if (discovery.backend != classic_config && !settings.seeds.empty())
+    notices.emplace_back("cluster_formation.peer_discovery_backend has no effect: seed nodes are listed");
+  else if (discovery.backend == k8s && discovery.seed_node.empty() &&
+           cluster::stateful_set_seeds(node, discovery.ordinal_start, 1).empty())
+    notices.push_back(no_ordinal_text(node));
   return {};
 }
 

@@ -23,6 +23,16 @@ struct TlsFiles {
   std::string check() const;
 };
 
+enum class DiscoveryBackend : std::uint8_t { classic_config, dns, k8s };
+
+// How a new node without listed seeds finds them.
+struct DiscoverySettings {
+  DiscoveryBackend backend = DiscoveryBackend::classic_config;
+  std::string dns_hostname;         // its addresses are the seeds
+  std::string seed_node;            // k8s: the first seed; empty: the pod with the first ordinal
+  std::uint32_t ordinal_start = 0;  // k8s
+};
+
 struct ClusterSettings {
   std::uint16_t port = 0;  // 0: the AMQP port + 20000
   bool port_given = false;
@@ -31,6 +41,7 @@ struct ClusterSettings {
   broker::NodeKind kind = broker::NodeKind::disc;
   // Nodes that a new node joins: "name", "name:port" or "host:port".
   std::vector<std::string> seeds;
+  DiscoverySettings discovery;
   std::uint32_t target_size = 1;  // nodes that a health check expects to run
   bool name_given = false;  // cluster_name was set: new nodes on one host with the same cluster name form a cluster
   std::int64_t heartbeat_ms = 100;
@@ -40,6 +51,13 @@ struct ClusterSettings {
   cluster::PartitionHandling partition;
   TlsFiles tls;  // between nodes
 };
+
+// By its name in rabbitmq.conf.
+std::string_view backend_text(DiscoveryBackend backend);
+// Says why this node cannot find its seeds with the backend k8s, and what to do.
+std::string no_ordinal_text(std::string_view node);
+// Returns an error message, or an empty text. Adds a notice for each setting of the discovery that has no effect.
+std::string check_discovery(const ClusterSettings& settings, std::string_view node, std::vector<std::string>& notices);
 
 // The default cluster port for an AMQP port.
 std::uint16_t default_cluster_port(std::uint16_t amqp_port);

@@ -78,6 +78,11 @@ void add_cluster(const Settings& settings, Lines& lines) {
   const ClusterSettings& cluster = settings.cluster;
   lines.add("cluster_name", settings.session.cluster_name);
   lines.add_list("cluster_formation.classic_config.nodes", cluster.seeds);
+  const DiscoverySettings& discovery = cluster.discovery;
+  lines.add("cluster_formation.peer_discovery_backend", backend_text(discovery.backend));
+  if (!discovery.dns_hostname.empty()) lines.add("cluster_formation.dns.hostname", discovery.dns_hostname);
+  if (!discovery.seed_node.empty()) lines.add("cluster_formation.k8s.seed_node", discovery.seed_node);
+  if (discovery.ordinal_start != 0) lines.add("cluster_formation.k8s.ordinal_start", discovery.ordinal_start);
   lines.add("cluster_formation.node_type", cluster::node_kind_text(cluster.kind));
   lines.add("cluster_partition_handling", partition_mode_text(cluster.partition.mode));
   lines.add_list("cluster_partition_handling.pause_if_all_down.nodes", cluster.partition.preferred);

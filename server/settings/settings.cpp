@@ -67,6 +67,8 @@ std::string complete(Settings& settings) {
     settings.notices.emplace_back(
         "default_user and default_pass have no effect: with load_definitions, a new cluster has only the users of the "
         "definitions");
+  if (std::string error = check_discovery(settings.cluster, settings.name, settings.notices); !error.empty())
+    return error;
   return settings.cluster.tls.check();
 }
 

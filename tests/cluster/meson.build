@@ -27,7 +27,6 @@ cluster_tests = files(
   'membership/formation_messages_test.cpp',
   'membership/formation_service_test.cpp',
   'membership/formation_test.cpp',
-  'membership/founder_vote_test.cpp',
   'membership/majority_watch_test.cpp',
   'membership/membership_check_test.cpp',
   'membership/membership_io_test.cpp',

@@ -10,9 +10,16 @@ bool parse_seed_node(const SettingValue& value, Settings& settings) {
   return !cluster::parse_seed(value.text).host.empty();
 }
 
-bool parse_discovery(const SettingValue& value, Settings&) {
-  return value.text == "classic_config" || value.text == "classic" || value.text == "config" ||
-         value.text == "rabbit_peer_discovery_classic_config";
+bool parse_discovery(const SettingValue& value, Settings& settings) {
+  using enum DiscoveryBackend;
+  constexpr std::string_view kModulePrefix = "rabbit_peer_discovery_";
+  std::string_view name = value.text;
+  if (name.starts_with(kModulePrefix)) name.remove_prefix(kModulePrefix.size());
+  if (name == "classic" || name == "config") name = backend_text(classic_config);
+  if (name == "kubernetes") name = backend_text(k8s);
+  for (const DiscoveryBackend backend : {classic_config, dns, k8s})
+    if (name == backend_text(backend)) return settings.cluster.discovery.backend = backend, true;
+  return false;
 }
 
 // Both ends of the range are set to the same port, or one of them.
@@ -21,8 +28,9 @@ bool parse_cluster_port(const SettingValue& value, Settings& settings) {
   return parse_port(value.text, settings.cluster.port);
 }
 
-constexpr std::string_view kDiscovery = "classic_config: list the nodes in cluster_formation.classic_config.nodes";
-constexpr std::string_view kNoDiscovery = "Warren finds nodes only by cluster_formation.classic_config.nodes";
+constexpr std::string_view kNoDiscovery = "Warren finds nodes only by classic_config, dns or k8s";
+constexpr std::string_view kNoKubernetesApi =
+    "a pod derives its seeds from its own node name, without the Kubernetes API";
 constexpr std::string_view kRetries = "a new node searches its cluster until it finds it";
 
 constexpr SettingRow kClusterRows[] = {
@@ -31,10 +39,18 @@ constexpr SettingRow kClusterRows[] = {
        s.cluster.name_given = !v.text.empty();
        return parse_text(v.text, s.session.cluster_name);
      }},
-    {"cluster_formation.classic_config.nodes.N", "node name", "seed node that a new node joins", parse_seed_node},
+    {"cluster_formation.classic_config.nodes.N", "node name",
+     "seed node that a new node joins; the first one bootstraps the cluster", parse_seed_node},
     {"cluster_formation.node_type", "disc, ram or witness", "node type in a cluster (disc)",
      [](V v, S s) { return cluster::parse_node_kind(v.text, s.cluster.kind); }},
-    {"cluster_formation.peer_discovery_backend", kDiscovery, {}, parse_discovery},
+    {"cluster_formation.peer_discovery_backend", "classic_config, dns or k8s",
+     "how a new node finds its seed nodes (classic_config)", parse_discovery},
+    {"cluster_formation.dns.hostname", "host name", "its addresses are the seed nodes; the lowest one is the first",
+     [](V v, S s) { return parse_text(v.text, s.cluster.discovery.dns_hostname); }},
+    {"cluster_formation.k8s.ordinal_start", "integer", "ordinal of the first pod of the StatefulSet (0)",
+     [](V v, S s) { return parse_number<std::uint32_t>(v.text, 0, 1'000'000'000, s.cluster.discovery.ordinal_start); }},
+    {"cluster_formation.k8s.seed_node", "node name", "the first seed node (the pod with the first ordinal)",
+     [](V v, S s) { return !cluster::parse_seed(s.cluster.discovery.seed_node = v.text).host.empty(); }},
     {"cluster_partition_handling", "auto, ignore, autoheal, pause_minority or pause_if_all_down",
      "partition handling mode (auto)", [](V v, S s) { return parse_partition_mode(v.text, s.cluster.partition.mode); }},
     {"cluster_partition_handling.pause_if_all_down.nodes.N", "node name", "a node that reaches none of these pauses",
@@ -84,8 +100,15 @@ constexpr SettingRow kClusterRows[] = {
      "nodes that the health check reached-target-cluster-size expects (1)",
      [](V v, S s) { return parse_number<std::uint32_t>(v.text, 1, limits::kNodesMax, s.cluster.target_size); }},
     ignored("cluster_formation.node_cleanup.*", "only operators remove nodes"),
-    rejected("cluster_formation.dns.*", kNoDiscovery),
-    rejected("cluster_formation.k8s.*", kNoDiscovery),
+    ignored("cluster_formation.k8s.host", kNoKubernetesApi),
+    ignored("cluster_formation.k8s.port", kNoKubernetesApi),
+    ignored("cluster_formation.k8s.scheme", kNoKubernetesApi),
+    ignored("cluster_formation.k8s.token_path", kNoKubernetesApi),
+    ignored("cluster_formation.k8s.cert_path", kNoKubernetesApi),
+    ignored("cluster_formation.k8s.namespace_path", kNoKubernetesApi),
+    ignored("cluster_formation.k8s.service_name", kNoKubernetesApi),
+    ignored("cluster_formation.k8s.address_type", kNoKubernetesApi),
+    ignored("cluster_formation.k8s.hostname_suffix", kNoKubernetesApi),
     rejected("cluster_formation.consul.*", kNoDiscovery),
     rejected("cluster_formation.etcd.*", kNoDiscovery),
     rejected("cluster_formation.aws.*", kNoDiscovery),

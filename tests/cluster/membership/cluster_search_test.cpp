@@ -96,45 +96,24 @@ TEST_CASE("a cluster that rejects a node is asked again for some time") {
   CHECK(rejections > 10);
 }
 
-TEST_CASE("the only seed founds a cluster, when its vote is durable") {
+TEST_CASE("the only seed founds a cluster at once") {
   SearchFixture fixture(settings_of("a@h", {"a@h"}));
   const ClusterSearchEffects effects = fixture.step();
-  CHECK(effects.vote.has_value());
   REQUIRE(effects.identity.has_value());
   CHECK(effects.identity->generation == 7);
   CHECK(effects.identity->bootstraps);
+  CHECK_FALSE(effects.identity->is_provisional);
 }
 
-TEST_CASE("a seed that restarts keeps its vote") {
-  const std::vector<std::string> seeds{"a@h", "b@h", "c@h"};
-  const std::string all = "a@h, b@h, c@h";
-  const auto ask = [&](ClusterSearch& search, cluster::PaxosRequest paxos, ClusterSearchEffects& effects) {
-    cluster::FormationMessage message;
-    REQUIRE(cluster::decode(
-        search.on_request(cluster::encode(cluster::FormationRequest{all, std::move(paxos)}), effects), message));
-    return std::get<FormationResponse>(message).acceptor;
-  };
-  ClusterSearchEffects effects;
-  ClusterSearch first(settings_of("b@h", seeds), 0);
-  CHECK(ask(first, {{2, "a@h"}, "a@h"}, effects).founder == "a@h");
-  REQUIRE(effects.vote.has_value());
-  ClusterSearchSettings settings = settings_of("b@h", seeds);
-  settings.stored_vote = *effects.vote;
-  SUBCASE("on the same seeds") {
-    ClusterSearch second(settings, 0);
-    CHECK(ask(second, {{1, "c@h"}, {}}, effects).promised.round == 2);
-    CHECK(ask(second, {{3, "c@h"}, {}}, effects).founder == "a@h");
-  }
-  SUBCASE("but not on others") {
-    settings.seeds = {"b@h", "c@h"};
-    ClusterSearch second(settings, 0);
-    CHECK(second.on_request(cluster::encode(cluster::FormationRequest{"b@h, c@h"}), effects).find("a@h") ==
-          std::string::npos);
-  }
+TEST_CASE("the first seed founds a provisional cluster when the other one does not answer") {
+  SearchFixture fixture(settings_of("b@h", {"b@h", "a@h"}));
+  (void)fixture.respond(fixture.step(), {});
+  CHECK_FALSE(fixture.step(Formation::kAloneAfter_ms - 1).identity.has_value());
+  CHECK(fixture.step(1).identity.value().is_provisional);
 }
 
 TEST_CASE("a waiting node says what it waits for, and an operator can end the wait") {
-  SearchFixture fixture(settings_of("a@h", {"a@h", "b@h", "c@h"}));
+  SearchFixture fixture(settings_of("a@h", {"b@h", "a@h", "c@h"}));
   LogLines log;
   while (fixture.now < 5000) {
     const ClusterSearchEffects effects = fixture.step(ClusterSearch::kInterval_ms);

@@ -23,16 +23,14 @@ FormationMessage encode_and_decode(const FormationMessage& message) {
 }  // namespace
 
 TEST_CASE("formation messages are decoded as they were encoded") {
-  const auto question =
-      std::get<FormationRequest>(encode_and_decode(FormationRequest{"a@h, b@h", {{7, "a@h"}, "b@h"}, "a@h", 77, 3}));
-  CHECK(question.paxos.ballot == Ballot{7, "a@h"});
-  CHECK(question.paxos.founder == "b@h");
+  const auto question = std::get<FormationRequest>(encode_and_decode(FormationRequest{"a@h", 77, 3}));
   CHECK(question.generation == 77);
   CHECK(question.node_id == 3);
-  const auto answer = std::get<FormationResponse>(encode_and_decode(
-      FormationResponse{"b@h", 5, true, 12, "a@h, b@h", {{7, "a@h"}, {6, "b@h"}, "b@h"}, MemberState::lost_data, 4}));
+  const auto answer = std::get<FormationResponse>(
+      encode_and_decode(FormationResponse{"b@h", 5, true, 12, "a@h, b@h", MemberState::lost_data, 4, "b@h", true}));
   CHECK(answer.is_forming);
-  CHECK(answer.acceptor.accepted == Ballot{6, "b@h"});
+  CHECK(answer.first_seed == "b@h");
+  CHECK(answer.is_unused_founder);
   CHECK(answer.membership == MemberState::lost_data);
   CHECK(answer.lost_incarnation == 4);
   const auto rejoin = std::get<RejoinRequest>(encode_and_decode(RejoinRequest{"c@h", 4}));

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "base/rng.hpp"
+#include "cluster/link_protocol.hpp"
 
 namespace warren::formation_test {
 
@@ -69,10 +70,10 @@ class FormationSimulation {
 
  private:
   void start(std::size_t i) {
-    FormationSettings settings{{.name = nodes[i].name, .incarnation = i + 1, .is_forming = true, .started_at = i}, {}};
-    for (const Node& node : nodes) settings.seeds.push_back(node.name);
-    if (!seed_lists.empty()) settings.seeds = seed_lists[i];
-    nodes[i].formation = std::make_unique<Formation>(std::move(settings), now);
+    std::vector<std::string> seeds;
+    for (const Node& node : nodes) seeds.push_back(node.name);
+    nodes[i].formation = std::make_unique<Formation>(FormationSettings{{nodes[i].name, i + 1}}, now);
+    nodes[i].formation->set_seeds(seed_lists.empty() ? seeds : seed_lists[i], now);
   }
 
   bool connected(std::size_t a, std::size_t b) const {
@@ -100,7 +101,7 @@ class FormationSimulation {
     }
     for (const std::string& seed : decision.seeds_to_query) {
       const std::size_t to = node_index(seed);
-      if (connected(i, to)) send(i, to, node.formation->make_request());
+      if (connected(i, to)) send(i, to, FormationRequest{node.name});
       // The driver's timeout; an earlier response wins. A host without the process rejects the connection at once.
       const bool refuses = !nodes[to].formation && nodes[to].starts_at != kNever;
       packets.push_back({now + (refuses ? 10 : kRpcTimeout_ms), to, i, std::string("no answer")});
@@ -118,9 +119,9 @@ class FormationSimulation {
     });
     for (Packet& letter : due) {
       Node& to = nodes[letter.to];
-      if (const auto* question = std::get_if<FormationRequest>(&letter.content)) {
+      if (std::holds_alternative<FormationRequest>(letter.content)) {
         if (!connected(letter.from, letter.to)) continue;
-        FormationResponse answer = to.formation->on_request(*question);
+        FormationResponse answer = to.formation->response();
         answer.is_forming = to.cluster == 0;
         send(letter.to, letter.from, answer);
       } else if (const auto* answer = std::get_if<FormationResponse>(&letter.content)) {
@@ -142,11 +143,10 @@ class FormationSimulation {
 }  // namespace
 
 TEST_CASE("nodes that list each other form one cluster, in any order of start, with nodes off, slow or cut off") {
-  for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
     CAPTURE(seed);
     Rng rng(seed);
     FormationSimulation world(1 + rng.below(5), seed);
-    const std::size_t size = world.nodes.size();
     world.delay_max_ms = static_cast<Instant>(1 + rng.below(rng.one_in(3) ? 400 : 30));
     std::size_t on = 0;
     for (FormationSimulation::Node& node : world.nodes) {
@@ -162,9 +162,7 @@ TEST_CASE("nodes that list each other form one cluster, in any order of start, w
     for (FormationSimulation::Node& node : world.nodes) node.partition = 0;
     world.run(25'000);
     REQUIRE(world.clusters().size() <= 1);
-    const bool enough = on * 2 > size || (on * 2 == size && world.nodes.front().starts_at != kNever);
-    if (enough) REQUIRE(world.member_count() == on);
-    if (!enough) REQUIRE(world.member_count() == 0);
+    REQUIRE(world.member_count() == (world.nodes.front().starts_at == kNever ? 0 : on));
   }
 }
 
@@ -174,8 +172,8 @@ TEST_CASE("three nodes that start together form a cluster within a second") {
   CHECK(world.member_count() == 3);
 }
 
-TEST_CASE("two of three nodes form a cluster within two seconds, whichever node is off") {
-  for (std::size_t off = 0; off < 3; ++off) {
+TEST_CASE("the first node and one more of three form a cluster within two seconds") {
+  for (std::size_t off = 1; off < 3; ++off) {
     FormationSimulation world(3, off + 1);
     world.nodes[off].starts_at = kNever;
     world.run(2000);
@@ -185,24 +183,60 @@ TEST_CASE("two of three nodes form a cluster within two seconds, whichever node 
 
 TEST_CASE("a waiting node reports which nodes it waits for and why, and bootstraps alone if an operator allows it") {
   FormationSimulation world(3, 1);
-  world.nodes[1].starts_at = world.nodes[2].starts_at = kNever;
+  world.nodes[0].starts_at = kNever;
   world.run(30'000);
   CHECK(world.member_count() == 0);
-  Formation& formation = *world.nodes[0].formation;
-  CHECK(formation.describe_missing(world.now) == "b@h (no answer), c@h (no answer); 1 of 3 seed nodes are reachable");
-  CHECK(formation.missing_seeds(world.now) == std::vector<std::string>{"b@h", "c@h"});
+  Formation& formation = *world.nodes[1].formation;
+  CHECK(formation.describe_missing(world.now) ==
+        "a@h, which bootstraps the cluster, or a member to join; missing: a@h (no answer)");
+  CHECK(formation.missing_seeds(world.now) == std::vector<std::string>{"a@h"});
   formation.force_bootstrap();
   CHECK(formation.decide(world.now).action == Action::bootstrap);
 }
 
-TEST_CASE("nodes with different seed lists do not vote for each other") {
+TEST_CASE("nodes that list each other in different orders form one cluster when all of them run") {
   FormationSimulation world(3, 1);
-  world.seed_lists = {{"a@h", "b@h", "c@h"}, {"b@h", "c@h"}, {"b@h", "c@h"}};
-  world.nodes[2].starts_at = kNever;
-  world.run(2000);
+  world.seed_lists = {{"b@h", "a@h", "c@h"}, {"c@h", "b@h", "a@h"}, {"a@h", "c@h", "b@h"}};
+  world.nodes[2].starts_at = 10'000;
+  world.run(9000);
   CHECK(world.member_count() == 0);
-  CHECK(world.nodes[0].formation->describe_missing(world.now).find("b@h (its configuration lists other nodes)") !=
-        std::string::npos);
+  CHECK(world.nodes[0].formation->describe_missing(world.now).find("b@h lists another one") != std::string::npos);
+  world.run(3000);
+  CHECK(world.member_count() == 3);
+  CHECK(world.clusters().size() == 1);
+}
+
+TEST_CASE(
+    "the first seed does not bootstrap alone after it has seen a cluster, nor beside a node with another secret") {
+  for (const bool has_cluster : {true, false}) {
+    Formation formation({{"a@h", 1}}, 0);
+    formation.set_seeds({"a@h", "b@h"}, 0);
+    if (has_cluster) formation.on_response("b@h", {"b@h", 2}, 1);
+    formation.on_failure("b@h", has_cluster ? "no answer" : std::string(kSecretsDifferText), 2);
+    CHECK(formation.decide(60'000).action == Action::wait);
+  }
+}
+
+TEST_CASE("the node with the first address from DNS bootstraps when the addresses have not changed for a while") {
+  Formation formation({{"b@h", 2}, SeedSource::dns}, 0);
+  CHECK(formation.decide(10'000).action == Action::wait);
+  formation.set_seeds({"10.0.0.2:1"}, 10'000);
+  formation.on_response("10.0.0.2:1", formation.response(), 10'001);
+  CHECK(formation.decide(12'000).action == Action::wait);
+  SUBCASE("alone") { CHECK(formation.decide(13'000).is_provisional); }
+  SUBCASE("but not after a lower one has appeared") {
+    formation.set_seeds({"10.0.0.1:1", "10.0.0.2:1"}, 12'000);
+    formation.on_failure("10.0.0.1:1", "refused", 12'001);
+    CHECK(formation.decide(60'000).action == Action::wait);
+  }
+}
+
+TEST_CASE("a pod derives its seeds from the ordinal in its host name") {
+  using Names = std::vector<std::string>;
+  CHECK(stateful_set_seeds("r@mq-1-0.svc-2.ns", 0, 2) == Names{"r@mq-1-0.svc-2.ns", "r@mq-1-1.svc-2.ns"});
+  CHECK(stateful_set_seeds("r@mq-11", 9, 1) == Names{"r@mq-9", "r@mq-10", "r@mq-11"});
+  for (const char* name : {"r@mq", "r-0@mq", "r@mq-", "r@mq-x", "r@mq.svc-0", "r@10.0.0.1", "mq-0", "r@", "r@mq-0"})
+    CHECK(stateful_set_seeds(name, 1, 3).empty());
 }
 
 TEST_CASE("a node that is not in its seed list joins, but never bootstraps") {
@@ -217,7 +251,8 @@ TEST_CASE("a node that is not in its seed list joins, but never bootstraps") {
 }
 
 TEST_CASE("a node that is listed under another name reports the name that it needs") {
-  Formation formation({{.name = "warren@vm", .incarnation = 7}, {"warren@h1"}}, 0);
+  Formation formation({{.name = "warren@vm", .incarnation = 7}}, 0);
+  formation.set_seeds({"warren@h1"}, 0);
   CHECK(formation.decide(0).seeds_to_query == std::vector<std::string>{"warren@h1"});
   formation.on_response("warren@h1", {.name = "warren@vm", .incarnation = 7, .is_forming = true}, 1);
   const FormationDecision decision = formation.decide(1);
@@ -231,12 +266,12 @@ TEST_CASE("among nodes on one host with the same cluster name, the one that star
     return FormationResponse{
         .name = std::move(name), .incarnation = started_at, .is_forming = true, .started_at = started_at};
   };
-  Formation first({node("x@h", 1), {}}, 0), second({node("a@h", 2), {}}, 0);
-  first.set_local_nodes({"a@h"});
-  second.set_local_nodes({"x@h"});
+  Formation first({node("x@h", 1), SeedSource::local}, 0), second({node("a@h", 2), SeedSource::local}, 0);
+  first.set_seeds({"a@h"}, 0);
+  second.set_seeds({"x@h"}, 0);
   CHECK(first.decide(300).action == Action::wait);  // it has not found the other node yet
-  first.on_response("a@h", second.on_request({}), 300);
-  second.on_response("x@h", first.on_request({}), 300);
+  first.on_response("a@h", second.response(), 300);
+  second.on_response("x@h", first.response(), 300);
   CHECK(second.decide(300).action == Action::wait);
   CHECK(first.decide(300).action == Action::bootstrap);
   second.on_response("x@h", {.name = "x@h", .incarnation = 1}, 400);

@@ -98,4 +98,20 @@ TEST_CASE("a seed node outside the cluster is reported once") {
   SUBCASE("unless it is new") { CHECK(fixture.run(12'000, response("a@h", MemberState::unknown, true)).log.empty()); }
 }
 
+TEST_CASE("a provisional founder gives way to the cluster of a seed only while it is unused") {
+  CheckFixture fixture({NodeKind::disc}, {"a@h"});
+  fixture.cluster.node(1).identity.is_provisional = true;
+  const auto gives_way = [&](const std::string& name, bool is_unused) {
+    const FormationResponse other{
+        .name = name, .membership = MemberState::other_cluster, .is_unused_founder = is_unused};
+    const LogLines log = fixture.run(5000, cluster::encode(other)).log;
+    return !log.empty() && log.front().text.ends_with("gives up its unused one, and joins");
+  };
+  CHECK(gives_way("z@h", false));
+  CHECK(gives_way("a@h", true));
+  CHECK_FALSE(gives_way("z@h", true));
+  for (const char* vhost : {"one", "two"}) REQUIRE(fixture.cluster.add_vhost(1, vhost) == "");
+  CHECK_FALSE(gives_way("a@h", false));
+}
+
 }  // namespace warren::membership_check_test

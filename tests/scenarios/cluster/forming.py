@@ -1,6 +1,7 @@
 """Seed nodes that form a cluster or wait for each other, and nodes that lost their majority or their disk."""
 
 import re
+import signal
 import subprocess
 
 from clients import await_definition_change, confirming
@@ -20,21 +21,42 @@ def seed_nodes(cluster, names):
     return nodes
 
 
-def two_of_three_seed_nodes_form_a_cluster(cluster):
-    """two of three seed nodes form a cluster, whichever node is missing; the third node joins later"""
-    a, b, c = seed_nodes(cluster, "abc")
-    b.launch()
-    c.launch()
-    b.await_serving()
-    c.await_serving()
-    cluster.await_running(b, c)
-    a.start()
+def first_seed_node_starts_alone(cluster):
+    """the first seed node becomes ready alone; the other ones wait while it is away, and never form a second cluster"""
+    c, b, a = seed_nodes(cluster, "cba")
+    c.start().ctl("check_ready_for_clients")
+    declare_with_message(c, "q")
+    c.stop()
+    for node in (a, b):
+        node.launch().await_operators()
+    wait_for(lambda: all(f"waiting for {c.name}, which bootstraps" in node.log() for node in (a, b)), what="both name the first node")
+    c.start()
     cluster.await_running(a, b, c)
+    same(a.channel().drain("q"), [b"kept"], "the messages")
+    c.ctl("drain")
+    c.ctl("check_ready_for_clients", exit_code=69)
+
+
+def first_seed_node_returns_empty_and_alone(cluster):
+    """a first seed node that lost its disk and started alone gives up its unused cluster when the old one answers"""
+    a, b, c = seed_nodes(cluster, "abc")
+    for node in (a, b, c):
+        node.launch()
+    cluster.await_running(a, b, c)
+    declare_with_message(b, "q")
+    for node in (b, c):
+        node.freeze()
+    kill_and_remove_data(a).start()
+    same(a.running(), "a", "the running nodes")
+    for node in (b, c):
+        node.process.send_signal(signal.SIGCONT)
+    wait_for(lambda: a.running() == "abc", 30, "the first node rejoins")
+    same(a.await_serving().channel().drain("q"), [b"kept"], "the messages")
 
 
 def one_of_three_seed_nodes_waits(cluster):
     """a node that cannot form a cluster reports the missing nodes to warrenctl, and force_boot starts it alone"""
-    a, b, c = seed_nodes(cluster, "abc")
+    b, a, c = seed_nodes(cluster, "bac")
     a.launch().await_operators()
     wait_for(lambda: b.name in a.ctl("cluster_status"), what="cluster_status names the missing nodes")
     same(sorted(a.status()["missing_nodes"]), [a.name, b.name, c.name], "the missing nodes")
@@ -56,7 +78,7 @@ def one_of_three_seed_nodes_waits(cluster):
 
 def waiting_node_stops(cluster):
     """a node that waits for other nodes stops at the first signal and removes its socket"""
-    a, _, _ = seed_nodes(cluster, "abc")
+    _, a, _ = seed_nodes(cluster, "bac")
     a.launch().await_operators()
     a.stop()
     same([path.name for path in (cluster.folder / "run").iterdir()], [], "the files in the run directory")

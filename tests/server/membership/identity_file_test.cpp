@@ -116,14 +116,15 @@ TEST_CASE("an identity that cannot be written is an error") {
   CHECK(written.error().starts_with("cannot create /nonexistent/node"));
 }
 
-TEST_CASE("a vote is read again, and a corrupt one counts as none") {
+TEST_CASE("a provisional identity can be given up and erased") {
   const TemporaryFolder folder;
   const std::string data_dir = folder.file(".");
-  CHECK(read_founder_vote(data_dir).empty());
-  REQUIRE(write_founder_vote(data_dir, std::string("a\0vote", 6)).ok());
-  CHECK(read_founder_vote(data_dir) == std::string("a\0vote", 6));
-  put(data_dir + "/founder_vote", "a vote");
-  CHECK(read_founder_vote(data_dir).empty());
+  StoredIdentity stored = sample();
+  stored.identity.is_provisional = stored.erase_data = true;
+  REQUIRE(write_identity(data_dir, stored).ok());
+  CHECK(read_identity(data_dir).value().is_given_up());
+  erase_identity(data_dir);
+  CHECK_FALSE(read_identity(data_dir));
 }
 
 TEST_CASE("a data directory of another format is refused with instructions") {

@@ -191,7 +191,8 @@ const Rejected kRejected[] = {
     {"auth_ldap.servers.1 = ldap.example", "Warren has no LDAP"},
     {"auth_oauth2.resource_server_id = mq", "Warren has no OAuth"},
     {"default_queue_type = quorum", "Warren has no quorum queues"},
-    {"cluster_formation.peer_discovery_backend = k8s", "list the nodes in cluster_formation.classic_config.nodes"},
+    {"cluster_formation.peer_discovery_backend = consul", "classic_config, dns or k8s"},
+    {"cluster_formation.peer_discovery_backend = dns", "needs cluster_formation.dns.hostname"},
     {"stream.listeners.tcp.1 = 5552", "Warren has no streams"},
     {"ssl_options.crl_check = true", "Warren reads no revocation lists"},
 };

@@ -18,7 +18,6 @@ struct NodeProcess {
   // ---- on disk ----
 
   std::optional<cluster::StoredIdentity> identity;
-  std::string vote;
   bool was_wiped = false;  // an operator has deleted the data, or reset the node by force
 
   // ---- the current process ----

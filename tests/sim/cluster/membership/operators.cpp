@@ -209,7 +209,6 @@ std::string World::bring_to_anchor(Member& member) {
     process.was_removed = false;
     // The operator does what the error says: moves the data folder away, and starts the node.
     process.identity.reset();
-    process.vote.clear();
     process.was_wiped = true;
     member.identity.kind = broker::NodeKind::disc;
     new_disk(member);

@@ -33,6 +33,10 @@ void World::start_process(Member& member) {
   NodeProcess& process = processes_of_[member.index];
   if (process.number != 0 || process.was_removed) return;
   process.number = ++last_process_;
+  if (process.identity && process.identity->is_given_up()) {
+    process.identity.reset();
+    new_disk(member);
+  }
   if (!process.identity) return start_search(member);
   if (std::exchange(process.identity->erase_data, false)) new_disk(member);
   member.member = true;
@@ -82,7 +86,6 @@ void World::start_search(Member& member) {
   settings.incarnation = process.number;
   settings.started_at = static_cast<std::uint64_t>(sim_.now);
   settings.generation = rng_.next() | 1;
-  settings.stored_vote = process.vote;
   sim_.log("{} looks for its cluster", member.identity.name);
   process.search.emplace(settings, clock(member).instant_ms);
   step_search(member);
@@ -101,7 +104,6 @@ void World::step_search(Member& member) {
 void World::apply_effects(Member& member, cluster::ClusterSearchEffects effects) {
   NodeProcess& process = processes_of_[member.index];
   for (const LogLine& line : effects.log) sim_.log("{} logs: {}", member.identity.name, line.text);
-  if (effects.vote) process.vote = *effects.vote;
   for (cluster::RpcCall& call : effects.calls)
     send_rpc(member, std::move(call), [this, &member](const cluster::RpcResult& result) {
       NodeProcess& searching = processes_of_[member.index];
@@ -189,6 +191,7 @@ void World::apply_effects(Member& member, cluster::MembershipCheckEffects effect
       apply_effects(member, std::move(more));
     });
   for (const std::string& node : effects.removed_by) step_membership(member, cluster::RemovedFromCluster{node});
+  if (effects.has_found_cluster) step_membership(member, cluster::ClusterFound{});
 }
 
 // ---- RPCs ----
@@ -212,12 +215,7 @@ void World::send_rpc(Member& from, cluster::RpcCall call, std::function<void(con
 
 void World::receive_rpc(Member& member, std::uint64_t id, const std::string& request) {
   NodeProcess& process = processes_of_[member.index];
-  if (process.search) {
-    cluster::ClusterSearchEffects effects;
-    const std::string response = process.search->on_request(request, effects);
-    apply_effects(member, std::move(effects));
-    return respond_to_rpc(member, id, true, response);
-  }
+  if (process.search) return respond_to_rpc(member, id, true, process.search->on_request(request));
   if (!member.up()) return respond_to_rpc(member, id, false, "connection refused");
   cluster::FormationServiceEffects effects;
   const cluster::MembershipView view(member.identity, member.shard->catalog(), *member.controller());
