@@ -54,7 +54,7 @@ struct NidName {
   const char* name;
 };
 
-// RabbitMQ writes all other types as their numbers.
+// RabbitMQ writes all other types as their numbers, also the street.
 constexpr NidName kAttributeTypes[] = {
     {NID_commonName, "CN"},
     {NID_countryName, "C"},
@@ -70,7 +70,6 @@ constexpr NidName kAttributeTypes[] = {
     {NID_serialNumber, "SERIALNUMBER"},
     {NID_surname, "SN"},
     {NID_stateOrProvinceName, "ST"},
-    {NID_streetAddress, "STREET"},
     {NID_title, "TITLE"},
     {NID_userId, "UID"},
 };

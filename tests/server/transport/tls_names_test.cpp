@@ -52,10 +52,10 @@ TEST_CASE("a distinguished name begins with its last entry") {
 
 TEST_CASE("unusual attributes are written as RabbitMQ 3.13 writes them") {
   CHECK(subject({{"postalCode", "123"}, {"street", "A 1"}, {"businessCategory", "x"}, {"dnQualifier", "q"}}) ==
-        "2.5.4.46=q,2.5.4.15=x,STREET=A 1,2.5.4.17=123");
+        "2.5.4.46=q,2.5.4.15=x,2.5.4.9=A 1,2.5.4.17=123");
   CHECK(subject({{"title", "a~b"}, {"serialNumber", "7"}, {"jurisdictionC", "DE"}}) ==
         R"(1.3.6.1.4.1.311.60.2.1.3=DE,SERIALNUMBER=7,TITLE=a\7Eb)");
-  CHECK(subject({{"unstructuredName", "ab"}}) == R"(1.2.840.113549.1.9.2=\<\<22\,2\,97\,98\>\>)");
+  CHECK(subject({{"mail", "ab"}}) == R"(0.9.2342.19200300.100.1.3=\<\<22\,2\,97\,98\>\>)");
 }
 
 TEST_CASE("entries of one set are joined in their order") {
