@@ -123,6 +123,12 @@ TEST_CASE("a TLS listener is added to the default one, unless that is disabled")
   CHECK(none.error() == "AMQP clients cannot connect: listeners.tcp = none needs listeners.ssl");
 }
 
+TEST_CASE("a timeout that one late heartbeat exceeds is refused") {
+  const auto refused = started({{{"c", "cluster_heartbeat_interval = 1000"}}}, {"--config", "c"});
+  REQUIRE_FALSE(refused.ok());
+  CHECK(refused.error().starts_with("cluster_down_after must be at least twice cluster_heartbeat_interval"));
+}
+
 TEST_CASE("nodes connect on every address if clients have several listeners") {
   CHECK(with_file("listeners.tcp.a = 127.0.0.1:1000\nlisteners.tcp.b = 1001").cluster.listen_address == "::");
   CHECK(with_file("distribution.listener.interface = 10.0.0.1").cluster.listen_address == "10.0.0.1");

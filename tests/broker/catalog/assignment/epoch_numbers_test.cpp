@@ -107,6 +107,20 @@ TEST_CASE(
   for (const char* name : {"q", "qfar"}) CHECK(is_epoch_of(counters, alone.queue(world.queue_id(name))->ref.epoch));
 }
 
+TEST_CASE("a forced recovery does not move a queue between the nodes that it excludes") {
+  MirroredCatalogFixture world("abc");
+  world.mirror_to_all();
+  world.declare("q", 'a');
+  world.set_in_sync("q", 'c');
+  Catalog alone;
+  copy_catalog(world, alone);
+  const QueueDefinition& queue = *alone.queue(world.queue_id("q"));
+  REQUIRE(alone.apply(SetInSync{queue.ref.id, queue.ref.epoch, queue.mirrors_version, node_id('b'), false}).ok());
+  REQUIRE(queue.in_sync == std::vector<NodeId>{node_id('c')});
+  alone.start_generation({node_id('b'), kGenerationId, {}, {node_id('a'), node_id('c')}});
+  CHECK(queue.owner == node_id('a'));
+}
+
 TEST_CASE("nodes outside a new generation are down and own nothing from its start") {
   MirroredCatalogFixture world("abc");
   world.mirror_to_all();
