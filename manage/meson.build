@@ -58,6 +58,7 @@ manage_sources = files(
   'service/amqp_values.cpp',
   'service/arguments.cpp',
   'listings/binding_keys.cpp',
+  'listings/erlang_cells.cpp',
   'listings/erlang_hash.cpp',
   'listings/message_rows.cpp',
   'listings/node_cells.cpp',

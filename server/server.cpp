@@ -275,6 +275,7 @@ manage::ProcessStatus Server::process_status() const {
   status.data_directory = std::filesystem::absolute(settings_.data_dir).lexically_normal().string();
   status.config_file = settings_.config_file;
   status.log_file = settings_.log.file;
+  status.auth_mechanisms = settings_.session.auth_mechanisms;
   status.shards = static_cast<ShardIndex>(threads_.size());
   resources_->describe(status);
   for (const cluster::ListenerInfo& listener : open_listeners(settings_, *amqp_listeners_, *http_server_))

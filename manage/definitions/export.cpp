@@ -11,11 +11,12 @@
 #include "base/emulated_release.hpp"
 #include "base/password.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "manage/definitions/names.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/columns.hpp"
 #include "manage/listings/parts.hpp"
+#include "manage/listings/policy_rows.hpp"
 #include "manage/listings/sorted_runs.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {
@@ -86,7 +87,8 @@ class Exporter final : public TextSource {
     if (only_.empty()) {
       *out_ += ",\"rabbitmq_version\":";
       write_json(JsonValue(kEmulatedRelease), *out_);
-      *out_ += ",\"product_name\":\"Warren\"";
+      *out_ += ",\"product_name\":\"Warren\",\"product_version\":";
+      write_json(JsonValue(kEmulatedRelease), *out_);
       write_list("users", [&] { write_users(); });
       write_list("vhosts", [&] { write_vhosts(); });
       write_list("permissions", [&] { write_permissions(); });
@@ -243,19 +245,12 @@ class Exporter final : public TextSource {
       add(JsonMap{{"name", parameter.name}, {"value", value_of_text(parameter.value)}});
   }
 
-  // Limits and operator policies are parameters in RabbitMQ.
   void write_parameters(const VhostDefinition& vhost) {
-    const auto add_parameter = [&](std::string_view component, std::string_view name, JsonValue value) {
-      add(JsonMap{{"component", component}, {"name", name}, {"value", std::move(value)}}, vhost);
-    };
-    if (vhost.limits != broker::VhostLimits{})
-      add_parameter(names::kVhostLimits, names::kLimits, limits_map(vhost.limits));
-    catalog_->for_each_policy(vhost.id, [&](const broker::PolicyDefinition& policy) {
-      if (policy.kind != broker::PolicyKind::operators) return;
-      add_parameter(names::kOperatorPolicy, policy.name, policy_map(policy));
-    });
-    for (const auto& [key, parameter] : catalog_->parameters(vhost.id))
-      add_parameter(parameter.component, parameter.name, value_of_text(parameter.value));
+    for (JsonValue& row : parameter_rows(*catalog_, vhost.id)) {
+      JsonMap& parameter = row.get_object();
+      parameter["value"] = value_of_text(std::string(text_of(parameter, "value")));
+      add(std::move(parameter), vhost);
+    }
   }
 
   void write_policies(const VhostDefinition& vhost) {
@@ -302,12 +297,6 @@ class Exporter final : public TextSource {
 
   static bool is_exported(const broker::QueueDefinition& queue) {
     return !queue.exclusive() && !names::is_reserved(queue.name);
-  }
-  static JsonMap policy_map(const broker::PolicyDefinition& policy) {
-    return {{"pattern", policy.pattern},
-            {"apply-to", broker::apply_to_name(policy.apply_to)},
-            {"definition", value_of(policy.definition)},
-            {"priority", policy.priority}};
   }
   // The catalog does not check that a parameter is JSON.
   static JsonValue value_of_text(const std::string& json) {

@@ -6,7 +6,6 @@
 #include <array>
 #include <deque>
 #include <iterator>
-#include <limits>
 #include <map>
 #include <optional>
 #include <set>
@@ -14,16 +13,15 @@
 
 #include "base/limits.hpp"
 #include "base/password.hpp"
-#include "base/regex.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/queue/arguments.hpp"
 #include "manage/definitions/line_index.hpp"
-#include "manage/definitions/names.hpp"
 #include "manage/definitions/object_reader.hpp"
 #include "manage/protocol/limits.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {
@@ -34,29 +32,6 @@ using broker::PolicyKind;
 // Vhost and name.
 using ObjectKey = std::pair<std::string, std::string>;
 
-// Reads a name, which has 1 to 255 bytes.
-std::string read_name(ObjectReader& object, std::string_view field,
-                      std::size_t bytes_max = warren::limits::kShortStringBytesMax) {
-  std::string name = object.text(field);
-  if (name.empty() || name.size() > bytes_max)
-    object.fail(fmt::format("'{}' must have 1 to {} bytes", field, bytes_max));
-  return name;
-}
-
-std::string read_pattern(ObjectReader& object, std::string_view field) {
-  std::string pattern = object.text(field);
-  if (const auto parsed = Regex::parse(pattern); !parsed)
-    object.fail(fmt::format("'{}' is not a valid regular expression: {}", field, parsed.error()));
-  return pattern;
-}
-
-// Negative: no limit.
-std::optional<std::uint32_t> read_limit(ObjectReader& limits, std::string_view name) {
-  const std::int64_t limit = limits.number(name, -1);
-  if (limit > std::numeric_limits<std::uint32_t>::max()) limits.fail(fmt::format("'{}' is too large", name));
-  return limit < 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(limit));
-}
-
 void fail_if(ObjectReader& object, const std::optional<broker::ClientError>& error) {
   if (error) object.fail(error->text);
 }
@@ -66,7 +41,11 @@ void fail_if(ObjectReader& object, const std::optional<broker::ClientError>& err
 class ImportReader::Reader {
  public:
   Reader(std::string json, const ImportContext& context)
-      : catalog_(context.catalog), salt_(context.salt), only_(context.only), json_(std::move(json)) {}
+      : catalog_(context.catalog),
+        salt_(context.salt),
+        only_(context.only),
+        user_(context.user),
+        json_(std::move(json)) {}
 
   void parse() {
     lines_.write(json_);
@@ -227,6 +206,8 @@ class ImportReader::Reader {
     if (existing == nullptr) {
       (void)new_vhosts_.apply(broker::AddVhost{name});
       add(ImportStage::vhosts, broker::AddVhost{name});
+      // Permissions in the file follow, and replace these.
+      if (!user_.empty()) add(ImportStage::settings, broker::SetPermission{name, user_, ".*", ".*", ".*"});
     }
     if (metadata != (existing == nullptr ? broker::VhostMetadata{} : existing->metadata))
       add(ImportStage::settings, broker::SetVhostMetadata{name, metadata});
@@ -242,7 +223,7 @@ class ImportReader::Reader {
   void read_topic_permission(ObjectReader& object) {
     const std::string vhost = read_vhost_of(object);
     const std::string user = read_user_of(object);
-    const std::string exchange = read_name(object, "exchange");
+    const std::string exchange = object.text("exchange").empty() ? std::string() : read_name(object, "exchange");
     add(ImportStage::settings,
         broker::SetTopicPermission{vhost, user, exchange, read_pattern(object, "write"), read_pattern(object, "read")});
   }
@@ -361,6 +342,7 @@ class ImportReader::Reader {
   const broker::Catalog& catalog_;
   const std::uint32_t salt_;
   const std::string only_;  // as in ImportContext
+  const std::string user_;  // likewise
   std::string json_;        // until it is parsed
   LineIndex lines_;
   JsonMap file_;

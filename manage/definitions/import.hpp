@@ -32,6 +32,7 @@ struct ImportContext {
   // The file is for one vhost and does not name it: import it into this one, which exists. Empty: a file for all
   // vhosts.
   std::string_view only = {};
+  std::string_view user = {};  // of the HTTP API, who gets all permissions in the new vhosts; empty: none
 };
 
 // Reads a file in steps, so that no client waits. Only step() reads the catalog: another thread may do the rest.

@@ -7,7 +7,7 @@
 
 #include "base/password.hpp"
 #include "manage/definitions/import_run.hpp"
-#include "manage/definitions/names.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {

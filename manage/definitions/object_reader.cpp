@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 
 #include <charconv>
+#include <limits>
 
+#include "base/regex.hpp"
 #include "manage/service/amqp_values.hpp"
 
 namespace warren::manage {
@@ -124,6 +126,26 @@ const JsonValue& ObjectReader::value(std::string_view name) const {
   static const JsonValue kNull;
   const JsonValue* value = find(name);
   return value == nullptr ? kNull : *value;
+}
+
+std::string read_name(ObjectReader& object, std::string_view field, std::size_t bytes_max) {
+  std::string name = object.text(field);
+  if (name.empty() || name.size() > bytes_max)
+    object.fail(fmt::format("'{}' must have 1 to {} bytes", field, bytes_max));
+  return name;
+}
+
+std::string read_pattern(ObjectReader& object, std::string_view field) {
+  std::string pattern = object.text(field);
+  if (const auto parsed = Regex::parse(pattern); !parsed)
+    object.fail(fmt::format("'{}' is not a valid regular expression: {}", field, parsed.error()));
+  return pattern;
+}
+
+std::optional<std::uint32_t> read_limit(ObjectReader& limits, std::string_view name) {
+  const std::int64_t limit = limits.number(name, -1);
+  if (limit > std::numeric_limits<std::uint32_t>::max()) limits.fail(fmt::format("'{}' is too large", name));
+  return limit < 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(limit));
 }
 
 }  // namespace warren::manage

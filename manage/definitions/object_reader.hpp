@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "amqp/table.hpp"
+#include "base/limits.hpp"
 #include "manage/protocol/json.hpp"
 
 namespace warren::manage {
@@ -47,5 +49,13 @@ class ObjectReader {
   std::string_view kind_;
   std::string error_;
 };
+
+// A text of at least one byte.
+std::string read_name(ObjectReader& object, std::string_view field,
+                      std::size_t bytes_max = warren::limits::kShortStringBytesMax);
+// A valid regular expression.
+std::string read_pattern(ObjectReader& object, std::string_view field);
+// None: it is absent or negative.
+std::optional<std::uint32_t> read_limit(ObjectReader& limits, std::string_view name);
 
 }  // namespace warren::manage

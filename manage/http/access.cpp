@@ -10,7 +10,7 @@ namespace {
 std::string_view missing_tag_reason(RequiredTag required) {
   switch (required) {
     case RequiredTag::monitoring: return "Not monitor user";
-    case RequiredTag::policymaker: return "Not policymaker user";
+    case RequiredTag::policymaker: return kNotAuthorisedForObject;
     case RequiredTag::administrator: return "Not administrator user";
     case RequiredTag::none:
     case RequiredTag::management: break;
@@ -24,6 +24,12 @@ std::set<std::string> permitted_vhosts(const broker::UserDefinition& user, const
     if (catalog.find_permission(vhost.id, user.name) != nullptr) names.insert(vhost.name);
   });
   return names;
+}
+
+HttpResponse unknown_vhost_response(const Route& route) {
+  if (route.without_vhost != nullptr) return route.without_vhost();
+  if (route.method == "GET" || route.method == "DELETE") return not_found();
+  return error_response(404, "not_found", "vhost_not_found");
 }
 
 }  // namespace
@@ -59,21 +65,24 @@ std::string_view tag_name(RequiredTag tag) {
 
 std::optional<HttpResponse> authorize(ApiRequest& request, const broker::UserDefinition& user,
                                       const broker::Catalog& catalog) {
-  const RequiredTag required = required_tag(*request.route);
+  const Route& route = *request.route;
+  const RequiredTag required = required_tag(route);
   if (!grants(user.tags, RequiredTag::management)) return not_authorised(missing_tag_reason(RequiredTag::management));
   if (!grants(user.tags, required)) return not_authorised(missing_tag_reason(required));
   request.caller = {user.name, grants(user.tags, RequiredTag::monitoring)};
   if (!grants(user.tags, RequiredTag::administrator)) request.caller.vhosts = permitted_vhosts(user, catalog);
   if (const JsonValue* vhost = request.path.if_contains("vhost")) {
     const std::string_view name = *vhost->if_string();
-    if (catalog.find_vhost(name) == nullptr) {
-      if (request.route->method != "PUT") return not_found();
-      return error_response(404, "not_found", "vhost_not_found");
-    }
-    if (request.caller.vhosts && !request.caller.vhosts->contains(std::string(name)))
-      return not_authorised("User not authorised to access virtual host");
+    if (catalog.find_vhost(name) == nullptr) return unknown_vhost_response(route);
+    const bool is_permitted = !request.caller.vhosts || request.caller.vhosts->contains(std::string(name)) ||
+                              (route.is_open_to_monitors && request.caller.sees_all_clients);
+    if (!is_permitted)
+      return not_authorised(required == RequiredTag::policymaker ? kNotAuthorisedForObject
+                                                                 : "User not authorised to access virtual host");
   }
-  request.existed = request.route->exists != nullptr && request.route->exists(request.path, catalog);
+  if (route.exists == nullptr) return std::nullopt;
+  request.existed = route.exists(request.path, catalog);
+  if (!request.existed && route.method != "PUT") return not_found();
   return std::nullopt;
 }
 

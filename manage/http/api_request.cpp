@@ -22,6 +22,8 @@ std::string_view take_until(std::string_view& text, char separator) {
   return part;
 }
 
+HttpResponse not_json(std::string_view why) { return bad_request(fmt::format("not_json: {}", why)); }
+
 // Returns null if the request has no such value.
 const JsonValue* find_value(const ApiRequest& request, const Parameter& parameter, const JsonMap& preset,
                             const JsonMap& query) {
@@ -80,19 +82,17 @@ QueryParameters parse_query(std::string_view text) {
 Result<JsonMap, HttpResponse> parse_body(std::string_view text) {
   if (text.empty() || text == "undefined") return JsonMap{};
   Result<JsonValue, std::string> value = read_json(text);
-  if (!value) return error_response(400, "not_json", value.error());
+  if (!value) return not_json(value.error());
   if (value->is_null()) return JsonMap{};
-  if (value->if_string() != nullptr)
-    return error_response(400, "not_json", "the body is a JSON string: it may have been encoded twice");
-  if (value->if_object() == nullptr) return error_response(400, "not_json", "the body must be a JSON object");
+  if (value->if_string() != nullptr) return not_json("the body is a JSON string: it may have been encoded twice");
+  if (value->if_object() == nullptr) return not_json("the body must be a JSON object");
   return std::move(*value->if_object());
 }
 
 std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view content_type, std::string body) {
   if (request.route->body_argument.empty()) {
     if (count_json_values(body) > limits::kBodyValuesMax)
-      return error_response(400, "not_json",
-                            fmt::format("the request body has more than {} values", limits::kBodyValuesMax));
+      return not_json(fmt::format("the request body has more than {} values", limits::kBodyValuesMax));
     Result<JsonMap, HttpResponse> read = parse_body(body);
     if (!read) return std::move(read.error());
     request.body = *std::move(read);
@@ -120,6 +120,7 @@ Result<JsonMap, AdminError> arguments_of(const ApiRequest& request) {
   const JsonMap preset = values_of(parse_query(route.preset));
   const JsonMap query = values_of(request.query);
   JsonMap arguments;
+  for (const auto& [name, text] : parse_query(route.defaults)) arguments[name] = *read_json(text);
   std::string missing;
   for (const Parameter& parameter : parameters) {
     const JsonValue* value = find_value(request, parameter, preset, query);

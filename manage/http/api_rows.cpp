@@ -30,9 +30,21 @@ void set_at(JsonMap& object, std::string_view path, JsonValue value) {
   set_at(*inner.if_object(), path.substr(dot + 1), std::move(value));
 }
 
+// If the column is absent, the objects that would contain it are copied empty.
+void copy_column(const JsonMap& from, std::string_view column, JsonMap& to) {
+  const std::size_t dot = column.find('.');
+  const JsonValue* value = from.if_contains(column.substr(0, dot));
+  if (value == nullptr || (dot != std::string_view::npos && !value->is_object())) return;
+  JsonValue& copy = to[column.substr(0, dot)];
+  if (dot == std::string_view::npos)
+    copy = *value;
+  else
+    copy_column(value->get_object(), column.substr(dot + 1),
+                copy.is_object() ? copy.get_object() : copy.emplace_object());
+}
+
 bool is_visible(const ApiRequest& request, const JsonMap& object) {
   const std::string_view vhost = text_of(object, "vhost");
-  if (!request.vhost.empty() && object.contains("vhost") && vhost != request.vhost) return false;
   const ApiCaller& caller = request.caller;
   if (!caller.vhosts) return true;
   const std::string_view path = request.route->path;
@@ -126,11 +138,19 @@ JsonList api_objects(const ApiRequest& request, const JsonList& rows) {
   const CounterDetails details(request);
   for (const JsonValue& row : rows) {
     JsonMap object = api_object(request.route->operation->columns, *row.if_object());
+    if (!request.vhost.empty() && object.contains("vhost") && text_of(object, "vhost") != request.vhost) continue;
     if (!is_visible(request, object) || !matches_path(request, object)) continue;
     details.add(object, rows.size() <= kRatedObjectsMax);
     objects.emplace_back(std::move(object));
   }
   return objects;
+}
+
+bool selects_hidden_rows(const ApiRequest& request, const JsonList& rows) {
+  return !request.caller.sees_all_clients && std::ranges::any_of(rows, [&request](const JsonValue& row) {
+    const JsonMap object = api_object(request.route->operation->columns, *row.if_object());
+    return matches_path(request, object) && !is_visible(request, object);
+  });
 }
 
 void sort_objects(JsonList& objects, const QueryParameters& query) {
@@ -154,7 +174,7 @@ void select_columns(JsonList& objects, const QueryParameters& query) {
     for (std::string_view rest = columns; !rest.empty();) {
       const std::size_t end = rest.find(',');
       const std::string_view column = rest.substr(0, end);
-      if (const JsonValue* value = find_at(*object.if_object(), column)) set_at(selected, column, *value);
+      copy_column(*object.if_object(), column, selected);
       rest = end == std::string_view::npos ? std::string_view() : rest.substr(end + 1);
     }
     object = std::move(selected);

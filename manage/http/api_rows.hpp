@@ -24,6 +24,8 @@ JsonMap api_object(ColumnSpecs columns, const JsonMap& row);
 std::vector<std::string> columns_of(ColumnSpecs columns);
 // The rows that the caller may see and that have the values in the path, with the names of their fields.
 JsonList api_objects(const ApiRequest& request, const JsonList& rows);
+// Whether a row has the values in the path, but the caller may not see it.
+bool selects_hidden_rows(const ApiRequest& request, const JsonList& rows);
 
 // Sorts by the parameter `sort`; by default the order stays.
 void sort_objects(JsonList& objects, const QueryParameters& query);

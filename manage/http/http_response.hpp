@@ -27,6 +27,7 @@ HttpResponse error_response(unsigned status, std::string_view error, std::string
 HttpResponse bad_request(std::string_view reason);
 // There is no such path or object.
 HttpResponse not_found();
+inline constexpr std::string_view kNotAuthorisedForObject = "User not authorised to access object";
 // The user may not do this. RabbitMQ never answers with status 403.
 HttpResponse not_authorised(std::string_view reason);
 

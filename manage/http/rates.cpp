@@ -3,12 +3,15 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
 #include <utility>
 #include <vector>
 
+#include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
+#include "manage/listings/erlang_cells.hpp"
 
 namespace warren::manage {
 namespace {
@@ -33,6 +36,9 @@ constexpr RangeKind kCounters[] = {{"messages", &SampleRanges::lengths},
                                    {"mem_used", &SampleRanges::node_stats},
                                    {"disk_free", &SampleRanges::node_stats},
                                    {"sockets_used", &SampleRanges::node_stats},
+                                   {"fd_used", &SampleRanges::node_stats},
+                                   {"proc_used", &SampleRanges::node_stats},
+                                   {"reductions", &SampleRanges::data_rates},
                                    {"connection_created", &SampleRanges::msg_rates},
                                    {"connection_closed", &SampleRanges::msg_rates},
                                    {"channel_created", &SampleRanges::msg_rates},
@@ -57,8 +63,12 @@ const std::string* sample_parameter(const QueryParameters& query, std::string_vi
   return found == query.end() ? nullptr : &found->second;
 }
 
+// As in RabbitMQ, a parameter that is no number, such as JavaScript's "undefined", counts as absent.
 bool has_range(const QueryParameters& query, const RangeKind& kind) {
-  return sample_parameter(query, kind.name, "age") != nullptr && sample_parameter(query, kind.name, "incr") != nullptr;
+  return std::ranges::all_of(std::array{"age", "incr"}, [&](const char* suffix) {
+    const std::string* text = sample_parameter(query, kind.name, suffix);
+    return text != nullptr && !text->empty() && text->find_first_not_of("-0123456789") == std::string::npos;
+  });
 }
 
 // A whole number without a fraction.
@@ -114,7 +124,12 @@ CounterDetails::CounterDetails(const ApiRequest& request) {
 }
 
 void CounterDetails::add(JsonMap& object, bool constants_too) const {
-  for (const RangeKind& counter : kCounters) add(object, counter.name, counter.times, constants_too);
+  // A channel has only the present number of its unacked messages.
+  const bool is_channel = object.contains("connection_details");
+  for (const RangeKind& counter : kCounters)
+    if (!is_channel || counter.times != &SampleRanges::lengths) add(object, counter.name, counter.times, constants_too);
+  if (object.contains(kErlangNodeCounters[0]))
+    for (const std::string_view name : kErlangNodeCounters) add(object, name, &SampleRanges::node_stats, constants_too);
   for (const RangeKind& group : kCounterObjects) {
     JsonValue* value = object.if_contains(group.name);
     JsonMap* counters = value == nullptr ? nullptr : value->if_object();
@@ -148,7 +163,10 @@ HttpResponse respond_with_details(const ApiRequest& request, const AdminResult& 
   if (!result || result->if_object() == nullptr) return respond_value(request, result);
   JsonMap object = *result->if_object();
   CounterDetails(request).add(object);
-  return respond_value(request, JsonValue(std::move(object)));
+  JsonList selected;
+  selected.emplace_back(std::move(object));
+  select_columns(selected, request.query);
+  return json_response(std::move(selected.front()));
 }
 
 }  // namespace warren::manage

@@ -39,6 +39,16 @@ JsonList consumer_details(const JsonMap& row, IsWanted&& is_wanted) {
   return objects;
 }
 
+bool is_of_other_user(const ApiRequest& request, const AdminResult& result) {
+  return result && selects_hidden_rows(request, *result->if_array());
+}
+
+// RabbitMQ ignores the parameter `columns` for one connection or channel.
+ApiRequest with_all_columns(ApiRequest request) {
+  request.query.erase("columns");
+  return request;
+}
+
 HttpResponse respond_with(const ApiRequest& request, const AdminResult& result, JsonMap details) {
   if (!result) return failure_response(result.error());
   JsonList objects = api_objects(request, *result->if_array());
@@ -46,6 +56,14 @@ HttpResponse respond_with(const ApiRequest& request, const AdminResult& result, 
   for (auto& [name, value] : details) (*objects.front().if_object())[name] = std::move(value);
   select_columns(objects, request.query);
   return json_response(objects.front());
+}
+
+// The tag of the first of the consumers that has this value in this field; null: none has.
+JsonValue tag_of_consumer(const JsonList& consumers, std::string_view field, const JsonValue& value) {
+  for (const JsonValue& consumer : consumers)
+    if (const JsonValue* found = find_at(consumer.get_object(), field); found != nullptr && *found == value)
+      return JsonValue(text_of(consumer.get_object(), "consumer_tag"));
+  return {};
 }
 
 const JsonMap& row_in(const AdminResult& result) {
@@ -79,6 +97,10 @@ HttpResponse failure_response(const AdminError& error) {
   return may_succeed_later ? error_response(503, "service_unavailable", reason) : bad_request(reason);
 }
 
+HttpResponse vhost_is_invalid() { return bad_request("vhost_or_user_not_found"); }
+
+HttpResponse empty_list() { return {200, "[]"}; }
+
 HttpResponse respond_value(const ApiRequest&, const AdminResult& result) {
   if (!result) return failure_response(result.error());
   return result->is_null() ? HttpResponse{204} : json_response(*result);
@@ -90,8 +112,12 @@ HttpResponse respond_put(const ApiRequest& request, const AdminResult& result) {
 }
 
 HttpResponse respond_permission(const ApiRequest& request, const AdminResult& result) {
-  return !result && result.error().code == kNoUser ? bad_request("vhost_or_user_not_found")
-                                                   : respond_put(request, result);
+  return !result && result.error().code == kNoUser ? vhost_is_invalid() : respond_put(request, result);
+}
+
+HttpResponse respond_user_limit(const ApiRequest& request, const AdminResult& result) {
+  if (result || result.error().code != kNoUser) return respond_value(request, result);
+  return bad_request("no_such_user: " + result.error().message);
 }
 
 HttpResponse respond_operation(const ApiRequest&, const AdminResult& result) {
@@ -113,27 +139,36 @@ HttpResponse respond_plain_list(const ApiRequest& request, const AdminResult& re
   return json_response(std::move(objects));
 }
 
+HttpResponse respond_found_list(const ApiRequest& request, const AdminResult& result) {
+  HttpResponse response = respond_plain_list(request, result);
+  return response.body == "[]" ? not_found() : std::move(response);
+}
+
+HttpResponse respond_own_list(const ApiRequest& request, const AdminResult& result) {
+  if (is_of_other_user(request, result)) return not_authorised(kNotAuthorisedForObject);
+  return respond_plain_list(request, result);
+}
+
 HttpResponse respond_object(const ApiRequest& request, const AdminResult& result) {
-  if (!result) return failure_response(result.error());
-  JsonList objects = api_objects(request, *result->if_array());
-  if (objects.empty()) return not_found();
-  select_columns(objects, request.query);
-  return json_response(objects.front());
+  return respond_with(request, result, {});
 }
 
 HttpResponse respond_queue(const ApiRequest& request, const AdminResult& result) {
-  const auto all = [](const JsonMap&) { return true; };
-  return respond_with(request, result,
-                      {{kConsumerDetails, consumer_details(row_in(result), all)},
-                       {"incoming", JsonList{}},
-                       {"deliveries", JsonList{}}});
+  JsonList consumers = consumer_details(row_in(result), [](const JsonMap&) { return true; });
+  JsonMap details{{"incoming", JsonList{}}, {"deliveries", JsonList{}}};
+  details["exclusive_consumer_tag"] = tag_of_consumer(consumers, "exclusive", true);
+  details["single_active_consumer_tag"] = tag_of_consumer(consumers, "activity_status", "single_active");
+  details[kConsumerDetails] = std::move(consumers);
+  if (const JsonValue* owner = row_in(result).if_contains(kOwnerDetails)) details[kOwnerDetails] = *owner;
+  return respond_with(request, result, std::move(details));
 }
 
 HttpResponse respond_channel(const ApiRequest& request, const AdminResult& result) {
   const auto of_channel = [&request](const JsonMap& consumer) {
     return text_of(consumer, "channel_name") == text_of(request.path, "name");
   };
-  return respond_with(request, result,
+  if (is_of_other_user(request, result)) return not_authorised(kNotAuthorisedForObject);
+  return respond_with(with_all_columns(request), result,
                       {{kConsumerDetails, consumer_details(row_in(result), of_channel)},
                        {"publishes", JsonList{}},
                        {"deliveries", JsonList{}}});
@@ -171,10 +206,12 @@ HttpResponse respond_done(const ApiRequest&, const AdminResult& result) {
   return result ? HttpResponse{204} : failure_response(result.error());
 }
 
-HttpResponse respond_whole_object(const ApiRequest& request, const AdminResult& result) {
-  ApiRequest whole = request;
-  whole.query.erase("columns");
-  return respond_object(whole, result);
+HttpResponse respond_connection(const ApiRequest& request, const AdminResult& result) {
+  if (is_of_other_user(request, result)) return not_authorised(kNotAuthorisedForObject);
+  JsonMap empty_texts;
+  for (const auto& [name, cell] : row_in(result))
+    if (cell == JsonValue("")) empty_texts[name] = cell;
+  return respond_with(with_all_columns(request), result, std::move(empty_texts));
 }
 
 HttpResponse respond_binding(const ApiRequest& request, const AdminResult& result) {
@@ -191,12 +228,15 @@ HttpResponse respond_health(const ApiRequest& request, const AdminResult& result
   if (result) {
     if (const JsonValue* port = request.path.if_contains("port"))
       response["port"] = std::atoi(std::string(*port->if_string()).c_str());
-    if (const JsonValue* protocol = request.path.if_contains("protocol")) response["protocol"] = *protocol;
+    if (request.path.contains("protocol")) response["protocol"] = lower_case(text_of(request.path, "protocol"));
+    if (result->is_string() && result->get_string().ends_with(kCheckDoesNotApply))
+      response["reason"] = "single node cluster";
     if (const JsonMap* cells = result->if_object()) add_to(response, *cells);
     return json_response(response);
   }
   const AdminError& error = result.error();
-  const bool is_invalid = error.code == kUsage || error.code == kDataError || error.kind.starts_with("not_found");
+  const bool is_invalid = error.code == kUsage || error.code == kDataError || error.kind.starts_with("not_found") ||
+                          error.kind == "access_refused";
   if (is_invalid && error.kind != "app_not_running") return failure_response(error);
   response["reason"] = error.message;
   if (const JsonMap* cells = error.details.if_object()) add_to(response, *cells);

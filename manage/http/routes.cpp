@@ -197,6 +197,15 @@ void add_listing_arguments(const ApiRequest& request, JsonMap& arguments) {
   if (has_global && (!request.path.contains("vhost") || !selects_columns)) arguments["global"] = true;
 }
 
+// Clients compare RabbitMQ's words for an absent object. None: the text of the error stays, such as that for a queue
+// whose node is down.
+std::optional<HttpResponse> absent_object_response(const Route& route, const AdminError& error) {
+  if (error.message.starts_with("NOT_FOUND - ") && !error.message.starts_with("NOT_FOUND - no ")) return std::nullopt;
+  if (route.method == "GET" || route.method == "DELETE") return not_found();
+  if (route.absent_reason.empty()) return std::nullopt;
+  return error_response(404, "not_found", route.absent_reason);
+}
+
 }  // namespace
 
 std::vector<Route> routes_of(std::span<const Operation> operations) {
@@ -274,6 +283,8 @@ HttpResponse respond(const ApiRequest& request, const AdminResult& result, const
   if (route.respond == respond_operation && !unanswered.empty())
     return respond_operation(request, mark_incomplete(result, unanswered));
   HttpResponse response = route.respond == nullptr ? respond_value(request, result) : route.respond(request, result);
+  if (response.status == 404 && !result && route.respond != respond_operation)
+    if (std::optional<HttpResponse> fixed = absent_object_response(route, result.error())) response = *std::move(fixed);
   response.unanswered = fmt::format("{}", fmt::join(unanswered, ", "));
   return response;
 }

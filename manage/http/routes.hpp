@@ -20,15 +20,20 @@ struct Route {
   // A segment such as {name} is the argument of that name, or selects the rows with that value in that field.
   std::string_view path;
   HttpResponse (*respond)(const ApiRequest&, const AdminResult&) = nullptr;  // null: respond_value
-  // Whether the object of a PUT exists: then the status is 204 instead of 201. Requires: the vhost in the path exists.
+  // Whether the object of the path exists. If so, PUT has status 204 instead of 201; if not, other methods have status
+  // 404. Requires: the vhost in the path exists.
   bool (*exists)(const JsonMap& path, const broker::Catalog&) = nullptr;
   // For listings that may be long (lists/): finds only the rows that path and page select, in place of the handler.
   RequestStep (*list)(const ApiRequest&, const AdminContext&) = nullptr;
   std::string_view preset = {};         // arguments that the route fixes, in the format of a query
+  std::string_view defaults = {};       // likewise but as JSON, for those that the request does not have
   std::string_view body_argument = {};  // gets the body as text; empty: the body is a JSON object of arguments
   RequiredTag tag = RequiredTag::none;  // none: that of the operation
   bool is_strict = false;  // unknown names in body and query are errors, so that a mistyped filter selects nothing
-  const Operation* operation = nullptr;  // set by routes_of()
+  bool is_open_to_monitors = false;           // the tag `monitoring` replaces permissions in the vhost of the path
+  HttpResponse (*without_vhost)() = nullptr;  // the response if the vhost of the path does not exist; null: status 404
+  std::string_view absent_reason = {};        // of status 404 after POST; empty: the text of the error
+  const Operation* operation = nullptr;       // set by routes_of()
 };
 
 // From where tools download RabbitMQ's script. Unless the server has it, find_route() says where to get it.

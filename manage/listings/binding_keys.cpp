@@ -43,6 +43,12 @@ std::string properties_key(std::string_view routing_key, const amqp::Table& argu
   return fmt::format("{}~{}", quote(routing_key), hash_of(arguments));
 }
 
-bool is_same_key(std::string_view key, std::string_view wanted) { return key == wanted || decode_form(key) == wanted; }
+bool is_same_key(std::string_view key, std::string_view wanted) {
+  // It stands for the empty routing key, not for the routing key "~".
+  if (key == "~" || wanted == "~") return key == wanted;
+  std::string with_plus(wanted);
+  for (std::size_t at = 0; (at = with_plus.find("%20", at)) != std::string::npos;) with_plus.replace(at, 3, "+");
+  return key == with_plus || decode_form(key) == wanted;
+}
 
 }  // namespace warren::manage

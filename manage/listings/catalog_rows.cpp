@@ -7,6 +7,7 @@
 #include "manage/listings/columns.hpp"
 #include "manage/listings/policy_rows.hpp"
 #include "manage/protocol/json.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {
@@ -194,6 +195,15 @@ JsonList parameter_rows(const Catalog& catalog, VhostId vhost) {
   JsonList rows;
   if (!vhost && !catalog.cluster_name().empty())
     rows.emplace_back(JsonMap{{"name", "cluster_name"}, {"value", to_json(JsonValue(catalog.cluster_name()))}});
+  const auto add = [&rows](std::string_view component, std::string_view name, const JsonMap& value) {
+    rows.emplace_back(JsonMap{{"component", component}, {"name", name}, {"value", to_json(value)}});
+  };
+  if (const broker::VhostDefinition* found = vhost ? catalog.vhost(vhost) : nullptr) {
+    if (found->limits != broker::VhostLimits{}) add(names::kVhostLimits, names::kLimits, limits_map(found->limits));
+    catalog.for_each_policy(vhost, [&add](const broker::PolicyDefinition& policy) {
+      if (policy.kind == broker::PolicyKind::operators) add(names::kOperatorPolicy, policy.name, policy_map(policy));
+    });
+  }
   for (const auto& [key, parameter] : catalog.parameters(vhost)) {
     JsonMap row;
     if (vhost) row["component"] = parameter.component;

@@ -28,7 +28,8 @@ JsonMap limits_map(const broker::UserLimits& limits);
 JsonList vhost_limit_rows(const broker::Catalog& catalog);
 // Only users with limits; the limits are JSON text.
 JsonList user_limit_rows(const broker::Catalog& catalog);
-// The global parameters for VhostId(), without a component; otherwise those of a vhost. The values are JSON text.
+// The global parameters for VhostId(), without a component; otherwise those of a vhost, which in RabbitMQ include its
+// limits and operator policies. The values are JSON text.
 JsonList parameter_rows(const broker::Catalog& catalog, VhostId vhost);
 
 // The keys of these rows sort by vhost, and then by name or by source, destination and routing key.

@@ -57,6 +57,9 @@ JsonMap memory_parts(const ProcessStatus& process) {
 }  // namespace
 
 JsonMap node_cells(const ProcessStatus& process) {
+  JsonList mechanisms;
+  for (const std::string& name : process.auth_mechanisms)
+    mechanisms.emplace_back(JsonMap{{"name", name}, {"description", ""}, {"enabled", true}});
   return JsonMap{
       {"os_pid", std::to_string(process.pid)},
       {"uptime", process.uptime_s * 1000},
@@ -76,6 +79,7 @@ JsonMap node_cells(const ProcessStatus& process) {
       {"net_ticktime", 60},
       {"enabled_plugins", JsonList(std::begin(kBuiltInPlugins), std::end(kBuiltInPlugins))},
       {"applications", JsonList{JsonMap{{"name", "rabbit"}, {"description", "Warren"}, {"version", kEmulatedRelease}}}},
+      {"auth_mechanisms", std::move(mechanisms)},
       {kMemoryParts, memory_parts(process)},
       {"db_dir", process.data_directory},
       {"config_files", process.config_file.empty() ? JsonList{} : JsonList{process.config_file}},

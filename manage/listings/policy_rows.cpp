@@ -26,6 +26,13 @@ JsonList policy_rows(const broker::Catalog& catalog, std::string_view vhost, Pol
   return rows;
 }
 
+JsonMap policy_map(const broker::PolicyDefinition& policy) {
+  return {{"pattern", policy.pattern},
+          {"apply-to", broker::apply_to_name(policy.apply_to)},
+          {"definition", value_of(policy.definition)},
+          {"priority", policy.priority}};
+}
+
 JsonValue policy_name(const PolicyList::EffectivePolicyPtr& policy, PolicyKind kind) {
   if (policy == nullptr) return {};
   const std::string& name = kind == PolicyKind::user ? policy->user : policy->operators;

@@ -11,6 +11,9 @@ namespace warren::manage {
 // Policies of one kind, sorted by name; definitions are JSON text. Empty if the vhost does not exist.
 JsonList policy_rows(const broker::Catalog& catalog, std::string_view vhost, broker::PolicyKind kind);
 
+// The fields of a policy in a definitions file, without name and vhost.
+JsonMap policy_map(const broker::PolicyDefinition& policy);
+
 // The name of the effective policy of this kind; null: none.
 JsonValue policy_name(const broker::PolicyList::EffectivePolicyPtr& policy, broker::PolicyKind kind);
 // The merged settings of user and operator policy; empty if there is none.

@@ -10,6 +10,7 @@
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/state/consumers.hpp"
 #include "manage/listings/count_cells.hpp"
+#include "manage/listings/erlang_cells.hpp"
 #include "manage/listings/policy_rows.hpp"
 #include "manage/listings/session_rows.hpp"
 
@@ -58,9 +59,26 @@ JsonValue messages_in_memory(const QueueListing& listing) {
   return listing.breakdown.ready_in_memory + listing.breakdown.unacked_in_memory;
 }
 
-constexpr std::string_view kOfBreakdown[] = {"message_bytes",      "message_bytes_unacknowledged",
-                                             "messages_ready_ram", "messages_unacknowledged_ram",
-                                             "messages_ram",       "messages_persistent"};
+JsonValue messages_paged_out(const QueueListing& listing) {
+  if (listing.queue == nullptr || listing.stats == nullptr) return {};
+  const std::uint64_t all = listing.stats->ready + listing.stats->unacked - listing.stats->unconfirmed_dead;
+  return all - std::min(all, listing.breakdown.ready_in_memory + listing.breakdown.unacked_in_memory);
+}
+
+// An estimate from the average size, because counting these bytes would cost time for every message. It is exact if
+// all messages or none count.
+template <JsonValue (*kMessages)(const QueueListing&)>
+JsonValue bytes_of_messages(const QueueListing& listing) {
+  if (listing.queue == nullptr || listing.stats == nullptr) return {};
+  const std::uint64_t all = listing.stats->ready + listing.stats->unacked - listing.stats->unconfirmed_dead;
+  const double share = all == 0 ? 0 : kMessages(listing).to_number<double>() / static_cast<double>(all);
+  return static_cast<std::uint64_t>(share * message_bytes(listing).to_number<double>());
+}
+
+constexpr std::string_view kOfBreakdown[] = {
+    "messages_paged_out", "message_bytes_paged_out",      "message_bytes_ram",  "message_bytes_persistent",
+    "message_bytes",      "message_bytes_unacknowledged", "messages_ready_ram", "messages_unacknowledged_ram",
+    "messages_ram",       "messages_persistent"};
 
 // RabbitMQ shows the share of time in which the queue can deliver at once. This is its value at this moment.
 JsonValue consumer_capacity(const QueueListing& listing) {
@@ -158,6 +176,10 @@ const Column<QueueListing> kColumns[] = {
     {"messages_unacknowledged_ram", breakdown<&broker::MessageBreakdown::unacked_in_memory>},
     {"messages_ram", messages_in_memory},
     {"messages_persistent", breakdown<&broker::MessageBreakdown::persistent>},
+    {"messages_paged_out", messages_paged_out},
+    {"message_bytes_paged_out", bytes_of_messages<messages_paged_out>},
+    {"message_bytes_ram", bytes_of_messages<messages_in_memory>},
+    {"message_bytes_persistent", bytes_of_messages<breakdown<&broker::MessageBreakdown::persistent>>},
     {"message_bytes_ready", count<&broker::QueueStats::ready_body_bytes>},
     {"head_message_timestamp", head_timestamp},
     {"disk_reads", counter_of<&broker::MessageCounts::disk_reads>},
@@ -171,6 +193,10 @@ const Column<QueueListing> kColumns[] = {
     {"state", state},
     {"idle_since", [](const QueueListing& listing) { return idle_since(listing.use); }},
     {"type", [](const QueueListing& listing) { return JsonValue(broker::queue_type_name(listing.definition.type)); }},
+    {"reductions", [](const QueueListing&) { return 0; }},
+    {"garbage_collection", [](const QueueListing&) { return garbage_collection_cell(); }},
+    {"recoverable_slaves", [](const QueueListing&) { return JsonValue(); }},
+    {"storage_version", [](const QueueListing&) { return 1; }},
     // Only quorum queues have these.
     {"leader", nothing},
     {"members", nothing},

@@ -12,6 +12,7 @@
 #include "manage/http/lists/list_columns.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/listings/erlang_cells.hpp"
 #include "manage/operations/table.hpp"
 
 namespace warren::manage {
@@ -71,7 +72,7 @@ ShardQueryStep closing_step(std::string vhost, std::string name, std::string use
 // The connection does not exist, or belongs to another user.
 RequestStep why_not_closed(const Rows& found, const JsonMap&, const AdminContext&) {
   if (found.empty()) return AdminResult(AdminError{"No such connection was found", kUnavailable, "not_found", {}});
-  return AdminResult(AdminError{"User not authorised to access object", kUnavailable, "not_authorised", {}});
+  return AdminResult(AdminError{std::string(kNotAuthorisedForObject), kUnavailable, "not_authorised", {}});
 }
 
 RequestStep close_connection(const JsonMap& arguments, const AdminContext& context) {
@@ -117,7 +118,7 @@ RequestStep close_all_user_connections(const JsonMap& arguments, const AdminCont
 RequestStep close_user_connections(const JsonMap& arguments, const AdminContext& context) {
   const std::string user = text_in(arguments, "username");
   if (user != context.user && !has_tag(context, RequiredTag::administrator))
-    return refuse("User not authorised to access object", kUnavailable, "not_authorised");
+    return refuse(std::string(kNotAuthorisedForObject), kUnavailable, "not_authorised");
   ShardQueryStep step = closing_step({}, {}, user, arguments);
   step.next_step = ignore_rows;
   return step;
@@ -191,6 +192,10 @@ JsonValue provided_name(const JsonValue& client_properties) {
   return name == nullptr ? JsonValue() : *name;
 }
 
+JsonValue always_zero(const JsonValue&) { return 0; }
+
+JsonValue no_garbage_collection(const JsonValue&) { return garbage_collection_cell(); }
+
 JsonValue text_or_null(const JsonValue& text) { return text == JsonValue("") ? JsonValue() : text; }
 
 constexpr ColumnSpec tls_column(std::string_view name) { return {name, name, text_or_null}; }
@@ -204,6 +209,7 @@ const ColumnSpecs kConnectionColumns = {
     "timeout", "frame_max", "channel_max", "client_properties", "connected_at",
     "recv_oct", "recv_cnt", "send_oct", "send_cnt", "send_pend",
     api_only({"name", "type", connection_type}), api_only({"user", "user_who_performed_action"}),
+    api_only({"name", "reductions", always_zero}), api_only({"name", "garbage_collection", no_garbage_collection}),
     api_only(unless_null({"client_properties", "user_provided_name", provided_name}))};
 
 const ColumnSpecs kChannelColumns = {
@@ -212,7 +218,8 @@ const ColumnSpecs kChannelColumns = {
     "name", "node", "state", "number", "user", "vhost", "transactional", "confirm", "consumer_count",
     "messages_unacknowledged", "messages_uncommitted", "acks_uncommitted", "messages_unconfirmed",
     "prefetch_count", "global_prefetch_count", "message_stats", api_only({"user", "user_who_performed_action"}),
-    api_only(unless_null("idle_since"))};
+    api_only(unless_null("idle_since")), api_only({"name", "pending_raft_commands", always_zero}),
+    api_only({"name", "reductions", always_zero}), api_only({"name", "garbage_collection", no_garbage_collection})};
 // clang-format on
 
 const Operation kClientOperations[] = {
@@ -226,8 +233,8 @@ const Operation kClientOperations[] = {
      .run = list_connections,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/connections", respond_list},
-                {"GET", "/api/vhosts/{vhost}/connections", respond_list},
-                {"GET", "/api/connections/username/{user}", respond_plain_list}}},
+                {"GET", "/api/vhosts/{vhost}/connections", respond_plain_list},
+                {"GET", "/api/connections/username/{user}", respond_own_list}}},
     {.name = "get_connection",
      .meaning = "Shows one connection",
      .arguments = {{"name"}},
@@ -236,7 +243,7 @@ const Operation kClientOperations[] = {
      .columns = kConnectionColumns,
      .run = get_connection,
      .required_tag = RequiredTag::management,
-     .routes = {{"GET", "/api/connections/{name}", respond_whole_object}}},
+     .routes = {{"GET", "/api/connections/{name}", respond_connection}}},
     {.name = "list_channels",
      .meaning = "Lists channels of clients",
      .arguments = {{"columns", Presence::rest}},
@@ -247,8 +254,8 @@ const Operation kClientOperations[] = {
      .run = list_channels,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/channels", respond_list},
-                {"GET", "/api/vhosts/{vhost}/channels", respond_list},
-                {"GET", "/api/connections/{connection_details.name}/channels", respond_plain_list}}},
+                {"GET", "/api/vhosts/{vhost}/channels", respond_plain_list},
+                {"GET", "/api/connections/{connection_details.name}/channels", respond_own_list}}},
     {.name = "get_channel",
      .meaning = "Shows one channel with its consumers",
      .arguments = {{"name"}},
@@ -269,7 +276,11 @@ const Operation kClientOperations[] = {
      .shown = {"queue_name", "channel_pid", "consumer_tag", "ack_required", "prefetch_count", "active", "arguments"},
      .run = list_consumers,
      .required_tag = RequiredTag::management,
-     .routes = {{"GET", "/api/consumers", respond_plain_list}, {"GET", "/api/consumers/{vhost}", respond_plain_list}}},
+     .routes = {{"GET", "/api/consumers", respond_plain_list},
+                {.method = "GET",
+                 .path = "/api/consumers/{vhost}",
+                 .respond = respond_plain_list,
+                 .is_open_to_monitors = true}}},
     {.name = "close_connection",
      .meaning = "Closes a connection of a client, given by its name or pid",
      .arguments = {{"name"}, {"reason"}},

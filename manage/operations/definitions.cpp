@@ -9,11 +9,13 @@
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "manage/definitions/export.hpp"
 #include "manage/definitions/warnings.hpp"
+#include "manage/http/access.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {
@@ -29,27 +31,66 @@ RequestStep propose_parameter(broker::SetParameter parameter, const JsonValue& v
   return propose(std::move(parameter), JsonMap{{kWarnings, JsonList{JsonValue(warning)}}});
 }
 
+AdminError no_such_parameter() { return {"Parameter does not exist", kUnavailable, "no_such_parameter", {}}; }
+
 RequestStep propose_clear(const broker::Parameters& parameters, broker::ClearParameter parameter) {
   if (broker::find_parameter(parameters, parameter.component, parameter.name) == nullptr)
-    return AdminResult(AdminError{"Parameter does not exist", kUnavailable, "no_such_parameter", {}});
+    return AdminResult(no_such_parameter());
   return propose(std::move(parameter));
+}
+
+// Limits and operator policies restrict policymakers, who may change the other parameters.
+bool is_restriction(std::string_view component) {
+  return component == names::kVhostLimits || component == names::kOperatorPolicy;
+}
+
+RequestStep not_administrator() { return refuse("Not administrator user", kUnavailable, "not_authorised"); }
+
+// The import knows which parameters are other definitions in Warren.
+RequestStep import_parameter(std::string_view list, JsonMap parameter, const AdminContext& context) {
+  JsonMap file;
+  file[list].emplace_array().emplace_back(std::move(parameter));
+  return NodeCommandStep{ImportFile{to_json(file), {}, context.salt}};
+}
+
+RequestStep set_restriction(JsonMap arguments, const AdminContext& context) {
+  if (!has_tag(context, RequiredTag::administrator)) return not_administrator();
+  arguments["vhost"] = vhost_in(arguments);
+  return import_parameter("parameters", std::move(arguments), context);
 }
 
 RequestStep set_parameter(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   const std::string component = text_in(arguments, "component");
+  if (is_restriction(component)) return set_restriction(arguments, context);
   if (std::ranges::find(kComponents, component) == std::end(kComponents))
     return AdminResult(admin_error(broker::validation_failed(fmt::format("component {} not found", component))));
   return propose_parameter({vhost_in(arguments), component, text_in(arguments, "name"), {}}, arguments.at("value"));
 }
 
 bool parameter_exists(const JsonMap& path, const broker::Catalog& catalog) {
-  return broker::find_parameter(catalog.parameters(vhost_in_path(path, catalog)), text_of(path, "component"),
-                                text_of(path, "name")) != nullptr;
+  const VhostId vhost = vhost_in_path(path, catalog);
+  const std::string_view component = text_of(path, "component");
+  const std::string_view name = text_of(path, "name");
+  if (component == names::kVhostLimits)
+    return name == names::kLimits && catalog.vhost(vhost)->limits != broker::VhostLimits{};
+  if (component == names::kOperatorPolicy)
+    return catalog.find_policy(vhost, broker::PolicyKind::operators, name) != nullptr;
+  return broker::find_parameter(catalog.parameters(vhost), component, name) != nullptr;
+}
+
+RequestStep clear_restriction(JsonMap arguments, const AdminContext& context) {
+  if (!has_tag(context, RequiredTag::administrator)) return not_administrator();
+  const std::string vhost = vhost_in(arguments);
+  arguments["vhost"] = vhost;
+  if (!parameter_exists(arguments, context.catalog)) return AdminResult(no_such_parameter());
+  if (text_of(arguments, "component") == names::kVhostLimits) return propose(broker::SetVhostLimits{vhost, {}});
+  return propose(broker::ClearPolicy{vhost, broker::PolicyKind::operators, text_in(arguments, "name")});
 }
 
 RequestStep clear_parameter(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
+  if (is_restriction(text_of(arguments, "component"))) return clear_restriction(arguments, context);
   const std::string vhost = vhost_in(arguments);
   return propose_clear(context.catalog.parameters(context.catalog.find_vhost(vhost)->id),
                        {vhost, text_in(arguments, "component"), text_in(arguments, "name")});
@@ -62,11 +103,14 @@ RequestStep list_parameters(const JsonMap& arguments, const AdminContext& contex
   }));
 }
 
-RequestStep set_global_parameter(const JsonMap& arguments, const AdminContext&) {
+RequestStep set_global_parameter(const JsonMap& arguments, const AdminContext& context) {
+  if (text_of(arguments, "name") == names::kClusterName)
+    return import_parameter("global_parameters", arguments, context);
   return propose_parameter({{}, {}, text_in(arguments, "name"), {}}, arguments.at("value"));
 }
 
 bool global_parameter_exists(const JsonMap& path, const broker::Catalog& catalog) {
+  if (text_of(path, "name") == names::kClusterName) return !catalog.cluster_name().empty();
   return broker::find_parameter(catalog.parameters(VhostId()), {}, text_of(path, "name")) != nullptr;
 }
 
@@ -163,7 +207,10 @@ const Operation kDefinitionOperations[] = {
      .shape = ResultShape::text,
      .run = run_export,
      .routes = {{"GET", "/api/definitions", respond_definitions},
-                {"GET", "/api/definitions/{vhost}", respond_definitions},
+                {.method = "GET",
+                 .path = "/api/definitions/{vhost}",
+                 .respond = respond_definitions,
+                 .without_vhost = vhost_is_invalid},
                 {"GET", "/api/all-configuration", respond_definitions}}},
     // In a request, `definitions` is the content of the file.
     {.name = "import_definitions",

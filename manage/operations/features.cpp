@@ -31,6 +31,10 @@ RequestStep list_deprecated_features(const JsonMap& arguments, const AdminContex
 
 RequestStep list_nothing(const JsonMap&, const AdminContext&) { return AdminResult(JsonList{}); }
 
+bool node_exists(const JsonMap& path, const broker::Catalog& catalog) {
+  return catalog.find_node(text_of(path, "node")) != nullptr;
+}
+
 // Tools of RabbitMQ look for the main script of its pages.
 RequestStep list_extensions(const JsonMap&, const AdminContext&) {
   return AdminResult(JsonList{JsonMap{{"javascript", "dispatcher.js"}}});
@@ -83,7 +87,11 @@ const Operation kFeatureOperations[] = {
      .app = AppState::any,
      .run = list_nothing,
      .required_tag = RequiredTag::monitoring,
-     .routes = {{"GET", "/api/shovels", respond_plain_list}, {"GET", "/api/shovels/{vhost}", respond_plain_list}}},
+     .routes = {{"GET", "/api/shovels", respond_plain_list},
+                {.method = "GET",
+                 .path = "/api/shovels/{vhost}",
+                 .respond = respond_plain_list,
+                 .is_open_to_monitors = true}}},
     {.name = "list_federation_links",
      .meaning = "Returns an empty list: Warren runs no federation links",
      .is_command = false,
@@ -91,14 +99,18 @@ const Operation kFeatureOperations[] = {
      .run = list_nothing,
      .required_tag = RequiredTag::monitoring,
      .routes = {{"GET", "/api/federation-links", respond_plain_list},
-                {"GET", "/api/federation-links/{vhost}", respond_plain_list}}},
+                {"GET", "/api/federation-links/state/down", respond_plain_list},
+                {.method = "GET",
+                 .path = "/api/federation-links/{vhost}",
+                 .respond = respond_plain_list,
+                 .is_open_to_monitors = true}}},
     {.name = "list_auth_attempt_sources",
      .meaning = "Returns an empty list: Warren does not count logins by address",
      .is_command = false,
      .app = AppState::any,
      .run = list_nothing,
      .required_tag = RequiredTag::monitoring,
-     .routes = {{"GET", "/api/auth/attempts/{node}/source", respond_plain_list}}},
+     .routes = {{"GET", "/api/auth/attempts/{node}/source", respond_plain_list, node_exists}}},
 };
 
 }  // namespace

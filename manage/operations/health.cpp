@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "manage/http/lists/page.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/operations/table.hpp"
@@ -121,7 +122,7 @@ std::string_view protocol_named(std::string_view name) {
 }
 
 AdminResult check_protocol_listener(const ClusterStatus& status, const JsonMap& arguments) {
-  return check_listener(status, "protocol", JsonValue(protocol_named(text_of(arguments, "protocol"))),
+  return check_listener(status, "protocol", JsonValue(protocol_named(lower_case(text_of(arguments, "protocol")))),
                         [](const Listener& one) { return std::string_view(one.protocol); });
 }
 

@@ -119,6 +119,10 @@ RequestStep list_user_limits(const JsonMap& arguments, const AdminContext& conte
   return AdminResult(JsonValue(limits_map(user->limits)));
 }
 
+bool limited_user_exists(const JsonMap& path, const broker::Catalog& catalog) {
+  return catalog.find_user(text_of(path, "user")) != nullptr;
+}
+
 const Operation kLimitOperations[] = {
     {.name = "set_vhost_limits",
      .meaning = "Limits a virtual host, as a JSON object of max-connections and max-queues; -1 is no limit",
@@ -149,7 +153,10 @@ const Operation kLimitOperations[] = {
      .run = list_vhost_limits,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/vhost-limits", respond_plain_list},
-                {"GET", "/api/vhost-limits/{vhost}", respond_plain_list}}},
+                {.method = "GET",
+                 .path = "/api/vhost-limits/{vhost}",
+                 .respond = respond_plain_list,
+                 .is_open_to_monitors = true}}},
     {.name = "set_user_limits",
      .meaning = "Limits a user, as a JSON object of max-connections and max-channels; -1 is no limit",
      .arguments = {{"username"}, {"definition", Presence::required, ValueType::any}},
@@ -160,7 +167,7 @@ const Operation kLimitOperations[] = {
      .arguments = {{"username"}, {"name"}, {"value", Presence::required, ValueType::integer}},
      .is_command = false,
      .run = set_user_limit,
-     .routes = {{"PUT", "/api/user-limits/{username}/{name}"},
+     .routes = {{"PUT", "/api/user-limits/{username}/{name}", respond_user_limit},
                 {.method = "DELETE", .path = "/api/user-limits/{username}/{name}", .preset = "value=-1"}}},
     {.name = "clear_user_limits",
      .meaning = "Removes one limit of a user, or all",
@@ -177,7 +184,7 @@ const Operation kLimitOperations[] = {
      .run = list_user_limits,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/user-limits", respond_plain_list},
-                {"GET", "/api/user-limits/{user}", respond_plain_list}}},
+                {"GET", "/api/user-limits/{user}", respond_plain_list, limited_user_exists}}},
 };
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
@@ -70,6 +71,11 @@ RequestStep list_bindings(const JsonMap& arguments, const AdminContext& context)
   return run_scan(binding_scan(context.catalog, queried_vhost(arguments), listed_columns(arguments)), context);
 }
 
+// The catalog does not keep who declared an exchange. These are RabbitMQ's words for both cases.
+JsonValue author_of_exchange(const JsonValue& name) {
+  return name.get_string().empty() || names::is_reserved(name.get_string()) ? "rmq-internal" : "unknown";
+}
+
 const Operation kListingOperations[] = {
     {.name = "list_queues",
      .meaning = "Lists queues",
@@ -108,8 +114,8 @@ const Operation kListingOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing exchanges for vhost {vhost} ...",
-     .columns = {"name", "type", "durable", "auto_delete", "internal", "arguments", "policy", "vhost",
-                 api_only("message_stats")},
+     .columns = {"name", "type", "durable", "auto_delete", "internal", "arguments", unless_null("policy"), "vhost",
+                 api_only("message_stats"), api_only({"name", "user_who_performed_action", author_of_exchange})},
      .shown = {"name", "type"},
      .run = list_exchanges,
      .required_tag = RequiredTag::management,
@@ -133,23 +139,28 @@ const Operation kListingOperations[] = {
           {.method = "GET",
            .path = "/api/exchanges/{vhost}/{source}/bindings/source",
            .respond = respond_plain_list,
-           .list = bindings_step},
+           .list = bindings_step,
+           .without_vhost = empty_list},
           {.method = "GET",
            .path = "/api/exchanges/{vhost}/{destination}/bindings/destination",
            .respond = respond_plain_list,
-           .list = bindings_step},
+           .list = bindings_step,
+           .without_vhost = empty_list},
           {.method = "GET",
            .path = "/api/queues/{vhost}/{destination}/bindings",
            .respond = respond_plain_list,
-           .list = bindings_step},
+           .list = bindings_step,
+           .without_vhost = empty_list},
           {.method = "GET",
            .path = "/api/bindings/{vhost}/e/{source}/q/{destination}",
            .respond = respond_plain_list,
-           .list = bindings_step},
+           .list = bindings_step,
+           .without_vhost = empty_list},
           {.method = "GET",
            .path = "/api/bindings/{vhost}/e/{source}/e/{destination}",
            .respond = respond_plain_list,
-           .list = bindings_step},
+           .list = bindings_step,
+           .without_vhost = empty_list},
           {.method = "GET",
            .path = "/api/bindings/{vhost}/e/{source}/q/{destination}/{properties_key}",
            .respond = respond_object,

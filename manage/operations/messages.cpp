@@ -75,17 +75,17 @@ RequestStep get_messages(const JsonMap& arguments, const AdminContext&) {
   const std::string_view encoding = text_of(arguments, "encoding");
   if (encoding != "auto" && encoding != "base64")
     return AdminResult(invalid_argument("encoding must be auto or base64"));
-  const std::optional<std::int64_t> count = integer_of(arguments, "count");
-  if (!count || *count < 0 || *count > kMessagesMax)
-    return AdminResult(invalid_argument("count must be a number of up to 5000"));
+  // Scripts ask for a huge number to get all.
+  const std::int64_t count = std::min<std::int64_t>(integer_of(arguments, "count").value_or(-1), kMessagesMax);
+  if (count < 0) return AdminResult(invalid_argument("count must not be negative"));
   AmqpStep step{{}, vhost_in(arguments), messages_in, arguments};
   step.changes_definitions = mode->no_ack || mode->rejects;
   if (const std::int64_t truncate = integer_of(arguments, "truncate").value_or(-1); truncate >= 0)
     step.task.body_bytes_max = static_cast<std::size_t>(truncate);
-  if (*count > 0)
+  if (count > 0)
     step.task.step()
         .send(amqp::BasicGet{.queue = text_of(arguments, "queue"), .no_ack = mode->no_ack})
-        .repeat(static_cast<std::size_t>(*count));
+        .repeat(static_cast<std::size_t>(count));
   if (mode->rejects) step.task.step(0).send(amqp::BasicNack{.delivery_tag = 0, .multiple = true, .requeue = false});
   return step;
 }
@@ -121,9 +121,12 @@ const Operation kMessageOperations[] = {
      .adds = Adds::messages,
      .run = publish_message,
      .required_tag = RequiredTag::management,
-     .routes = {{"POST", "/api/exchanges/{vhost}/{exchange}/publish", respond_row}}},
+     .routes = {{.method = "POST",
+                 .path = "/api/exchanges/{vhost}/{exchange}/publish",
+                 .respond = respond_row,
+                 .absent_reason = "exchange_not_found"}}},
     {.name = "get_messages",
-     .meaning = "Gets messages of a queue; ackmode: ack_requeue_true keeps them, ack_requeue_false removes them",
+     .meaning = "Gets up to 5000 messages; ackmode: ack_requeue_true keeps them, ack_requeue_false removes them",
      .arguments = {{"queue"}, {"count", Presence::required, ValueType::integer}, {"ackmode"}, {"encoding"}},
      .options = {{.name = "truncate",
                   .value = "bytes",
@@ -136,7 +139,7 @@ const Operation kMessageOperations[] = {
                  "payload_encoding"},
      .run = get_messages,
      .required_tag = RequiredTag::management,
-     .routes = {{"POST", "/api/queues/{vhost}/{queue}/get"}}},
+     .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/get", .absent_reason = "queue_not_found"}}},
     {.name = "check_aliveness",
      .meaning = "Fails unless a message can be published to and received from a virtual host",
      .takes_vhost = true,

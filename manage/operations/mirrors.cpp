@@ -63,9 +63,12 @@ RequestStep cancel_sync_queue(const JsonMap& arguments, const AdminContext& cont
 
 RequestStep run_queue_action(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view action = text_of(arguments, "action");
-  if (action == "sync") return sync_queue(arguments, context);
-  if (action == "cancel_sync") return cancel_sync_queue(arguments, context);
-  return AdminResult(invalid_argument(fmt::format("unknown action '{}': use sync or cancel_sync", action)));
+  if (action != "sync" && action != "cancel_sync")
+    return AdminResult(invalid_argument(fmt::format("unknown action '{}': use sync or cancel_sync", action)));
+  // Scripts send the action to all queues. One without mirrors has none that are out of sync.
+  const QueueDefinition* queue = queue_in(arguments, context);
+  if (queue != nullptr && !context.catalog.has_mirror_policy(queue->ref.id)) return AdminResult(JsonValue());
+  return action == "sync" ? sync_queue(arguments, context) : cancel_sync_queue(arguments, context);
 }
 
 RequestStep sync_state(const JsonMap& arguments, const AdminContext& context) {
@@ -138,8 +141,7 @@ AdminResult critical_queues(JsonList queues, std::string_view node) {
 // Fails if the node owns mirrored queues without an in-sync mirror.
 RequestStep check_mirror_sync_critical(const JsonMap&, const AdminContext& context) {
   if (context.catalog.node_count() <= 1)
-    return AdminResult(JsonValue(fmt::format(
-        "Node {} seems to be the only one in a single node cluster, the check does not apply", context.node)));
+    return AdminResult(JsonValue(fmt::format("Node {} {}", context.node, kCheckDoesNotApply)));
   const NodeDefinition* self = context.catalog.find_node(context.node);
   CatalogScan scan{queues_in(context.catalog, {})};
   scan.on_queue = [here = self == nullptr ? NodeId() : self->id](CatalogScan& critical, const QueueDefinition& queue,
@@ -240,8 +242,10 @@ const Operation kMirrorOperations[] = {
      .takes_vhost = true,
      .is_command = false,
      .run = run_queue_action,
-     .required_tag = RequiredTag::management,
-     .routes = {{"POST", "/api/queues/{vhost}/{queue}/actions", respond_done}}},
+     .routes = {{.method = "POST",
+                 .path = "/api/queues/{vhost}/{queue}/actions",
+                 .respond = respond_done,
+                 .absent_reason = "queue_not_found"}}},
     {.name = "sync_state",
      .meaning = "Shows how many mirrors a queue has, and how many are in sync",
      .arguments = {{"queue"}},

@@ -136,15 +136,8 @@ RequestStep check_virtual_hosts(const JsonMap&, const AdminContext& context) {
 // Quorum queues cannot be declared, so no node is critical for one.
 RequestStep check_quorum_critical(const JsonMap&, const AdminContext& context) {
   if (context.catalog.node_count() <= 1)
-    return AdminResult(JsonValue(fmt::format(
-        "Node {} seems to be the only one in a single node cluster, the check does not apply", context.node)));
+    return AdminResult(JsonValue(fmt::format("Node {} {}", context.node, kCheckDoesNotApply)));
   return AdminResult(JsonValue(fmt::format("Node {} reported no quorum queues with minimum quorum", context.node)));
-}
-
-// The HTTP API gives a reason only if the check does not apply.
-RequestStep check_quorum_health(const JsonMap& arguments, const AdminContext& context) {
-  if (context.catalog.node_count() <= 1) return AdminResult(JsonValue(JsonMap{{"reason", "single node cluster"}}));
-  return check_quorum_critical(arguments, context);
 }
 
 // ---- the older check of all ----
@@ -238,11 +231,7 @@ const Operation kNodeCheckOperations[] = {
      .meaning = "Fails if stopping the node would leave quorum queues without a majority",
      .shape = ResultShape::text,
      .banner = "Checking if node {node} is critical for quorum of any quorum queues ...",
-     .run = check_quorum_critical},
-    {.name = "check_quorum_health",
-     .meaning = "Fails if stopping the node would leave quorum queues without a majority",
-     .is_command = false,
-     .run = check_quorum_health,
+     .run = check_quorum_critical,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/node-is-quorum-critical", respond_health}}},
     {.name = "check_if_metadata_store_is_initialized",

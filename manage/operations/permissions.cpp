@@ -1,7 +1,7 @@
 // Operations on permissions in vhosts, and for routing keys of topic exchanges.
+#include <algorithm>
 #include <utility>
 
-#include "base/limits.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/catalog_rows.hpp"
@@ -49,9 +49,17 @@ RequestStep list_permissions(const JsonMap& arguments, const AdminContext& conte
       arguments, context, [&context](std::string_view vhost) { return permission_rows(context.catalog, vhost); }));
 }
 
+// The HTTP API asks for the column "user".
+AdminResult with_user(JsonList rows, const JsonMap& arguments) {
+  const JsonList& columns = list_of(arguments, "columns");
+  if (std::ranges::find(columns, JsonValue("user")) != columns.end())
+    for (JsonValue& row : rows) row.get_object()["user"] = text_of(arguments, "username");
+  return JsonValue(std::move(rows));
+}
+
 RequestStep list_user_permissions(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
-  return AdminResult(user_permission_rows(context.catalog, text_of(arguments, "username")));
+  return with_user(user_permission_rows(context.catalog, text_of(arguments, "username")), arguments);
 }
 
 // ---- permissions for routing keys of topic exchanges ----
@@ -61,8 +69,6 @@ RequestStep set_topic_permissions(const JsonMap& arguments, const AdminContext& 
   if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
   if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   const std::string exchange = text_in(arguments, "exchange");
-  if (exchange.empty() || exchange.size() > warren::limits::kShortStringBytesMax)
-    return AdminResult(AdminError{"an exchange name must have 1 to 255 bytes", kDataError, "bad_argument", {}});
   return propose(broker::SetTopicPermission{vhost_in(arguments), text_in(arguments, "username"), exchange,
                                             text_in(arguments, "write"), text_in(arguments, "read")});
 }
@@ -91,7 +97,7 @@ RequestStep list_topic_permissions(const JsonMap& arguments, const AdminContext&
 
 RequestStep list_user_topic_permissions(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
-  return AdminResult(user_topic_permission_rows(context.catalog, text_of(arguments, "username")));
+  return with_user(user_topic_permission_rows(context.catalog, text_of(arguments, "username")), arguments);
 }
 
 const Operation kPermissionOperations[] = {
@@ -101,7 +107,11 @@ const Operation kPermissionOperations[] = {
      .takes_vhost = true,
      .banner = "Setting permissions for user \"{username}\" in vhost \"{vhost}\" ...",
      .run = set_permissions,
-     .routes = {{"PUT", "/api/permissions/{vhost}/{username}", respond_permission, permission_exists}}},
+     .routes = {{.method = "PUT",
+                 .path = "/api/permissions/{vhost}/{username}",
+                 .respond = respond_permission,
+                 .exists = permission_exists,
+                 .without_vhost = vhost_is_invalid}}},
     {.name = "set_permissions_globally",
      .meaning = "Sets a user's permissions in all virtual hosts",
      .arguments = {{"username"}, {"configure"}, {"write"}, {"read"}},
@@ -113,7 +123,7 @@ const Operation kPermissionOperations[] = {
      .takes_vhost = true,
      .banner = "Clearing permissions for user \"{username}\" in vhost \"{vhost}\" ...",
      .run = clear_permissions,
-     .routes = {{"DELETE", "/api/permissions/{vhost}/{username}"}}},
+     .routes = {{"DELETE", "/api/permissions/{vhost}/{username}", respond_value, permission_exists}}},
     {.name = "list_permissions",
      .meaning = "Lists the permissions in a virtual host",
      .options = {{.name = "global", .meaning = "of all virtual hosts"}},
@@ -130,7 +140,7 @@ const Operation kPermissionOperations[] = {
      .arguments = {{"username"}},
      .shape = ResultShape::rows,
      .banner = "Listing permissions for user \"{username}\" ...",
-     .columns = {"vhost", "configure", "write", "read"},
+     .columns = {"vhost", "configure", "write", "read", api_only("user")},
      .run = list_user_permissions,
      .routes = {{"GET", "/api/users/{username}/permissions", respond_plain_list}}},
     {.name = "set_topic_permissions",
@@ -139,15 +149,20 @@ const Operation kPermissionOperations[] = {
      .takes_vhost = true,
      .banner = "Setting topic permissions on \"{exchange}\" for user \"{username}\" in vhost \"{vhost}\" ...",
      .run = set_topic_permissions,
-     .routes = {{"PUT", "/api/topic-permissions/{vhost}/{username}", respond_permission, topic_permission_exists}}},
+     .routes = {{.method = "PUT",
+                 .path = "/api/topic-permissions/{vhost}/{username}",
+                 .respond = respond_permission,
+                 .exists = topic_permission_exists,
+                 .without_vhost = vhost_is_invalid}}},
     {.name = "clear_topic_permissions",
      .meaning = "Removes a user's topic permissions for one exchange or for all in a virtual host",
      .arguments = {{"username"}, {"exchange", Presence::optional}},
      .takes_vhost = true,
      .banner = "Clearing topic permissions for user \"{username}\" in vhost \"{vhost}\" ...",
      .run = clear_topic_permissions,
-     .routes = {{"DELETE", "/api/topic-permissions/{vhost}/{username}"},
-                {"DELETE", "/api/topic-permissions/{vhost}/{username}/{exchange}"}}},
+     .routes = {{"DELETE", "/api/topic-permissions/{vhost}/{username}", respond_value, topic_permission_exists},
+                {"DELETE", "/api/topic-permissions/{vhost}/{username}/{exchange}", respond_value,
+                 topic_permission_exists}}},
     {.name = "list_topic_permissions",
      .meaning = "Lists the topic permissions in a virtual host",
      .options = {{.name = "global", .meaning = "of all virtual hosts"}},
@@ -157,15 +172,15 @@ const Operation kPermissionOperations[] = {
      .columns = {"user", "exchange", "write", "read", api_only("vhost")},
      .run = list_topic_permissions,
      .routes = {{"GET", "/api/topic-permissions", respond_plain_list},
-                {"GET", "/api/topic-permissions/{vhost}/{user}", respond_plain_list},
-                {"GET", "/api/topic-permissions/{vhost}/{user}/{exchange}", respond_plain_list},
+                {"GET", "/api/topic-permissions/{vhost}/{user}", respond_found_list},
+                {"GET", "/api/topic-permissions/{vhost}/{user}/{exchange}", respond_found_list},
                 {"GET", "/api/vhosts/{vhost}/topic-permissions", respond_plain_list}}},
     {.name = "list_user_topic_permissions",
      .meaning = "Lists the topic permissions of a user by virtual host and exchange",
      .arguments = {{"username"}},
      .shape = ResultShape::rows,
      .banner = "Listing topic permissions for user \"{username}\" ...",
-     .columns = {"vhost", "exchange", "write", "read"},
+     .columns = {"vhost", "exchange", "write", "read", api_only("user")},
      .run = list_user_topic_permissions,
      .routes = {{"GET", "/api/users/{username}/topic-permissions", respond_plain_list}}},
 };

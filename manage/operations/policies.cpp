@@ -146,7 +146,10 @@ const Operation kPolicyOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/policies", respond_plain_list},
                 {"GET", "/api/policies/{vhost}", respond_plain_list},
-                {"GET", "/api/policies/{vhost}/{name}", respond_object}}},
+                {.method = "GET",
+                 .path = "/api/policies/{vhost}/{name}",
+                 .respond = respond_object,
+                 .tag = RequiredTag::policymaker}}},
     {.name = "list_policies_that_match",
      .meaning = "Lists the policies whose pattern matches a name; the first one is effective",
      .arguments = {{"name"}},
@@ -183,7 +186,10 @@ const Operation kPolicyOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/operator-policies", respond_plain_list},
                 {"GET", "/api/operator-policies/{vhost}", respond_plain_list},
-                {"GET", "/api/operator-policies/{vhost}/{name}", respond_object}}},
+                {.method = "GET",
+                 .path = "/api/operator-policies/{vhost}/{name}",
+                 .respond = respond_object,
+                 .tag = RequiredTag::administrator}}},
 };
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/count_cells.hpp"
+#include "manage/listings/erlang_cells.hpp"
 #include "manage/listings/node_cells.hpp"
 #include "manage/operations/table.hpp"
 
@@ -38,6 +39,30 @@ JsonList listener_list(const ClusterStatus& status) {
   return listeners;
 }
 
+// The HTTP listeners of a member. RabbitMQ has their ports as texts.
+JsonList context_list(const MemberStatus& member) {
+  JsonList contexts;
+  for (const Listener& one : member.listeners)
+    if (one.protocol.starts_with("http"))
+      contexts.emplace_back(JsonMap{
+          {"description", one.protocol.ends_with("/prometheus") ? "RabbitMQ Prometheus" : "RabbitMQ Management"},
+          {"path", "/"},
+          {"cowboy_opts", "[]"},
+          {"port", std::to_string(one.port)}});
+  return contexts;
+}
+
+JsonList context_list(const ClusterStatus& status) {
+  JsonList contexts;
+  for (const MemberStatus& member : status.members)
+    for (JsonValue& context : context_list(member)) {
+      context.get_object()["node"] = member.name;
+      context.get_object()["ssl_opts"] = JsonList{};
+      contexts.push_back(std::move(context));
+    }
+  return contexts;
+}
+
 AdminResult overview(const ClusterStatus& status, const JsonMap& arguments) {
   JsonMap found{{"management_version", kEmulatedRelease},
                 {"rabbitmq_version", kEmulatedRelease},
@@ -55,6 +80,7 @@ AdminResult overview(const ClusterStatus& status, const JsonMap& arguments) {
                 {"exchange_types", exchange_type_list()},
                 {"queue_totals", map_of(arguments, "queue_totals")},
                 {"object_totals", map_of(arguments, "object_totals")},
+                {"release_series_support_status", "supported"},
                 {"disable_stats", false},
                 {"enable_queue_totals", false},
                 {"is_op_policy_updating_enabled", true},
@@ -62,7 +88,7 @@ AdminResult overview(const ClusterStatus& status, const JsonMap& arguments) {
   if (flag_of(arguments, "monitors")) {
     found["node"] = status.node;
     found["listeners"] = listener_list(status);
-    found["contexts"] = JsonList{};
+    found["contexts"] = context_list(status);
   }
   return JsonValue(std::move(found));
 }
@@ -119,8 +145,11 @@ JsonMap node_object(const MemberStatus& member, const JsonMap& process) {
   node["partitions"] = std::move(partitions);
   node["mem_alarm"] = has_alarm("memory");
   node["disk_free_alarm"] = has_alarm("disk");
-  for (const auto& [name, value] : process)
-    if (name != kMemoryParts) node[name] = value;
+  node["contexts"] = context_list(member);
+  node["exchange_types"] = exchange_type_list();
+  node["cluster_links"] = JsonList{};
+  add_erlang_cells(node);
+  for (const auto& [name, value] : process) node[name] = value;
   return node;
 }
 
@@ -164,6 +193,7 @@ RequestStep find_memory(const Rows& rows, const JsonMap& arguments, const AdminC
   for (auto& [name, part] : parts)
     if (part.is_number()) part = part.to_number<std::int64_t>() * 100 / total;
   parts["total"] = 100;
+  parts.erase("strategy");
   return AdminResult(JsonValue(JsonMap{{"memory", std::move(parts)}}));
 }
 

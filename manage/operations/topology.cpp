@@ -8,6 +8,7 @@
 #include "manage/http/routes.hpp"
 #include "manage/listings/binding_keys.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/protocol/url_encoding.hpp"
 #include "manage/service/amqp_values.hpp"
 
 namespace warren::manage {
@@ -35,6 +36,15 @@ Result<amqp::Table, AdminError> table_in(const JsonMap& arguments) {
 
 bool is_durable(const JsonMap& arguments) { return !arguments.contains("durable") || flag_of(arguments, "durable"); }
 
+// Paths have this name for the exchange without a name, which cannot be changed.
+bool names_default_exchange(const JsonMap& arguments) {
+  return text_of(arguments, "source") == kDefaultExchangeName || text_of(arguments, "exchange") == kDefaultExchangeName;
+}
+
+RequestStep refuse_default_exchange() {
+  return refuse("operation not permitted on the default exchange", kUnavailable, "access_refused");
+}
+
 // ---- exchanges and queues ----
 
 RequestStep declare_exchange(const JsonMap& arguments, const AdminContext&) {
@@ -55,6 +65,7 @@ bool exchange_exists(const JsonMap& path, const broker::Catalog& catalog) {
 }
 
 RequestStep delete_exchange(const JsonMap& arguments, const AdminContext& context) {
+  if (names_default_exchange(arguments)) return refuse_default_exchange();
   const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
   const std::string_view name = text_of(arguments, "exchange");
   // The protocol has no error for an unknown exchange.
@@ -111,6 +122,7 @@ AdminResult key_of_binding(const AmqpReplies&, const JsonMap& arguments) {
 }
 
 RequestStep declare_binding(const JsonMap& arguments, const AdminContext&) {
+  if (names_default_exchange(arguments)) return refuse_default_exchange();
   Result<amqp::Table, AdminError> table = table_in(arguments);
   if (!table) return AdminResult(std::move(table.error()));
   const std::string_view source = text_of(arguments, "source");
@@ -149,6 +161,7 @@ const broker::Binding* find_binding(const JsonMap& arguments, const AdminContext
 }
 
 RequestStep delete_binding(const JsonMap& arguments, const AdminContext& context) {
+  if (names_default_exchange(arguments)) return refuse_default_exchange();
   const Result<amqp::Table, AdminError> table = table_in(arguments);
   if (!table) return AdminResult(table.error());
   const std::string_view queue = text_of(arguments, "queue");
@@ -172,7 +185,7 @@ RequestStep delete_binding(const JsonMap& arguments, const AdminContext& context
 
 constexpr Option kDurable{.name = "durable",
                           .value = "true|false",
-                          .meaning = "survives a restart of its node (true)",
+                          .meaning = "survives a restart of its node (true; over HTTP false, as in RabbitMQ)",
                           .type = ValueType::boolean};
 constexpr Option kArguments{.name = "arguments",
                             .value = "json",
@@ -196,7 +209,11 @@ const Operation kTopologyOperations[] = {
      .banner = "Declaring exchange '{exchange}' in vhost '{vhost}' ...",
      .run = declare_exchange,
      .required_tag = RequiredTag::management,
-     .routes = {{"PUT", "/api/exchanges/{vhost}/{exchange}", respond_put, exchange_exists}}},
+     .routes = {{.method = "PUT",
+                 .path = "/api/exchanges/{vhost}/{exchange}",
+                 .respond = respond_put,
+                 .exists = exchange_exists,
+                 .defaults = "durable=false"}}},
     {.name = "delete_exchange",
      .meaning = "Deletes an exchange with its bindings",
      .arguments = {{"exchange"}},
@@ -242,7 +259,11 @@ const Operation kTopologyOperations[] = {
      .banner = "Declaring queue '{queue}' in vhost '{vhost}' ...",
      .run = declare_queue,
      .required_tag = RequiredTag::management,
-     .routes = {{"PUT", "/api/queues/{vhost}/{queue}", respond_put, queue_exists}}},
+     .routes = {{.method = "PUT",
+                 .path = "/api/queues/{vhost}/{queue}",
+                 .respond = respond_put,
+                 .exists = queue_exists,
+                 .defaults = "durable=false"}}},
     {.name = "delete_queue",
      .meaning = "Deletes a queue with its messages; without conditions also if its node is down or has lost its data",
      .arguments = {{"queue"}},

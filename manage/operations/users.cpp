@@ -8,6 +8,7 @@
 #include "base/base64.hpp"
 #include "base/limits.hpp"
 #include "base/password.hpp"
+#include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/catalog_rows.hpp"
@@ -98,8 +99,9 @@ Result<std::string, AdminError> password_hash_in(const JsonMap& arguments, std::
   const std::string_view password = text_of(arguments, "password");
   if (!has_hash) return password.empty() ? std::string() : hash_password(password, salt);
   const std::string_view hash = text_of(arguments, "password_hash");
-  if (!decode_base64(hash)) return invalid_argument(fmt::format("not_base64: {}", hash));
-  return std::string(hash);
+  const std::optional<std::string> bytes = decode_base64(hash);
+  if (!bytes) return invalid_argument(fmt::format("not_base64: {}", hash));
+  return encode_base64(*bytes);
 }
 
 // A definitions file with the user, and with the limits and permissions in the request.
@@ -144,8 +146,8 @@ RequestStep delete_users(const JsonMap& arguments, const AdminContext& context) 
   ImportDefinitions deletions;
   for (const JsonValue& user : list_of(arguments, "users")) {
     const std::string name(user.get_string());
-    if (context.catalog.find_user(name) == nullptr) return AdminResult(invalid_argument("no_such_user: " + name));
-    deletions.commands.push_back({ImportStage::users, {}, broker::DeleteUser{name}});
+    if (context.catalog.find_user(name) != nullptr)
+      deletions.commands.push_back({ImportStage::users, {}, broker::DeleteUser{name}});
   }
   if (deletions.commands.empty()) return AdminResult(JsonValue());
   return NodeCommandStep{std::move(deletions)};
@@ -153,7 +155,8 @@ RequestStep delete_users(const JsonMap& arguments, const AdminContext& context) 
 
 RequestStep whoami(const JsonMap&, const AdminContext& context) {
   const std::vector<std::string>& tags = context.catalog.find_user(context.user)->tags;
-  return AdminResult(JsonValue(JsonMap{{"name", context.user}, {"tags", JsonList(tags.begin(), tags.end())}}));
+  return AdminResult(JsonValue(
+      JsonMap{{"name", context.user}, {"tags", JsonList(tags.begin(), tags.end())}, {"is_internal_user", true}}));
 }
 
 RequestStep get_password_hash(const JsonMap& arguments, const AdminContext& context) {
@@ -189,7 +192,7 @@ const Operation kUserOperations[] = {
      .run = delete_user,
      .routes = {{"DELETE", "/api/users/{username}"}}},
     {.name = "delete_users",
-     .meaning = "Deletes several users; an unknown one changes nothing",
+     .meaning = "Deletes those of several users that exist",
      .arguments = {{"users", Presence::required, ValueType::list}},
      .is_command = false,
      .run = delete_users,
@@ -221,7 +224,7 @@ const Operation kUserOperations[] = {
      .banner = "Listing users ...",
      .columns = kUserColumns,
      .run = list_users,
-     .routes = {{"GET", "/api/users", respond_plain_list}, {"GET", "/api/users/{name}", respond_object}}},
+     .routes = {{"GET", "/api/users", respond_list}, {"GET", "/api/users/{name}", respond_object}}},
     {.name = "list_users_without_permissions",
      .meaning = "Lists the users that have no permissions in any virtual host",
      .is_command = false,
@@ -235,7 +238,7 @@ const Operation kUserOperations[] = {
      .app = AppState::any,
      .run = whoami,
      .required_tag = RequiredTag::management,
-     .routes = {{"GET", "/api/whoami"}}},
+     .routes = {{"GET", "/api/whoami", respond_with_details}}},
     {.name = "get_password_hash",
      .meaning = "Shows the hash of a password, for put_user or a definitions file",
      .arguments = {{"password"}},

@@ -76,15 +76,11 @@ RequestStep delete_vhost(const JsonMap& arguments, const AdminContext& context) 
 }
 
 RequestStep put_vhost(const JsonMap& arguments, const AdminContext& context) {
-  const std::string_view name = text_of(arguments, "name");
   // The arguments have the names of a definitions file.
   JsonMap vhost = arguments;
   // RabbitMQ's web interface sends this spelling.
   if (const JsonValue* type = arguments.if_contains("defaultqueuetype")) vhost.emplace("default_queue_type", *type);
   JsonMap definitions{{"vhosts", JsonList{JsonValue(std::move(vhost))}}};
-  if (context.catalog.find_vhost(name) == nullptr)
-    definitions["permissions"] = JsonList{
-        JsonMap{{"user", context.user}, {"vhost", name}, {"configure", ".*"}, {"write", ".*"}, {"read", ".*"}}};
   return NodeCommandStep{ImportFile{to_json(definitions), {}, context.salt}};
 }
 
@@ -114,9 +110,13 @@ const std::initializer_list<Option> kVhostMetadata = {
     {.name = "tags", .value = "tags", .meaning = "words for tools, with commas in between"},
     {.name = "default_queue_type", .value = "type", .meaning = "of queues declared without x-queue-type: classic"}};
 
+JsonValue type_or_undefined(const JsonValue& type) { return type == JsonValue("") ? JsonValue("undefined") : type; }
+JsonValue type_or_null(const JsonValue& type) { return type == JsonValue("") ? JsonValue() : type; }
+
 // clang-format off
 const ColumnSpecs kVhostColumns = {
-    "name", "description", "tags", "default_queue_type", "tracing", "cluster_state",
+    "name", "description", "tags", {"default_queue_type", "default_queue_type", type_or_undefined}, "tracing",
+    "cluster_state", api_only(unless_null({"default_queue_type", "metadata.default_queue_type", type_or_null})),
     api_only({"description", "metadata.description"}), api_only({"tags", "metadata.tags"}),
     api_only("messages"), api_only("messages_ready"), api_only("messages_unacknowledged"),
     api_only("recv_oct"), api_only("send_oct"), api_only("message_stats")};
@@ -180,7 +180,7 @@ const Operation kVhostOperations[] = {
      .takes_vhost = true,
      .is_command = false,
      .run = start_vhost,
-     .routes = {{"POST", "/api/vhosts/{vhost}/start/{node}"}}},
+     .routes = {{.method = "POST", .path = "/api/vhosts/{vhost}/start/{node}", .without_vhost = vhost_is_invalid}}},
     {.name = "list_vhosts",
      .meaning = "Lists virtual hosts",
      .arguments = {{"columns", Presence::rest}},

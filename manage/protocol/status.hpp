@@ -111,6 +111,7 @@ struct ProcessStatus {
   std::vector<ListenerCertificates> certificates = {};
   std::int64_t time_s = 0;  // Unix time of this status
   bool has_suspended_listeners = false;
+  std::vector<std::string> auth_mechanisms = {};  // that AMQP clients may choose
   std::vector<std::string> setting_notices = {};  // of the start: what has no effect, and why
 };
 

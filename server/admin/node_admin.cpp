@@ -129,7 +129,7 @@ void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
 }
 
 void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
-  const manage::ImportContext context{catalog(), request.salt, request.vhost};
+  const manage::ImportContext context{catalog(), request.salt, request.vhost, from.user};
   const auto reader = std::make_shared<manage::ImportReader>(std::move(request.json), context);
   offload(
       threads_.front()->context().get_executor(), [reader] { reader->parse(); },

@@ -147,7 +147,7 @@ RequestStep bindings_step(const ApiRequest& request, const AdminContext& context
   };
   const ColumnNames columns = columns_of(kBindingColumns);
   const std::string_view path = request.route->path;
-  const auto missing = [] { return AdminResult(AdminError{"Not Found", kUnavailable, "not_found", {}}); };
+  const auto missing = [] { return AdminResult(JsonList{}); };
   CatalogScan scan;
   if (!request.path.contains("destination")) {
     const broker::Exchange* source = exchange_in("source");

@@ -5,6 +5,9 @@
 
 namespace warren::manage {
 
+// In the row of one exclusive queue: its connection.
+inline constexpr std::string_view kOwnerDetails = "owner_pid_details";
+
 // clang-format off
 inline const ColumnSpecs kQueueColumns = {
     "name", "durable", "auto_delete", "arguments", "policy", "operator_policy", "effective_policy_definition",
@@ -14,7 +17,9 @@ inline const ColumnSpecs kQueueColumns = {
     "message_bytes", "message_bytes_ready", "message_bytes_unacknowledged", "head_message_timestamp",
     command_only("disk_reads"), command_only("disk_writes"), "message_stats",
     "consumers", "consumer_utilisation", "consumer_capacity", "memory", "state", "type",
-    api_only(unless_null("idle_since")),
+    api_only(unless_null("idle_since")), api_only("reductions"), api_only("garbage_collection"),
+    api_only("recoverable_slaves"), api_only("storage_version"), "messages_paged_out",
+    "message_bytes_paged_out", "message_bytes_ram", "message_bytes_persistent",
     command_only("leader"), command_only("members"), command_only("online"),
     command_only("slave_pids"), command_only("synchronised_slave_pids"),
     unless_null("slave_nodes"), unless_null("synchronised_slave_nodes"), "vhost", "node"};

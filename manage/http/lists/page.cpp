@@ -6,6 +6,8 @@
 #include <charconv>
 #include <utility>
 
+#include "manage/service/errors.hpp"
+
 namespace warren::manage {
 namespace {
 
@@ -26,9 +28,7 @@ AdminError invalid_page(std::string reason) {
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-std::size_t page_count(std::size_t matching, std::size_t size) {
-  return std::max<std::size_t>(1, (matching + size - 1) / size);
-}
+std::size_t page_count(std::size_t matching, std::size_t size) { return (matching + size - 1) / size; }
 
 }  // namespace
 
@@ -37,18 +37,24 @@ std::string parameter(const QueryParameters& query, std::string_view name) {
   return found == query.end() ? std::string() : found->second;
 }
 
+std::string lower_case(std::string_view text) {
+  std::string lowered(text);
+  std::ranges::transform(lowered, lowered.begin(), lower);
+  return lowered;
+}
+
 Result<Page, AdminError> Page::read(const QueryParameters& query) {
   const std::string size_text = parameter(query, "page_size");
   const std::optional<int> number = integer_from(parameter(query, "page"));
   const std::optional<int> size = size_text.empty() ? kPageSizeDefault : integer_from(size_text);
-  if (!number || !size) return invalid_page("Pagination parameters are invalid");
+  if (!number || !size) return invalid_argument("Pagination parameters are invalid");
   if (*number < 1 || *size < 1 || *size > kPageSizeMax)
     return invalid_page(fmt::format("Invalid pagination parameters: page number {}, page size {}", *number, *size));
   return Page{static_cast<std::size_t>(*number), static_cast<std::size_t>(*size)};
 }
 
 std::optional<AdminError> Page::check(std::size_t matching) const {
-  if (number <= page_count(matching, size)) return std::nullopt;
+  if (number <= std::max<std::size_t>(1, page_count(matching, size))) return std::nullopt;
   return AdminError{fmt::format("Page out of range, page: {} page size: {}, len: {}", number, size, matching),
                     kDataError,
                     "page_out_of_range",
@@ -68,13 +74,12 @@ Result<NameFilter, AdminError> NameFilter::read(const QueryParameters& query) {
   std::string wanted = parameter(query, "name");
   if (wanted.empty()) return filter;
   if (parameter(query, "use_regex") != "true") {
-    std::ranges::transform(wanted, wanted.begin(), lower);
-    filter.text_ = std::move(wanted);
+    filter.text_ = lower_case(wanted);
     return filter;
   }
   if (wanted.size() > kPatternBytesMax) return invalid_page("the regular expression is too long");
   Result<Regex, std::string> pattern = Regex::compile("(?i)" + wanted);
-  if (!pattern) return invalid_page(std::move(pattern.error()));
+  if (!pattern) return invalid_argument(std::move(pattern.error()));
   filter.pattern_ = std::make_shared<const Regex>(std::move(*pattern));
   return filter;
 }

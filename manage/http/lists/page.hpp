@@ -46,4 +46,7 @@ class NameFilter {
   std::shared_ptr<const Regex> pattern_;
 };
 
+// Changes only ASCII letters.
+std::string lower_case(std::string_view text);
+
 }  // namespace warren::manage

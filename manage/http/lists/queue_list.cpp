@@ -32,6 +32,14 @@ bool overlaps(std::string_view a, std::string_view b) {
   return b.starts_with(a) && (b.size() == a.size() || b[a.size()] == '.');
 }
 
+// Whether the path, such as "messages_details.rate", needs the field.
+bool needs_field(std::string_view path, std::string_view field) {
+  constexpr std::string_view kDetails = "_details";
+  const std::string_view first = path.substr(0, path.find('.'));
+  return overlaps(path, field) ||
+         (first.ends_with(kDetails) && first.substr(0, first.size() - kDetails.size()) == field);
+}
+
 // The columns of the fields that the predicate selects.
 template <class IsWanted>
 std::vector<std::string> columns_with(IsWanted&& is_wanted) {
@@ -42,7 +50,7 @@ std::vector<std::string> columns_with(IsWanted&& is_wanted) {
   return columns;
 }
 
-std::vector<std::string> response_columns(const QueryParameters& query) {
+std::vector<std::string> response_columns(const QueryParameters& query, bool is_detailed) {
   const std::string wanted = parameter(query, "columns");
   const bool without_stats = parameter(query, "disable_stats") == "true";
   const bool with_totals = parameter(query, "enable_queue_totals") == "true";
@@ -51,9 +59,11 @@ std::vector<std::string> response_columns(const QueryParameters& query) {
         column.field == "messages" || column.field == "messages_ready" || column.field == "messages_unacknowledged";
     if (without_stats && needs_stats(column.name) && column.field != "state" && !(with_totals && is_total))
       return false;
-    if (wanted.empty()) return true;
+    if (wanted.empty())
+      return is_detailed || (column.field != "garbage_collection" && column.field != "recoverable_slaves");
     const JsonList names = split_list(wanted);
-    return std::ranges::any_of(names, [&](const JsonValue& name) { return overlaps(*name.if_string(), column.field); });
+    return std::ranges::any_of(names,
+                               [&](const JsonValue& name) { return needs_field(*name.if_string(), column.field); });
   });
 }
 
@@ -78,11 +88,20 @@ ShardQuery query_for(const ApiRequest& request, std::vector<std::string> columns
   return query;
 }
 
-// The sort key of the row is the queue's id.
-RequestStep with_consumers(const Row& row) {
-  ShardQuery query{QueryKind::consumers, {}, columns_of(kConsumerColumns)};
-  query.queue = QueueId(std::strtoull(row.sort_key.c_str(), nullptr, 10));
-  return consumers_step(std::move(query), row.cells);
+// Adds the consumers, and the connection of an exclusive queue. The sort key of the row is the queue's id.
+RequestStep with_clients(const Row& row, const broker::Catalog& catalog) {
+  ShardQuery consumers{QueryKind::consumers, {}, columns_of(kConsumerColumns)};
+  consumers.queue = QueueId(std::strtoull(row.sort_key.c_str(), nullptr, 10));
+  const broker::QueueDefinition* queue = catalog.queue(consumers.queue);
+  if (queue == nullptr || !queue->exclusive()) return consumers_step(std::move(consumers), row.cells);
+  ShardQueryStep step{{QueryKind::connections, {}, {"name", "peer_host", "peer_port"}}};
+  step.query.name = session_pid(node_name(catalog, queue->exclusive_owner.node), queue->exclusive_owner.id);
+  step.arguments = row.cells;
+  step.next_step = [consumers](const Rows& owners, JsonMap cells, const AdminContext&) -> RequestStep {
+    if (!owners.empty()) cells[kOwnerDetails] = owners.front().cells;
+    return consumers_step(consumers, std::move(cells));
+  };
+  return step;
 }
 
 // The cells of a queue whose owner has not responded, from the catalog.
@@ -122,9 +141,9 @@ QueueList::QueueList(ApiRequest request, std::optional<Page> page, NameFilter fi
       page_(page),
       filter_(std::move(filter)),
       sort_(parameter(request_.query, "sort")),
-      sort_columns_(
-          columns_with([this](const ColumnSpec& column) { return !sort_.empty() && overlaps(column.field, sort_); })),
-      columns_(response_columns(request_.query)),
+      sort_columns_(columns_with(
+          [this](const ColumnSpec& column) { return !sort_.empty() && needs_field(sort_, column.field); })),
+      columns_(response_columns(request_.query, request_.route->path.ends_with("/detailed"))),
       vhosts_(visible_vhosts(request_, context.catalog)),
       samples_(sample_ranges(request_)->most()),
       entries_(Order{parameter(request_.query, "sort_reverse") == "true"}) {}
@@ -313,17 +332,18 @@ RequestStep queue_step(const ApiRequest& request, const AdminContext& context) {
   const broker::QueueDefinition* queue =
       vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(request.path, "name"));
   if (queue == nullptr) return AdminResult(JsonList{});
-  ShardQuery query = query_for(request, response_columns(request.query));
+  ShardQuery query = query_for(request, response_columns(request.query, true));
   query.only = {queue->ref.id};
   ShardQueryStep step{std::move(query)};
   step.arguments = request.path;
   step.next_step = [](const Rows& rows, const JsonMap& path, const AdminContext& now) -> RequestStep {
-    if (!rows.empty()) return with_consumers(rows.front());
+    if (!rows.empty()) return with_clients(rows.front(), now.catalog);
     const broker::VhostDefinition* of = now.catalog.find_vhost(text_of(path, "vhost"));
     const broker::QueueDefinition* known =
         of == nullptr ? nullptr : now.catalog.find_queue(of->id, text_of(path, "name"));
     if (known == nullptr) return AdminResult(JsonList{});
-    return AdminResult(JsonList{catalog_cells({QueryKind::queues, {}, response_columns({})}, *known, now.catalog)});
+    return AdminResult(
+        JsonList{catalog_cells({QueryKind::queues, {}, response_columns({}, true)}, *known, now.catalog)});
   };
   return step;
 }
