@@ -3,6 +3,7 @@
 import contextlib
 import time
 
+import nodes as harness_nodes
 from clients import PERSISTENT, confirming
 from events import Listener
 from harness.expectations import Timeout
@@ -148,6 +149,57 @@ def w06_autoheal_keeps_divergent_messages(cluster):
         publish_on_each_side(([a], [b, c]), (AT_A, AT_B))
     cluster.await_running(a, b, c)
     check_all_messages((b, c), (BEFORE, AT_A, AT_B), (a, b, c))
+
+
+def await_divergent(node, count):
+    """Waits until doctor reports this number of divergent messages."""
+    text = f"has {count} messages for queue 'm'"
+    wait_for(lambda: text in node.run_ctl(harness_nodes.programs, ["doctor"], None).stdout, what="doctor reports the divergent messages")
+
+
+def w06_divergent_messages_survive_restarts(cluster):
+    """divergent messages wait for a full queue, through a stop, a crash and another partition, and doctor reports them"""
+    a, b = declared(namespaced_nodes(cluster, "ab"), max_length=len(AT_A), overflow="reject-publish")
+    with cut((a, b)):
+        publish_on_each_side(([a], [b]), (AT_A, AT_B))
+    for end in (b.stop, b.kill):
+        cluster.await_running(a, b)
+        await_divergent(a, len(AT_B))
+        end()
+        b.start()
+    await_mirrors(a, "a", "b")
+    with cut((a, b)):
+        publish_on_each_side(([a], [b]), ([], []))
+    cluster.await_running(a, b)
+    await_divergent(a, len(AT_B))
+    policy(a, ha_sync_mode="automatic")
+    check_all_messages((a, b), (AT_A, AT_B), (b,))
+
+
+def w06_queue_of_the_losing_side_is_declared_again(cluster):
+    """a durable queue that only the losing side has declared keeps its messages"""
+    a, b = declared(namespaced_nodes(cluster, "ab"))
+    with cut((a, b)):
+        publish_on_each_side(([a], [b]), ([], []))
+        b.declare(queue="new", durable=True)
+        fill(b, AT_B, "new")
+    wait_for(lambda: "divergent messages republished" in b.log(), what="divergent messages are republished")
+    same(drained(a, "new"), AT_B, "the messages")
+
+
+def w06_autoheal_against_the_majority(cluster):
+    """autoheal: if the majority with the queue's owner loses, its messages are kept, and those that it delivered are flagged"""
+    a, b, c = declared(namespaced_nodes(cluster, "abc", "cluster_partition_handling = autoheal"))
+    fill(a, BEFORE)
+    clients = [c.connect() for _ in range(5)]
+    with cut((c, a), (c, b)):
+        publish_on_each_side(([a, b], [c]), (AT_A, AT_B))
+        same(a.channel().get("m", no_ack=True).body, BEFORE[0], "the first message")
+    wait_for(lambda: "divergent messages republished" in a.log(), what="divergent messages are republished")
+    reader = clients[0].channel()
+    flags = {message.body: message.redelivered for message in iter(lambda: reader.get("m"), None)}
+    same(list(flags), BEFORE + AT_B + AT_A, "the messages")
+    same([body for body, flag in flags.items() if not flag], AT_B, "the messages without the flag")
 
 
 def w08_partitioned_mirror(cluster):
