@@ -82,12 +82,12 @@ bool accepts_remote_clients(const ProcessStatus& process) {
   });
 }
 
-// The names for which attackers try the name as the password.
+// The names for which attackers try the name as the password. A slow hash would block the shard.
 void examine_passwords(const ProcessFindings& findings, const broker::Catalog& catalog, ProblemList& problems) {
   for (const char* name : {"guest", "admin", "rabbitmq", "user", "test"}) {
     const broker::UserDefinition* user = catalog.find_user(name);
-    if (user == nullptr || findings.loopback_users.contains(name) || !password_matches(user->password_hash, name))
-      continue;
+    if (user == nullptr || findings.loopback_users.contains(name)) continue;
+    if (!is_fast_hash(user->password_hash) || !password_matches(user->password_hash, name)) continue;
     problems.add("default_password", Severity::notice, [&] {
       return confidential(fmt::format("User '{0}' may log in from other hosts with the password '{0}'.", name),
                           {"Change the password here and in its clients; replace PASSWORD.",
