@@ -51,6 +51,10 @@ Settings with_stored_name(Settings settings) {
   return settings;
 }
 
+void log_notices(const Settings& settings) {
+  for (const std::string& notice : settings.notices) log({"settings: " + notice, LogLevel::warning});
+}
+
 }  // namespace
 
 Server::Server(Settings settings, ReadSettings read_settings)
@@ -63,12 +67,12 @@ Server::Server(Settings settings, ReadSettings read_settings)
       file_import_(settings_.definitions_file.empty() ? FileImportState::done : FileImportState::pending),
       cluster_tls_(read_tls(context_, settings_.cluster.tls)) {
   const ShardIndex shards = settings_.shards != 0 ? settings_.shards : default_shards();
-  for (const std::string& notice : settings_.notices) log({"settings: " + notice, LogLevel::warning});
   auto startup = std::make_unique<StartupSocket>(settings_, run_dir_);
   disk_ = std::make_unique<NodeDisk>(settings_);
   // After the lock of the data directory, so that a second process does not replace the file.
   if (!settings_.pid_file.empty() && !manage::write_pid(settings_.pid_file))
-    add_notice(fmt::format("RABBITMQ_PID_FILE has no effect: cannot write {}", settings_.pid_file));
+    settings_.notices.push_back("RABBITMQ_PID_FILE has no effect: cannot write " + settings_.pid_file);
+  log_notices(settings_);
   amqp_listeners_ = std::make_unique<AmqpListeners>(context_, settings_, threads_, [this] { publish_listeners(); });
   process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_);
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
@@ -250,12 +254,6 @@ void Server::open_metrics() {
 
 // ---- status ----
 
-// Requires: the shards do not run yet.
-void Server::add_notice(std::string notice) {
-  log({notice, LogLevel::error});
-  settings_.notices.push_back(std::move(notice));
-}
-
 void Server::publish_listeners() {
   threads_.front()->post_input(shard::SetListeners{open_listeners(settings_, *amqp_listeners_, *http_server_)});
 }
@@ -357,6 +355,7 @@ void Server::reload() {
   } else {
     resources_->set_limits(*settings);
     log_writer_.configure(settings->log);
+    log_notices(*settings);
     log("configuration reloaded: memory watermark, disk limit and log are in effect; other settings need a restart");
   }
   notify_service_manager("READY=1");

@@ -68,8 +68,6 @@ class Server {
   bool has_remote_user() const;
   const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics();
-  // Logs that a setting has failed, and keeps that for doctor.
-  void add_notice(std::string notice);
   // Passes the open listeners to the controller, which sends them to the other nodes.
   void publish_listeners();
   manage::ProcessStatus process_status() const;

@@ -132,7 +132,7 @@ bool translate_consumer_timeout(const Term& term, TermLines& out) {
   return term.kind == Term::Kind::atom ? out.add("", "undefined") : out.add("", term);
 }
 
-bool translate_optional_path(const Term& term, TermLines& out) {
+bool translate_optional_text(const Term& term, TermLines& out) {
   return term.is_atom("none") || (term.kind == Term::Kind::string && term.text.empty()) || translate_plain(term, out);
 }
 
@@ -150,9 +150,10 @@ constexpr std::pair<std::string_view, Translation> kTranslations[] = {
     {"cluster_formation.classic_config.nodes", translate_seeds},
     {"cluster_partition_handling", translate_partition_handling},
     {"consumer_timeout", translate_consumer_timeout},
-    {"load_definitions", translate_optional_path},
-    {"management.load_definitions", translate_optional_path},
-    {"management.path_prefix", translate_optional_path},
+    {"ssl_options.password", translate_optional_text},
+    {"load_definitions", translate_optional_text},
+    {"management.load_definitions", translate_optional_text},
+    {"management.path_prefix", translate_optional_text},
 };
 
 // Null: the value has the form of rabbitmq.conf, or is a list of further parameters.

@@ -112,7 +112,7 @@ def only_open_sockets_are_listeners(cluster):
         node = configured(cluster, f"prometheus.tcp.port = {taken.getsockname()[1]}\nmanagement.tcp.port = {free_port()}").start()
     same(protocols(node), {"clustering", "amqp", "http"})
     node.ctl("check_protocol_listener", "http/prometheus", exit_code=69)
-    node.ctl("doctor", output="cannot open port")
+    node.ctl("doctor", exit_code=69, output="cannot open port")
     assert re.search(r"127.0.0.1, port: \d+, protocol: http,", node.ctl("listeners"))
     node.ctl("add_user", "remote", "secret")
     wait_for(lambda: "127.0.0.1" not in node.ctl("listeners"), what="HTTP has left loopback")
