@@ -1,5 +1,6 @@
 """The web interface in a real browser."""
 
+import contextlib
 import re
 import statistics
 import time
@@ -9,6 +10,7 @@ from browser import PAGES, Browser
 from clients import confirming
 from inspecting import depth
 from nodes import PATIENCE, same, wait_for
+from operated import operated
 from shop import shop
 
 HOSTILE = "<img src=x onerror=alert(1)>\"'/%2F?#\u202egnp"
@@ -61,6 +63,18 @@ def an_operator_works_on_a_loaded_cluster(cluster):
     a.kill()
     browser.see("The node does not respond.")
     browser.check_console()
+
+
+def a_connection_has_a_chart_and_silent_nodes_are_named(cluster):
+    """the chart of a connection has points, and its page names a node that does not answer"""
+    a, b, _ = operated(cluster, ("a", "b", "c"))
+    with contextlib.closing(a.connect()):
+        browser = Browser(a).log_in()
+        browser.open("Connections")
+        browser.find("//td/a[contains(., '->')]").click()
+        wait_for(lambda: browser.script("return window.Chart?.getChart(document.querySelector('canvas'))?.data.datasets[0].data.length") == 12)
+        b.freeze()
+        browser.see(f"This page is incomplete: no answer from {b.name}")
 
 
 def an_administrator_sets_up_a_tenant(cluster):
