@@ -120,14 +120,15 @@ QueueContents ClassicMessages::take_contents() {
   contents.next_position = next_position_;
   const auto give = [&](const QueuedMessage& queued) {
     const Level level = level_of(queued);
+    // For a message in a chunk this may be the only record of its delivery.
+    if (queued.redelivered != 0 && storage_ != nullptr)
+      storage_->on_delivered(level, queued.position, needs_wal(*queued.message));
     const auto chunk = storage_ == nullptr ? std::nullopt : storage_->chunks().find_holding(level, queued.position);
     if (!chunk || !storage_->chunks().is_stored(level, *chunk)) contents.messages.push_back(queued);
   };
   for_each_ready(give);
   for_each_unacked([&](QueuedMessage queued) {
     queued.redelivered = 1;
-    // For a message in a chunk this is the only record of its delivery.
-    if (storage_ != nullptr) storage_->on_delivered(level_of(queued), queued.position, needs_wal(*queued.message));
     give(queued);
   });
   std::ranges::sort(contents.messages, {}, [](const QueuedMessage& queued) { return Position{queued.position}; });

@@ -224,13 +224,12 @@ void ClusterChecks::check_definitions(const Member& any) {
       if (!is_abandoned(entity.created_in, last))
         sim_.fail("a committed definition is not lost", "{} is gone", entity.name);
       ++counts["definitions lost with an abandoned generation"];
-      // A queue with messages is declared again.
-      for (Publish& publish : publishes_) publish.may_be_lost |= publish.queue == number && publish.transient;
-      continue;
     }
     if (stands && entity.deleted == RequestState::committed && !is_abandoned(entity.deleted_in, last))
       sim_.fail("deleted definitions stay deleted", "{} exists again", entity.name);
-    if (!stands) lost_queues_.insert(number);
+    const bool is_abandoned_queue = entity.created == RequestState::committed && is_abandoned(entity.created_in, last);
+    if (!stands || is_abandoned_queue) lost_queues_.insert(number);
+    if (is_abandoned_queue && entity.deleted == RequestState::none && !gone_with_node) abandoned_queues_.insert(number);
   }
 }
 
@@ -248,8 +247,9 @@ void ClusterChecks::check_exclusive_queue(const Member& any, const Entity& queue
 void ClusterChecks::check_messages() {
   for (std::size_t number = 0; number < publishes_.size(); ++number) {
     const Publish& publish = publishes_[number];
-    if (!publish.confirmed || publish.acked || publish.seen || lost_queues_.contains(publish.queue)) continue;
-    if (publish.may_be_lost) continue;
+    if (!publish.confirmed || publish.acked || publish.seen || publish.may_be_lost) continue;
+    const bool is_declared_again = publish.is_divergent && abandoned_queues_.contains(publish.queue);
+    if (lost_queues_.contains(publish.queue) && !is_declared_again) continue;
     const std::optional<std::size_t> target = entities_[publish.queue].dead_letters;
     // Dead letters of transient messages are published once, without a confirm.
     if (target && (publish.transient || lost_queues_.contains(*target))) continue;

@@ -51,9 +51,10 @@ struct Publish {
   bool acked = false;  // a client acked it, or received it without acks
   bool seen = false;
   bool transient = false;
-  bool may_be_lost = false;  // MirrorChecks allows its loss
-  std::uint64_t sender = 0;  // connection of a client
-  Epoch epoch = {};          // of the queue, as the client's node knew it
+  bool may_be_lost = false;   // MirrorChecks allows its loss
+  bool is_divergent = false;  // persistent, and confirmed by a generation that was abandoned
+  std::uint64_t sender = 0;   // connection of a client
+  Epoch epoch = {};           // of the queue, as the client's node knew it
   // For dead letters: the generation of the node that delivered it last, and whether a delivery had the redelivered
   // flag.
   std::uint64_t dead_letter_got_in = 0;
@@ -119,7 +120,8 @@ class ClusterChecks {
   std::vector<Entity> entities_;
   std::vector<Publish> publishes_;
   std::set<NodeId> leaving_;
-  std::set<std::size_t> lost_queues_;  // and other entities that are not in the final catalog
+  std::set<std::size_t> lost_queues_;       // and other entities that are not in the final catalog
+  std::set<std::size_t> abandoned_queues_;  // declared in an abandoned generation; only divergent messages are kept
   std::map<std::pair<std::uint64_t, raft::Term>, std::pair<NodeId, std::uint64_t>> leaders_;
   std::map<std::tuple<std::uint64_t, raft::Term, NodeId, raft::MemberId>, NodeId> votes_;
   struct Seen {

@@ -296,7 +296,8 @@ void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
     if (is_abandoned(generation)) replayed_.insert(number);
     if (is_abandoned(published_in_[number])) out_of_order_.insert(number);
     // A node that abandoned its generation republishes what it had accepted, but a restart loses transient messages.
-    if (is_abandoned(generation) && !publish.transient) ++checks_.counts["divergent messages to replay"];
+    publish.is_divergent = is_abandoned(generation) && !publish.transient;
+    if (publish.is_divergent) ++checks_.counts["divergent messages to replay"];
     publish.may_be_lost |= publish.transient && (generation != last.id || is_abandoned(published_in_[number]));
   }
 }

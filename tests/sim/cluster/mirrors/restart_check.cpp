@@ -39,6 +39,12 @@ void RestartCheck::crashes(const Member& member, CrashKind kind) {
       positions_[{member.index, id}] =
           host.has(id) ? host.queue(id).messages().positions() : positions_of(*host.mirrors().find(id));
     });
+    host.divergent().for_each([&](const shard::HeldMessages& held) {
+      broker::PositionSet& all = positions_[{member.index, held.queue.definition.ref.id}];
+      std::vector<broker::PositionRange> ranges = positions_of(held.messages).ranges();
+      ranges.insert(ranges.end(), all.ranges().begin(), all.ranges().end());
+      all = broker::PositionSet::from_ranges(std::move(ranges));
+    });
   }
 }
 
