@@ -137,7 +137,13 @@ std::string MembershipView::waits_for() const {
   if (const std::string missing = no_majority(); !missing.empty()) return "a majority of its cluster: " + missing;
   if (controller_.is_paused()) return "all nodes to reach each other again (cluster_partition_handling)";
   if (!controller_.view().has_live_disc_member()) return "a disc node of its cluster";
-  return controller_.status().leader ? "its cluster to admit it" : "its cluster to elect a leader";
+  if (controller_.status().leader) return "its cluster to admit it";
+  // This node may have stopped before the voters changed.
+  std::string missing;
+  for (const NodeId node : unreachable_peers())
+    missing += (missing.empty() ? "" : ", ") + controller_.view().name_of(node);
+  if (missing.empty()) return "its cluster to elect a leader";
+  return fmt::format("its cluster to elect a leader; if this lasts, {} must start first", missing);
 }
 
 }  // namespace warren::cluster

@@ -180,15 +180,15 @@ class ClusterRules {
   }
 
   Problem no_leader() const {
-    Problem problem{fmt::format("Node {} reaches a majority, but it has elected no leader. Ram nodes that were killed "
-                                "may have lost changes that no disc node has.",
+    Problem problem{fmt::format("Node {} reaches a majority, but it has elected no leader. The node that stopped last "
+                                "may be missing, or ram nodes that were killed have lost changes that no disk has.",
                                 cluster_.node),
                     {{"Start the missing nodes, if there are any. An election takes a few seconds."}}};
     if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
       problem.remedies.push_back(
-          {"If all nodes run and this lasts, continue with the most current disc node.",
+          {"If no other node can start and this lasts, continue with the most current disc node.",
            {ctl_command({"-n", disc->name, "force_boot"})},
-           "the failovers since that node stopped, and the messages that only the new owners have",
+           "the changes since that node stopped, and the messages that only later owners have",
            disc->name});
     return problem;
   }

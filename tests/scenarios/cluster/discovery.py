@@ -7,7 +7,7 @@ from nodes import Unsupported, free_port, same, wait_for
 WITH_HOSTS = ("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"')
 
 
-def pods(cluster, *settings):
+def pods(cluster, settings):
     """Returns the nodes a, b and c of the hosts mq-0 to mq-2. They have addresses of their own, and one cluster port."""
     hosts = cluster.folder / "hosts"
     hosts.write_text("127.0.0.1 localhost\n" + "".join(f"127.0.1.{9 + i} mq-{i}.nodes\n127.0.1.{9 + i} nodes\n" for i in range(3)))
@@ -34,7 +34,7 @@ def await_one_cluster(members):
 def discovery_in_kubernetes(cluster):
     """pods wait for the pod with ordinal 0, which forms the cluster; a name without an ordinal is an error"""
     backend = "cluster_formation.peer_discovery_backend = rabbit_peer_discovery_k8s"
-    a, b, c = members = pods(cluster, backend, "cluster_formation.k8s.host = kubernetes.default")
+    a, b, c = members = pods(cluster, [backend, "cluster_formation.k8s.host = kubernetes.default"])
     c.launch().await_operators()
     wait_for(lambda: f"{a.name}, which bootstraps" in c.rows("status")["waits_for"], what="the last pod names the first")
     a.start()
@@ -47,7 +47,7 @@ def discovery_in_kubernetes(cluster):
 
 def discovery_by_dns(cluster):
     """the nodes at the addresses of a host name form one cluster, whose founder has the lowest address"""
-    a, b, c = members = pods(cluster, "cluster_formation.peer_discovery_backend = dns", "cluster_formation.dns.hostname = nodes")
+    a, b, c = members = pods(cluster, ["cluster_formation.peer_discovery_backend = dns", "cluster_formation.dns.hostname = nodes"])
     b.launch()
     a.start()
     c.start()
