@@ -56,9 +56,10 @@ void ClusterSearch::log_status(Instant now, ClusterSearchEffects& effects) {
   std::string status = waits_for(now);
   if (status == logged_status_) return;
   log_at_ = now + kLogAgain_ms;
-  effects.log.push_back(
-      fmt::format("formation: waiting for {}. 'warrenctl -n {} force_boot' bootstraps a cluster without waiting",
-                  status, settings_.name));
+  std::string line = "formation: waiting for " + status;
+  if (!formation_.has_found_cluster())
+    line += fmt::format(". 'warrenctl -n {} force_boot' bootstraps a cluster without waiting", settings_.name);
+  effects.log.emplace_back(std::move(line));
   logged_status_ = std::move(status);
 }
 

@@ -62,6 +62,8 @@ class Formation {
   // Call it after every input, and at least every kPollInterval_ms.
   FormationDecision decide(Instant now);
 
+  // A seed has answered as a member of a cluster.
+  bool has_found_cluster() const { return has_found_cluster_; }
   // The answer to a node that asks for this node's cluster.
   const FormationResponse& response() const { return self_; }
 

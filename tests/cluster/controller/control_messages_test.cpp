@@ -58,8 +58,11 @@ TEST_CASE("malformed control messages are rejected") {
   CHECK_FALSE(decode(encode(many), back));
 }
 
-TEST_CASE("the encoding of a heartbeat does not change") {
-  CHECK(encode(Heartbeat{{NodeId(3)}}) == std::string("\x02\x01\0\0\0\x04\0\0\0\x03\x02\0\0\0\0", 15));
+TEST_CASE("the encoding of a heartbeat only gains fields") {
+  ControlMessage first_version;
+  REQUIRE(decode(std::string("\x02\x01\0\0\0\x04\0\0\0\x03\x02\0\0\0\0", 15), first_version));
+  CHECK(encode(first_version) == encode(Heartbeat{{NodeId(3)}}));
+  CHECK(encode(first_version) == std::string("\x02\x01\0\0\0\x04\0\0\0\x03\x02\0\0\0\x05\x07\0\0\0\0", 20));
 }
 
 TEST_CASE("a heartbeat carries the sender's alarms and listeners") {
