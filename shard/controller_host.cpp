@@ -53,6 +53,7 @@ cluster::ControllerEffects ControllerHost::take_effects(Instant now) {
 
 // The controller starts another log: erases the former one from the disk and drops its pending writes.
 void ControllerHost::erase_raft_state(const cluster::LogGeneration& generation) {
+  slow_snapshot_.reset();
   pending_persists_.clear();
   if (settings_.storage.enabled) {
     for (const broker::DefinitionWrite& write : cluster::raft_state_erases(applied_.index, last_stored_index_))
@@ -149,6 +150,7 @@ void ControllerHost::halt(std::string_view what, raft::Index index) {
 void ControllerHost::on_snapshot_applied(const raft::Snapshot& snapshot, cluster::ControllerSnapshot content,
                                          Instant now) {
   applied_ = snapshot.last;
+  slow_snapshot_.reset();
   if (applied_.index >= pending_snapshot_index_) pending_snapshot_.reset();
   write_manifest();
   replies_.on_applied(kControllerShard, catalog_.revision());
@@ -167,8 +169,32 @@ void ControllerHost::take_due_snapshot(Instant now) {
   const bool covers_unlogged = unlogged_after_ != 0 && applied_.index > unlogged_after_;
   const bool is_needed = covers_unlogged && !controller_->is_alone() && !mutant("omit_unlogged_changes");
   if (!is_needed && !controller_->wants_snapshot()) return;
+  constexpr std::size_t kObjectsInOneStepMax = 5000;
+  if (!is_needed &&
+      catalog_.queue_count() + catalog_.exchange_count() + catalog_.binding_count() > kObjectsInOneStepMax) {
+    if (!slow_snapshot_) slow_snapshot_.emplace(SlowSnapshot{broker::SnapshotBuilder(catalog_)});
+    return;
+  }
+  slow_snapshot_.reset();
   if (covers_unlogged) unlogged_after_ = 0;
   controller_->on_snapshot_taken(applied_.index, snapshot(), now);
+}
+
+void ControllerHost::continue_snapshot(Instant now) {
+  SlowSnapshot& slow = *slow_snapshot_;
+  WorkBudget work;
+  work.refill();
+  if (!slow.builder.has_read_all()) {
+    slow.builder.read_some(work);
+    slow.index = applied_.index;
+    slow.content = {controller_->applied_proposals(), {}, controller_->removed_nodes()};
+  } else if (slow.builder.write_some(work)) {
+    slow.content.catalog = slow.builder.take();
+    const raft::Index index = slow.index;
+    auto bytes = std::make_shared<const std::string>(encode(slow.content));
+    slow_snapshot_.reset();
+    controller_->on_snapshot_taken(index, std::move(bytes), now);
+  }
 }
 
 // ---- definitions ----
@@ -206,6 +232,7 @@ void ControllerHost::write(std::vector<broker::DefinitionWrite> writes) {
 
 void ControllerHost::write_unlogged_changes(const broker::CatalogChanges& applied) {
   unlogged_after_ = applied_.index;
+  if (slow_snapshot_) slow_snapshot_->builder.on_applied(applied);
   if (!stores_definitions()) return;
   std::vector<broker::DefinitionWrite> writes;
   broker::definition_writes(catalog_, applied, writes);
@@ -214,6 +241,7 @@ void ControllerHost::write_unlogged_changes(const broker::CatalogChanges& applie
 }
 
 void ControllerHost::write_changes(const broker::CatalogChanges& applied) {
+  if (slow_snapshot_) slow_snapshot_->builder.on_applied(applied);
   if (!stores_definitions()) return;
   std::vector<broker::DefinitionWrite> writes;
   broker::definition_writes(catalog_, applied, writes);

@@ -11,6 +11,7 @@
 
 #include "base/ring.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
+#include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "broker/catalog/codec/definition_writes.hpp"
 #include "cluster/controller/controller.hpp"
 #include "cluster/membership/membership_service.hpp"
@@ -97,6 +98,9 @@ class ControllerHost {
   // Gives Raft a snapshot if it wants one, or if a new node needs changes that the log lacks. Requires: all committed
   // items are applied.
   void take_due_snapshot(Instant now);
+  // The snapshot of a large catalog takes several steps. The same requirement holds for them.
+  bool is_taking_snapshot() const { return slow_snapshot_.has_value(); }
+  void continue_snapshot(Instant now);
 
   // ---- divergent messages ----
 
@@ -118,6 +122,13 @@ class ControllerHost {
   struct PendingPersist {
     std::uint64_t sequence = 0;
     WriteNumber write = 0;
+  };
+
+  struct SlowSnapshot {
+    broker::SnapshotBuilder builder;
+    // Both are set when the builder has read everything.
+    raft::Index index = 0;
+    cluster::ControllerSnapshot content = {};
   };
 
   bool keeps_definitions() const { return settings_.identity.kind == broker::NodeKind::disc || has_become_disc_node_; }
@@ -146,6 +157,7 @@ class ControllerHost {
   // The definitions on disk and their log index, if a received snapshot is stored but not applied yet.
   std::optional<std::vector<broker::DefinitionWrite>> pending_snapshot_;
   raft::Index pending_snapshot_index_ = 0;
+  std::optional<SlowSnapshot> slow_snapshot_;
   std::map<std::string, DivergentQueue> divergent_;  // by key; stored for snapshots that are not applied yet
   raft::Index last_stored_index_ = 0;                // log entries up to this one may be on disk
   raft::LogId applied_;

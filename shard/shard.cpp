@@ -87,6 +87,8 @@ void Shard::on(ControlReceived& input) {
 }
 
 void Shard::on(Tick&) {
+  // First, while the controller has no committed items.
+  if (controller_ && controller_->is_taking_snapshot() && !must_halt()) controller_->continue_snapshot(now_.instant_ms);
   if (controller_) controller_->controller().tick(now_.instant_ms);
   apply_peer_status();
   if (now_.instant_ms >= reconciler_.change_deadline()) reconciler_.end_generation_change(host_effects());
@@ -109,7 +111,7 @@ void Shard::on(Tick&) {
   const SessionRef inspector{MessageInspector::kPublisher, settings_.identity.self, settings_.shard};
   const bool publishers_wait = flow_.is_congested() || blocking_alarms() != 0;
   queries_.messages().step({catalog(), queues_, inspector, now_, publishers_wait, host_effects()});
-  if (queues_.has_outdated_policies()) queues_.continue_policies(now_, host_effects());
+  queues_.apply_policies(PolicyScope::rest, now_, host_effects());
   queues_.free_dropped(settings_.step_units / 4);  // the rest of the step is for clients
 }
 
@@ -216,8 +218,8 @@ void Shard::collect_controller_effects(ShardEffects& effects) {
 
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
-  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_dropped() || queues_.has_outdated_policies())
-    return now;
+  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
+  if (controller_ && controller_->is_taking_snapshot()) return now;
   Instant next =
       std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
                 reconciler_.kept_deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),

@@ -174,14 +174,16 @@ void find_client_problems(const broker::ClientCounts& counts, const broker::Cata
   });
 }
 
+void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems) {
+  examine_exchange(catalog, *catalog.vhost(exchange.definition.vhost), exchange, problems);
+}
+
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems) {
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     examine_vhost(catalog, vhost, problems);
     catalog.for_each_policy(vhost.id, [&](const broker::PolicyDefinition& policy) {
       examine_policy(catalog, vhost.name, policy, problems);
     });
-    catalog.for_each_exchange(
-        vhost.id, [&](const broker::Exchange& exchange) { examine_exchange(catalog, vhost, exchange, problems); });
   });
 }
 

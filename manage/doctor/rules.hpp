@@ -40,9 +40,10 @@ void find_client_problems(const broker::ClientCounts& counts, const broker::Cata
 void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
 void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
                            const broker::Catalog& catalog, ProblemList& problems);
-// These three run on the node that was asked.
+// These run on the node that was asked.
 void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
+void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);
 void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);
 
 // Returns the command that sets this policy.

@@ -95,7 +95,7 @@ std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view cont
       return not_json(fmt::format("the request body has more than {} values", limits::kBodyValuesMax));
     Result<JsonMap, HttpResponse> read = parse_body(body);
     if (!read) return std::move(read.error());
-    request.body = *std::move(read);
+    request.body = std::move(*read);
     return std::nullopt;
   }
   if (!is_form(content_type)) {
@@ -129,7 +129,7 @@ Result<JsonMap, AdminError> arguments_of(const ApiRequest& request) {
     } else if (value != nullptr && !value->is_null()) {
       Result<JsonValue, AdminError> typed = typed_value(parameter, *value);
       if (!typed) return std::move(typed.error());
-      arguments[parameter.name] = *std::move(typed);
+      arguments[parameter.name] = std::move(*typed);
     } else if (parameter.is_required) {
       missing += fmt::format("{}{{key_missing,{}}}", missing.empty() ? "" : ",", parameter.name);
     }

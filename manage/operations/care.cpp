@@ -1,4 +1,5 @@
 // Operations that diagnose, back up and restore a node.
+#include <memory>
 #include <utility>
 
 #include "manage/doctor/cluster_report.hpp"
@@ -6,15 +7,14 @@
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
 
-RequestStep report_problems(const Rows& rows, const JsonMap&, const AdminContext& context) {
+RequestStep report_problems(ProblemList& problems, const AdminContext& context) {
   const broker::Catalog& catalog = context.catalog;
   const bool sees_all = has_tag(context, RequiredTag::administrator);
-  ProblemList problems;
-  problems.add_rows(rows);
   find_cluster_problems(context.cluster_status(), catalog, problems);
   // The definitions of a node that does not serve may be outdated.
   if (context.app_running) find_vhost_problems(catalog, problems);
@@ -27,8 +27,20 @@ RequestStep report_problems(const Rows& rows, const JsonMap&, const AdminContext
   return AdminResult(JsonValue(problems.report(is_visible, sees_all)));
 }
 
+RequestStep examine_exchanges(const Rows& rows, const JsonMap&, const AdminContext& context) {
+  const auto problems = std::make_shared<ProblemList>();
+  problems->add_rows(rows);
+  CatalogScan scan;
+  if (context.app_running) scan.exchanges = exchanges_in(context.catalog, {});
+  scan.on_exchange = [problems](CatalogScan&, const broker::Exchange& exchange, const AdminContext& now) {
+    find_exchange_problems(now.catalog, exchange, *problems);
+  };
+  scan.finish = [problems](Rows&, const AdminContext& now) { return report_problems(*problems, now); };
+  return run_scan(std::move(scan), context);
+}
+
 RequestStep doctor(const JsonMap&, const AdminContext&) {
-  return ShardQueryStep{.query = {QueryKind::problems, {}, {}}, .next_step = report_problems};
+  return ShardQueryStep{.query = {QueryKind::problems, {}, {}}, .next_step = examine_exchanges};
 }
 
 RequestStep report_with_timeline(const Rows& rows, const JsonMap&, const AdminContext& context) {

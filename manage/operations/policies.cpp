@@ -3,10 +3,12 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "base/regex.hpp"
+#include "base/work_budget.hpp"
 #include "broker/catalog/policies/erlang_terms.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "manage/http/api_rows.hpp"
@@ -87,22 +89,38 @@ RequestStep list_policies(const JsonMap& arguments, const AdminContext& context)
       arguments, context, [&context](std::string_view vhost) { return policy_rows(context.catalog, vhost, kKind); }));
 }
 
+// Policies that are compared with a name, as many in each step as its work allows.
+struct PolicySearch {
+  std::string name;
+  bool is_exchange = false;
+  JsonList policies;
+  std::size_t next = 0;
+  JsonList matching = {};
+};
+
+RequestStep continue_search(const std::shared_ptr<PolicySearch>& search) {
+  WorkBudget work;
+  for (work.refill(limits::kStepUnits); search->next < search->policies.size(); ++search->next) {
+    if (work.spent()) return LaterStep{[search](const AdminContext&) { return continue_search(search); }};
+    JsonMap& policy = search->policies[search->next].get_object();
+    broker::ApplyTo apply_to{};
+    const auto pattern = Regex::compile(text_of(policy, "pattern"));
+    const bool applies = broker::parse_apply_to(text_of(policy, "apply-to"), apply_to) &&
+                         (search->is_exchange ? applies_to_exchanges(apply_to) : applies_to_queues(apply_to));
+    if (applies && pattern && pattern->matches(search->name)) search->matching.push_back(std::move(policy));
+  }
+  std::ranges::stable_sort(search->matching, std::greater(),
+                           [](const JsonValue& row) { return integer_of(*row.if_object(), "priority").value_or(0); });
+  return AdminResult(std::move(search->matching));
+}
+
 RequestStep list_matching_policies(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view type = text_of(arguments, "object_type");
   if (!type.empty() && type != "queue" && type != "exchange")
     return AdminResult(invalid_argument(fmt::format("the object type must be queue or exchange, not '{}'", type)));
-  JsonList rows;
-  for (JsonValue& row : policy_rows(context.catalog, vhost_in(arguments), PolicyKind::user)) {
-    const JsonMap& policy = *row.if_object();
-    broker::ApplyTo apply_to{};
-    const auto pattern = Regex::parse(text_of(policy, "pattern"));
-    const bool applies = broker::parse_apply_to(text_of(policy, "apply-to"), apply_to) &&
-                         (type == "exchange" ? applies_to_exchanges(apply_to) : applies_to_queues(apply_to));
-    if (applies && pattern && pattern->matches(text_of(arguments, "name"))) rows.push_back(std::move(row));
-  }
-  std::ranges::stable_sort(rows, std::greater(),
-                           [](const JsonValue& row) { return integer_of(*row.if_object(), "priority").value_or(0); });
-  return AdminResult(std::move(rows));
+  return continue_search(std::make_shared<PolicySearch>(
+      PolicySearch{text_in(arguments, "name"), type == "exchange",
+                   policy_rows(context.catalog, vhost_in(arguments), PolicyKind::user)}));
 }
 
 const std::initializer_list<Option> kPolicyOptions = {

@@ -47,7 +47,7 @@ Converted as_list(const JsonValue& value) {
   for (const JsonValue& element : *list) {
     Converted text = as_text(element);
     if (!text) return std::nullopt;
-    texts.push_back(*std::move(text));
+    texts.push_back(std::move(*text));
   }
   return JsonValue(std::move(texts));
 }
@@ -61,18 +61,18 @@ Converted as_object(const JsonValue& value) {
   if (text == nullptr) return std::nullopt;
   Result<JsonValue, std::string> read = read_json(*text);
   if (!read || !read->is_object()) return std::nullopt;
-  return *std::move(read);
+  return std::move(*read);
 }
 
 Result<JsonValue, AdminError> value_or_error(Converted value, std::string error) {
-  if (value) return *std::move(value);
+  if (value) return std::move(*value);
   return invalid_argument(std::move(error));
 }
 
 Result<JsonValue, AdminError> typed_word(const Parameter& parameter, const JsonValue& word) {
   if (parameter.type != ValueType::json && parameter.type != ValueType::any) return typed_value(parameter, word);
   Result<JsonValue, std::string> read = read_json(word.get_string());
-  if (read) return *std::move(read);
+  if (read) return std::move(*read);
   if (parameter.type == ValueType::any) return word;
   return AdminError{"JSON decoding error. Reason: " + read.error(), kUnavailable, "bad_json", {}};
 }
@@ -119,7 +119,7 @@ Result<JsonMap, AdminError> typed_words(const Operation& operation, const JsonMa
     if (!value && is_option && parameter.type == ValueType::integer)
       return AdminError{fmt::format("the option '{}' needs a whole number", parameter.name), kUsage, "bad_option", {}};
     if (!value) return std::move(value.error());
-    arguments[parameter.name] = *std::move(value);
+    arguments[parameter.name] = std::move(*value);
   }
   return arguments;
 }

@@ -10,6 +10,12 @@
 
 namespace warren::shard {
 
+enum class PolicyScope : std::uint8_t {
+  changed,  // policies were set or cleared
+  all,      // definitions may have changed too
+  rest,     // nothing has changed: continues the sweep, with a new budget
+};
+
 // A sweep that has begun is completed before the next one, so that frequent changes starve no queue.
 class PolicySweep {
  public:

@@ -55,10 +55,8 @@ broker::QueueSettings QueueHost::settings_of(const broker::QueueDefinition& defi
   return settings;
 }
 
-void QueueHost::create(const broker::QueueDefinition& definition, const Now& now) { create(definition, {}, now); }
-
-void QueueHost::create(const broker::QueueDefinition& definition, std::optional<broker::QueueContents> contents,
-                       const Now& now) {
+void QueueHost::create(const broker::QueueDefinition& definition, const Now& now,
+                       std::optional<broker::QueueContents> contents) {
   // The policies of a tenant may be expensive to search, and a node starts all its queues in one step.
   const bool defers_policy = policy_sweep_.work().spent() && !contents && definition.mirrors.empty();
   broker::PolicyList::EffectivePolicyPtr policy = defers_policy ? nullptr : catalog_.policy_of(definition.ref.id);
@@ -75,17 +73,10 @@ void QueueHost::create(const broker::QueueDefinition& definition, std::optional<
   queues_.insert(definition.ref.id, std::move(hosted));
 }
 
-void QueueHost::apply_policies(bool to_all, const Now& now, HostEffects effects) {
-  if (to_all)
+void QueueHost::apply_policies(PolicyScope scope, const Now& now, HostEffects effects) {
+  if (scope == PolicyScope::all)
     queues_.for_each([](QueueId, const std::unique_ptr<LocalQueue>& hosted) { hosted->lacks_settings = true; });
-  policy_sweep_.add_all();
-  policy_sweep_.run(queues_, [&](QueueId id) {
-    if (LocalQueue* hosted = find(id)) apply_policy(*hosted, now, effects);
-  });
-}
-
-void QueueHost::continue_policies(const Now& now, HostEffects effects) {
-  policy_sweep_.work().refill();
+  scope == PolicyScope::rest ? policy_sweep_.work().refill() : policy_sweep_.add_all();
   policy_sweep_.run(queues_, [&](QueueId id) {
     if (LocalQueue* hosted = find(id)) apply_policy(*hosted, now, effects);
   });
@@ -159,7 +150,7 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
     commands = {commands.begin(), std::remove_if(commands.begin(), commands.end(), invalid)};
     if (commands.empty()) return true;
   }
-  if (has_outdated_policies()) apply_policy(*hosted, now, effects);
+  if (!policy_sweep_.idle()) apply_policy(*hosted, now, effects);
   if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
   broker::QueueEffects out = queue_effects(*hosted, effects);
   hosted->queue->step(commands, now, out);
@@ -172,7 +163,7 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
 std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
                                     const Now& now, HostEffects effects) {
   LocalQueue& hosted = *find(id);
-  if (has_outdated_policies()) apply_policy(hosted, now, effects);
+  if (!policy_sweep_.idle()) apply_policy(hosted, now, effects);
   broker::QueueEffects out = queue_effects(hosted, effects);
   mark_dirty(hosted);
   return hosted.queue->remove_ready(level, removals, now, out);
@@ -183,7 +174,9 @@ void QueueHost::mark_dirty(LocalQueue& hosted) {
 }
 
 void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
-  if (!blocked_dead_letters_.empty() && !dead_letter_publisher_.full()) resume_dead_letters();
+  if (!blocked_dead_letters_.empty() && !dead_letter_publisher_.full())
+    for (const QueueId id : std::exchange(blocked_dead_letters_, {}))
+      if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
   for (const QueueId id : dirty_) {
     LocalQueue* hosted = find(id);
     if (hosted == nullptr) continue;
@@ -214,7 +207,7 @@ void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
   LocalQueue* hosted = find(id);
   if (hosted == nullptr) return;
   hosted->scheduled_ms = kNever;
-  if (has_outdated_policies()) apply_policy(*hosted, now, effects);
+  if (!policy_sweep_.idle()) apply_policy(*hosted, now, effects);
   broker::QueueEffects out = queue_effects(*hosted, effects);
   if (hosted->queue->next_deadline() <= now.instant_ms) hosted->queue->tick(now, out);
   if (hosted->transfer_retry_ms <= now.instant_ms) check_preferred_owner(*hosted, now);
@@ -257,11 +250,6 @@ void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now
   if (hosted == nullptr || hosted->ref != dead.queue) return;
   dead_letter_publisher_.publish_at_least_once(dead, hosted->dead_letter_target.get(), now, rng,
                                                {effects.queue_commands, effects.history});
-}
-
-void QueueHost::resume_dead_letters() {
-  for (const QueueId id : std::exchange(blocked_dead_letters_, {}))
-    if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
 }
 
 void QueueHost::propose_deletions(HostEffects effects) {

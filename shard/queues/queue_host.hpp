@@ -81,18 +81,18 @@ class QueueHost {
     policy_sweep_.work().refill();
   }
 
-  void create(const broker::QueueDefinition& definition, const Now& now);
+  // `contents`: those that this node already has.
+  void create(const broker::QueueDefinition& definition, const Now& now,
+              std::optional<broker::QueueContents> contents = {});
   // Must be called before any queue is restored.
   void restore(const RecoveredBodies& bodies) { paging_.bodies().restore(bodies); }
   // Loads recovered contents into a queue or mirror that was just created. Requires: it is here.
   void restore(broker::RecoveredQueue recovered, const Now& now);
   // Erases recovered contents of a queue that this node neither owns nor mirrors any more.
   void drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects);
-  // Policies were set or cleared: applies the new settings of as many queues as the step allows. Each other queue gets
-  // them before its next input, or from continue_policies(). end_batch must follow both.
-  void apply_policies(bool to_all, const Now& now, HostEffects effects);
-  void continue_policies(const Now& now, HostEffects effects);
-  bool has_outdated_policies() const { return !policy_sweep_.idle(); }
+  // Applies the settings of policies to as many queues as the step allows. Each other queue gets them before its next
+  // input, or from a later call. end_batch must follow.
+  void apply_policies(PolicyScope scope, const Now& now, HostEffects effects);
   // The queue was deleted: cancels its consumers and drops its contents.
   void on_deleted(QueueId id, HostEffects effects);
 
@@ -152,12 +152,12 @@ class QueueHost {
   // Whether end_batch has work.
   bool has_work() const { return !dirty_.empty() || mirrors_.has_work(); }
 
-  // Whether messages of purged or deleted queues still have to be freed.
-  bool has_dropped() const { return !dropped_.empty(); }
+  // Whether messages of purged or deleted queues still have to be freed, or policies applied.
+  bool has_background_work() const { return !dropped_.empty() || !policy_sweep_.idle(); }
   void free_dropped(std::int64_t work_units) {
     WorkBudget work;
     work.refill(work_units);
-    if (has_dropped()) dropped_.free_some(work);
+    if (!dropped_.empty()) dropped_.free_some(work);
   }
 
   // ---- comparing a queue with its mirrors ----
@@ -243,15 +243,12 @@ class QueueHost {
   void mark_dirty(LocalQueue& hosted);
   void schedule(LocalQueue& hosted);
   void erase(LocalQueue& hosted);
-  void resume_dead_letters();
   void propose_deletions(HostEffects effects);
 
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition);
   void finish_replication(LocalQueue& hosted, const Now& now, HostEffects effects);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
   bool on_verify_reply(LocalQueue& hosted, NodeId from, mirror::ReplicationBody& content);
-  // `contents`: those that this node already has.
-  void create(const broker::QueueDefinition& definition, std::optional<broker::QueueContents> contents, const Now& now);
   // The messages of the queue or mirror here; null: neither is.
   broker::PagedMessages* find_paged(QueueId id);
   // Moves the contents out and erases the queue. Commands that wait for it then wait for the epoch of the definition.

@@ -49,11 +49,11 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   }
   const bool has_moved = mirror != nullptr;
   if (has_moved)
-    create(definition, mirrors_.take(id), now);
+    create(definition, now, mirrors_.take(id));
   else if (hosted == nullptr)
     create(definition, now);
   else if (hosted->ref.epoch != definition.ref.epoch)  // Consumers subscribe again; unacked messages are requeued.
-    create(definition, take_contents(*hosted, definition, effects), now);
+    create(definition, now, take_contents(*hosted, definition, effects));
   hosted = find(id);
   if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
   update_replicator(*hosted, definition);

@@ -40,7 +40,7 @@ class QueueReconciler {
   void execute(const ReconcileQueues& action, const Now& now, HostEffects effects);
   void execute(const DropQueue& action, const Now&, HostEffects effects) { drop(action.queue, effects); }
   void execute(const ApplyPolicies& action, const Now& now, HostEffects effects) {
-    queues_.apply_policies(action.to_all, now, effects);
+    queues_.apply_policies(action.to_all ? PolicyScope::all : PolicyScope::changed, now, effects);
   }
   void execute(const TransferQueues&, const Now& now, HostEffects effects) { queues_.transfer_all(now, effects); }
   void execute(const CompareGenerations& action, const Now& now, HostEffects effects);

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/work_budget.hpp"
+
 namespace warren::regex_test {
 
 namespace {
@@ -145,6 +147,30 @@ TEST_CASE("a search that exceeds its limits finds nothing") {
   CHECK_FALSE(matches_in(kCubic, times(1000, "-") + "!"));
   CHECK(matches_in(".", times(1024, "a")));
   CHECK_FALSE(matches_in(".", times(1025, "a")));
+}
+
+TEST_CASE("the work of a search is limited over all positions of the name, and counts against every budget") {
+  const std::string name = times(250, "0") + "x";
+  for (const std::string& text : {std::string(".{0,30}.{0,30}.{0,30}[yz]"), std::string("(0*)\\1\\1[yz]"),
+                                  std::string("(?=0*0*x)0*[yz]"), times(400, "(0?)") + "[yz]"}) {
+    CAPTURE(text);
+    const auto pattern = Regex::compile(text);
+    WorkBudget smaller;
+    WorkBudget larger;
+    smaller.refill(Regex::kSearchUnitsMax);
+    larger.refill(Regex::kSearchUnitsMax + 1000);
+    CHECK_FALSE(pattern->matches(name));
+    CHECK(smaller.spent());
+    CHECK_FALSE(larger.spent());
+  }
+}
+
+TEST_CASE("the check of a pattern has limited work, however many bytes it tries") {
+  std::string text = ".{0,9}.{0,9}[\\x01\\x02](?#";
+  for (char byte = '0'; byte <= 'z'; ++byte) text += byte;
+  const std::int64_t before = WorkBudget::spent_by_thread();
+  CHECK(error_of(text + ")") == "");
+  CHECK(WorkBudget::spent_by_thread() - before < 11 * Regex::kSearchUnitsMax);
 }
 
 }  // namespace warren::regex_test

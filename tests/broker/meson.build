@@ -17,6 +17,7 @@ broker_tests = files(
   'catalog/codec/round_trip_test.cpp',
   'catalog/nodes_test.cpp',
   'catalog/parameters_test.cpp',
+  'catalog/parts_test.cpp',
   'catalog/policies/erlang_terms_test.cpp',
   'catalog/policies/merge_test.cpp',
   'catalog/policies/mirror_keys_test.cpp',

@@ -41,6 +41,7 @@ manage_tests = files(
   'metrics/metric_table_test.cpp',
   'metrics/scrape_request_test.cpp',
   'operations/api_only_test.cpp',
+  'operations/budget_test.cpp',
   'operations/care_test.cpp',
   'operations/cluster_test.cpp',
   'operations/definitions_test.cpp',

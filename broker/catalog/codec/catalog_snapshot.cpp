@@ -9,12 +9,16 @@
 #include "base/bytes.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/codec/definition_records.hpp"
+#include "broker/catalog/codec/definition_writes.hpp"
 
 namespace warren::broker {
 namespace {
 
 constexpr char kVersion = 1;
 constexpr std::size_t kNumberBytes = sizeof(std::uint32_t);
+// Reading and writing one record, in units of WorkBudget.
+constexpr std::uint64_t kReadRecordUnits = 150;
+constexpr std::uint64_t kWrittenRecordUnits = 30;
 
 void put_number(std::string& out, std::size_t number) {
   const std::size_t at = out.size();
@@ -58,6 +62,64 @@ std::string catalog_snapshot(const Catalog& catalog) {
     put(snapshot, record.value);
   }
   return snapshot;
+}
+
+SnapshotBuilder::SnapshotBuilder(const Catalog& catalog) : catalog_(catalog) {
+  catalog.for_each_vhost([this](const VhostDefinition& vhost) {
+    catalog_.for_each_queue(vhost.id, [this](const QueueDefinition& queue) { queues_.push_back(queue.ref.id); });
+    catalog_.for_each_exchange(vhost.id, [this](const Exchange& one) { exchanges_.push_back(one.definition.id); });
+  });
+}
+
+void SnapshotBuilder::set(std::string key, std::string value) {
+  bytes_ += 2 * kNumberBytes + key.size() + value.size();
+  records_.insert_or_assign(std::move(key), std::move(value));
+}
+
+void SnapshotBuilder::on_applied(const CatalogChanges& applied) {
+  if (has_read_all_) return;
+  std::vector<DefinitionWrite> writes;
+  definition_writes(catalog_, applied, writes);
+  for (DefinitionWrite& write : writes)
+    write.erased ? void(records_.erase(write.key)) : set(std::move(write.key), std::move(write.value));
+}
+
+bool SnapshotBuilder::read_exchange(const Exchange& exchange, WorkBudget& work) {
+  for (const Binding& binding : exchange.outgoing) {
+    if (binding.number <= last_binding_) continue;
+    set(binding_key(binding.number), encode(binding.definition));
+    last_binding_ = binding.number;
+    work.spend(kReadRecordUnits);
+    if (work.spent()) return false;
+  }
+  set(exchange_key(exchange.definition.id), encode(exchange.definition));
+  return true;
+}
+
+void SnapshotBuilder::read_some(WorkBudget& work) {
+  for (; !queues_.empty() && !work.spent(); queues_.pop_back(), work.spend(kReadRecordUnits))
+    if (const QueueDefinition* queue = catalog_.queue(queues_.back())) set(queue_key(queue->ref.id), encode(*queue));
+  for (; !exchanges_.empty() && !work.spent(); exchanges_.pop_back(), work.spend(kReadRecordUnits)) {
+    const Exchange* exchange = catalog_.exchange(exchanges_.back());
+    if (exchange != nullptr && !read_exchange(*exchange, work)) return;
+    last_binding_ = 0;
+  }
+  if (!queues_.empty() || !exchanges_.empty()) return;
+  std::vector<DefinitionWrite> writes;
+  add_tenant_writes(catalog_, writes);
+  for (DefinitionWrite& write : writes) set(std::move(write.key), std::move(write.value));
+  has_read_all_ = true;
+  snapshot_.reserve(sizeof kVersion + kNumberBytes + bytes_);
+  snapshot_.push_back(kVersion);
+  put_number(snapshot_, records_.size());
+}
+
+bool SnapshotBuilder::write_some(WorkBudget& work) {
+  for (; !records_.empty() && !work.spent(); records_.erase(records_.begin()), work.spend(kWrittenRecordUnits)) {
+    put(snapshot_, records_.begin()->first);
+    put(snapshot_, records_.begin()->second);
+  }
+  return records_.empty();
 }
 
 bool CatalogImage::read_snapshot(std::string_view snapshot) {

@@ -1,8 +1,13 @@
 // Encodes a whole catalog.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
 
 namespace warren::broker {
@@ -12,5 +17,37 @@ namespace warren::broker {
 //
 //   snapshot = u8 version, u32 count, record*        record = u32 length, key, u32 length, value        keys ascend
 std::string catalog_snapshot(const Catalog& catalog);
+
+// Makes the same snapshot in steps, while commands change the catalog. First it reads the objects and follows the
+// changes, until its records equal the catalog. Then it writes them, and ignores further changes.
+class SnapshotBuilder {
+ public:
+  // Requires: the catalog outlives this, and is not reset meanwhile.
+  explicit SnapshotBuilder(const Catalog& catalog);
+
+  // Must follow every command.
+  void on_applied(const CatalogChanges& applied);
+  // Reads objects until the work is spent. The snapshot is that of the catalog at the end of the call after which
+  // has_read_all() is true.
+  void read_some(WorkBudget& work);
+  bool has_read_all() const { return has_read_all_; }
+  // Returns whether the snapshot is complete. Requires: has_read_all().
+  bool write_some(WorkBudget& work);
+  std::string take() { return std::move(snapshot_); }
+
+ private:
+  // Returns whether all bindings of the exchange have been read.
+  bool read_exchange(const Exchange& exchange, WorkBudget& work);
+  void set(std::string key, std::string value);
+
+  const Catalog& catalog_;
+  std::vector<QueueId> queues_;                 // not read yet
+  std::vector<ExchangeId> exchanges_;           // likewise
+  std::uint64_t last_binding_ = 0;              // number of the last one read of the last exchange
+  std::map<std::string, std::string> records_;  // not written yet
+  std::size_t bytes_ = 0;                       // at least those of all records
+  bool has_read_all_ = false;
+  std::string snapshot_;
+};
 
 }  // namespace warren::broker

@@ -99,8 +99,7 @@ void definition_writes(const Catalog& after, const CatalogChanges& applied, std:
 
 DefinitionWrite counters_write(const Catalog& catalog) { return {counters_key(), encode(catalog.counters()), false}; }
 
-std::vector<DefinitionWrite> all_definition_writes(const Catalog& catalog) {
-  std::vector<DefinitionWrite> writes;
+void add_tenant_writes(const Catalog& catalog, std::vector<DefinitionWrite>& writes) {
   Writer writer(catalog, writes);
   writer.put(counters_key(), encode(catalog.counters()));
   if (!catalog.cluster_name().empty()) writer(ClusterNameChanged{});
@@ -123,6 +122,14 @@ std::vector<DefinitionWrite> all_definition_writes(const Catalog& catalog) {
     catalog.for_each_policy(vhost.id, [&](const PolicyDefinition& policy) {
       writer.put(policy_key(vhost.id, policy.kind, policy.name), encode(policy));
     });
+  });
+}
+
+std::vector<DefinitionWrite> all_definition_writes(const Catalog& catalog) {
+  std::vector<DefinitionWrite> writes;
+  add_tenant_writes(catalog, writes);
+  Writer writer(catalog, writes);
+  catalog.for_each_vhost([&](const VhostDefinition& vhost) {
     catalog.for_each_exchange(vhost.id, [&](const Exchange& exchange) {
       writer.put(exchange_key(exchange.definition.id), encode(exchange.definition));
     });

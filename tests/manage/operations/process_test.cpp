@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "manage/listings/queue_rows.hpp"
 #include "tests/manage/service/ask.hpp"
 
 namespace warren::manage::testing {
@@ -50,7 +51,7 @@ TEST_CASE("a queue of a running node is unresponsive if it has no row") {
   fixture.declare_on(NodeId(2), "down");
   RequestStep step = request_step(fixture, "list_unresponsive_queues", {});
   auto& query = std::get<ShardQueryStep>(step);
-  const Rows rows{{"", JsonMap{{"vhost", "/"}, {"name", "fine"}}}};
+  const Rows rows{queue_row(query.query, {fixture.catalog, fixture.queue("fine"), nullptr})};
   const RequestStep last = next_step(std::move(query), rows, admin_context(fixture));
   CHECK(**std::get_if<AdminResult>(&last) == JsonValue(JsonList{JsonMap{{"name", "stuck"}}}));
 }

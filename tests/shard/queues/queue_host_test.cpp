@@ -23,12 +23,49 @@ struct HostFixture : shard::testing::QueueHostFixture {
   }
   void apply_and_reconcile(const broker::Command& command) {
     apply(command);
-    host.apply_policies(false, now, effects);
+    host.apply_policies(PolicyScope::changed, now, effects);
     end_batch();
   }
 };
 
 }  // namespace
+
+TEST_CASE("a policy reaches many queues in steps, and each queue before its next input") {
+  HostFixture world;
+  std::vector<QueueRef> queues;
+  for (int i = 0; i < 40; ++i) queues.push_back(world.create_queue(std::string(200, '0') + std::to_string(i)));
+  for (const QueueRef queue : queues)
+    for (const char* key : {"a", "b"}) world.publish(queue, key);
+  const auto set_policy = [&](const char* name, const char* pattern, std::int64_t priority) {
+    broker::PolicyDefinition policy{
+        .vhost = {}, .name = name, .pattern = pattern, .priority = priority, .definition = {}};
+    policy.definition.set("max-length", std::int64_t{1});
+    world.host.begin_step(0);
+    world.apply_and_reconcile(broker::SetPolicy{"/", policy});
+  };
+  const auto is_limited = [&](QueueRef queue) { return world.host.queue(queue.id).stats().ready == 1; };
+  set_policy("slow", ".{0,30}.{0,30}.{0,30}[xy]", 1);
+  set_policy("all", "", 0);
+  CHECK(std::ranges::count_if(queues, is_limited) < 10);
+  const QueueRef waiting = *std::ranges::find_if_not(queues, is_limited);
+  world.publish(waiting, "c");
+  CHECK(is_limited(waiting));
+  while (world.host.has_background_work()) world.host.apply_policies(PolicyScope::rest, world.now, world.effects);
+  CHECK(std::ranges::all_of(queues, is_limited));
+}
+
+TEST_CASE("a queue that is created when the step has no work left gets its policy before its first input") {
+  HostFixture world;
+  broker::PolicyDefinition policy{.vhost = {}, .name = "p", .pattern = "", .definition = {}};
+  policy.definition.set("max-length", std::int64_t{1});
+  world.apply_and_reconcile(broker::SetPolicy{"/", policy});
+  world.host.begin_step(0);
+  WorkBudget::spend_from_all(WorkBudget::kStepUnits);
+  const QueueRef queue = world.create_queue("q");
+  CHECK(world.host.has_background_work());
+  for (const char* key : {"a", "b"}) world.publish(queue, key);
+  CHECK(world.host.queue(queue.id).stats().ready == 1);
+}
 
 TEST_CASE("commands reach their queue") {
   HostFixture world;

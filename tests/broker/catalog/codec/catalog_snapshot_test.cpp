@@ -42,6 +42,30 @@ std::string small_snapshot() {
 
 }  // namespace
 
+TEST_CASE("a snapshot that is made in steps is that of the catalog at the end of its reading, whatever changes") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    RandomCommands commands(seed);
+    Catalog catalog;
+    for (int i = 0; i < 400; ++i) (void)catalog.apply(commands.next());
+    SnapshotBuilder builder(catalog);
+    std::string expected;
+    for (bool is_complete = false; !is_complete;) {
+      for (int i = 0; i < 5; ++i)
+        if (const auto applied = catalog.apply(commands.next())) builder.on_applied(*applied);
+      WorkBudget work;
+      work.refill(1);
+      if (builder.has_read_all()) {
+        is_complete = builder.write_some(work);
+      } else {
+        builder.read_some(work);
+        expected = catalog_snapshot(catalog);
+      }
+    }
+    CHECK(builder.take() == expected);
+  }
+}
+
 TEST_CASE("a catalog restored from a snapshot is equal, routes alike and handles further commands alike") {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     CAPTURE(seed);

@@ -2,7 +2,6 @@
 
 #include <doctest/doctest.h>
 
-#include "manage/http/api_rows.hpp"
 #include "manage/service/text_source.hpp"
 #include "tests/manage/service/ask.hpp"
 
@@ -30,8 +29,7 @@ struct BindingFixture : AdminFixture {
     } else {
       const AdminResult& result = std::get<AdminResult>(first);
       if (!result) return result.error().kind;
-      const auto* json = result->if_string();
-      objects = json == nullptr ? api_objects(*request, result->get_array()) : read_json(*json)->get_array();
+      objects = read_json(respond(*request, result).body)->get_array();
     }
     std::string all;
     for (const JsonValue& object : objects) {
