@@ -56,7 +56,7 @@ void warn_of_last_epochs(const broker::Catalog& catalog, QueueId id, LogLines& l
 }  // namespace
 
 std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change) {
-  if (change.from == change.to) return {{"queue.owner.restarted", change.to, "node {} restarted and stays the owner"}};
+  if (change.from == change.to) return {{"queue.owner.restarted", change.to, "node {} stays the owner in a new epoch"}};
   return {{"queue.owner.changed", change.to, "node {} is the new owner"}};
 }
 

@@ -16,6 +16,16 @@ constexpr Instant kKeepCopyFor_ms = 5000;
 constexpr Instant kCheckCopiesEach_ms = 1000;
 constexpr std::size_t kCopiesPerStepMax = 1000;
 
+// A mirror leaves the divergent messages to the owner, unless that node may not know that it is the owner: the log is
+// discarded on each node at another entry. Replication or a message in the last epoch shows that it knows.
+void leave_to_owner(DivergentQueue& queue, NodeId self, Position next_position, bool is_replicating) {
+  const broker::QueueDefinition& definition = queue.definition;
+  const Epoch last = broker::epoch_of(next_position - 1);
+  if (definition.owner == self || (last != definition.ref.epoch && !is_replicating)) return;
+  queue.epochs.clear();
+  queue.is_new = false;
+}
+
 }  // namespace
 
 void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::RecoveredQueue> recovered,
@@ -115,7 +125,11 @@ void QueueReconciler::drop(QueueId id, HostEffects effects) {
 // ---- another generation ----
 
 void QueueReconciler::set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
-  for (DivergentQueue& queue : divergent) replay_.add(queues_.set_aside(std::move(queue), effects), now, effects);
+  for (DivergentQueue& queue : divergent) {
+    if (const mirror::Mirror* copy = queues_.mirrors().find(queue.definition.ref.id))
+      leave_to_owner(queue, settings_.identity.self, copy->meta().next_position, copy->is_replicating());
+    replay_.add(queues_.set_aside(std::move(queue), effects), now, effects);
+  }
 }
 
 // Takes the divergent messages out of the recovered contents of their queue.
@@ -124,7 +138,10 @@ HeldMessages& QueueReconciler::set_aside(DivergentQueue queue, std::vector<broke
   const QueueId id = queue.definition.ref.id;
   const auto found = std::ranges::lower_bound(recovered, id, {}, [](const auto& one) { return one.meta.queue; });
   broker::RecoveredQueue divergent;
-  if (found != recovered.end() && found->meta.queue == id) divergent = take_divergent(*found, queue);
+  if (found != recovered.end() && found->meta.queue == id) {
+    leave_to_owner(queue, settings_.identity.self, found->meta.next_position, false);
+    divergent = take_divergent(*found, queue);
+  }
   for (const broker::ChunkMeta& meta : divergent.chunks) queues_.paging().bodies().restore(meta);
   const broker::QueueSettings settings = broker::settings_of(queue.definition, nullptr);
   return queues_.divergent().add(std::move(queue), settings,

@@ -98,14 +98,8 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
   if (last > known) found.epochs.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     former.for_each_queue(vhost.id, [&](const broker::QueueDefinition& definition) {
-      const bool is_owner = definition.owner == self;
-      if (!is_owner && !definition.mirrored_by(self)) return;
-      DivergentQueue queue{vhost.name, definition, last, found.epochs};
-      queue.is_new = is_owner && definition.ref.id > found.last_shared_queue;
-      // The owner republishes what its mirrors have too. In later epochs than the catalog's, this node may have been
-      // it.
-      for (EpochSpan& span : queue.epochs)
-        if (!is_owner) span.after = std::max(span.after, definition.ref.epoch);
+      if (definition.owner != self && !definition.mirrored_by(self)) return;
+      DivergentQueue queue{vhost.name, definition, last, found.epochs, definition.ref.id > found.last_shared_queue};
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
       if (queue.is_new || !queue.epochs.empty()) queues.push_back(std::move(queue));

@@ -195,7 +195,7 @@ def w06_autoheal_against_the_majority(cluster):
     with cut((c, a), (c, b)):
         publish_on_each_side(([a, b], [c]), (AT_A, AT_B))
         same(a.channel().get("m", no_ack=True).body, BEFORE[0], "the first message")
-    wait_for(lambda: "divergent messages republished" in a.log(), what="divergent messages are republished")
+    wait_for(lambda: "divergent messages republished" in a.log() + b.log(), what="divergent messages are republished")
     reader = clients[0].channel()
     flags = {message.body: message.redelivered for message in iter(lambda: reader.get("m"), None)}
     same(list(flags), BEFORE + AT_B + AT_A, "the messages")
