@@ -60,16 +60,14 @@ manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& que
 manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
                             const SessionHost& sessions) {
   const auto is_permitted = [&](VhostId vhost) { return catalog.find_permission(vhost, query.user) != nullptr; };
-  const auto counts_of = [&](VhostId vhost) {
-    const broker::VhostTraffic* traffic = sessions.counts().find(vhost);
-    const broker::Tracked<broker::MessageCounts>* messages = traffic == nullptr ? nullptr : &traffic->messages;
-    manage::JsonMap cells{{"message_stats", manage::client_counts(values_at(messages, query.samples.msg_rates))}};
-    manage::add_depth(cells, values_at(queues.statistics().depth(vhost), query.samples.lengths));
-    return manage::JsonValue(std::move(cells));
-  };
-  manage::JsonValue sums = counts_of(VhostId());  // zeros
+  std::vector<broker::MessageCounts> messages(query.samples.msg_rates.count + 1);
+  std::vector<broker::QueueDepth> depths(query.samples.lengths.count + 1);
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    if (is_permitted(vhost.id)) manage::add_cells(sums, counts_of(vhost.id));
+    if (!is_permitted(vhost.id)) return;
+    if (const broker::VhostTraffic* traffic = sessions.counts().find(vhost.id))
+      add_values(messages, values_at(&traffic->messages, query.samples.msg_rates));
+    if (const auto* depth = queues.statistics().depth(vhost.id))
+      add_values(depths, values_at(depth, query.samples.lengths));
   });
   std::size_t connections = 0;
   std::size_t channels = 0;
@@ -82,7 +80,8 @@ manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catal
     ++connections;
     channels += session.channels();
   });
-  manage::JsonMap cells = std::move(*sums.if_object());
+  manage::JsonMap cells{{"message_stats", manage::client_counts(messages)}};
+  manage::add_depth(cells, depths);
   cells["rates_mode"] = sessions.counts().interval() == 0 ? "none" : "basic";
   cells["consumers"] = consumers;
   cells["connections"] = connections;
