@@ -20,10 +20,11 @@ inline constexpr NodeId kOtherNode{2};
 
 class SingleShard {
  public:
-  SingleShard() {
+  SingleShard() : SingleShard(hash_password("guest", 1)) {}
+  explicit SingleShard(const std::string& guest_hash) {
     ShardSettings settings;
     settings.memory_high_watermark_bytes = 1 << 30;
-    settings.initial_commands = broker::default_definitions(hash_password("guest", 1));
+    settings.initial_commands = broker::default_definitions(guest_hash);
     settings.initial_commands.emplace_back(broker::AddNode{"n1", broker::NodeKind::disc, "h", 1});
     settings.initial_commands.emplace_back(broker::AddNode{"n2", broker::NodeKind::disc, "h", 2});
     settings.initial_commands.emplace_back(broker::NodeUp{kOtherNode, 9, "h", 2});

@@ -5,6 +5,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 
 #include "base/password.hpp"
+#include "server/clocks.hpp"
 
 namespace warren::server::http_auth_test {
 namespace {
@@ -16,12 +17,13 @@ struct LoginsFixture {
   HttpAuth log_in(const char* name, const char* password, bool loopback = false, bool was_delayed = false) {
     const auto waiting = std::make_shared<const bool>(true);
     std::optional<HttpAuth> result;
-    logins.check({{name, password}, {"10.0.0.1", loopback}, was_delayed, waiting}, catalog, 0,
+    logins.check({{name, password}, {"10.0.0.1", loopback}, was_delayed, waiting}, catalog, now,
                  [&](HttpAuth found) { result = found; });
     while (!result) context.run_one();
     return *result;
   }
 
+  const Instant now = read_clocks().instant_ms;  // the check of a slow hash reads the clock
   broker::Catalog catalog;
   broker::session::SessionSettings settings;
   boost::asio::io_context context;

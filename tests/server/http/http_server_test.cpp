@@ -57,7 +57,7 @@ TEST_CASE("one site is served in plain text and over TLS at the same time") {
   const PemFolder folder;
   const CertificateAuthority authority(folder, "ca");
   const std::vector<std::uint16_t> ports = free_ports();
-  HttpSite site{.on_request = echo};
+  HttpSite site{.on_request = echo, .on_login = echo};
   site.settings.tls = authority.create_server_files("one");
   site.settings.listeners = {{"127.0.0.1", ports[0]}, {"127.0.0.1", ports[1], true}};
   asio::io_context context;
@@ -72,7 +72,7 @@ TEST_CASE("one site is served in plain text and over TLS at the same time") {
 }
 
 TEST_CASE("an unusable address does not affect further addresses") {
-  HttpSite site{.on_request = echo};
+  HttpSite site{.on_request = echo, .on_login = echo};
   site.settings.listeners = {{"127.0.0.1", 1, true}, {"nowhere", 1}, {"127.0.0.1", free_ports().front()}};
   const std::uint16_t port = site.settings.listeners.back().port;
   asio::io_context context;

@@ -55,7 +55,10 @@ TEST_CASE("unusual attributes are written as RabbitMQ 3.13 writes them") {
         "2.5.4.46=q,2.5.4.15=x,2.5.4.9=A 1,2.5.4.17=123");
   CHECK(subject({{"title", "a~b"}, {"serialNumber", "7"}, {"jurisdictionC", "DE"}}) ==
         R"(1.3.6.1.4.1.311.60.2.1.3=DE,SERIALNUMBER=7,TITLE=a\7Eb)");
-  CHECK(subject({{"mail", "ab"}}) == R"(0.9.2342.19200300.100.1.3=\<\<22\,2\,97\,98\>\>)");
+  NamedCertificate ia5(Entries{});
+  const unsigned char value[] = "ab";
+  REQUIRE(X509_NAME_add_entry_by_txt(ia5.name(), "mail", V_ASN1_IA5STRING, value, 2, -1, 0) == 1);
+  CHECK(distinguished_name(ia5.name()) == R"(0.9.2342.19200300.100.1.3=\<\<22\,2\,97\,98\>\>)");
 }
 
 TEST_CASE("entries of one set are joined in their order") {

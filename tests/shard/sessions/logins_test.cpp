@@ -11,6 +11,8 @@ namespace {
 using broker::session::LoginThrottle;
 
 struct LoginShard : testing::SingleShard {
+  using SingleShard::SingleShard;
+
   // Sends the whole handshake at once, as a client does that does not wait for responses.
   ShardEffects log_in(const std::string& password) {
     using broker::session::testing::append_method_text;
@@ -23,10 +25,6 @@ struct LoginShard : testing::SingleShard {
     append_method_text(bytes, 0, "connection.tune-ok channel-max=10 frame-max=131072");
     append_method_text(bytes, 0, "connection.open virtual-host='/'");
     return step(ClientBytes{last, bytes.view()});
-  }
-  void use_slow_hash() {
-    step(AdminProposal{1, {}, broker::SetPassword{"guest", slow_hash_of(hash_password("guest", 1), {}, 1)}});
-    REQUIRE(is_slow_hash(shard->catalog().find_user("guest")->password_hash));
   }
   std::size_t connections() const { return shard->sessions().connections().local_user("guest").connections; }
 
@@ -47,8 +45,7 @@ TEST_CASE("after many wrong passwords from its address, the right one gets in a 
 }
 
 TEST_CASE("a login with a slow hash waits for the driver, whose result decides") {
-  LoginShard lone;
-  lone.use_slow_hash();
+  LoginShard lone(slow_hash_of(hash_password("guest", 1), {}, 1));
   for (const std::optional<bool> matches : {std::optional<bool>(), std::optional(false), std::optional(true)}) {
     const ShardEffects effects = lone.log_in("secret");
     REQUIRE(effects.password_checks.size() == 1);
@@ -58,6 +55,16 @@ TEST_CASE("a login with a slow hash waits for the driver, whose result decides")
     CHECK(lone.sent_methods == (matches == true ? "connection.tune connection.open-ok" : ""));
   }
   CHECK(lone.connections() == 1);
+}
+
+TEST_CASE("no slow hash is stored while a member has the first feature level") {
+  LoginShard lone;
+  REQUIRE(lone.shard->catalog().feature_level() == kFirstFeatureLevel);
+  const broker::SetPassword command{"guest", slow_hash_of(hash_password("guest", 1), {}, 1)};
+  const ShardEffects effects = lone.step(AdminProposal{1, {}, command});
+  REQUIRE(effects.admin_replies.size() == 1);
+  REQUIRE(effects.admin_replies.front().error);
+  CHECK(effects.admin_replies.front().error->text.find("slow_password_hash") != std::string::npos);
 }
 
 }  // namespace warren::shard::logins_test
