@@ -30,17 +30,24 @@ void set_at(JsonMap& object, std::string_view path, JsonValue value) {
   set_at(*inner.if_object(), path.substr(dot + 1), std::move(value));
 }
 
-// If the column is absent, the objects that would contain it are copied empty.
+// If the column is absent, the objects that would contain it are copied empty. A list stands for each of its objects.
 void copy_column(const JsonMap& from, std::string_view column, JsonMap& to) {
   const std::size_t dot = column.find('.');
   const JsonValue* value = from.if_contains(column.substr(0, dot));
-  if (value == nullptr || (dot != std::string_view::npos && !value->is_object())) return;
+  if (value == nullptr || (dot != std::string_view::npos && !value->is_structured())) return;
+  const auto copy_rest = [rest = column.substr(dot + 1)](const JsonValue& inner, JsonValue& copy) {
+    if (inner.is_object())
+      copy_column(inner.get_object(), rest, copy.is_object() ? copy.get_object() : copy.emplace_object());
+  };
   JsonValue& copy = to[column.substr(0, dot)];
-  if (dot == std::string_view::npos)
+  if (dot == std::string_view::npos) {
     copy = *value;
-  else
-    copy_column(value->get_object(), column.substr(dot + 1),
-                copy.is_object() ? copy.get_object() : copy.emplace_object());
+  } else if (const JsonList* list = value->if_array()) {
+    if (!copy.is_array()) copy.emplace_array().resize(list->size());
+    for (std::size_t i = 0; i < list->size(); ++i) copy_rest((*list)[i], copy.get_array()[i]);
+  } else {
+    copy_rest(*value, copy);
+  }
 }
 
 bool is_visible(const ApiRequest& request, const JsonMap& object) {

@@ -55,14 +55,19 @@ std::optional<JsonMap> match_path(std::string_view pattern, const std::vector<st
   return arguments;
 }
 
-// The path without the names in its braces, and the order of the methods in the header Allow. '{' follows all letters.
-std::string sort_key_of(const Route& route) {
+// The path without the names in its braces. '{' follows all letters.
+std::string shape_of(const Route& route) {
   std::string key;
   for (std::string_view rest = route.path; !rest.empty();) {
     const std::string_view segment = take_segment(rest);
     key.append(segment.starts_with('{') ? "{" : segment).append("/");
   }
-  return key + (route.method == "GET" ? " 1" : route.method == "DELETE" ? " 3" : " 2");
+  return key;
+}
+
+// Equal paths have the order of the methods in the header Allow.
+std::string sort_key_of(const Route& route) {
+  return shape_of(route) + (route.method == "GET" ? " 1" : route.method == "DELETE" ? " 3" : " 2");
 }
 
 // ---- pages beside the API, for browsers; they need no login ----
@@ -239,9 +244,13 @@ Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::
   if (!segments) return bad_request("invalid percent-encoding in the path");
   const std::string_view query = end == std::string_view::npos ? std::string_view() : target.substr(end + 1);
   std::string allow;
+  const Route* first = nullptr;
   for (const Route& route : routes) {
     std::optional<JsonMap> arguments = match_path(route.path, *segments);
     if (!arguments) continue;
+    // "users/bulk-delete" is not the path of a user, whatever the method is.
+    if (first != nullptr && shape_of(route) != shape_of(*first)) break;
+    first = &route;
     const std::string_view wanted = method == "HEAD" ? "GET" : method;
     if (route.method == wanted)
       return ApiRequest{.route = &route,

@@ -215,10 +215,10 @@ const ColumnSpecs kConnectionColumns = {
 const ColumnSpecs kChannelColumns = {
     command_only("pid"), command_only("connection"), {"connection_name", "connection_details.name"},
     {"peer_host", "connection_details.peer_host"}, {"peer_port", "connection_details.peer_port"},
-    "name", "node", "state", "number", "user", "vhost", "transactional", "confirm", "consumer_count",
+    "name", "node", "state", unless_null("idle_since"), "number", "user", "vhost", "transactional", "confirm", "consumer_count",
     "messages_unacknowledged", "messages_uncommitted", "acks_uncommitted", "messages_unconfirmed",
     "prefetch_count", "global_prefetch_count", "message_stats", api_only({"user", "user_who_performed_action"}),
-    api_only(unless_null("idle_since")), api_only({"name", "pending_raft_commands", always_zero}),
+    api_only({"name", "pending_raft_commands", always_zero}),
     api_only({"name", "reductions", always_zero}), api_only({"name", "garbage_collection", no_garbage_collection})};
 // clang-format on
 

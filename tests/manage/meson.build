@@ -22,6 +22,7 @@ manage_tests = files(
   'listings/binding_keys_test.cpp',
   'listings/catalog_rows_test.cpp',
   'listings/columns_test.cpp',
+  'listings/erlang_hash_test.cpp',
   'listings/count_cells_test.cpp',
   'listings/feature_rows_test.cpp',
   'listings/message_rows_test.cpp',

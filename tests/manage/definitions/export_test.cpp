@@ -16,7 +16,7 @@ TEST_CASE("a definition is one line with the keys of RabbitMQ") {
     "exchanges": [{"name": "x", "vhost": "v", "type": "fanout"}],
     "bindings": [{"source": "x", "vhost": "v", "destination": "q", "routing_key": "k"}]})");
   CHECK(exported(catalog) ==
-        R"({"rabbit_version":"3.13.7","rabbitmq_version":"3.13.7","product_name":"Warren",
+        R"({"rabbit_version":"3.13.7","rabbitmq_version":"3.13.7","product_name":"Warren","product_version":"3.13.7",
 "users":[
 {"name":"u","password_hash":"kI3GChNpte2FApYFXScl+0dIluk=","hashing_algorithm":"rabbit_password_hashing_md5","tags":["a","b"],"limits":{"max-channels":3}}
 ],

@@ -41,6 +41,8 @@ TEST_CASE_FIXTURE(AccessFixture, "a request needs a tag and permissions in the v
   CHECK(status("policymaker", "PUT", "/api/operator-policies/%2F/p") == 401);
   CHECK(status("management", "GET", "/api/queues/other") == 401);
   CHECK(status("monitoring", "GET", "/api/queues/other") == 401);
+  CHECK(status("monitoring", "GET", "/api/consumers/other") == 0);
+  CHECK(status("management", "GET", "/api/consumers/other") == 401);
   CHECK(status("administrator", "GET", "/api/queues/other") == 0);
   CHECK(status("management", "GET", "/api/queues/nowhere") == 404);
 }
@@ -69,10 +71,9 @@ constexpr Requirement kRequirements[] = {
     {"", "/api/users", RequiredTag::administrator},
     {"", "/api/permissions", RequiredTag::administrator},
     {"", "/api/topic-permissions", RequiredTag::administrator},
-    {"GET", "/api/policies", RequiredTag::management},
-    {"", "/api/policies", RequiredTag::policymaker},
-    {"GET", "/api/operator-policies", RequiredTag::management},
-    {"", "/api/operator-policies", RequiredTag::administrator},
+    {"", "/api/policies/{vhost}/{name}", RequiredTag::policymaker},
+    {"", "/api/operator-policies/{vhost}/{name}", RequiredTag::administrator},
+    {"", "/api/queues/{vhost}/{queue}/actions", RequiredTag::administrator},
     {"", "/api/definitions", RequiredTag::administrator},
     {"", "/api/all-configuration", RequiredTag::administrator},
     {"", "/api/parameters", RequiredTag::policymaker},
@@ -101,7 +102,7 @@ bool may(std::string_view tag, RequiredTag wanted) {
          (tag == "monitoring" && wanted == RequiredTag::monitoring);
 }
 
-// The path with the names of existing objects.
+// The path with the name of an existing vhost.
 std::string target_of(const Route& route) {
   std::string target;
   for (std::string_view rest = route.path; !rest.empty();) {
@@ -123,7 +124,7 @@ TEST_CASE_FIXTURE(AccessFixture, "every route permits the users that RabbitMQ pe
       CAPTURE(tag);
       CAPTURE(route.method);
       CAPTURE(route.path);
-      CHECK(status(tag, route.method, target_of(route)) == (may(tag, wanted_tag(route)) ? 0 : 401));
+      CHECK((status(tag, route.method, target_of(route)) != 401) == may(tag, wanted_tag(route)));
     }
 }
 

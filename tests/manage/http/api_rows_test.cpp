@@ -53,8 +53,9 @@ TEST_CASE("a page has its numbers, and names are filtered without regard to case
 }
 
 TEST_CASE("invalid pages are rejected") {
-  for (const char* query :
-       {"page=0", "page=a", "page=1&page_size=501", "page=1&page_size=x", "page=1&name=(&use_regex=true"}) {
+  for (const char* query : {"page=a", "page=1&page_size=x", "page=1&name=(&use_regex=true"})
+    CHECK_MESSAGE(page(query) == "bad_argument", query);
+  for (const char* query : {"page=0", "page=1&page_size=501"}) {
     CAPTURE(query);
     CHECK(page(query).find("invalid_pagination_parameters") != std::string::npos);
   }

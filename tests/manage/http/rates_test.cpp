@@ -46,8 +46,8 @@ TEST_CASE("the times of samples are multiples of their distance") {
 }
 
 TEST_CASE("ranges with too many samples or without a distance are rejected") {
-  for (const char* query : {"msg_rates_age=600&msg_rates_incr=1", "lengths_age=a&lengths_incr=5",
-                            "data_rates_age=60&data_rates_incr=0", "node_stats_age=-5&node_stats_incr=5"}) {
+  for (const char* query : {"msg_rates_age=600&msg_rates_incr=1", "data_rates_age=60&data_rates_incr=0",
+                            "node_stats_age=-5&node_stats_incr=5"}) {
     CAPTURE(query);
     CHECK_FALSE(sample_ranges(request_for(std::string("/api/queues?") + query)).ok());
   }

@@ -28,6 +28,8 @@ TEST_CASE("a key is found also if a client encoded it once too little") {
   CHECK(is_same_key("a%2Fb", "a%2Fb"));
   CHECK(is_same_key("a%2Fb", "a/b"));
   CHECK_FALSE(is_same_key("a%2Fb", "a"));
+  CHECK(is_same_key("a+b%2F", "a%20b%2F"));
+  CHECK_FALSE(is_same_key("%7E", "~"));
 }
 
 }  // namespace warren::manage

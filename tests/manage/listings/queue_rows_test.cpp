@@ -13,7 +13,7 @@ namespace warren::manage::testing {
 TEST_CASE("every offered column of queues has a value") {
   std::vector<std::string_view> names = names_of(queue_columns());
   std::erase(names, kActiveConsumer);  // only joins consumers with their queues
-  CHECK(std::ranges::is_permutation(names, command_columns(*find_operation("list_queues"))));
+  CHECK(std::ranges::is_permutation(names, names_of(find_operation("list_queues")->columns)));
 }
 
 TEST_CASE("a queue row has the definition and the counts") {

@@ -88,7 +88,7 @@ TEST_CASE("permissions require valid regular expressions") {
             .message.starts_with("{:invalid_regexp, '(', '"));
 }
 
-TEST_CASE("topic permissions require a user, a vhost, an exchange name and valid regular expressions") {
+TEST_CASE("topic permissions require a user, a vhost and valid regular expressions") {
   const AdminFixture fixture;
   const auto set =
       catalog_command<broker::SetTopicPermission>(fixture, "set_topic_permissions", rule("guest", "amq.topic", "^a"));
@@ -98,7 +98,8 @@ TEST_CASE("topic permissions require a user, a vhost, an exchange name and valid
   CHECK(request_error(fixture, "set_topic_permissions", rule("nobody", "x", "a")).code == kNoUser);
   CHECK(request_error(fixture, "set_topic_permissions", with(rule("guest", "x", "a"), {{"vhost", "w"}})).code ==
         kDataError);
-  CHECK(request_error(fixture, "set_topic_permissions", rule("guest", "", "a")).code == kDataError);
+  CHECK(catalog_command<broker::SetTopicPermission>(fixture, "set_topic_permissions", rule("guest", "", "a"))
+            .exchange.empty());
   CHECK(request_error(fixture, "set_topic_permissions", rule("guest", std::string(256, 'x'), "a")).code == kDataError);
   CHECK(request_error(fixture, "set_topic_permissions", rule("guest", "x", "(")).kind == "invalid_regexp");
 }

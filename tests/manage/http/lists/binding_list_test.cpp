@@ -54,7 +54,7 @@ TEST_CASE_FIXTURE(BindingFixture, "the bindings of one object are found from the
   CHECK(list("/api/exchanges/%2F/amq.topic/bindings/source") == "amq.topic>amq.fanout amq.topic>b ");
   CHECK(list("/api/exchanges/%2F/amq.default/bindings/source") == ">a >b ");
   CHECK(list("/api/exchanges/%2F/amq.fanout/bindings/destination") == "amq.topic>amq.fanout ");
-  CHECK(list("/api/queues/%2F/none/bindings") == "not_found");
+  CHECK(list("/api/queues/%2F/none/bindings").empty());
 }
 
 }  // namespace warren::manage::testing
