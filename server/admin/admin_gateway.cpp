@@ -1,5 +1,7 @@
 #include "server/admin/admin_gateway.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <random>
@@ -85,7 +87,11 @@ HttpAuth AdminGateway::authorize(const std::string& user, manage::ApiRequest& re
   const broker::UserDefinition* definition = admin_.catalog().find_user(user);
   if (definition == nullptr) return HttpAuth::unknown;
   request.refusal = manage::authorize(request, *definition, admin_.catalog());
-  return request.refusal ? HttpAuth::refused : HttpAuth::authenticated;
+  if (!request.refusal) return HttpAuth::authenticated;
+  if (request.refusal->status == 401)
+    log({fmt::format("HTTP access denied: user '{}' may not run {}", user, request.route->operation->name),
+         LogLevel::warning, LogCategory::connection});
+  return HttpAuth::refused;
 }
 
 // The user may have lost its rights while the body arrived.

@@ -76,14 +76,16 @@ def overview_of_a_tenant(cluster):
 
 
 def audit_log(cluster):
-    """closing a connection and removing messages are logged with object and author"""
+    """closing a connection, removing messages and a refused request are logged with object and author"""
     api = single(cluster)
     api.put("queues/%2F/q")
     api.node.connect()
     name = api.get("connections")[0]["name"]
     api.delete(f"connections/{quote(name)}")
     api.messages("q")
+    api.user("eve", "management").delete("users/guest", 401)
     for line in (
+        "HTTP access denied: user 'eve' may not run delete_user",
         f"admin: close_connection: name '{name}': done by user 'guest'",
         "admin: get_messages: queue 'q', count 9, ackmode 'ack_requeue_false', vhost '/': done by user 'guest'",
     ):
