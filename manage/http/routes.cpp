@@ -203,8 +203,9 @@ void add_listing_arguments(const ApiRequest& request, JsonMap& arguments) {
 }
 
 // Clients compare RabbitMQ's words for an absent object. None: the text of the error stays, such as that for a queue
-// whose node is down.
+// whose node is down, for warrenctl, or for the port of the metrics.
 std::optional<HttpResponse> absent_object_response(const Route& route, const AdminError& error) {
+  if (route.respond == respond_operation || !route.path.starts_with("/api/")) return std::nullopt;
   if (error.message.starts_with("NOT_FOUND - ") && !error.message.starts_with("NOT_FOUND - no ")) return std::nullopt;
   if (route.method == "GET" || route.method == "DELETE") return not_found();
   if (route.absent_reason.empty()) return std::nullopt;
@@ -292,7 +293,7 @@ HttpResponse respond(const ApiRequest& request, const AdminResult& result, const
   if (route.respond == respond_operation && !unanswered.empty())
     return respond_operation(request, mark_incomplete(result, unanswered));
   HttpResponse response = route.respond == nullptr ? respond_value(request, result) : route.respond(request, result);
-  if (response.status == 404 && !result && route.respond != respond_operation)
+  if (response.status == 404 && !result)
     if (std::optional<HttpResponse> fixed = absent_object_response(route, result.error())) response = *std::move(fixed);
   response.unanswered = fmt::format("{}", fmt::join(unanswered, ", "));
   return response;

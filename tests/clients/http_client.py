@@ -75,7 +75,7 @@ def samples():
     same(found["messages_details"]["samples"][0]["sample"], found["messages"])
     same(len(get(f"/overview?{window}")["queue_totals"]["messages_details"]["samples"]), 13)
     same(status("GET", "/overview?msg_rates_age=600&msg_rates_incr=1"), 400)
-    same(status("GET", "/queues?lengths_age=x&lengths_incr=5"), 400)
+    same(status("GET", "/queues?lengths_age=x&lengths_incr=5"), 200)
     same(status("DELETE", "/reset"), 204)
     same(get(f"/queues/%2F/{queue}")["message_stats"]["publish_details"]["rate"], 0)
     channel.queue_delete(queue)

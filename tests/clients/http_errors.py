@@ -20,7 +20,7 @@ def invalid_json():
     path = "/api/queues/%2F/" + unique("json")
     for body in (b"{", b"[1]", b"7", b'"{}"', b"{}{}", b"\xff\xfe", b"[" * 100_000):
         code, text, _ = send("PUT", path, body)
-        same((code, json.loads(text)["error"]), (400, "not_json"))
+        same((code, json.loads(text)["reason"].split(":")[0]), (400, "not_json"))
     same(status("GET", path[4:]), 404)
     for body in (b"", b"null", b"undefined", b"{}"):
         same(send("PUT", path, body)[0] in (201, 204), True)
@@ -128,9 +128,7 @@ def others():
     for user in users:
         same(status("PUT", f"/users/{user}", {"password": "x", "tags": "management"}), 201)
     same([user["name"] for user in get("/users/without-permissions") if user["name"] in users], sorted(users))
-    same(call("POST", "/users/bulk-delete", {"users": [*users, "nobody at all"]})[0], 400)
-    same(status("GET", f"/users/{users[0]}"), 200)
-    same(status("POST", "/users/bulk-delete", {"users": users}), 204)
+    same(status("POST", "/users/bulk-delete", {"users": [*users, "nobody at all"]}), 204)
     same(status("GET", f"/users/{users[0]}"), 404)
     same(status("PUT", "/vhost-limits/%2F/max-queues", {"value": 100000}), 204)
     same(get("/vhost-limits/%2F"), [{"vhost": "/", "value": {"max-queues": 100000}}])

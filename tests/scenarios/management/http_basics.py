@@ -66,7 +66,7 @@ def line_9_lenient_bodies(cluster):
 
 def line_10_array_body(cluster):
     """an array as body gets 400 not_json"""
-    same(single(cluster).put("queues/%2F/q", [1], 400).json["error"], "not_json")
+    same(single(cluster).put("queues/%2F/q", [1], 400).json["reason"].split(":")[0], "not_json")
 
 
 def line_11_string_body(cluster):
@@ -124,6 +124,15 @@ def line_18_redirects(cluster):
     api = single(cluster)
     for path in ("/api", "/cli"):
         same(api.send("GET", path, status=301).headers["Location"], f"{path}/index.html")
+    api.fails("GET", "/cli/rabbitmqadmin", None, 404, "set management.rabbitmqadmin")
+
+
+def line_18_rabbitmqadmin(cluster):
+    """/cli/rabbitmqadmin serves the configured file without a login"""
+    script = cluster.folder / "rabbitmqadmin"
+    script.write_bytes(b"#!/usr/bin/python3\n")
+    node = single(cluster, f"management.rabbitmqadmin = {script}").node
+    same(Api(node, None).send("GET", "/cli/rabbitmqadmin", status=200).body, script.read_bytes())
 
 
 def line_19_reasons_are_strings(cluster):

@@ -33,8 +33,9 @@ def line_33_page_out_of_range(cluster):
 def line_34_invalid_pages(cluster):
     """an invalid page or page size gets 400"""
     api = single(cluster)
-    for query in ("page=1&page_size=501", "page=0", "page=a"):
+    for query in ("page=1&page_size=501", "page=0"):
         same(api.get(f"queues?{query}", 400)["error"], "invalid_pagination_parameters")
+    api.fails("GET", "queues?page=a", None, 400, "Pagination parameters are invalid")
 
 
 def line_35_name_filter(cluster):

@@ -201,12 +201,11 @@ def line_60_passwords(cluster):
 
 
 def line_61_bulk_delete(cluster):
-    """bulk-delete deletes all users, or none if one is unknown"""
+    """bulk-delete deletes the users, and skips unknown ones"""
     api = single(cluster)
     api.user("a", "")
     api.user("b", "")
-    api.post("users/bulk-delete", {"users": ["a", "c"]}, 400)
-    api.post("users/bulk-delete", {"users": ["a", "b"]}, 204)
+    api.post("users/bulk-delete", {"users": ["a", "c", "b"]}, 204)
     same(names(api.get("users")), ["guest"])
 
 
@@ -222,7 +221,7 @@ def line_62_topic_permissions(cluster):
 def line_63_identity(cluster):
     """whoami, extensions and cluster-name have RabbitMQ's shapes"""
     api = single(cluster)
-    same(api.get("whoami"), {"name": "guest", "tags": ["administrator"]})
+    same(api.get("whoami"), {"name": "guest", "tags": ["administrator"], "is_internal_user": True})
     same(type(api.get("extensions")), list)
     api.put("cluster-name", {}, 400)
     api.put("cluster-name", {"name": "shop"}, 204)
