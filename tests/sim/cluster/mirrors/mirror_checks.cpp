@@ -296,7 +296,9 @@ void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
     if (is_abandoned(generation)) replayed_.insert(number);
     if (is_abandoned(published_in_[number])) out_of_order_.insert(number);
     // A node that abandoned its generation republishes what it had accepted, but a restart loses transient messages.
-    publish.is_divergent = is_abandoned(generation) && !publish.transient;
+    publish.is_divergent = is_abandoned(generation) && !publish.transient && publish.epoch;
+    // It was unroutable there: only the other side had declared the queue.
+    publish.may_be_lost |= !publish.epoch && (is_abandoned(generation) || is_abandoned(published_in_[number]));
     if (publish.is_divergent) ++checks_.counts["divergent messages to replay"];
     publish.may_be_lost |= publish.transient && (generation != last.id || is_abandoned(published_in_[number]));
   }
