@@ -192,7 +192,6 @@ const Rejected kRejected[] = {
     {"auth_oauth2.resource_server_id = mq", "Warren has no OAuth"},
     {"default_queue_type = quorum", "Warren has no quorum queues"},
     {"cluster_formation.peer_discovery_backend = consul", "classic_config, dns or k8s"},
-    {"cluster_formation.peer_discovery_backend = dns", "needs cluster_formation.dns.hostname"},
     {"stream.listeners.tcp.1 = 5552", "Warren has no streams"},
     {"ssl_options.crl_check = true", "Warren reads no revocation lists"},
 };
@@ -228,6 +227,18 @@ TEST_CASE("settings of features that Warren does not have are rejected with the 
     CAPTURE(settings.error());
     CHECK(settings.error().starts_with("c:1: "));
     CHECK(settings.error().find(example.reason) != std::string::npos);
+  }
+}
+
+TEST_CASE("peer discovery that cannot work is an error or a notice") {
+  const auto dns = read_example("cluster_formation.peer_discovery_backend = rabbit_peer_discovery_dns");
+  REQUIRE_FALSE(dns.ok());
+  CHECK(dns.error().ends_with("needs cluster_formation.dns.hostname"));
+  for (const char* line :
+       {"cluster_formation.dns.hostname = nodes", "cluster_formation.peer_discovery_backend = k8s"}) {
+    const auto settings = read_example(line);
+    REQUIRE(settings.ok());
+    CHECK(settings->notices.size() == 1);
   }
 }
 
