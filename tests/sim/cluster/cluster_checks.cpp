@@ -81,6 +81,9 @@ void ClusterChecks::observe(Member& member) {
     sim_.log("{} has the configuration{}", member.identity.name, describe_group(status.configuration));
   }
   const broker::Catalog& catalog = member.shard->catalog();
+  if (const std::vector<std::uint64_t>& ids = catalog.counters().generations.ids; !ids.empty())
+    generation_starts_.try_emplace(ids.back(), last_revisions_[member.index].value + 1);
+  last_revisions_[member.index] = catalog.revision();
   // The catalog from a ram node's file or from an earlier log does not count before the leader has sent entries.
   if (status.applied == 0 || member.seen_revision == catalog.revision()) return;
   member.seen_revision = catalog.revision();
@@ -160,7 +163,7 @@ void ClusterChecks::check_disk_of_ram_node(const Member& member, const shard::Re
 void ClusterChecks::check_disc_node_alive(const Member& by, Micros disc_seen_at) {
   // A node that was frozen or down could not know.
   const Micros since = std::max({disc_seen_at, by.thawed_at, by.started_at});
-  if (sim_.now > since + kDiscSlack)
+  if (sim_.now > since + kDiscSlack + timeouts_.detection_delay())
     sim_.fail("definitions need a live disc node", "{} committed one {} ms after the last disc node was alive",
               by.identity.name, (sim_.now - since) / kMilli);
 }
@@ -177,9 +180,11 @@ void ClusterChecks::on_committed(std::size_t number, bool removal, const Member&
   if (removal) {
     entity.deleted = RequestState::committed;
     entity.deleted_in = generation;
+    entity.deleted_at = by.shard->catalog().revision();
   } else {
     entity.created = RequestState::committed;
     entity.created_in = generation;
+    entity.created_at = by.shard->catalog().revision();
   }
   const bool goes_with_node = entity.type == EntityType::queue && (entity.transient || leaving_.contains(entity.owner));
   const bool steady = entity.deleted == RequestState::none && !goes_with_node;
@@ -206,14 +211,18 @@ void ClusterChecks::on_majority_lost(const broker::Catalog& catalog) {
   }
 }
 
-// After a partition one of two generations is abandoned, with everything that it committed since.
-bool ClusterChecks::is_abandoned(std::uint64_t generation, const cluster::LogGeneration& last) const {
+// After a partition one of two generations is abandoned, with everything that it committed since. That may
+// be the one from which the winner descends, if a majority continued it.
+bool ClusterChecks::is_abandoned(std::uint64_t generation, Revision revision, const Member& any) const {
+  const cluster::LogGeneration& last = any.controller()->generation();
+  const std::vector<std::uint64_t>& ids = any.shard->catalog().counters().generations.ids;
+  const auto began = ids.empty() ? generation_starts_.end() : generation_starts_.find(ids.front());
+  if (every_partition_runs_ && began != generation_starts_.end() && revision >= began->second) return true;
   return generation != last.id && std::ranges::find(last.ancestors, generation) == last.ancestors.end();
 }
 
 void ClusterChecks::check_definitions(const Member& any) {
   const broker::Catalog& catalog = any.shard->catalog();
-  const cluster::LogGeneration& last = any.controller()->generation();
   for (std::size_t number = 0; number < entities_.size(); ++number) {
     const Entity& entity = entities_[number];
     const bool stands = exists_in(catalog, entity);
@@ -221,13 +230,14 @@ void ClusterChecks::check_definitions(const Member& any) {
         entity.type == EntityType::queue && (entity.transient || leaving_.contains(entity.owner));
     if (!stands && entity.created == RequestState::committed && entity.deleted == RequestState::none &&
         !gone_with_node) {
-      if (!is_abandoned(entity.created_in, last))
+      if (!is_abandoned(entity.created_in, entity.created_at, any))
         sim_.fail("a committed definition is not lost", "{} is gone", entity.name);
       ++counts["definitions lost with an abandoned generation"];
     }
-    if (stands && entity.deleted == RequestState::committed && !is_abandoned(entity.deleted_in, last))
+    if (stands && entity.deleted == RequestState::committed && !is_abandoned(entity.deleted_in, entity.deleted_at, any))
       sim_.fail("deleted definitions stay deleted", "{} exists again", entity.name);
-    const bool is_abandoned_queue = entity.created == RequestState::committed && is_abandoned(entity.created_in, last);
+    const bool is_abandoned_queue =
+        entity.created == RequestState::committed && is_abandoned(entity.created_in, entity.created_at, any);
     if (!stands || is_abandoned_queue) lost_queues_.insert(number);
     if (is_abandoned_queue && entity.deleted == RequestState::none && !gone_with_node) abandoned_queues_.insert(number);
   }
@@ -235,7 +245,10 @@ void ClusterChecks::check_definitions(const Member& any) {
 
 void ClusterChecks::check_exclusive_queue(const Member& any, const Entity& queue) {
   const cluster::LogGeneration& last = any.controller()->generation();
-  if (is_abandoned(queue.created_in, last) || leaving_.contains(queue.owner)) return;
+  if (is_abandoned(queue.created_in, queue.created_at, any) || leaving_.contains(queue.owner)) return;
+  // A node that was down for `net_ticktime` loses them.
+  const broker::NodeDefinition* owner = any.shard->catalog().node(queue.owner);
+  if (timeouts_.ended_after_ms < Timeouts::kEndedAfter_ms && owner != nullptr && owner->down_count != 0) return;
   // Known gap: if a pair of nodes splits twice, a queue that was declared while its node rejoined after the first split
   // can be missing after the second.
   if (last.ancestors.size() > 1) return;

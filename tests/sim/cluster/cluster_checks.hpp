@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/member.hpp"
+#include "tests/sim/cluster/timeouts.hpp"
 #include "tests/sim/sim_context.hpp"
 
 namespace warren::sim::multi_node {
@@ -35,6 +36,8 @@ struct Entity {
   bool gets_dead_letters = false;
   std::uint64_t created_in = 0;  // generation of the log that committed it
   std::uint64_t deleted_in = 0;
+  Revision created_at = {};  // of the catalog that reported the commit
+  Revision deleted_at = {};
   Epoch epoch = {};     // of a queue: the present one
   Micros moved_at = 0;  // of a queue: when the last transfer was seen
 
@@ -70,6 +73,13 @@ std::string describe_group(const raft::Configuration& configuration);
 class ClusterChecks {
  public:
   explicit ClusterChecks(SimContext& sim) : sim_(sim) {}
+
+  // `every_partition_runs`: nodes may force a recovery while a majority continues the log.
+  void set_settings(const Timeouts& timeouts, bool every_partition_runs) {
+    timeouts_ = timeouts;
+    every_partition_runs_ = every_partition_runs;
+  }
+  bool every_partition_runs() const { return every_partition_runs_; }
 
   // ---- during the run ----
 
@@ -114,11 +124,15 @@ class ClusterChecks {
   std::map<std::string, long> counts;
 
  private:
-  bool is_abandoned(std::uint64_t generation, const cluster::LogGeneration& last) const;
+  bool is_abandoned(std::uint64_t generation, Revision revision, const Member& any) const;
 
   SimContext& sim_;
+  Timeouts timeouts_;
+  bool every_partition_runs_ = false;
   std::vector<Entity> entities_;
   std::vector<Publish> publishes_;
+  std::map<MemberIndex, Revision> last_revisions_;
+  std::map<std::uint64_t, Revision> generation_starts_;  // first revisions, by the catalog's id of the generation
   std::set<NodeId> leaving_;
   std::set<std::size_t> lost_queues_;       // and other entities that are not in the final catalog
   std::set<std::size_t> abandoned_queues_;  // declared in an abandoned generation; only divergent messages are kept

@@ -26,7 +26,7 @@ void World::check_end() {
   if (mix_ != Mix::membership && rng_.one_in(4)) check_publishers_answered();
   if (sim_.failed()) return;
   heal();
-  run_until(sim_.now + kDetectionDelay);
+  run_until(sim_.now + kDetectionDelay + timeouts_.detection_delay());
   if (mix_ == Mix::membership && !reunite()) return;
   if (!converge_or_recover()) return;
   if (mix_ != Mix::membership && rng_.one_in(3) && !restart_in_order()) return;
@@ -68,7 +68,7 @@ void World::heal() {
 }
 
 bool World::converge(std::string* why) {
-  const Micros until = sim_.now + kSettleMax;
+  const Micros until = sim_.now + kSettleMax + 3 * timeouts_.detection_delay();
   while (sim_.now < until && !sim_.failed() && !has_converged(why)) {
     if (mix_ == Mix::mirrors && leader() != nullptr) set_draining(*running(leader()->identity.self), false);
     run_until(sim_.now + kCheckEach);

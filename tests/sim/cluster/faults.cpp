@@ -23,12 +23,13 @@ std::vector<broker::Command> definitions() {
 
 }  // namespace
 
-World::World(std::uint64_t seed, Mix mix, bool with_story)
+World::World(std::uint64_t seed, Mix mix, bool with_story, bool is_varied)
     : rng_(seed),
       trigger_rng_(~seed),
       mirror_rng_(~seed),
       burst_rng_(seed),
       thread_rng_(Rng(~seed).next()),
+      restart_rng_(Rng(seed).next()),
       mix_(mix),
       with_story_(with_story),
       sim_(with_story),
@@ -68,6 +69,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
     members_.push_back(std::move(member));
   }
   processes_of_.resize(nodes);
+  if (is_varied) choose_settings();
   const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
   for (std::uint32_t number = clients; number > 0; --number)
     clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,
@@ -116,7 +118,7 @@ void World::start(Member& member) {
   settings.identity = member.identity;
   if (mix_ != Mix::membership) settings.identity.bootstraps = member.index == 0 && member.identity.self == NodeId(1);
   settings.controller = group_;
-  settings.stalled_after_ms = 1000;
+  settings.stalled_after_ms = timeouts_.publish_ms;
   settings.seed = rng_.next();
   settings.memory_high_watermark_bytes = kWatermarkBytes;
   // In every third process clients take turns after a few frames. With mirrored queues such a process is also always
@@ -207,17 +209,18 @@ void World::on_event(Member& member, CheckShutdown& event) {
   const auto can_stop = [&](const ShardThread& thread) { return thread.shard->can_stop(clock(member).instant_ms); };
   if (!std::ranges::all_of(member.threads, can_stop)) return schedule(20 * kMilli, member.index, event);
   member.leaving = false;
-  crash(member, CrashKind::process, random(kDownMax));
+  crash(member, CrashKind::process, random(timeouts_.stretch(kDownMax)));
 }
 
 void World::on_event(Member&, Fault&) {
-  if (faults_off_) return;
-  schedule(1 + random(fault_every_), 0, Fault{});
+  if (faults_off_ || is_healing_) return;
+  schedule(1 + random(fault_every_ + timeouts_.detection_delay() / 2), 0, Fault{});
   if (sim_.now >= quiet_until_) one_fault(any());
 }
 
 void World::one_fault(Member& member) {
   if (scenario_ == Scenario::split) return split_in_two();
+  if (scenario_ == Scenario::restarts) return restart_some_nodes();
   const CrashKind kind = rng_.one_in(3) ? CrashKind::power : CrashKind::process;
   const std::uint64_t choice = rng_.below(14);
   // Other operations than in the other mixes change the members and their state.
@@ -228,13 +231,13 @@ void World::one_fault(Member& member) {
     case 2:
     case 3: return network_.heal();
     case 4:
-    case 5: return crash(member, kind, random(kDownMax));
+    case 5: return crash(member, kind, random(timeouts_.stretch(kDownMax)));
     case 6:
       if (!rng_.one_in(4)) return;
-      for (const auto& one : members_) crash(*one, kind, random(kDownMax));
+      for (const auto& one : members_) crash(*one, kind, random(timeouts_.stretch(kDownMax)));
       return;
     case 7:
-      member.frozen_until = sim_.now + random(1500 * kMilli);
+      member.frozen_until = sim_.now + random(timeouts_.stretch(1500 * kMilli));
       member.thawed_at = member.frozen_until;
       ++checks_.counts["nodes froze"];
       return sim_.log("{} freezes until {}", member.identity.name, member.frozen_until / kMilli);

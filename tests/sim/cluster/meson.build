@@ -15,6 +15,7 @@ sim_sources += files(
   'membership/processes.cpp',
   'network.cpp',
   'orderly_stops.cpp',
+  'restarts.cpp',
   'threads.cpp',
   'traffic.cpp',
   'work.cpp',

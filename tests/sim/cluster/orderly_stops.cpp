@@ -35,7 +35,8 @@ bool World::restart_in_order() {
   for (std::size_t left = order.size(); left > 1; --left) std::swap(order[left - 1], order[rng_.below(left)]);
   const bool at_once = rng_.one_in(3);
   Member& last = *order.back();
-  const bool works_alone = !at_once && last.disc();
+  // With pause_if_all_down it pauses unless it is listed.
+  const bool works_alone = !at_once && last.disc() && group_.partition.preferred.empty();
   sim_.log("---- all nodes stop {}", at_once ? "at once" : "one by one");
   ++checks_.counts[works_alone ? "last nodes that work alone" : "other stops of all nodes"];
   if (at_once && !stop_and_keep_down(order)) return false;
@@ -61,7 +62,7 @@ bool World::stop_and_keep_down(const std::vector<Member*>& members) {
     stop(*member);
   }
   const auto have_ended = [&] { return std::ranges::none_of(members, &Member::up); };
-  if (!wait_for(kStopsWithin, have_ended) && !sim_.failed())
+  if (!wait_for(kStopsWithin + timeouts_.detection_delay(), have_ended) && !sim_.failed())
     sim_.fail("a node stops in time", "{} or another node still runs", members.front()->identity.name);
   run_until(sim_.now + random(kSecond));
   return !sim_.failed();
@@ -72,7 +73,8 @@ bool World::check_works_alone(Member& last, std::string_view when) {
   const auto serves = [&] {
     return last.up() && last.leads() && last.serving && !last.controller()->rejection_reason();
   };
-  const bool does = wait_for(kServesWithin, serves) && last.controller()->generation().id == generation;
+  const bool does =
+      wait_for(kServesWithin + timeouts_.detection_delay(), serves) && last.controller()->generation().id == generation;
   if (!does && !sim_.failed())
     sim_.fail("the last node to stop works alone", "{} does not {} its restart", last.identity.name, when);
   return !sim_.failed();

@@ -27,9 +27,10 @@ void append_output(std::string& to, const broker::session::Output& output) {
 
 Outcome World::run() {
   form_cluster();
-  run_until(sim_.now + 3 * kSecond + random(6 * kSecond));
+  run_until(sim_.now + 3 * kSecond + random(6 * kSecond) + 3 * timeouts_.detection_delay());
   run_until(quiet_until_);  // a triggered fault runs its course
-  if (!sim_.failed() && mirror_rng_.one_in(6)) isolate_one_node();
+  if (!sim_.failed() && mirror_rng_.one_in(6) && scenario_ != Scenario::restarts) isolate_one_node();
+  if (!sim_.failed()) heal_with_restarts();
   if (!sim_.failed()) check_end();
   Outcome outcome;
   outcome.violations = sim_.violations();
@@ -137,10 +138,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
 void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects& effects) {
   if (!effects.fatal_error.empty()) sim_.fail("nodes decode what is committed", "{}", effects.fatal_error);
   member.storage->apply_effects(index, effects, member.threads[index].inputs);
-  for (const LogLine& line : effects.log) {
-    sim_.log("{} logs: {}", member.identity.name, line.text);
-    if (mix_ == Mix::mirrors) mirrors_.on_log_line(line.text), disturb_replay(member, line.text);
-  }
+  for (const LogLine& line : effects.log) on_log_line(member, line.text);
   if (effects.peers) {
     member.peers.clear();
     std::string names;

@@ -36,7 +36,8 @@ struct Outcome {
 
 class World {
  public:
-  World(std::uint64_t seed, Mix mix, bool with_story);
+  // `is_varied`: with random timeouts, any partition mode, and the restarts of restarts.cpp.
+  World(std::uint64_t seed, Mix mix, bool with_story, bool is_varied = false);
   // Equal seeds give equal outcomes, byte for byte.
   Outcome run();
 
@@ -189,6 +190,14 @@ class World {
   bool stop_and_keep_down(const std::vector<Member*>& members);
   bool check_works_alone(Member& last, std::string_view when);
 
+  // restarts.cpp
+  void choose_settings();
+  void restart_soon(Member& member, Micros within);
+  void restart_some_nodes();
+  void on_log_line(Member& member, std::string_view line);
+  void heal_with_restarts();
+  void end_partition();
+
   // work.cpp
   void define(Member& at);
   void undefine(Member& at);
@@ -285,6 +294,8 @@ class World {
   void leave_joiner_alone();
   void release_target();
   void split_in_two();
+  void outdate_mirror(const Trigger& trigger);
+  void recover_on_outdated_mirror();
 
   // conclusion.cpp
   void check_end();
@@ -321,7 +332,8 @@ class World {
   Rng trigger_rng_;  // for triggered faults (triggers/)
   Rng mirror_rng_;   // for faults of mirrored queues (mirrors/)
   Rng burst_rng_;
-  Rng thread_rng_;  // for shards and their threads
+  Rng thread_rng_;   // for shards and their threads
+  Rng restart_rng_;  // for settings and restarts (restarts.cpp)
   Mix mix_;
   bool with_story_;
   SimContext sim_;
@@ -354,6 +366,7 @@ class World {
   Micros fault_every_ = 0;
   std::uint64_t trigger_each_ = 0;  // one trigger in N causes a fault; 0: none
   Micros quiet_until_ = 0;          // no other fault disturbs a triggered one until then
+  Timeouts timeouts_;
   cluster::ControllerSettings group_;
   StoragePlan storage_plan_;
   shard::ShardEffects effects_;
@@ -362,6 +375,8 @@ class World {
   std::uint64_t fault_rarity_ = 0;  // one trigger in N, times its rarity, causes a fault; 0: none
   Scenario scenario_ = Scenario::none;
   std::optional<ScenarioTarget> target_;
+  bool restarts_healing_nodes_ = false;
+  bool is_healing_ = false;  // no more random faults, but still such restarts
   bool faults_off_ = false;
 };
 

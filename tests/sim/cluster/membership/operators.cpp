@@ -179,15 +179,18 @@ bool World::works(const Member& member) const {
 bool World::restore_anchor() {
   Member& anchor = *members_[anchor_];
   const auto is_restored = [&] { return works(anchor); };
+  // A node pauses as long as the members that it needs are listed but gone. Then the run ends.
+  const auto is_paused = [&] { return anchor.up() && anchor.controller()->view().is_paused; };
   if (wait_for(kFormedWithin, is_restored)) return true;
-  if (sim_.failed()) return false;
+  if (sim_.failed() || is_paused()) return false;
   if (!anchor.up()) return sim_.fail("a node starts again", "{} is down", anchor.identity.name), false;
   log_state();
   if (!has_lost_majority(anchor.identity.generation))
     return sim_.fail("a cluster with a majority works", "{} does not serve", anchor.identity.name), false;
   if (!force_recovery()) return sim_.fail("a disc node is left", "{} has none", anchor.identity.name), false;
   if (wait_for(kFormedWithin, is_restored)) return true;
-  if (!sim_.failed()) sim_.fail("a forced recovery restores the cluster", "{} does not serve", anchor.identity.name);
+  if (!sim_.failed() && !is_paused())
+    sim_.fail("a forced recovery restores the cluster", "{} does not serve", anchor.identity.name);
   return false;
 }
 

@@ -80,6 +80,7 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
   const bool younger = std::ranges::find(generation.ancestors, generation_) != generation.ancestors.end();
   const bool news = index == shard::kControllerShard &&
                     (generation_ == 0 || younger || (generation.id == generation_ && catalog.revision() > revision_));
+  has_forked_ |= !generation.ancestors.empty();
   if (news) generation_ = generation.id, revision_ = catalog.revision();
   for (std::size_t number = 0; number < checks_.entities().size(); ++number) {
     const Entity& entity = checks_.entities()[number];
@@ -287,10 +288,12 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
 void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
   // Both sides of a forced recovery may have accepted a message without confirming it.
   for (const auto& [number, generation] : published_in_)
-    if (!last.ancestors.empty() && !confirmed_.contains(number)) replayed_.insert(number);
+    if (has_forked_ && !confirmed_.contains(number)) replayed_.insert(number);
   for (const auto& [number, generation] : confirmed_) {
     Publish& publish = checks_.publishes()[number];
     const auto is_abandoned = [&](std::uint64_t log) {
+      // A majority may have continued any generation after another one had begun from it.
+      if (has_forked_ && checks_.every_partition_runs()) return true;
       return log != last.id && std::ranges::find(last.ancestors, log) == last.ancestors.end();
     };
     if (is_abandoned(generation)) replayed_.insert(number);

@@ -119,6 +119,7 @@ class MirrorChecks {
   const Members& members_;
   std::uint64_t generation_ = 0;  // of the newest catalog
   Revision revision_;
+  bool has_forked_ = false;                 // some node has forced a recovery
   std::map<std::size_t, Watched> watched_;  // by entity
   std::map<Ownership, Process> owners_;
   std::map<QueueRef, NodeId> owner_of_epoch_;

@@ -46,7 +46,7 @@ void World::plan_mirror_faults() {
 void World::inject_mirror_faults() {
   if (!faults_off_) reset_stream_after_message();
   for (const Trigger& trigger : mirrors_.take_triggers()) {
-    if (faults_off_) continue;
+    if (faults_off_ || is_healing_) continue;
     if (scenario_ != Scenario::none) {
       advance_scenario(trigger);
       continue;
@@ -135,7 +135,7 @@ void World::disturb_replay(const Member& member, std::string_view log_line) {
 }
 
 void World::crash_later(NodeId node, CrashKind kind, Micros in, Micros down_for) {
-  if (const Member* member = running(node)) schedule(in, member->index, NodeCrash{kind, down_for});
+  if (const Member* member = running(node)) schedule(in, member->index, NodeCrash{kind, timeouts_.stretch(down_for)});
 }
 
 void World::on_event(Member& member, NodeCrash& event) {

@@ -152,14 +152,18 @@ void World::check_mirrors_at_end() {
   checks_.counts["mirrored to the end"] += 1;
   mirrors_.note_contents(leader()->shard->catalog());
   for (const auto& client : clients_) mirrors_.expect_redelivery(client->unacked(), leader()->shard->catalog());
-  crash(*members_[rng_.below(members_.size())], CrashKind::process, random(2 * kSecond));
+  crash(*members_[rng_.below(members_.size())], CrashKind::process, random(timeouts_.stretch(2 * kSecond)));
   std::string why;
   run_until(sim_.now + 2 * kQuiet);
   until = sim_.now + kEqualMax;
   while (!sim_.failed() && !has_converged(&why) && sim_.now < until) run_until(sim_.now + kWaitEach);
   if (!sim_.failed() && !has_converged(&why)) return sim_.fail("a killed node comes back", "{}", why);
   if (!wait_for_equal_mirrors()) return;
-  mirrors_.check_contents(leader()->shard->catalog());
+  // The mirror may have paused instead of taking over.
+  const cluster::PartitionHandling& handling = group_.partition;
+  const bool may_pause = !handling.preferred.empty() || (handling.mode == cluster::PartitionMode::pause_minority &&
+                                                         leader()->shard->catalog().node_count() <= 2);
+  if (!may_pause) mirrors_.check_contents(leader()->shard->catalog());
   mirrors_.allow_loss(leader()->controller()->generation());
 }
 

@@ -22,6 +22,11 @@ enum class Scenario : std::uint8_t {
   stale_join,
   // Two disc nodes, and only their link fails: both force a recovery, and meet again. Also in the mix of definitions.
   split,
+  // No fault of the network: nodes are only killed or stopped, often several at once. Also in the mix of definitions.
+  restarts,
+  // The only in-sync mirror is cut off, and does not learn that it has replaced its restarted owner. It forces a
+  // recovery in which that node is still the owner; all other nodes restart and follow it.
+  outdated_mirror,
 };
 
 // The queue and the node that a scenario has chosen for its next fault.

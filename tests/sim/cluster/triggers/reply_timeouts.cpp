@@ -18,6 +18,7 @@ constexpr Micros kQueuePatience = 16 * kSecond;
 void World::on_event(Member&, CheckTimeouts& event) {
   schedule(kReplyCheckEach, 0, event);
   check_commands_answered();
+  end_partition();
   // While the links of the scenario are slow, no other event may end it.
   if (target_ && sim_.now > target_->until) release_target();
   for (const auto& member : members_) {
@@ -44,7 +45,7 @@ void World::on_event(Member&, CheckTimeouts& event) {
     const Member& server = *members_[client->at()];
     if (server.frozen(sim_.now)) continue;
     for (const std::optional<Micros> since : {client->waiting_since(), client->unconfirmed_since()})
-      if (since && sim_.now > std::max(*since, server.thawed_at) + kQueuePatience)
+      if (since && sim_.now > std::max(*since, server.thawed_at) + kQueuePatience + timeouts_.publish_delay())
         return sim_.fail("requests get a reply in time", "{}", client->describe_state());
   }
 }
@@ -79,7 +80,7 @@ void World::check_publishers_answered() {
       return client->connected() && client->has_unconfirmed();
     });
   };
-  const Micros until = sim_.now + kAnsweredWithin;
+  const Micros until = sim_.now + kAnsweredWithin + timeouts_.publish_delay();
   while (waiting() != clients_.end() && sim_.now < until && !sim_.failed()) run_until(sim_.now + kReplyCheckEach);
   if (const auto client = waiting(); client != clients_.end() && !sim_.failed())
     sim_.fail("publishers get confirms in time", "{}", (*client)->describe_state());

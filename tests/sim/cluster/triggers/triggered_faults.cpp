@@ -47,7 +47,8 @@ void World::plan_triggered_faults() {
 }
 
 bool World::triggers_fault(std::uint64_t rarer) {
-  return !faults_off_ && sim_.now >= quiet_until_ && trigger_each_ != 0 && trigger_rng_.one_in(trigger_each_ * rarer);
+  return !faults_off_ && !is_healing_ && sim_.now >= quiet_until_ && trigger_each_ != 0 &&
+         trigger_rng_.one_in(trigger_each_ * rarer);
 }
 
 void World::crash_process(Member& member, CrashKind kind, Micros within, Micros down_for) {
@@ -114,7 +115,7 @@ bool World::split_during_change(Member& member) {
   const bool leads = status.role == raft::Role::leader;
   const bool is_critical = leads ? (after == 2 || (before == 2 && after > 2)) && before != after
                                  : before == 1 && after == 2 && is_registered_voter(member, status.configuration);
-  if (!is_critical || faults_off_ || sim_.now < quiet_until_) return false;
+  if (!is_critical || faults_off_ || is_healing_ || sim_.now < quiet_until_) return false;
   const bool adds_third = after > 2;
   Member* partner = nullptr;  // the other one of two voters
   for (const raft::Member& voter : (adds_third ? member.seen_configuration : status.configuration).members())
@@ -133,14 +134,15 @@ bool World::split_during_change(Member& member) {
   Member* alone = adds_third ? partner : &member;
   ++checks_.counts[fmt::format("splits during a change to {} voters", after)];
   sim_.log("{} is isolated during a change from {} to {} voters", alone->identity.name, before, after);
-  quiet_until_ = sim_.now + kLongAway;
+  const Micros away = kLongAway + timeouts_.detection_delay();
+  quiet_until_ = sim_.now + away;
   for (const auto& other : members_) {
     if (other.get() != alone) network_.cut_both(alone->index, other->index);
-    defer(*other, kLongAway - kSecond, [this, &at = *other] {
+    defer(*other, away - kSecond, [this, &at = *other] {
       if (at.up() && !faults_off_) define(at);
     });
   }
-  schedule(kLongAway, 0, HealNetwork{});
+  schedule(away, 0, HealNetwork{});
   return true;
 }
 
