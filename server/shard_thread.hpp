@@ -13,10 +13,10 @@
 #include <unordered_map>
 #include <vector>
 
+#include "server/admin/password_hasher.hpp"
 #include "server/client_connection.hpp"
 #include "server/client_handshakes.hpp"
 #include "server/disk/shard_disk.hpp"
-#include "server/password_hasher.hpp"
 #include "server/shard_inbox.hpp"
 #include "shard/shard.hpp"
 

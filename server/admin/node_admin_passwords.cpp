@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/admin/node_admin.hpp"
-#include "server/password_hasher.hpp"
+#include "server/admin/password_hasher.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {

@@ -10,7 +10,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/session/authentication.hpp"
 #include "manage/http/http_format.hpp"
-#include "server/password_hasher.hpp"
+#include "server/admin/password_hasher.hpp"
 
 namespace warren::server {
 

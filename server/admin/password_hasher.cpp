@@ -1,4 +1,4 @@
-#include "server/password_hasher.hpp"
+#include "server/admin/password_hasher.hpp"
 
 #include <algorithm>
 #include <random>
