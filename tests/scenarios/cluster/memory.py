@@ -22,6 +22,14 @@ def has_alarm(node):
     return node.ctl_code("check_alarms") != 0
 
 
+def send_message(channel, size, sent):
+    """Publishes a persistent message of this size, of whose body it sends only the first bytes."""
+    channel.connection.send(method_bytes(channel.number, "basic.publish", routing_key="q") + header_bytes(channel.number, size, PERSISTENT))
+    part = frame_bytes(BODY, channel.number, b"x" * (MIB // 16))
+    for _ in range(sent * 16 // MIB):
+        channel.connection.send(part)
+
+
 def alarm_without_messages(cluster):
     """the memory of channels raises the alarm, and it clears when they are closed"""
     node, _ = with_room(cluster, 6 * MIB)
@@ -41,10 +49,9 @@ def backlog_stays_below_the_watermark(cluster):
     """a backlog of five times the free memory is paged out without an alarm"""
     node, watermark = with_room(cluster, 40 * MIB)
     channel = confirming(node.channel())
-    for _ in range(100):
-        for _ in range(20):
-            channel.publish("q", b"x" * 100_000, **PERSISTENT)
-        same(channel.outcomes(20), [True] * 20, "the confirms")
+    for _ in range(2000):
+        channel.publish("q", b"x" * 100_000, **PERSISTENT)
+    same(channel.outcomes(2000), [True] * 2000, "the confirms")
     assert node.memory() < watermark and "alarm set" not in node.log(), node.log()
 
 
@@ -54,7 +61,7 @@ def large_messages_take_turns(cluster):
 
     def publish(channel):
         channel.connection.socket.settimeout(60 * PATIENCE)
-        channel.publish("q", b"x" * (20 * MIB), **PERSISTENT)
+        send_message(channel, 20 * MIB, 20 * MIB)
         channel.expect("basic.ack", within=60 * PATIENCE)
 
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
@@ -65,11 +72,7 @@ def large_messages_take_turns(cluster):
 def incomplete_message_does_not_hold_the_alarm(cluster):
     """the connection whose body has raised the alarm and never ends is closed, and other publishers continue"""
     node, _ = with_room(cluster, 20 * MIB)
-    idle = node.channel()
-    part = frame_bytes(BODY, idle.number, b"x" * (MIB // 16))
-    idle.connection.send(method_bytes(idle.number, "basic.publish", routing_key="q") + header_bytes(idle.number, 40 * MIB))
-    for _ in range(30 * 16):
-        idle.connection.send(part)
+    send_message(node.channel(), 40 * MIB, 30 * MIB)
     wait_for(lambda: "RESOURCE_ERROR" in node.log().upper(), 20, "the connection is closed")
     other = confirming(node.channel())
     other.publish("q", b"x")
