@@ -119,5 +119,5 @@ def metrics_show_a_broken_link(cluster):
     link = f'erlang_vm_dist_node_state{{peer="{b.name}"}}'
     wait_for(lambda: metric(a, link) == 3, what="the link is up")
     b.kill()
-    wait_for(lambda: b.short not in a.running(), what="b is marked as down")
+    wait_for(lambda: b.name not in a.status()["running_nodes"], what="b is marked as down")
     same([metric(a, link), metric(a, "rabbitmq_unreachable_cluster_peers_count")], [1, 1])
