@@ -6,7 +6,7 @@ import threading
 
 from advice import find, healthy, repair
 from clients import confirming
-from links import Authority
+from links import Authority, certified
 from mirrored import drained, fill
 from nodes import free_port, same, wait_for
 
@@ -24,6 +24,23 @@ def secret_differs(cluster):
         text = node.ctl("doctor", exit_code=69)
         assert "force_boot" not in text and (node is c or "forget_cluster_node" not in text), text
     repair(a, "link_refused", by_hand=c.restart)
+
+
+def tls_settings_differ(cluster):
+    """a member that restarts without TLS is named on both sides, whichever of them connects"""
+    a, b = certified(cluster, Authority(cluster), "ab")
+    a.start()
+    b.start("--join", f"localhost:{a.cluster_port}")
+    for node in (a, b):
+        cluster.await_running(a, b)
+        node.kill()
+        with_tls, node.options = node.options, []
+        node.launch().await_operators()
+        for asked in (a, b):
+            wait_for(lambda asked=asked: any("TLS" in one["text"] for one in find(asked, "link_refused")), what=f"{asked.name} names TLS")
+        node.kill()
+        node.options = with_tls
+        node.start()
 
 
 def configuration_invalid(cluster):
