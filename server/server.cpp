@@ -17,10 +17,10 @@
 #include "server/admin/open_listeners.hpp"
 #include "server/clocks.hpp"
 #include "server/definitions_files.hpp"
-#include "server/host_resources.hpp"
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
 #include "server/membership/local_discovery.hpp"
+#include "server/resources/host_resources.hpp"
 #include "server/service_manager.hpp"
 
 namespace warren::server {

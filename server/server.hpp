@@ -23,7 +23,7 @@
 #include "server/metrics/metrics_scraper.hpp"
 #include "server/metrics/metrics_site.hpp"
 #include "server/peers/peer_driver.hpp"
-#include "server/resource_monitor.hpp"
+#include "server/resources/resource_monitor.hpp"
 #include "server/settings/settings.hpp"
 #include "server/shard_thread.hpp"
 

@@ -10,10 +10,10 @@
 #include <stdexcept>
 #include <utility>
 
-#include "server/host_resources.hpp"
 #include "server/membership/cluster_search_driver.hpp"
 #include "server/membership/identity_file.hpp"
 #include "server/membership/local_discovery.hpp"
+#include "server/resources/host_resources.hpp"
 
 namespace warren::server {
 

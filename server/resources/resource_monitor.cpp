@@ -1,4 +1,4 @@
-#include "server/resource_monitor.hpp"
+#include "server/resources/resource_monitor.hpp"
 
 #include <unistd.h>
 
@@ -10,7 +10,7 @@
 #include "base/pool.hpp"
 #include "server/amqp_listeners.hpp"
 #include "server/disk/node_disk.hpp"
-#include "server/host_resources.hpp"
+#include "server/resources/host_resources.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {

@@ -1,10 +1,10 @@
-#include "server/heap_trimmer.hpp"
+#include "server/resources/heap_trimmer.hpp"
 
 #include <malloc.h>
 
 #include <algorithm>
 
-#include "server/host_resources.hpp"
+#include "server/resources/host_resources.hpp"
 
 namespace warren::server {
 namespace {

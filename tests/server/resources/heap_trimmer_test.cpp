@@ -1,11 +1,11 @@
-#include "server/heap_trimmer.hpp"
+#include "server/resources/heap_trimmer.hpp"
 
 #include <doctest/doctest.h>
 
 #include <string>
 #include <vector>
 
-#include "server/host_resources.hpp"
+#include "server/resources/host_resources.hpp"
 
 namespace warren::heap_trimmer_test {
 

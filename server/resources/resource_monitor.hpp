@@ -9,7 +9,7 @@
 
 #include "manage/protocol/status.hpp"
 #include "manage/service/node_command.hpp"
-#include "server/heap_trimmer.hpp"
+#include "server/resources/heap_trimmer.hpp"
 #include "server/settings/settings.hpp"
 #include "shard/shard_io.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/host_resources.hpp"
+#include "server/resources/host_resources.hpp"
 
 #include <doctest/doctest.h>
 
