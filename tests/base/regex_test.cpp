@@ -152,7 +152,7 @@ TEST_CASE("a search that exceeds its limits finds nothing") {
 TEST_CASE("the work of a search is limited over all positions of the name, and counts against every budget") {
   const std::string name = times(250, "0") + "x";
   for (const std::string& text : {std::string(".{0,30}.{0,30}.{0,30}[yz]"), std::string("(0*)\\1\\1[yz]"),
-                                  std::string("(?=0*0*x)0*[yz]"), times(400, "(0?)") + "[yz]"}) {
+                                  std::string("(?=0*0*0*[yz])0"), times(400, "(0?)") + "[yz]"}) {
     CAPTURE(text);
     const auto pattern = Regex::compile(text);
     WorkBudget smaller;

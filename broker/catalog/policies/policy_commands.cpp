@@ -12,8 +12,10 @@
 namespace warren::broker {
 namespace {
 
-// The searches in policies for one ReassignMirrors, in units of WorkBudget.
+// The work of one ReassignMirrors, in units of WorkBudget: the searches in policies, and for each mirrored queue the
+// start of its replication and the commands that this causes.
 constexpr std::int64_t kReassignmentUnits = 500'000;
+constexpr std::int64_t kMirroredQueueUnits = 4000;
 
 std::vector<QueueRecord*> queues_to_reassign(const Topology& topology, const VhostDefinition& vhost) {
   return topology.oldest_queues(limits::kReassignedPerCommandMax, [&](const QueueRecord& queue) {
@@ -96,7 +98,7 @@ std::optional<Command> Catalog::next_reassignment(const VhostDefinition* vhost) 
   std::int64_t units = 0;
   for (const QueueRecord* queue : queues_to_reassign(topology_, *vhost)) {
     if (units >= kReassignmentUnits) break;
-    (void)policy_of(*queue);
+    if (is_mirrored(policy_of(*queue)) || !queue->definition.mirrors.empty()) units += kMirroredQueueUnits;
     units += queue->policy.units;
     part.through = queue->definition.ref.id;
   }

@@ -55,4 +55,5 @@ def main():
             longest = 0.0
 
 
-main()
+with contextlib.suppress(ConnectionError, ProcessLookupError):  # the node has ended
+    main()

@@ -32,7 +32,9 @@ class Observed:
     def __init__(self, cluster, name, *options):
         self.http_port, self.metrics_port = free_port(), free_port()
         config = cluster.folder / f"{name}.conf"
-        config.write_text(f"management.tcp.port = {self.http_port}\nprometheus.tcp.port = {self.metrics_port}\n")
+        # On a busy machine, the default would mark running nodes as down.
+        settings = {"management.tcp.port": self.http_port, "prometheus.tcp.port": self.metrics_port, "cluster_down_after": 8000}
+        config.write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
         self.node = cluster.node(name, "--shards", "1", "--config", str(config), *options).start()
         command = [sys.executable, str(HERE / "bystander.py"), str(self.node.port), str(self.node.process.pid)]
         self.bystander = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -187,6 +189,12 @@ def three_nodes(table, cluster, count):
     table.measure("three nodes: declaring the exclusive queues on one", [a, b], declare)
     table.optional("three nodes: `list_queues` on another", [a, b, c], lambda: a.ctl("list_queues", "-p", VHOST))
     table.measure("three nodes: the loss of that node", [a, b], lose_node)
+    durable = {"queues": [{"name": f"q{i}"} for i in range(count)]}
+    table.measure("two of three nodes: importing durable queues", [a, b], lambda: a.http("POST", f"/api/definitions/{VHOST}", durable))
+    mirrors = '{"ha-mode":"all"}'
+    table.optional("two of three nodes: a policy that mirrors them", [a, b], lambda: a.ctl("set_policy", "-p", VHOST, "ha", "", mirrors))
+    table.measure("two of three nodes: `forget_cluster_node`", [a, b], lambda: a.ctl("forget_cluster_node", c.node.name))
+    table.measure("two nodes: `delete_vhost`", [a, b], lambda: b.ctl("delete_vhost", VHOST))
 
 
 def main():

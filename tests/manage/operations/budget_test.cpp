@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/work_budget.hpp"
+#include "manage/http/access.hpp"
 #include "manage/service/text_source.hpp"
 #include "tests/manage/service/ask.hpp"
 
@@ -107,9 +108,12 @@ TEST_CASE("no step of any command or route makes the rows of all objects, or sea
     if (route.method == "GET") targets.push_back(example_path(route.path));
   for (const std::string& target : targets) {
     CAPTURE(target);
-    const ApiRequest request = api_request("GET", target);
-    CHECK(large.longest_step([&](const AdminContext& context) { return first_step(request, context); }) <
-          kCountedUnitsMax);
+    ApiRequest request = api_request("GET", target);
+    if (authorize(request, *large.catalog.find_user("guest"), large.catalog)) continue;
+    CHECK(large.longest_step([&](AdminContext context) {
+      context.user = "guest";
+      return first_step(request, context);
+    }) < kCountedUnitsMax);
   }
 }
 
