@@ -85,10 +85,11 @@ std::string type_name(const ASN1_OBJECT* type) {
 // RabbitMQ reads a value as text if it is a DirectoryString, or if Erlang knows that its attribute has another type of
 // string. It writes other values as the bytes of their encoding: "<<22,1,120>>".
 std::string value_text(const X509_NAME_ENTRY* entry) {
+  constexpr unsigned long kDirectoryString = B_ASN1_DIRECTORYSTRING;  // the macro lacks parentheses
   const ASN1_STRING* const value = X509_NAME_ENTRY_get_data(entry);
   const int attribute = OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry));
   const int type = ASN1_STRING_type(value);
-  if ((ASN1_tag2bit(type) & B_ASN1_DIRECTORYSTRING) != 0 || attribute == NID_domainComponent ||
+  if ((ASN1_tag2bit(type) & kDirectoryString) != 0 || attribute == NID_domainComponent ||
       attribute == NID_pkcs9_emailAddress)
     return to_utf8(value);
   unsigned char* encoded = nullptr;
