@@ -57,8 +57,10 @@ TEST_CASE_FIXTURE(ReconcilerFixture,
 }
 
 TEST_CASE_FIXTURE(ReconcilerFixture, "if every partition runs, a copy is kept until all disc nodes are back") {
-  const QueueId queue = host_queue("q", kPeerNode);
   apply(broker::ClearPolicy{"/", broker::PolicyKind::user, "ha"});
+  const QueueId queue = host_queue("q", kPeerNode);
+  host.reconcile(*catalog.queue(queue), kLocalNode, now, effects, true);
+  REQUIRE(host.has_any(queue));
   SUBCASE("in other modes it is dropped at once") { CHECK_FALSE(execute(ReconcileQueue{queue}, queue)); }
   SUBCASE("autoheal") {
     shard_settings.controller.partition.mode = cluster::PartitionMode::autoheal;
