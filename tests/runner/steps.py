@@ -97,6 +97,7 @@ def continuous():
 def remaining():
     tsan = f"tools/build tsan warren warrenctl {' '.join(THREADED_PROGRAMS)}"
     return [
+        Step("install-rabbitmq", "tests/differential/install.sh", "install"),
         build("build-mutants", "mutants", SIMULATORS),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", ("install",), 3600),
@@ -104,6 +105,7 @@ def remaining():
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
         units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),
         live("conformance-tsan", "tests/conformance/run.py --bin build/tsan/warren --shards 2 --jobs 8", "build-tsan"),
+        live("differential", "CLUSTER_PATIENCE=5 tests/differential/run.py", "install-rabbitmq"),
         live("package", "tests/package/run.sh", "build-package"),
         live("upgrade", "CLUSTER_PATIENCE=5 tests/scenarios/care/upgrade/run.sh", "build-baseline"),
     ]
