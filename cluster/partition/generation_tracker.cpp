@@ -36,6 +36,8 @@ void GenerationTracker::on_status(NodeId from, PartitionStatus status, const Log
   if (status.last_stamp < peer.unreachable_at) return;
   // Nodes that start at the same time may begin to serve with different generations. They have seen that happen.
   if (status.generation.id == own.id || !status.is_serving) peer.was_unreachable = false;
+  // It needs time for its promotion in each generation. Otherwise the leader would force one recovery after another.
+  if (status.generation.id != peer.status.generation.id) peer.not_voter_since = kNever;
   track_since(peer.not_voter_since, !status.is_voter, now);
   peer.has_status = true;
   peer.status = std::move(status);

@@ -131,6 +131,9 @@ void PartitionHandler::step(const ChooseGeneration& input, const ClusterView& vi
     has_served_ = true;
     is_rejoining_ = false;
   }
+  // This process has forced a recovery. It must not return to the nodes that still serve without a majority.
+  has_served_ |= !view.generation.ancestors.empty() && view.is_only_member() &&
+                 view.raft.configuration.is_voter(view.identity.self, view.identity.incarnation);
   std::vector<NodeId> others;
   std::vector<NodeId> discs;
   for (const MemberView& member : input.survey.members) {

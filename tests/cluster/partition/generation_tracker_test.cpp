@@ -239,6 +239,11 @@ TEST_CASE("a node without a vote counts for a limited time") {
   CHECK(one.tracker.is_voter_in(NodeId(2), kRoot.id, 100) == true);
   CHECK(one.tracker.is_voter_in(NodeId(2), kOfA.id, 100) == false);
   CHECK(one.tracker.is_voter_in(NodeId(2), kRoot.id, GenerationTracker::kPromotedWithin_ms) == false);
+  // The time begins again when it follows another generation.
+  one.now = GenerationTracker::kPromotedWithin_ms;
+  status.generation = kOfA;
+  one.on_status(2, status);
+  CHECK(one.tracker.is_voter_in(NodeId(2), kOfA.id, one.now) == true);
 }
 
 TEST_CASE("a status expires, and a generation is served by nodes that are settled in it") {
