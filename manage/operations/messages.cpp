@@ -97,6 +97,8 @@ AdminResult was_received(const AmqpReplies& replies, const JsonMap&) {
   return AdminError{"the message was not received", kUnavailable, "not_alive", {}};
 }
 
+// Works during an alarm too: it takes its message back, and a probe that fails would restart a node that needs
+// consumers.
 RequestStep check_aliveness(const JsonMap& arguments, const AdminContext&) {
   AmqpStep step{{}, vhost_in(arguments), was_received};
   step.task.step().send(amqp::QueueDeclare{.queue = kAlivenessQueue});
@@ -145,7 +147,6 @@ const Operation kMessageOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Passing a message through vhost '{vhost}' ...",
-     .adds = Adds::messages,
      .run = check_aliveness,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/aliveness-test/{vhost}", respond_health}}},

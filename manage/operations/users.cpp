@@ -154,7 +154,9 @@ RequestStep delete_users(const JsonMap& arguments, const AdminContext& context) 
 }
 
 RequestStep whoami(const JsonMap&, const AdminContext& context) {
-  const std::vector<std::string>& tags = context.catalog.find_user(context.user)->tags;
+  const broker::UserDefinition* user = context.catalog.find_user(context.user);
+  if (user == nullptr) return AdminResult(AdminError{"the request has no user", kUsage, "no_user", {}});
+  const std::vector<std::string>& tags = user->tags;
   return AdminResult(JsonValue(
       JsonMap{{"name", context.user}, {"tags", JsonList(tags.begin(), tags.end())}, {"is_internal_user", true}}));
 }

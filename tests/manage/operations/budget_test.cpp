@@ -158,9 +158,8 @@ TEST_CASE("operations that publish or import fail during an alarm, and those tha
     }
     return names;
   };
-  CHECK(refused_by(broker::session::kMemoryAlarm) ==
-        "import_definitions publish_message check_aliveness redrive move_messages ");
-  CHECK(refused_by(broker::session::kDiskAlarm) == "publish_message check_aliveness redrive move_messages ");
+  CHECK(refused_by(broker::session::kMemoryAlarm) == "import_definitions publish_message redrive move_messages ");
+  CHECK(refused_by(broker::session::kDiskAlarm) == "publish_message redrive move_messages ");
   CHECK(refused_by(broker::session::kNoAlarm) == "");
 }
 
