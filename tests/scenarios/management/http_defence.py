@@ -106,7 +106,7 @@ def private_exports(cluster):
 
 def slow_password_hashes(cluster):
     """with the slow hash, every way to set a password stores one, and every way to log in accepts it"""
-    api = single(cluster, f"password_hashing_module = {PBKDF2}\n")
+    api = single(cluster, f"password_hashing_module = {PBKDF2}\nmanagement.tcp.ip = 127.0.0.1\n")
     api.node.ctl("add_user", "a", "a")
     api.post("definitions", {"users": [{"name": "b", "password_hash": api.get("auth/hash_password/b")["ok"], "tags": ""}]}, 204)
     same([user["hashing_algorithm"] for user in api.get("users")], [PBKDF2] * 3)
