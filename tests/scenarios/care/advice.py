@@ -53,7 +53,13 @@ def execute(node, command):
 
 def follow(node, rule, remedy=0, loses=False, by_hand=None, on=None, within=15):
     """Waits for a problem and applies a remedy. `by_hand` does what its text asks for. `loses`: it must announce a loss."""
-    for problem in wait_for(lambda: find(node, rule), within, f"doctor reports {rule}"):
+
+    def with_remedy():
+        """A remedy may need the status of another node, which arrives later than the problem appears."""
+        found = find(node, rule)
+        return found if all(remedy < len(problem["remedies"]) for problem in found) else []
+
+    for problem in wait_for(with_remedy, within, f"doctor reports {rule} with the remedy"):
         chosen = problem["remedies"][remedy]
         same(bool(chosen["loss"]), loses, f"the announcement of a loss in {chosen}")
         if by_hand:

@@ -84,7 +84,7 @@ TEST_CASE_FIXTURE(ReconcilerFixture, "divergent messages outlast their queue, wh
   apply(broker::ClearPolicy{"/", broker::PolicyKind::user, "ha"});
   const QueueId queue = host_queue("q");
   run(queue, broker::Enqueue{broker::testing::message("m"), {}, {}, 0});
-  run(queue, broker::Consume{broker::testing::kConsumerSession, broker::testing::kChannel});
+  run(queue, broker::Consume{broker::testing::kConsumerSession, broker::testing::kChannel, {}, {}, {}});
   const DivergentQueue divergent{.vhost = "/", .definition = *catalog.queue(queue), .is_new = true};
   apply(broker::DeleteQueue{queue});
   reconciler.set_aside({divergent}, now, effects);
