@@ -1,7 +1,7 @@
 """Memory and disk alarms: reference sections 2.6 and 7."""
 
 from harness import methods
-from harness.expectations import eventually, same
+from harness.expectations import Failure, eventually, same
 from harness.registry import line
 
 
@@ -91,6 +91,16 @@ def fill_until_blocked(channel, queue, holder):
     eventually(lambda: publish_is_blocked(channel, queue, b""))
 
 
+def stays_blocked(channel):
+    """The alarm measures the process, so it ends by itself if free memory or the holder of another case has raised it."""
+    try:
+        channel.expect_silence(0.5)
+    except Failure:
+        channel.connection.expect("connection.unblocked")
+        return False
+    return True
+
+
 def publish_is_blocked(channel, queue, body):
     """Publishes and declares passively. Returns whether connection.blocked arrives instead of declare-ok."""
     connection = channel.connection
@@ -126,7 +136,12 @@ def unblocked(t):
     channel, holder = t.channel(), holding_channel(t)
     queue = channel.queue()
     fill_until_blocked(channel, queue, holder)
-    channel.expect_silence(0.5)
+    for _ in range(20):
+        if stays_blocked(channel):
+            break
+        fill_until_blocked(channel, queue, holder)
+    else:
+        raise Failure("the alarm does not last")
     holder.connection.close_socket()
     frames = [channel.connection.read_frame(waiting_for="connection.unblocked") for _ in range(2)]
     same([methods.decode(frame.payload).name for frame in frames], ["connection.unblocked", "queue.declare-ok"])
