@@ -91,12 +91,17 @@ def section_7_2_alarm_clears_when_its_node_dies(cluster):
     await_alarms([], a, b, c)
 
 
+def count_listeners(node):
+    return [len(listeners) for listeners in node.status()["listeners"].values()]
+
+
 def section_2_11_versions_and_listeners(cluster):
     """every node lists the versions and listeners of all running nodes, as text and as JSON"""
     a, b = cluster.form("disc", "ram")
     version = a.ctl("version").strip()
     for node in (a, b):
-        wait_for(lambda node=node: len(node.status()["versions"]) == 2, what=f"{node.name} lists all versions")
+        # A member opens its AMQP listener after it has joined, and tells the others afterwards.
+        wait_for(lambda node=node: count_listeners(node) == [2, 2], what=f"{node.name} lists the listeners of both nodes")
         status = node.status()
         for member in (a, b):
             same(status["versions"][member.name]["rabbitmq_version"], version, "the version")
