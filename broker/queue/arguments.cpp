@@ -86,10 +86,24 @@ std::optional<ClientError> compare_types(const std::string& where, const QueueDe
 // An exclusive queue is deleted with its connection, so its durability has no effect.
 bool effectively_durable(const QueueDefinition& queue) { return queue.durable && !queue.exclusive(); }
 
+// Most declarations are like this, and need no comparison of each known argument.
+bool is_same_without_arguments(const QueueDefinition& a, const QueueDefinition& b) {
+  return a.arguments.empty() && b.arguments.empty() && a.type == b.type && a.durable == b.durable &&
+         a.auto_delete == b.auto_delete && a.exclusive_owner == b.exclusive_owner;
+}
+
+void add_arguments(const QueueDefinition& definition, QueueSettings& settings) {
+  for (const ArgumentSpec& row : queue_type_info(definition.type).arguments) {
+    const Value* value = definition.arguments.find(row.name);
+    if (value != nullptr && !row.check(*value, definition.arguments)) row.apply(*value, settings);
+  }
+}
+
 }  // namespace
 
 Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::string_view vhost,
                                                    const Table& arguments, QueueType default_type) {
+  if (arguments.empty() && is_supported(default_type)) return QueueSettings();
   const std::string where = resource(queue, vhost);
   const Value* exchange = arguments.find(kDeadLetterExchangeArgument);
   if (exchange != nullptr && exchange->text() == nullptr)
@@ -115,10 +129,7 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
   QueueSettings settings;
   settings.auto_delete = definition.auto_delete;
   settings.durable = definition.durable && !definition.exclusive();
-  for (const ArgumentSpec& row : queue_type_info(definition.type).arguments) {
-    const Value* value = definition.arguments.find(row.name);
-    if (value != nullptr && !row.check(*value, definition.arguments)) row.apply(*value, settings);
-  }
+  if (!definition.arguments.empty()) add_arguments(definition, settings);
   if (policy != nullptr) add_policy(*policy, definition.arguments, settings);
   // No positions are left: the queue rejects every publish, and consumers take the messages that it has.
   if (definition.ref.epoch > kLastEpochWithPositions) {
@@ -136,6 +147,7 @@ std::optional<ClientError> check_type_supported(const QueueDefinition& queue, st
 
 std::optional<ClientError> check_equivalence(const QueueDefinition& existing, const QueueDefinition& wanted,
                                              std::string_view vhost) {
+  if (is_same_without_arguments(existing, wanted)) return {};
   const std::string where = resource(existing.name, vhost);
   if (existing.exclusive_owner != wanted.exclusive_owner)
     return ClientError{

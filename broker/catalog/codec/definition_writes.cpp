@@ -92,6 +92,7 @@ class Writer {
 
 void definition_writes(const Catalog& after, const CatalogChanges& applied, std::vector<DefinitionWrite>& writes) {
   if (applied.changes.empty()) return;
+  writes.reserve(writes.size() + applied.changes.size() + 1);
   Writer writer(after, writes);
   for (const Change& change : applied.changes) std::visit(writer, change);
   writer.put(counters_key(), encode(after.counters()));
