@@ -102,6 +102,13 @@ class Warren(Node):
         self.programs, self.shards = programs, shards
         super().__init__(features if has_affinity else (*features, "no_affinity"), first)
 
+    def tls_settings(self):
+        tickets = "ssl_options.session_tickets = stateless\n"
+        self.config.write_text(tickets)
+        check = subprocess.run([self.programs / "warren", "--check-config", self.config], capture_output=True, check=False)
+        # A version that lacks the setting always sends tickets.
+        return super().tls_settings() + (tickets if check.returncode == 0 else "")
+
     def no_affinity_settings(self):
         return "shard_affinity = false\n"
 
