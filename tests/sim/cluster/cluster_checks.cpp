@@ -50,6 +50,11 @@ std::string difference(const std::string& one, const std::string& other) {
 
 }  // namespace
 
+std::uint64_t catalog_generation(const Member& member) {
+  const std::vector<std::uint64_t>& ids = member.shard->catalog().counters().generations.ids;
+  return ids.empty() ? 0 : ids.back();
+}
+
 std::string describe_group(const raft::Configuration& configuration) {
   std::string group;
   for (const raft::Member& one : configuration.members())
@@ -177,6 +182,11 @@ void ClusterChecks::on_committed(std::size_t number, bool removal, const Member&
   sim_.log("{} commits {} {}", by.identity.name, removal ? "the deletion of" : "", entity.name);
   check_disc_node_alive(by, disc_seen_at);
   const bool stands = exists_in(by.shard->catalog(), entity);
+  // The winner's catalog may even have replaced the one that committed the queue.
+  if ((entity.of_client || entity.exclusive) && !stands && entity.requested_in != catalog_generation(by)) {
+    entity.created = RequestState::unknown;
+    return;
+  }
   if (removal) {
     entity.deleted = RequestState::committed;
     entity.deleted_in = generation;

@@ -36,7 +36,8 @@ struct Entity {
   bool gets_dead_letters = false;
   std::uint64_t created_in = 0;  // generation of the log that committed it
   std::uint64_t deleted_in = 0;
-  Revision created_at = {};  // of the catalog that reported the commit
+  std::uint64_t requested_in = 0;  // of a client's queue: catalog_generation() of its node when it was declared
+  Revision created_at = {};        // of the catalog that reported the commit
   Revision deleted_at = {};
   Epoch epoch = {};     // of a queue: the present one
   Micros moved_at = 0;  // of a queue: when the last transfer was seen
@@ -66,6 +67,9 @@ struct Publish {
 
 // Stands for the generation of a node that others have replaced as the owner of a queue, and that does not know it yet.
 inline constexpr std::uint64_t kMinority = 1;
+
+// The catalog's id of its generation; 0 before the first forced recovery.
+std::uint64_t catalog_generation(const Member& member);
 
 // For the event log.
 std::string describe_group(const raft::Configuration& configuration);
@@ -109,6 +113,10 @@ class ClusterChecks {
   // Requires: all live nodes have the same catalog.
   void check_definitions(const Member& any);
   void check_messages();
+  // Whether this one of entities() exists only because of its divergent messages. Requires: check_definitions().
+  bool is_declared_again(const Entity& queue) const {
+    return abandoned_queues_.contains(static_cast<std::size_t>(&queue - entities_.data()));
+  }
   // Requires: the connection that declared the queue is still open.
   void check_exclusive_queue(const Member& any, const Entity& queue);
 

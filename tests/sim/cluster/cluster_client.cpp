@@ -143,6 +143,7 @@ void ClusterClient::declare_exclusive(const Member& server) {
   queue.name = fmt::format("x{}c{}", number_, connections_);
   queue.owner = server.identity.self;
   queue.transient = queue.exclusive = true;
+  queue.requested_in = catalog_generation(server);
   queue.created = RequestState::sent;
   exclusive_ = requested_queue_ = checks_.entities().size();
   declaring_ = true;
@@ -161,6 +162,7 @@ void ClusterClient::declare(const Member& server) {
   queue.name = fmt::format("{}{}q{}", kind, number_, ++declared_);
   queue.owner = server.identity.self;
   queue.of_client = true;
+  queue.requested_in = catalog_generation(server);
   queue.created = RequestState::sent;
   amqp::Table arguments;
   if (rng_.one_in(3)) queue.dead_letters = choose_dead_letter_target(arguments);

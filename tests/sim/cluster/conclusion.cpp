@@ -71,6 +71,7 @@ bool World::converge(std::string* why) {
   const Micros until = sim_.now + kSettleMax + 3 * timeouts_.detection_delay();
   while (sim_.now < until && !sim_.failed() && !has_converged(why)) {
     if (mix_ == Mix::mirrors && leader() != nullptr) set_draining(*running(leader()->identity.self), false);
+    repeat_joins();
     run_until(sim_.now + kCheckEach);
   }
   return !sim_.failed() && has_converged(why);

@@ -16,10 +16,11 @@ bool World::are_peers(const Member& a, const Member& b) const {
   return a.identity.generation == b.identity.generation && knows(a, b) && knows(b, a);
 }
 
-// Whether `a` has `b` as a peer. Nodes of different clusters may have the same id, so their names count, too.
+// Whether `a` has `b` as a peer. Nodes of different clusters or generations may have the same id, so their names count,
+// too.
 bool World::knows(const Member& a, const Member& b) const {
   const auto peer = a.peers.find(b.identity.self);
-  return peer != a.peers.end() && (mix_ != Mix::membership || peer->second == b.identity.name);
+  return peer != a.peers.end() && peer->second == b.identity.name;
 }
 
 void World::send_control(Member& from, NodeId to, std::string bytes) {

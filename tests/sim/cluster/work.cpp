@@ -110,11 +110,10 @@ void World::add_node(Member& at) {
   }
 }
 
-void World::joined(Member& at, MemberIndex joiner) {
+void World::joined(const Member& at, MemberIndex joiner) {
   Member& member = *members_[joiner];
   const broker::NodeDefinition* node = at.shard->catalog().find_node(member.identity.name);
-  // A node whose reply comes after the faults is not started: the cluster may have converged already.
-  if (member.member || node == nullptr || node->incarnation != 0 || faults_off_) return;
+  if (member.member || node == nullptr || node->incarnation != 0) return;
   checks_.check_disc_node_alive(at, disc_seen_at_);
   ++checks_.counts["nodes joined"];
   member.member = true;
@@ -126,6 +125,35 @@ void World::joined(Member& at, MemberIndex joiner) {
   member.disk_events = {};
   member.storage = std::make_unique<Storage>(sim_, member.disk_events, rng_.next(), storage_plan_, 1);
   schedule(random(500 * kMilli), joiner, Restart{});
+}
+
+// A node that was added and never started counts for the modes that pause. A real one repeats its request.
+void World::repeat_joins() {
+  const auto is_paused = [](const auto& member) { return member->up() && member->controller()->is_paused(); };
+  if (mix_ == Mix::membership || leader() == nullptr || std::ranges::none_of(members_, is_paused)) return;
+  for (const auto& member : members_) joined(*leader(), member->index);
+}
+
+// A node that joined under an abandoned generation is no member of the winning one (decision 17). An operator resets it
+// when all members have followed the winner.
+void World::reset_abandoned_nodes() {
+  if (mix_ == Mix::membership || !faults_off_ || !network_.is_connected()) return;
+  for (const auto& winner : members_) {
+    if (!winner->leads()) continue;
+    const auto follows = [&](const Member& member) {
+      return member.up() && member.controller()->generation().id == winner->controller()->generation().id;
+    };
+    const auto is_missing = [&](const auto& member) { return knows(*winner, *member) && !follows(*member); };
+    if (std::ranges::any_of(members_, is_missing)) continue;
+    for (const auto& member : members_) {
+      if (!member->up() || follows(*member)) continue;
+      sim_.log("{} is reset: {} does not know it", member->identity.name, winner->identity.name);
+      ++checks_.counts["nodes of abandoned generations reset"];
+      crash(*member, CrashKind::process, 0);
+      member->member = member->retiring = false;
+      member->identity.self = {};
+    }
+  }
 }
 
 // A node first stops; later another one removes it. At least one disc node stays in the cluster.

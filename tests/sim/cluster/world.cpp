@@ -189,7 +189,8 @@ void World::on_reply(Member& member, const cluster::AdminReply& reply) {
     trials_refused_ += reply.error ? 1 : 0;
     if (reply.error) sim_.log("{} refuses: {}", member.identity.name, reply.error->text);
   }
-  if (request.joiner) return reply.error ? void() : joined(member, *request.joiner);
+  // A node whose reply comes after the faults is not started: the cluster may have converged already.
+  if (request.joiner) return reply.error || faults_off_ ? void() : joined(member, *request.joiner);
   if (request.leaver) {
     if (reply.error) return;
     checks_.check_disc_node_alive(member, disc_seen_at_);
@@ -205,10 +206,14 @@ void World::on_reply(Member& member, const cluster::AdminReply& reply) {
   (request.removal ? entity.deleted : entity.created) = RequestState::unknown;
 }
 
+// The id of a node that joined under an abandoned generation may have been assigned again: the leader's catalog
+// decides.
 Member* World::running(NodeId id) {
+  Member* found = nullptr;
   for (const auto& member : members_)
-    if (member->up() && member->identity.self == id) return member.get();
-  return nullptr;
+    if (member->up() && member->identity.self == id && (!found || (leader() != nullptr && is_in_catalog(*member))))
+      found = member.get();
+  return found;
 }
 
 Member* World::any_up() {

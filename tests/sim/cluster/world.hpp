@@ -205,7 +205,9 @@ class World {
   void add_node(Member& at);
   void remove_node(Member& at);
   void propose(Member& at, broker::Command command, OperatorRequest request);
-  void joined(Member& at, MemberIndex joiner);
+  void joined(const Member& at, MemberIndex joiner);
+  void repeat_joins();
+  void reset_abandoned_nodes();
   void left(NodeId node);
 
   // membership/processes.cpp
