@@ -5,6 +5,7 @@
 
 #include "base/password.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
 
 namespace warren::broker {
@@ -12,6 +13,7 @@ namespace {
 
 using amqp::ReplyCode;
 
+constexpr Feature kFederationPolicies{"federation_policies", 2, "policies may have the keys of federation"};
 constexpr std::string_view kReservedPrefix = "amq.";
 
 // RabbitMQ replies "invalid" instead of "unknown" for words that exist as Erlang atoms. These are the ones that clients
@@ -212,6 +214,8 @@ CheckError check_feature(const Catalog& catalog, const Command& command) {
   if ((put != nullptr && is_slow_hash(put->user.password_hash)) || (set != nullptr && is_slow_hash(set->password_hash)))
     return check_feature(catalog, kSlowPasswordHash);
   if (std::holds_alternative<ReassignMirrors>(command)) return check_feature(catalog, kChangesInParts);
+  const auto* policy = std::get_if<SetPolicy>(&command);
+  if (policy != nullptr && !federation_key(policy->policy).empty()) return check_feature(catalog, kFederationPolicies);
   return {};
 }
 

@@ -50,7 +50,7 @@ void ImportRun::add_warning(std::string warning) {
   constexpr std::size_t kShownMax = 20;
   if (++warning_count_ <= kShownMax) return warnings_.push_back(std::move(warning));
   warnings_.resize(kShownMax);
-  warnings_.push_back(fmt::format("{} more parameter(s) have no effect", warning_count_ - kShownMax));
+  warnings_.push_back(fmt::format("{} more definition(s) have no effect", warning_count_ - kShownMax));
 }
 
 bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/catalog/policies/policy_checks.hpp"
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/columns.hpp"
 
@@ -17,6 +18,16 @@ std::int64_t count_queue_hosts(const broker::Catalog& catalog) {
   std::int64_t count = 0;
   catalog.for_each_node([&](const broker::NodeDefinition& node) { count += node.kind != broker::NodeKind::witness; });
   return count;
+}
+
+Problem federation_policy(const std::string& vhost, broker::PolicyDefinition policy, std::string_view key) {
+  std::erase_if(policy.definition.entries, [key](const auto& entry) { return entry.first == key; });
+  const std::string command = policy.definition.empty() ? ctl_command({"clear_policy", "-p", vhost}, {policy.name})
+                                                        : set_policy_command(vhost, policy);
+  return {fmt::format("Policy '{}' in vhost '{}' has the key {}, but Warren runs no federation links.", policy.name,
+                      vhost, key),
+          {{"Run the link on another broker, and remove the key here.", {command}, "this key"}},
+          vhost};
 }
 
 void examine_policy(const broker::Catalog& catalog, const std::string& vhost, const broker::PolicyDefinition& policy,
@@ -38,6 +49,8 @@ void examine_policy(const broker::Catalog& catalog, const std::string& vhost, co
             fmt::format("sets {} to always, so a mirror that lacks confirmed messages may become the owner", key),
             "Let the queues wait for their owner instead.", {{{std::string(key), "when-synced"}}});
       });
+  if (const std::string_view key = broker::federation_key(policy); !key.empty())
+    problems.add("parameter_without_effect", Severity::warning, [&] { return federation_policy(vhost, policy, key); });
   const amqp::Value* params = policy.definition.find(broker::kMirrorParamsKey);
   if (params == nullptr) return;
   const std::int64_t hosts = count_queue_hosts(catalog);

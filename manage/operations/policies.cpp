@@ -11,6 +11,7 @@
 #include "base/work_budget.hpp"
 #include "broker/catalog/policies/erlang_terms.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
+#include "manage/definitions/warnings.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
@@ -64,7 +65,10 @@ RequestStep set_policy(const JsonMap& arguments, const AdminContext& context) {
   if (!definition) return AdminResult(std::move(definition.error()));
   policy.definition = std::move(*definition);
   if (const auto error = broker::check_new_policy(policy)) return AdminResult(admin_error(*error));
-  return propose(broker::SetPolicy{std::move(vhost), std::move(policy)});
+  broker::Command command = broker::SetPolicy{std::move(vhost), std::move(policy)};
+  const std::string warning = warning_about(command);
+  if (warning.empty()) return propose(std::move(command));
+  return propose(std::move(command), JsonMap{{kWarnings, JsonList{JsonValue(warning)}}});
 }
 
 template <PolicyKind kKind>

@@ -22,6 +22,9 @@ struct KeyRow {
   bool of_operators = false;   // operator policies may set it too
 };
 
+constexpr std::string_view kFederationKeys[] = {"federation-upstream", "federation-upstream-set",
+                                                "federation-upstream-pattern"};
+
 // ---- valid values ----
 
 template <std::int64_t kLeast, std::int64_t kMost>
@@ -78,6 +81,9 @@ constexpr KeyRow kPolicyKeys[] = {
     {"stream-filter-size-bytes", integer<16, 255>, "is not a valid filter size"},
     {"initial-cluster-size", kPositive, "is not a valid cluster size"},
     {"target-group-size", kPositive, "is not a valid target group size", true},
+    {kFederationKeys[0], text, "is not a valid federation upstream name"},
+    {kFederationKeys[1], text, "is not a valid federation upstream set name"},
+    {kFederationKeys[2], text, "is not a valid federation upstream pattern"},
 };
 
 const KeyRow* row_of(std::string_view key, PolicyKind kind) {
@@ -100,6 +106,8 @@ PolicyKeyError check_definition(const PolicyDefinition& policy) {
     if (row != nullptr && !row->valid(value)) return erlang_term(value) + ' ' + std::string(row->otherwise);
   }
   if (PolicyKeyError error = check_mirror_keys(definition)) return error;
+  if (std::ranges::count_if(kFederationKeys, [&](std::string_view key) { return definition.find(key) != nullptr; }) > 1)
+    return "cannot specify federation-upstream, federation-upstream-set or federation-upstream-pattern together";
   amqp::Table unknown;
   for (const auto& entry : definition.entries)
     if (!is_recognised(entry.first, policy.kind)) unknown.entries.push_back(entry);
@@ -119,6 +127,12 @@ PolicyKeyError check_fields(const PolicyDefinition& policy) {
 
 ClientError validation_failed(const std::string& reason) {
   return {amqp::ReplyCode::precondition_failed, "Validation failed\n\n" + reason};
+}
+
+std::string_view federation_key(const PolicyDefinition& policy) {
+  for (const std::string_view key : kFederationKeys)
+    if (policy.definition.find(key) != nullptr) return key;
+  return {};
 }
 
 std::optional<ClientError> check_policy(const PolicyDefinition& policy) {

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "broker/catalog/policies/policy.hpp"
 #include "broker/client_error.hpp"
@@ -11,6 +12,9 @@ namespace warren::broker {
 
 // "Validation failed", an empty line, and the reason.
 ClientError validation_failed(const std::string& reason);
+
+// Returns the key with which the policy asks for federation; empty: none. Such a key is stored, but has no effect.
+std::string_view federation_key(const PolicyDefinition& policy);
 
 // Checks the name, and each key of the definition with its value.
 std::optional<ClientError> check_policy(const PolicyDefinition& policy);

@@ -38,11 +38,18 @@ def a_node_that_is_down_is_named_while_it_may_run(cluster):
 
 
 def stored_shovels_cause_warnings(cluster):
-    """a shovel or upstream that is set or imported causes a warning of the command, and in the log"""
+    """a shovel, upstream or federation policy that is set or imported causes a warning of the command, and in the log"""
     node = cluster.node("a").start()
     upstream = {"vhost": "/", "component": "federation-upstream", "name": "u", "value": {}}
     (cluster.folder / "d.json").write_text(json.dumps({"parameters": [upstream]}))
-    for words, name in ((("set_parameter", "shovel", "s", "{}"), "s"), (("import_definitions", cluster.folder / "d.json"), "u")):
+    federated = {"federation-upstream-set": "all"}
+    (cluster.folder / "p.json").write_text(json.dumps({"policies": [{"vhost": "/", "name": "p", "pattern": "^p", "definition": federated}]}))
+    for name, words in {
+        "s": ("set_parameter", "shovel", "s", "{}"),
+        "u": ("import_definitions", cluster.folder / "d.json"),
+        "f": ("set_policy", "f", "^f", json.dumps(federated)),
+        "p": ("import_definitions", cluster.folder / "p.json"),
+    }.items():
         done = node.run_ctl(nodes.programs, words, 60)
         warning = f"'{name}' in vhost '/' is stored, but has no effect"
         same((done.returncode, warning in done.stderr), (0, True), done.stderr)

@@ -176,10 +176,13 @@ def tracing_on(cluster):
 
 
 def parameter_without_effect(cluster):
-    """the shovel is removed, and this is announced"""
+    """the shovel and the keys of federation are removed, and this is announced"""
     (a,) = healthy(cluster)
     a.ctl("set_parameter", "shovel", "s", '{"src-uri": "amqp://", "src-queue": "a", "dest-uri": "amqp://", "dest-queue": "b"}')
+    a.ctl("set_policy", "only", "^only", '{"federation-upstream-set": "all"}')
+    a.ctl("set_policy", "also", "^also", '{"federation-upstream": "u", "max-length": 7}')
     repair(a, "parameter_without_effect", loses=True)
+    same({row["name"] for row in a.rows("list_policies")} & {"only", "also"}, {"also"})
 
 
 def vhost_without_users(cluster):

@@ -94,4 +94,13 @@ TEST_CASE("name, pattern and size of a policy are checked") {
         "a definition has at most 65536 bytes");
 }
 
+TEST_CASE("a user policy may have one key of federation") {
+  for (const char* key : {"federation-upstream", "federation-upstream-set", "federation-upstream-pattern"}) {
+    CHECK(policy_error({{key, "u"}, {"max-length", number(1)}}) == "");
+    CHECK(policy_error({{key, number(1)}}).starts_with("1 is not a valid federation upstream"));
+    CHECK(policy_error({{key, "u"}}, PolicyKind::operators).ends_with("are not recognised policy settings"));
+  }
+  CHECK(policy_error({{"federation-upstream", "u"}, {"federation-upstream-set", "all"}}).starts_with("cannot specify"));
+}
+
 }  // namespace warren::broker
