@@ -14,6 +14,7 @@
 
 #include "persist/crc32c.hpp"
 #include "persist/disk/disk_folder.hpp"
+#include "persist/disk/rabbitmq_data.hpp"
 
 namespace warren::persist {
 namespace {
@@ -180,9 +181,16 @@ void BackupWriter::discard() {
   for (const char* part : kDataParts) fs::remove_all(fs::path(folder_) / part, ignored);
 }
 
+bool is_backup(const std::string& folder) {
+  std::ifstream manifest(fs::path(folder) / "manifest");
+  std::string head;
+  return std::getline(manifest, head) && head == kManifestHead;
+}
+
 IoResult check_backup(const std::string& folder) { return read_backup(folder, {}); }
 
 IoResult restore_backup(const std::string& folder, const std::string& data_dir) {
+  if (IoResult usable = refuse_rabbitmq_data(data_dir); !usable) return usable;
   std::error_code error;
   fs::create_directories(data_dir, error);
   if (error) return path_error("create", data_dir, error.value());

@@ -45,11 +45,14 @@ class BackupWriter {
   std::uint64_t bytes_ = 0;
 };
 
+// Whether the folder has the manifest of a backup. Does not read the other files.
+bool is_backup(const std::string& folder);
+
 // Reads all files of a backup. Returns IoErrorKind::corrupt if it is incomplete or damaged.
 IoResult check_backup(const std::string& folder);
 
 // Copies a backup to a data directory, and gives the files to the owner of that directory. Fails without a change if
-// the backup is damaged, or the directory is in use or has data.
+// the backup is damaged, or the directory is in use or has data, also RabbitMQ's.
 IoResult restore_backup(const std::string& folder, const std::string& data_dir);
 
 }  // namespace warren::persist

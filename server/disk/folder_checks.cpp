@@ -1,6 +1,5 @@
 #include "server/disk/folder_checks.hpp"
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -8,26 +7,6 @@
 #include <system_error>
 
 namespace warren::server {
-namespace {
-
-bool has_rabbitmq_data(const std::filesystem::path& folder) {
-  // A node that uses Khepri has no schema of Mnesia.
-  constexpr const char* kMarkers[] = {"schema.DAT", "cluster_nodes.config", "msg_stores"};
-  std::error_code ignored;
-  return std::ranges::any_of(kMarkers, [&](const char* name) { return exists(folder / name, ignored); });
-}
-
-}  // namespace
-
-std::string find_rabbitmq_data(const std::string& folder) {
-  if (has_rabbitmq_data(folder)) return folder;
-  for (const std::string& base : {folder, folder + "/mnesia"}) {
-    std::error_code error;
-    for (std::filesystem::directory_iterator at(base, error), end; !error && at != end; at.increment(error))
-      if (has_rabbitmq_data(at->path())) return at->path();
-  }
-  return {};
-}
 
 bool is_in_private_tmp(const std::string& path) {
   std::ifstream file("/proc/self/mountinfo");

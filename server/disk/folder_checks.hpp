@@ -1,13 +1,10 @@
-// Recognises folders that would look usable to the node, but lose or hide data.
+// Recognises folders that would look usable to the node, but lose data.
 #pragma once
 
 #include <string>
 #include <string_view>
 
 namespace warren::server {
-
-// Returns the data directory of a RabbitMQ node that is `folder`, or is in it or in its folder "mnesia"; empty: none.
-std::string find_rabbitmq_data(const std::string& folder);
 
 // Whether the path is in a temporary folder that systemd has given to this service alone (PrivateTmp), and deletes when
 // the service stops. The path need not exist.

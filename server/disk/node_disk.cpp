@@ -13,6 +13,8 @@
 #include <system_error>
 
 #include "cluster/raft/persistent_state.hpp"
+#include "persist/disk/backup.hpp"
+#include "persist/disk/rabbitmq_data.hpp"
 #include "server/clocks.hpp"
 #include "server/disk/folder_checks.hpp"
 #include "server/log.hpp"
@@ -42,17 +44,17 @@ void make_folder(const std::string& path) {
     throw std::runtime_error(fmt::format("the data folder {} is not writable: {}", path, std::strerror(errno)));
 }
 
-// A new node in place of RabbitMQ would look healthy, although it has none of its queues and users.
-void refuse_rabbitmq_data(const Settings& settings) {
+void refuse_foreign_data(const Settings& settings) {
+  // The node would change the backup, and vote with its old Raft state: only a restore marks that as outdated.
+  if (persist::is_backup(settings.data_dir))
+    throw std::runtime_error(
+        fmt::format("{} is a backup, not a data folder. Move it to another place, and run 'warrenctl restore "
+                    "BACKUP DATA_FOLDER'",
+                    settings.data_dir));
   std::error_code ignored;
   if (std::filesystem::exists(settings.data_dir + "/node", ignored)) return;
   const bool is_in_base = settings.data_dir == fmt::format("{}/{}", settings.data_base_dir, settings.name);
-  const std::string found = find_rabbitmq_data(is_in_base ? settings.data_base_dir : settings.data_dir);
-  if (found.empty()) return;
-  throw std::runtime_error(
-      fmt::format("{} has data of RabbitMQ, which Warren neither reads nor changes. Give Warren an empty folder or "
-                  "volume, and move the definitions and messages as docs/migration.md describes",
-                  found));
+  or_throw(persist::refuse_rabbitmq_data(is_in_base ? settings.data_base_dir : settings.data_dir));
 }
 
 std::uint64_t random_seed() {
@@ -101,7 +103,7 @@ void finish_conversion(const std::string& folder, const shard::RecoveredNode& re
 
 NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   const std::string& folder = settings.data_dir;
-  refuse_rabbitmq_data(settings);
+  refuse_foreign_data(settings);
   make_folder(folder);
   if (is_in_private_tmp(folder))
     log(fault_line(

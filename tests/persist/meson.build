@@ -3,6 +3,7 @@ persist_tests = files(
   'disk/backup_test.cpp',
   'disk/disk_file_test.cpp',
   'disk/disk_folder_test.cpp',
+  'disk/rabbitmq_data_test.cpp',
   'store/body_file_test.cpp',
   'store/damage_test.cpp',
   'store/file_store_test.cpp',

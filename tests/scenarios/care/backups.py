@@ -41,6 +41,21 @@ def backups_under_load_are_consistent(cluster):
     assert "later" in node.restart().queues()
 
 
+def only_restore_turns_a_backup_into_data(cluster):
+    """a node does not start in a copy of a backup, and a restore does not write into RabbitMQ's data"""
+    node, backup, foreign = cluster.node("a").start(), cluster.folder / "backup", cluster.folder / "mnesia"
+    node.ctl("backup", backup)
+    node.stop()
+    shutil.rmtree(node.folder / "data")
+    shutil.copytree(backup, node.folder / "data")
+    same(node.launch().process.wait(60), 69)
+    assert "is a backup" in node.log(), node.log()
+    node.ctl("restore", node.folder / "data", output="is intact")
+    (foreign / "msg_stores").mkdir(parents=True)
+    node.ctl("restore", backup, foreign, exit_code=65, output="has data of RabbitMQ")
+    same([path.name for path in foreign.iterdir()], ["msg_stores"])
+
+
 def a_restored_member_rejoins(cluster):
     """a member returns from an old backup with its own queues; definitions and mirrored queues stay current"""
     a, b, c = mirrored(cluster)

@@ -2,24 +2,9 @@
 
 #include <doctest/doctest.h>
 
-#include <filesystem>
-
-#include "tests/persist/disk/temporary_folder.hpp"
-
 namespace warren::folder_checks_test {
 
 using namespace warren::server;
-
-TEST_CASE("data of RabbitMQ is found in a node's folder, and from the two folders above it") {
-  const persist::TemporaryFolder top;
-  const std::string node = top.path() + "/mnesia/rabbit@h";
-  std::filesystem::create_directories(node + "/store");
-  CHECK(find_rabbitmq_data(top.path()).empty());
-  std::filesystem::create_directories(node + "/msg_stores");
-  for (const std::string& folder : {node, top.path() + "/mnesia", top.path()})
-    CHECK(find_rabbitmq_data(folder) == node);
-  CHECK(find_rabbitmq_data(top.path() + "/new").empty());
-}
 
 TEST_CASE("a path is private if systemd's temporary folder is its innermost mount") {
   const std::string mounts =

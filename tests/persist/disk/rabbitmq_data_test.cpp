@@ -1,0 +1,27 @@
+#include "persist/disk/rabbitmq_data.hpp"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+
+#include "tests/persist/disk/temporary_folder.hpp"
+
+namespace warren::rabbitmq_data_test {
+
+using namespace warren::persist;
+
+TEST_CASE("data of RabbitMQ is found in a node's folder, and from the two folders above it") {
+  const TemporaryFolder top;
+  const std::string node = top.path() + "/mnesia/rabbit@h";
+  std::filesystem::create_directories(node + "/store");
+  CHECK(refuse_rabbitmq_data(top.path()).ok());
+  std::filesystem::create_directories(node + "/msg_stores");
+  for (const std::string& folder : {node, top.path() + "/mnesia", top.path()}) {
+    const IoResult refused = refuse_rabbitmq_data(folder);
+    REQUIRE_FALSE(refused.ok());
+    CHECK(refused.error().message.starts_with(node + " has data of RabbitMQ"));
+  }
+  CHECK(refuse_rabbitmq_data(top.path() + "/new").ok());
+}
+
+}  // namespace warren::rabbitmq_data_test
