@@ -63,7 +63,14 @@ void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request
   };
   const broker::NodeDefinition* known = view.catalog().find_node(name);
   if (known == nullptr || known->incarnation == 0) return reply({});
-  if (known->running) return reply(fmt::format("the previous process of node {} is still marked as running", name));
+  if (known->running) {
+    const std::string advice = view.waits_for().empty() ? "if it does run, give this node another name"
+                                                        : fmt::format(
+                                                              "if it stopped last and has lost its data, another node "
+                                                              "needs force_boot: see 'warrenctl -n {} doctor'",
+                                                              self_.name);
+    return reply(fmt::format("the previous process of node {} is still marked as running; {}", name, advice));
+  }
   std::string queues = describe_queues(view.durable_queues_of(known->id));
   if (!queues.empty())
     queues = fmt::format(

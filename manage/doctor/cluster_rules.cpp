@@ -199,9 +199,10 @@ class ClusterRules {
                     cluster_.node, cluster_.no_majority),
         {{"Start the missing nodes, or repair the network."}}};
     if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
-      problem.remedies.push_back({"Only if they are lost for good and do not run, continue without them.",
-                                  {ctl_command({"-n", disc->name, "force_boot"})},
-                                  "the definitions and messages that only the missing nodes have"});
+      problem.remedies.push_back(
+          {"Only if they are lost for good and do not run, or have lost their data, continue without them.",
+           {ctl_command({"-n", disc->name, "force_boot"})},
+           "the definitions and messages that only the missing nodes have"});
     return problem;
   }
 

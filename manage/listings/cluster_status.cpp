@@ -24,6 +24,16 @@ std::vector<std::string> unseen_by(const cluster::MembershipView& view, const br
   return names;
 }
 
+// A peer counts as reachable until a timeout has passed, also after this node's start. That needs evidence if the
+// catalog says that the peer does not run, and nothing has come from it.
+bool receives_heartbeats(const cluster::MembershipView& view, NodeId observer, const broker::NodeDefinition& node) {
+  using enum cluster::Reachability;
+  const cluster::FailureDetector& detector = view.controller().detector();
+  const bool needs_evidence = !node.running && detector.reachability(view.self().self, node.id) != reachable;
+  const cluster::Reachability known = detector.reachability(observer, node.id);
+  return needs_evidence ? known == reachable : known != unreachable;
+}
+
 MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDefinition& node) {
   MemberStatus member;
   member.name = node.name;
@@ -36,14 +46,10 @@ MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDe
     for (const cluster::ListenerInfo& listener : state->listeners)
       member.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   }
-  const cluster::FailureDetector& detector = view.controller().detector();
-  member.is_reachable = node.id == view.self().self || !detector.is_unreachable(node.id);
+  member.is_reachable = receives_heartbeats(view, view.self().self, node);
   view.catalog().for_each_node([&](const broker::NodeDefinition& other) {
-    if (!member.is_reachable || other.id == node.id) return;
-    const bool is_silent = node.id == view.self().self
-                               ? detector.is_unreachable(other.id)
-                               : detector.reachability(node.id, other.id) == cluster::Reachability::unreachable;
-    if (!is_silent) member.reaches.push_back(other.name);
+    if (member.is_reachable && other.id != node.id && receives_heartbeats(view, node.id, other))
+      member.reaches.push_back(other.name);
   });
   if (node.running) member.cannot_see = unseen_by(view, node);
   return member;

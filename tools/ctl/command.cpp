@@ -193,6 +193,9 @@ int CommandRun::print_error(const ConnectError& error) {
         fmt::format("Error:\nFailed to connect and authenticate to {} in {} ms", client_.name(), timeout_ms()),
         manage::kUnavailable);
   environment_.err(error.why);
+  if (is("force_boot"))
+    environment_.err(
+        "\nUnlike in RabbitMQ, force_boot needs a running node: start it, and repeat the command while it waits.\n");
   return manage::kUnavailable;
 }
 

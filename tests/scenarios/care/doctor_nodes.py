@@ -13,6 +13,32 @@ from partitions import cut, three_nodes
 THREE = ("disc",) * 3
 
 
+def stopped_nodes_are_down_from_the_start(cluster):
+    """the last node to stop reports the others as soon as it serves again, long before they are unreachable"""
+    a, b, c = healthy(cluster, *THREE, settings="cluster_down_after = 600000\n")
+    c.stop()
+    b.stop()
+    a.restart()
+    same([problem["rule"] for problem in problems(a) if problem["severity"] == "critical"], ["node_down"] * 2)
+
+
+def the_last_node_to_stop_has_lost_its_data(cluster):
+    """the empty node names the way out, and joins after force_boot on the node that stopped before it"""
+    a, b, c = healthy(cluster, *THREE)
+    for node in (c, b, a):
+        node.stop()
+    b.ctl("force_boot", exit_code=69, output="needs a running node")
+    shutil.rmtree(a.folder / "data")
+    join = ("--join", f"localhost:{b.cluster_port}")
+    b.launch().await_operators()
+    a.launch(*join)
+    wait_for(lambda: f"'warrenctl -n {b.name} doctor'" in a.log(), what="the advice of the empty node")
+    a.kill()
+    follow(b, "no_majority", remedy=1, loses=True)
+    cluster.await_running(b.await_serving(), c.start(), a.start(*join))
+    same(a.queues(), ["kept"])
+
+
 def a_healthy_cluster_has_no_problems(cluster):
     """doctor reports nothing, and cluster_report predicts the failover that its timeline then shows"""
     a, b, c = healthy(cluster, *THREE)
