@@ -16,6 +16,7 @@
 
 #include "manage/local/run_directory.hpp"
 #include "server/descriptor_limit.hpp"
+#include "server/named_files.hpp"
 #include "server/server.hpp"
 #include "server/settings/settings.hpp"
 
@@ -56,10 +57,14 @@ int report_error(const std::string& message, int code) {
   return code;
 }
 
-// For --check-config.
+// For --check-config. Unusable files are no error: a configuration may be checked on another host, or before its
+// certificates are installed.
 int report_valid(const warren::server::Settings& settings) {
   for (const std::string& notice : settings.notices) fmt::print("{}\n", notice);
-  fmt::print("{}: the configuration is valid\n", settings.config_file);
+  const std::vector<std::string> unusable = warren::server::check_named_files(settings);
+  for (const std::string& error : unusable) fmt::print("{}\n", error);
+  fmt::print("{}: the configuration is valid{}\n", settings.config_file,
+             unusable.empty() ? "" : ", but a node cannot use all files that it names");
   return 0;
 }
 

@@ -76,6 +76,7 @@ server_control_sources = files(
   'membership/seed_discovery.cpp',
   'metrics/metrics_scraper.cpp',
   'metrics/metrics_site.cpp',
+  'named_files.cpp',
   'server.cpp',
   'service_manager.cpp',
   'settings/assignments.cpp',

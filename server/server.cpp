@@ -20,6 +20,7 @@
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
 #include "server/membership/local_discovery.hpp"
+#include "server/named_files.hpp"
 #include "server/resources/host_resources.hpp"
 #include "server/service_manager.hpp"
 
@@ -170,9 +171,10 @@ ProcessControl Server::process_control() {
   process.process_status = [this] { return process_status(); };
   process.findings = [this] {
     const auto on_disk = read_settings_();
-    return manage::ProcessFindings{.logged = log_writer_.problems(),
-                                   .configuration_error = on_disk ? std::string() : on_disk.error(),
-                                   .loopback_users = settings_.session.loopback_users};
+    return manage::ProcessFindings{
+        .logged = log_writer_.problems(),
+        .configuration_error = on_disk ? check_changed_tls(*on_disk, settings_) : on_disk.error(),
+        .loopback_users = settings_.session.loopback_users};
   };
   process.apply_setting = [this](const manage::SetSetting& wanted) { return resources_->apply(wanted); };
   process.run = [this](manage::ProcessCommand command, std::function<void(manage::NodeReply)> answer) {

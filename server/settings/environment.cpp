@@ -24,6 +24,15 @@ bool parse_log_levels(std::string_view text, Settings& settings) {
     const std::size_t comma = std::min(text.find(','), text.size());
     const std::string_view item = text.substr(0, comma);
     text.remove_prefix(std::min(comma + 1, text.size()));
+    if (item == "+json" || item == "-json") {
+      settings.log.console_format = settings.log.file_format = item == "+json" ? LogFormat::json : LogFormat::text;
+      continue;
+    }
+    if (item.starts_with('+') || item.starts_with('-')) {
+      settings.notices.push_back(
+          fmt::format("RABBITMQ_LOG: {} has no effect: Warren has one format for text and one for JSON", item));
+      continue;
+    }
     const std::size_t equals = item.find('=');
     const bool named = equals != std::string_view::npos;
     const std::string category(named ? item.substr(0, equals) : "default");

@@ -51,6 +51,37 @@ void complete_http_listeners(HttpListenerSettings& http, std::uint16_t amqp_port
   if (http.enabled && http.listeners.empty() && amqp_port == kAmqpPort) http.listeners = {{.port = default_port}};
 }
 
+// Section: the settings of AMQP's or HTTP's listeners. `name` begins its TLS settings; `listener` enables TLS.
+template <class Section>
+void report_unused_tls(const Section& section, std::string_view name, std::string_view listener,
+                       std::vector<std::string>& notices) {
+  const TlsSettings& tls = section.tls;
+  if (std::ranges::none_of(section.listeners, &ListenerSettings::tls)) {
+    if (!tls.certificate_file.empty() || tls.verify_peer)
+      notices.push_back(fmt::format("{}.* has no effect: TLS also needs {}", name, listener));
+    return;
+  }
+  if (tls.requires_peer_certificate && !tls.verify_peer)
+    notices.push_back(fmt::format(
+        "{}.fail_if_no_peer_cert has no effect: clients need no certificate without verify = verify_peer", name));
+  for (const std::string& version : tls.versions)
+    if (version != "tlsv1.2" && version != "tlsv1.3")
+      notices.push_back(fmt::format("{}.versions: {} has no effect: Warren needs TLS 1.2 or later", name, version));
+}
+
+// Settings that apply only together with another one.
+void report_unused(Settings& settings) {
+  report_unused_tls(settings.amqp, "ssl_options", "listeners.ssl", settings.notices);
+  report_unused_tls(settings.management, "management.ssl", "management.ssl.port", settings.notices);
+  report_unused_tls(settings.prometheus, "prometheus.ssl", "prometheus.ssl.port", settings.notices);
+  const cluster::PartitionHandling& partition = settings.cluster.partition;
+  if (!partition.preferred.empty() && partition.mode != cluster::PartitionMode::pause_if_all_down)
+    settings.notices.emplace_back(
+        "cluster_partition_handling.pause_if_all_down.* has no effect: cluster_partition_handling has another mode");
+  if (!settings.amqp.proxy_networks.empty() && !settings.amqp.proxy_protocol)
+    settings.notices.emplace_back("proxy_protocol.networks has no effect: proxy_protocol is false");
+}
+
 // Returns an error message, or an empty text.
 std::string complete(Settings& settings) {
   set_node_name(settings, std::string(settings.name));
@@ -67,6 +98,7 @@ std::string complete(Settings& settings) {
     settings.notices.emplace_back(
         "default_user and default_pass have no effect: with load_definitions, a new cluster has only the users of the "
         "definitions");
+  report_unused(settings);
   if (std::string error = check_discovery(settings.cluster, settings.name, settings.notices); !error.empty())
     return error;
   return settings.cluster.tls.check();

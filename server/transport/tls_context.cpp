@@ -165,7 +165,10 @@ TlsContext::ReadResult TlsContext::read(const TlsSettings& settings, const std::
   const FileLoader loader(raw, section);
   std::string error = set_protocol(raw, settings, section);
   if (error.empty()) error = loader.load_certificate(settings.certificate_file);
-  if (error.empty()) error = loader.load_key(settings.key_file, settings.key_password.reveal());
+  // As in RabbitMQ, the key may be in the file of the certificate.
+  const bool has_own_key = error.empty() && settings.key_file.empty() &&
+                           loader.load_key(settings.certificate_file, settings.key_password.reveal()).empty();
+  if (error.empty() && !has_own_key) error = loader.load_key(settings.key_file, settings.key_password.reveal());
   // Without client certificates, the authorities complete the chain of the server's certificate.
   if (error.empty() && !settings.ca_file.empty()) error = loader.load_authorities(settings.ca_file);
   if (error.empty()) error = set_verification(raw, settings, loader);

@@ -112,6 +112,8 @@ bool is_false(const SettingValue& value, Settings&) { return value.text == "fals
 
 bool set_rates_mode(const SettingValue& value, Settings& settings) {
   settings.keeps_history = value.text != "none";
+  if (value.text == "detailed")
+    settings.notices.emplace_back("management.rates_mode = detailed has no effect: Warren has the rates of basic");
   return value.text == "none" || value.text == "basic" || value.text == "detailed";
 }
 

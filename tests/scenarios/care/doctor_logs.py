@@ -49,6 +49,8 @@ def configuration_invalid(cluster):
     config = cluster.folder / "care.conf"
     config.write_text("hartbeat = 5\n")
     a.ctl("doctor", exit_code=69, output="hartbeat")
+    config.write_text("listeners.ssl.default = 5671\nssl_options.certfile = /absent.pem\n")
+    a.ctl("doctor", exit_code=69, output="cannot use the file /absent.pem")
     repair(a, "configuration_invalid", by_hand=lambda: config.write_text("heartbeat = 5\n"))
 
 

@@ -4,7 +4,9 @@ import json
 import re
 import socket
 import ssl
+import subprocess
 
+import nodes
 from api import single
 from links import Authority
 from nodes import WITHIN, free_port, same, wait_for
@@ -130,6 +132,26 @@ def data_of_rabbitmq_stops_the_start(cluster):
     same(node.launch().process.wait(WITHIN), 69)
     await_log(node, "has data of RabbitMQ")
     same([path.name for path in (node.folder / "data").iterdir()], ["schema.DAT"])
+
+
+def check_config_names_unusable_files(cluster):
+    """--check-config reads the certificates and definitions that a start would read"""
+    config, definitions = cluster.folder / "files.conf", cluster.folder / "definitions.json"
+    definitions.write_text("{")
+    config.write_text(f"load_definitions = {definitions}\nmanagement.ssl.port = 15671\nmanagement.ssl.certfile = /absent.pem\n")
+    said = subprocess.run([nodes.programs / "warren", "--check-config", config], capture_output=True, text=True, check=True).stdout
+    for text in ("/absent.pem of management.ssl.certfile", "invalid JSON", "cannot use all files"):
+        assert text in said, said
+
+
+def the_key_may_be_in_the_certfile(cluster):
+    """without a keyfile, a listener uses the key in its certfile"""
+    key, both, port = cluster.folder / "key", cluster.folder / "both.pem", free_port()
+    Authority.request("-x509", "-days", 90, "-out", both, key=key, subject="a")
+    certificate = both.read_text()
+    both.write_text(certificate + key.read_text())
+    configured(cluster, f"listeners.ssl.default = {port}\nssl_options.certfile = {both}\n").start()
+    same(ssl.get_server_certificate(("127.0.0.1", port)), certificate)
 
 
 def line_115_systemd(cluster):

@@ -139,4 +139,12 @@ TEST_CASE("an invalid variable is reported") {
   CHECK(environment.apply_defaults(settings) == "'amqp' is not a valid value of RABBITMQ_NODE_PORT");
 }
 
+TEST_CASE("the flags of RABBITMQ_LOG select JSON, or cause a notice") {
+  const Settings settings = settings_of("LOG=debug,+color,+json");
+  CHECK(settings.log.categories.at("default") == LogLevel::debug);
+  CHECK(settings.log.console_format == LogFormat::json);
+  REQUIRE(settings.notices.size() == 1);
+  CHECK(settings.notices.front().starts_with("RABBITMQ_LOG: +color has no effect"));
+}
+
 }  // namespace warren::environment_test
