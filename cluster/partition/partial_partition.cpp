@@ -9,7 +9,9 @@ Instant partial_for_ms(const DetectorSettings& settings) {
   // Above the longest pause between two attempts to connect.
   constexpr Instant kConnectWithin_ms = 600;
   // A third node reports an ended node as reachable until it is silent there, and the next heartbeat says so.
-  return kConnectWithin_ms + settings.silent_after_ms() + settings.heartbeat_ms;
+  // If the third node ends before that heartbeat, its last report counts until it is silent here.
+  const Instant silent_ms = settings.silent_after_ms();
+  return silent_ms + settings.heartbeat_ms + std::max(kConnectWithin_ms, silent_ms);
 }
 
 std::vector<PartialPartition> find_partial_partitions(NodeId self, const std::vector<MemberView>& members,

@@ -11,13 +11,20 @@ namespace {
 // Minimum time between two leadership transfers to a better connected member.
 constexpr Instant kTransferEach_ms = 2000;
 
-// The catalog is missing or older than that node: even the leader may not be in it.
 // Whether this node may need a connection to a node that its catalog does not list: the catalog is older than that
 // node, or this is a ram node that has restarted and does not know yet which removed nodes still vote.
 bool may_be_member(const broker::NodeDefinition& node, const ClusterView& view) {
   if (view.catalog.counters().node < node.id) return true;
   return view.raft.configuration.members().empty() && view.catalog.node(node.id) == nullptr &&
          view.catalog.find_node(node.name) == nullptr;
+}
+
+// Whether a node that the catalog has removed is still in the Raft group. The entry that removes it may never be
+// committed, and that node may have the only log that can win an election.
+bool may_be_in_group(NodeId node, const ClusterView& view) {
+  const bool may_lead = !view.raft.leader || view.raft.leader == node;
+  return view.raft.configuration.find(node) != nullptr ||
+         (may_lead && view.applied_configuration.find(node) != nullptr);
 }
 
 // Whether it can lead in place of this node, which the catalog does not list any more.
@@ -54,8 +61,7 @@ std::vector<broker::NodeDefinition> Membership::peers(const ClusterView& view) c
     if (known.id != self && may_be_member(known, view)) peers.push_back(known);
   // The leader can remove a member only if it still has a connection to it. A new node may have taken over its name.
   for (const auto& [node] : removed_nodes_.all())
-    if (view.raft.configuration.find(node.id) != nullptr && node.id != self &&
-        view.catalog.find_node(node.name) == nullptr)
+    if (may_be_in_group(node.id, view) && node.id != self && view.catalog.find_node(node.name) == nullptr)
       peers.push_back(node);
   return peers;
 }
@@ -128,8 +134,9 @@ void Membership::step(const Update&, const ClusterView& view, Instant now, StepE
   if (!is_change_pending_) propose_next_change(view, effects);
 }
 
-void Membership::step(const raft::RoleChanged& input, const ClusterView&, Instant, StepEffects&) {
+void Membership::step(const raft::RoleChanged& input, const ClusterView&, Instant, StepEffects& effects) {
   if (input.role != raft::Role::leader) is_change_pending_ = false;
+  if (!removed_nodes_.all().empty()) effects.output.peers_changed = true;
 }
 
 // A removed node is a peer as long as it is a member.

@@ -56,7 +56,7 @@ TEST_CASE("a third node that has no message from a node yet does not reach it") 
 
 TEST_CASE("a partial partition must last longer than the reports of an ended node can differ") {
   CHECK(partial_for_ms({.heartbeat_ms = 100, .down_after_ms = 600}) == 1000);
-  CHECK(partial_for_ms({.heartbeat_ms = 2000, .down_after_ms = 10'000}) > 4 * 2000);
+  CHECK(partial_for_ms({.heartbeat_ms = 2000, .down_after_ms = 10'000}) > 2 * 3 * 2000);
 }
 
 TEST_CASE("a node with another generation does not count as a third node") {

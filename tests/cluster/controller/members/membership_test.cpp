@@ -92,6 +92,23 @@ TEST_CASE("after a restart, a node still finds a member that left the catalog, u
   CHECK(controller.peers().empty());
 }
 
+TEST_CASE("a removed node that may have to lead stays a peer until its removal from the Raft group is committed") {
+  TestView cluster(2);
+  Membership membership({});
+  membership.on_node_removed(*cluster.catalog.node(NodeId(2)));
+  (void)cluster.catalog.apply(broker::RemoveNode{NodeId(2)});
+  cluster.raft.configuration = raft::Configuration({{NodeId(1), kDiscMember, true, 1}});
+  cluster.raft.leader = NodeId(1);
+  CHECK(membership.peers(cluster.view()).empty());
+  cluster.raft.leader = {};
+  StepEffects effects(0);
+  membership.step(raft::RoleChanged{raft::Role::follower, 2, {}}, cluster.view(), 1000, effects);
+  CHECK(effects.output.peers_changed);
+  CHECK(membership.peers(cluster.view()).size() == 1);
+  cluster.raft.leader = NodeId(2);
+  CHECK(membership.peers(cluster.view()).size() == 1);
+}
+
 TEST_CASE("a node that the catalog does not list any more still has peers") {
   TestView cluster(2);
   (void)cluster.catalog.apply(broker::RemoveNode{NodeId(1)});
