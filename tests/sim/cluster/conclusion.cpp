@@ -69,10 +69,11 @@ void World::heal() {
 
 bool World::converge(std::string* why) {
   const Micros until = sim_.now + kSettleMax + 3 * timeouts_.detection_delay();
+  repeat_joins();
   while (sim_.now < until && !sim_.failed() && !has_converged(why)) {
     if (mix_ == Mix::mirrors && leader() != nullptr) set_draining(*running(leader()->identity.self), false);
-    repeat_joins();
     run_until(sim_.now + kCheckEach);
+    repeat_joins();
   }
   return !sim_.failed() && has_converged(why);
 }

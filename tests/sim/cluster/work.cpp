@@ -129,8 +129,9 @@ void World::joined(const Member& at, MemberIndex joiner) {
 
 // A node that was added and never started counts for the modes that pause. A real one repeats its request.
 void World::repeat_joins() {
-  const auto is_paused = [](const auto& member) { return member->up() && member->controller()->is_paused(); };
-  if (mix_ == Mix::membership || leader() == nullptr || std::ranges::none_of(members_, is_paused)) return;
+  using enum cluster::PartitionMode;
+  const bool may_pause = group_.partition.mode == pause_minority || group_.partition.mode == pause_if_all_down;
+  if (mix_ == Mix::membership || !may_pause || leader() == nullptr) return;
   for (const auto& member : members_) joined(*leader(), member->index);
 }
 
