@@ -88,6 +88,12 @@ void Membership::step(const Received<NodeList>& list, const ClusterView& view, I
     known_nodes_.push_back(node);
     effects.output.peers_changed = true;
   }
+  // The sender has no leader, perhaps because the leader joined while it was away. It may not know that it has
+  // resigned.
+  const auto is_leader_or_newer = [&](const NodeInfo& info) { return info.node.id >= view.raft.leader; };
+  if (list.from && view.catalog.node(view.raft.leader) != nullptr &&
+      std::ranges::none_of(list.message.nodes, is_leader_or_newer))
+    send_node_list(list.from, view, effects);
 }
 
 // ---- requests ----

@@ -59,6 +59,21 @@ TEST_CASE("a node without a leader sends the member list, because a voter that i
   CHECK(tells_nodes(cluster.leader() == NodeId(3) ? 2 : 3));
 }
 
+TEST_CASE("a node whose member list is older than the leader gets the present one") {
+  TestView cluster(3);
+  cluster.raft.role = raft::Role::follower;
+  cluster.raft.leader = NodeId(3);
+  const auto replies_to = [&](std::uint32_t nodes) {
+    NodeList list;
+    for (std::uint32_t id = 1; id <= nodes; ++id) list.nodes.push_back({*cluster.catalog.node(NodeId(id))});
+    StepEffects effects(0);
+    Membership({}).step(Received<NodeList>{NodeId(2), list}, cluster.view(), 1000, effects);
+    return effects.output.control_messages.size();
+  };
+  CHECK(replies_to(2) == 1);
+  CHECK(replies_to(3) == 0);
+}
+
 TEST_CASE("a node that was away while all members that it knows left connects to the present ones") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc});
