@@ -271,6 +271,8 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
         item, false, broker::ClientError{amqp::ReplyCode::precondition_failed, "the node has forced a recovery"}, now);
     return actions;
   }
+  if (controller.wants_forced_recovery() && controller.view().handling.every_partition_runs() && !certain_)
+    certain_ = catalog_.counters();
   Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
   host.replies().on_applied(kControllerShard, catalog_.revision());
   if (!applied) {
@@ -291,8 +293,8 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
 CatalogActions CatalogReplica::start_generation(std::uint64_t id, ControllerHost& host, Instant now) {
   CatalogActions actions;
   const cluster::Controller& controller = host.controller();
-  broker::CatalogChanges applied =
-      catalog_.start_generation({self_, id, controller.unreported_epochs(), controller.excluded_nodes()});
+  broker::CatalogChanges applied = catalog_.start_generation(
+      {self_, id, controller.unreported_epochs(), controller.excluded_nodes(), std::exchange(certain_, {})});
   host.replies().on_applied(kControllerShard, catalog_.revision());
   host.on_generation_started();
   on_committed(applied, host, now, actions);

@@ -270,7 +270,7 @@ void ControllerHost::write_all_definitions(const broker::CatalogImage& image, ra
 
 void ControllerHost::store_divergent(const broker::CatalogImage& next) {
   for (DivergentQueue& queue :
-       find_divergent_queues(catalog_, next.generations(), settings_.identity.self, wal_tracker_.highest_epoch())) {
+       find_divergent_queues(catalog_, next, settings_.identity.self, wal_tracker_.highest_epoch())) {
     if (settings_.storage.enabled && queue.definition.survives_restart() && !mutant("forget_divergent_messages"))
       wal_tracker_.write_definition(divergent_queue_write(queue));
     divergent_[queue.key()] = queue;

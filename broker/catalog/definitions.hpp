@@ -144,6 +144,11 @@ struct QueueDefinition {
   std::uint64_t mirrors_version = 0;    // grows with every change of owner, mirrors or in_sync
   // The last epoch whose messages another side of a partition may have delivered too; zero: none.
   Epoch contested = {};
+  // The next three show which messages another generation lacks (decision 24). The epochs from which the last
+  // generations of this log began, oldest first, since the queue is mirrored. kFirstEpoch: no later one is certain.
+  std::vector<Epoch> fork_epochs = {};
+  Revision epoch_revision = {};    // at which the epoch began; zero for the first one
+  Revision reduced_revision = {};  // the last one at which the in-sync set lost a node within an epoch
 
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
@@ -182,8 +187,9 @@ inline constexpr std::size_t kGenerationsMax = 16;
 // The state of a log when a forced recovery began a generation from it.
 struct GenerationStart {
   Epoch epoch = {};    // the highest one
-  QueueId queue = {};  // the last id assigned
+  QueueId queue = {};  // the last id assigned up to `revision`
   std::uint64_t epoch_offset = 0;
+  Revision revision = {};  // the last one that every log of that generation has with the same contents, if at all
   friend bool operator==(const GenerationStart&, const GenerationStart&) = default;
 
   template <class Self, class Visitor>
@@ -191,6 +197,7 @@ struct GenerationStart {
     visit.number(1, self.epoch.value);
     visit.number(2, self.queue.value);
     visit.number(3, self.epoch_offset);
+    visit.number(4, self.revision.value);
   }
 };
 

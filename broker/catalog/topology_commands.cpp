@@ -5,11 +5,10 @@
 
 #include "base/limits.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
+#include "broker/catalog/assignment/epoch_numbers.hpp"
 
 namespace warren::broker {
 namespace {
-
-constexpr Epoch kFirstEpoch{1};
 
 struct Predeclared {
   std::string_view name;
@@ -119,6 +118,8 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   QueueDefinition definition = command.queue;
   definition.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
   definition.contested = {};
+  definition.fork_epochs.clear();
+  definition.epoch_revision = definition.reduced_revision = {};
   PolicyList::Match policy;
   if (vhost->policies.sets_mirrors())
     catalog_.policies_of(definition.vhost).update(policy, definition.name, definition.type);

@@ -28,15 +28,18 @@ struct DivergentRecord {
     visit.text(2, self.vhost);
     visit.text(3, self.definition);
     visit.number(4, self.last_epoch.value);
-    visit.records(5, self.epochs, broker::kGenerationsMax + 2);
+    visit.records(5, self.epochs, broker::kGenerationsMax + 3);
     visit.flag(6, self.is_new);
   }
 };
 
 // The numbers that one log has assigned, and another one has not.
 struct Divergence {
-  std::vector<EpochSpan> epochs;
+  std::vector<EpochSpan> epochs;  // of the generations that only this log has
   QueueId last_shared_queue;
+  EpochSpan common = {};  // this log's epochs of the last common generation
+  // How the generations that only the other log has began, the latest first.
+  std::vector<broker::GenerationStart> other = {};
 };
 
 // Returns how the generations of `history` after the last one that `other` has too began, the latest first.
@@ -60,12 +63,28 @@ Divergence compare_generations(const broker::CatalogCounters& former, Epoch last
     last = start.epoch;
     offset = start.epoch_offset;
   }
-  // The other log has the entries of the common generation only up to its own forced recovery.
-  if (const auto other = starts_since_common(next, former.generations); !other.empty()) {
-    if (other.back().epoch < last) found.epochs.push_back({other.back().epoch, last, offset});
-    found.last_shared_queue = std::min(found.last_shared_queue, other.back().queue);
-  }
+  found.common = {{}, last, offset};
+  found.other = starts_since_common(next, former.generations);
+  if (!found.other.empty()) found.last_shared_queue = std::min(found.last_shared_queue, found.other.back().queue);
   return found;
+}
+
+// Returns the epochs of the queue of which the other log may lack messages. `there`: the queue in that log, or null.
+std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::QueueDefinition& queue,
+                                        const broker::QueueDefinition* there) {
+  std::vector<EpochSpan> epochs = found.epochs;
+  if (found.other.empty()) return epochs;
+  // The other log has the entries of the common generation only up to its own forced recovery.
+  const broker::GenerationStart& start = found.other.back();
+  const bool is_recorded = there != nullptr && start.revision;
+  const bool was_mirrored = is_recorded && there->fork_epochs.size() >= found.other.size();
+  Epoch fork = is_recorded ? broker::kFirstEpoch : start.epoch;
+  if (was_mirrored) fork = there->fork_epochs[there->fork_epochs.size() - found.other.size()];
+  if (fork < found.common.last) epochs.push_back({fork, found.common.last, found.common.offset});
+  // Its queue may descend from a mirror that has left the in-sync set here, and lacks the end of that epoch.
+  if (was_mirrored && queue.reduced_revision > start.revision)
+    epochs.push_back({Epoch(fork.value - 1), fork, broker::offset_of(fork)});
+  return epochs;
 }
 
 }  // namespace
@@ -86,20 +105,24 @@ std::string DivergentQueue::key() const {
   return key;
 }
 
-std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::GenerationHistory& next,
+std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
                                                   NodeId self, Epoch stored_epoch) {
   const broker::CatalogCounters& counters = former.counters();
   std::vector<DivergentQueue> queues;
-  if (counters.generations.ids == next.ids || mutant("drop_divergent_messages")) return queues;
+  if (counters.generations.ids == next.generations().ids || mutant("drop_divergent_messages")) return queues;
+  broker::Catalog winner;
+  (void)next.restore(winner);
   const Epoch known = former.last_epoch();
   const Epoch last = std::max(known, stored_epoch);
-  Divergence found = compare_generations(counters, last, next);
+  Divergence found = compare_generations(counters, last, winner.counters().generations);
   // The power loss may have taken the beginning of a generation of this node, too.
   if (last > known) found.epochs.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     former.for_each_queue(vhost.id, [&](const broker::QueueDefinition& definition) {
       if (definition.owner != self && !definition.mirrored_by(self)) return;
-      DivergentQueue queue{vhost.name, definition, last, found.epochs, definition.ref.id > found.last_shared_queue};
+      DivergentQueue queue{vhost.name, definition, last,
+                           divergent_epochs(found, definition, winner.queue(definition.ref.id)),
+                           definition.ref.id > found.last_shared_queue};
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
       if (queue.is_new || !queue.epochs.empty()) queues.push_back(std::move(queue));

@@ -1,8 +1,8 @@
 // Says which messages of a queue are divergent: this node accepted them under a generation that it has discarded.
 //
 // The record is stored together with the catalog that replaces the discarded one, and erased when the messages are
-// republished. It names them by their epochs, which the winning generation never assigns, so they stay where they are
-// on the disk, and recovery can separate them from the queue's other messages (decision 24).
+// republished. It names them by their epochs, in which the winning generation accepts no messages, so they stay where
+// they are on the disk, and recovery can separate them from the queue's other messages (decision 24).
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 
 #include "base/ids.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/codec/definition_writes.hpp"
 #include "cluster/controller/raft_state.hpp"
 
@@ -45,10 +46,10 @@ struct DivergentQueue {
   std::string key() const;
 };
 
-// Returns the queues of which `self` may have divergent messages when `next` replaces the generations of `former`.
+// Returns the queues of which `self` may have divergent messages when `next` replaces `former`.
 // `stored_epoch`: the highest epoch of a message that recovery has found. After a power loss the stored catalog may not
 // have reached it.
-std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::GenerationHistory& next,
+std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
                                                   NodeId self, Epoch stored_epoch);
 
 broker::DefinitionWrite divergent_queue_write(const DivergentQueue& queue);

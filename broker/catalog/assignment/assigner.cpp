@@ -114,6 +114,9 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   QueueDefinition& definition = queue.definition;
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
   if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync) return;
+  const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
+  if (definition.epoch_revision != next_revision() && std::ranges::any_of(definition.in_sync, leaves))
+    definition.reduced_revision = next_revision();
   changes_.push_back(MirrorsChanged{definition.ref.id, std::exchange(definition.mirrors, std::move(assignment.mirrors)),
                                     std::exchange(definition.in_sync, std::move(assignment.in_sync)),
                                     definition.syncing});
@@ -125,8 +128,13 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   const NodeId from = catalog_.topology_.set_owner(queue, to);
   Epoch& epoch = queue.definition.ref.epoch;
   epoch = next_epoch(std::max(epoch, catalog_.counters_.epoch_floor), catalog_.counters_.epoch_offset);
+  queue.definition.epoch_revision = next_revision();
   ++queue.definition.mirrors_version;
   changes_.push_back(OwnerChanged{queue.definition.ref.id, from, to});
+}
+
+Revision Catalog::Assigner::next_revision() const {
+  return catalog_.feature_level() >= kPartitionEpochs.level ? Revision(catalog_.revision().value + 1) : Revision();
 }
 
 template <class Wanted>
@@ -140,8 +148,6 @@ void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
     const QueueDefinition& definition = queue.definition;
     return !definition.mirrors.empty() && (definition.owner == node || contains(definition.mirrors, node));
   };
-  // A generation that the node begins knows no higher epoch, so the new ones are divergent if it wins.
-  if (reason == NodeExit::partition) catalog_.counters_.epoch_floor = catalog_.last_epoch();
   for (QueueRecord* queue : queues(held)) remove_node(*queue, node, reason);
 }
 
@@ -187,7 +193,7 @@ void Catalog::Assigner::bump_epochs(NodeId node) {
   }
 }
 
-void Catalog::Assigner::bump_epochs() {
+void Catalog::Assigner::fork_epochs(Revision certain) {
   const auto mirrored = [&](const QueueRecord& queue) {
     return queue.definition.mirrors_version != 0 || catalog_.has_mirror_policy(queue);
   };
@@ -195,6 +201,9 @@ void Catalog::Assigner::bump_epochs() {
     QueueDefinition& definition = queue->definition;
     if (!definition.mirrors.empty() && !mutant("hide_deliveries_of_other_side"))
       definition.contested = definition.ref.epoch;
+    std::vector<Epoch>& forks = definition.fork_epochs;
+    if (forks.size() == kGenerationsMax) forks.erase(forks.begin());
+    forks.push_back(definition.epoch_revision <= certain ? definition.ref.epoch : kFirstEpoch);
     bump_epoch(*queue, definition.owner);
   }
 }

@@ -34,8 +34,9 @@ class Catalog::Assigner {
   void remove_mirrors(const std::vector<NodeId>& nodes);
   // Begins new epochs for the mirrored queues of the node, because another process of it owns them now.
   void bump_epochs(NodeId node);
-  // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay.
-  void bump_epochs();
+  // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay. `certain`: other
+  // logs may have given another meaning to the epochs that began after this revision.
+  void fork_epochs(Revision certain);
   // Makes the node a mirror wherever the policy wants one more; of many queues, later.
   void add_node(NodeId node);
 
@@ -46,6 +47,8 @@ class Catalog::Assigner {
  private:
   void remove_node(QueueRecord& queue, NodeId node, NodeExit reason);
   void bump_epoch(QueueRecord& queue, NodeId to);
+  // The revision that this command begins; zero while a member would not record it.
+  Revision next_revision() const;
   template <class Wanted>
   std::vector<QueueRecord*> queues(const Wanted& wanted) const;
 

@@ -30,17 +30,18 @@ Epoch next_epoch(Epoch behind, std::uint64_t offset) {
 CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   Changes changes;
   if (NodeDefinition* founder = node_record(generation.founder)) founder->kind = NodeKind::disc;
+  const CatalogCounters certain = generation.certain.value_or(counters_);
   // New epochs must be above those of every queue.
   GenerationHistory& generations = counters_.generations;
   generations.floor = counters_.epoch_floor = std::max(last_epoch(), generation.unreported_epoch);
   generations.ids.push_back(generation.id);
-  generations.starts.push_back({generations.floor, counters_.queue, counters_.epoch_offset});
+  generations.starts.push_back({generations.floor, certain.queue, counters_.epoch_offset, certain.revision});
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
   if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());
   if (!mutant("repeat_epochs_after_fork")) {
     counters_.epoch_offset = next_epoch_offset(counters_.epoch_offset, generation.founder);
     counters_.queue.value += 1 + generation.id % kQueuesSkippedMax;
-    Assigner(*this, changes).bump_epochs();
+    Assigner(*this, changes).fork_epochs(certain.revision);
   }
   generations.queues = counters_.queue;
   // Above the floor even without a queue: a node that reports this epoch was part of this generation.

@@ -10,6 +10,9 @@
 
 namespace warren::broker {
 
+// Every new queue has this epoch, in all generations.
+inline constexpr Epoch kFirstEpoch{1};
+
 // A log assigns every kEpochStride-th epoch, starting at its offset. Offset 0 belongs to the log that the cluster began
 // with, one offset to each member that starts a generation, and the last one to a member that starts a generation from
 // its own.

@@ -141,6 +141,9 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.flag(15, queue.syncing);
   type_field(16, queue.type, visit);
   visit.number(17, queue.contested.value);
+  visit.numbers(18, queue.fork_epochs, kGenerationsMax);
+  visit.number(19, queue.epoch_revision.value);
+  visit.number(20, queue.reduced_revision.value);
 }
 
 void kind_field(FieldNumber field, const DestinationKind& kind, CatalogFieldWriter& visit) {

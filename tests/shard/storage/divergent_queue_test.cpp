@@ -13,6 +13,12 @@ using namespace warren::shard::testing;
 
 namespace {
 
+broker::CatalogImage image_of(const broker::Catalog& catalog) {
+  broker::CatalogImage image;
+  REQUIRE(image.read_snapshot(broker::catalog_snapshot(catalog)));
+  return image;
+}
+
 // `catalog` is that of the local node, and `peer` begins as a copy. The local node owns "q".
 struct ForkFixture : MirroredHostFixture {
   ForkFixture() {
@@ -21,9 +27,7 @@ struct ForkFixture : MirroredHostFixture {
     const QueueId far = host_queue("far", kPeerNode);
     for (const NodeId to : {kLocalNode, kPeerNode, kLocalNode, kPeerNode})
       apply(broker::TransferOwner{far, catalog.queue(far)->ref.epoch, to});
-    broker::CatalogImage image;
-    REQUIRE(image.read_snapshot(broker::catalog_snapshot(catalog)));
-    image.restore(peer);
+    image_of(catalog).restore(peer);
   }
 
   // The position of the next message of the queue.
@@ -31,7 +35,7 @@ struct ForkFixture : MirroredHostFixture {
   // The records when the local node follows the peer, as recovery reads them.
   std::vector<DivergentQueue> follow_peer(Epoch stored = {}) const {
     cluster::RaftStateRecords records;
-    for (const DivergentQueue& one : find_divergent_queues(catalog, peer.counters().generations, kLocalNode, stored))
+    for (const DivergentQueue& one : find_divergent_queues(catalog, image_of(peer), kLocalNode, stored))
       records[one.key()] = divergent_queue_write(one).value;
     std::vector<DivergentQueue> found = read_divergent_queues(records).value();
     std::erase_if(found, [](const DivergentQueue& one) { return one.definition.name == "far"; });
@@ -81,11 +85,57 @@ TEST_CASE_FIXTURE(ForkFixture, "a majority that loses knows what it has accepted
   }
 }
 
+TEST_CASE_FIXTURE(ForkFixture,
+                  "an epoch that the winner has missed is divergent, though another queue has a higher one") {
+  const Position shared = next_in(catalog);
+  for (const NodeId to : {kPeerNode, kLocalNode})
+    apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, to});
+  REQUIRE(catalog.queue(queue)->ref.epoch < peer.highest_epoch());
+  peer.start_generation({kPeerNode, 88});
+  SUBCASE("after one forced recovery") {}
+  SUBCASE("after two") { peer.start_generation({kPeerNode, 89}); }
+  const DivergentQueue found = follow_peer().at(0);
+  CHECK(found.is_divergent(next_in(catalog)));
+  CHECK_FALSE(found.is_divergent(shared));
+  CHECK_FALSE(found.is_divergent(next_in(peer)));
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "an epoch is divergent if the winner has missed that it left the in-sync set") {
+  const broker::QueueDefinition& definition = *catalog.queue(queue);
+  const broker::SetInSync removal{queue, definition.ref.epoch, definition.mirrors_version, kPeerNode, false};
+  apply(removal);
+  REQUIRE(definition.in_sync.empty());
+  SUBCASE("missed") {
+    peer.start_generation({kPeerNode, 88, {}, {kLocalNode}});
+    REQUIRE(peer.queue(queue)->owner == kPeerNode);
+    CHECK(follow_peer().at(0).is_divergent(next_in(catalog)));
+  }
+  SUBCASE("known") {
+    REQUIRE(peer.apply(removal).ok());
+    peer.start_generation({kPeerNode, 88, {}, {kLocalNode}});
+    CHECK(follow_peer().empty());
+  }
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "epochs and queues of entries that only the winner has committed are not shared") {
+  const broker::CatalogCounters certain = peer.counters();
+  REQUIRE(peer.apply(broker::TransferOwner{queue, peer.queue(queue)->ref.epoch, kPeerNode}).ok());
+  const QueueId later = declare_queue("later").id;
+  broker::QueueDefinition other = *catalog.queue(later);
+  other.owner = kPeerNode;
+  REQUIRE(peer.apply(broker::DeclareQueue{other}).ok());
+  apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7, .may_return = true, .may_continue = true});
+  REQUIRE(peer.queue(queue)->ref == catalog.queue(queue)->ref);
+  REQUIRE(peer.queue(later) != nullptr);
+  peer.start_generation({kPeerNode, 88, {}, {kLocalNode}, certain});
+  const std::vector<DivergentQueue> found = follow_peer();
+  REQUIRE(found.size() == 2);
+  for (const DivergentQueue& one : found) CHECK(one.is_divergent(next_in(catalog)));
+}
+
 TEST_CASE_FIXTURE(ForkFixture, "messages of a generation whose beginning a power loss has taken are divergent") {
   broker::Catalog lost;
-  broker::CatalogImage image;
-  REQUIRE(image.read_snapshot(broker::catalog_snapshot(catalog)));
-  image.restore(lost);
+  image_of(catalog).restore(lost);
   lost.start_generation({kLocalNode, 77});
   peer.start_generation({kPeerNode, 88});
   CHECK(follow_peer(lost.queue(queue)->ref.epoch).at(0).is_divergent(next_in(lost)));
