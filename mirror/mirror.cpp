@@ -204,7 +204,10 @@ void Mirror::drop_stale(const Which& which, const Now& now, MirrorEffects& effec
     const auto [chunk, last] = *here;
     if (!which(chunk)) continue;
     stale_chunks_.erase(here);
-    storage().chunks().remove_range(chunk.first, chunk.second, last, [](Position) {});
+    storage().chunks().remove_range(chunk.first, chunk.second, last, [&](Position position) {
+      // The WAL may still have the message, and recovery would find it there once the chunk is erased.
+      if (durable_ && !messages_.contains(position)) effects.wal.removed(ref_.id, position, position);
+    });
     log_chunk_replacement(chunk, last, now, effects);
   }
 }

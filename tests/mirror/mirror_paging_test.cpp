@@ -145,6 +145,24 @@ TEST_CASE("dropping a stale chunk that is still being written loses no message")
   CHECK(table.mirror.take_contents().messages.size() == 3);
 }
 
+TEST_CASE("a message of a stale chunk that the owner no longer has does not return from the WAL") {
+  MirrorFixture table;
+  table.mirror.on(StartReplication{5}, table.effects);
+  table.mirror.on(MirrorFixture::make_batch(1, MirrorFixture::records(1, "m") + MirrorFixture::records(3, "m")),
+                  table.now, table.effects);
+  std::vector<broker::ChunkWrite> writes;
+  table.mirror.page_out(1 << 20, 1 << 20, table.now, writes);
+  table.mirror.on_chunk_written(0, 1);
+  table.mirror.on(MirrorFixture::make_batch(2, MirrorFixture::records(2, "m")), table.now, table.effects);
+  REQUIRE(table.take_gap());
+  table.mirror.on(StartReplication{6}, table.effects);
+  table.mirror.on(MirrorFixture::make_batch(1, MirrorFixture::records(2, "m") + MirrorFixture::records(3, "m"), 6),
+                  table.now, table.effects);
+  table.mirror.on(ReplicationBatch{6, 2, nullptr, true}, table.now, table.effects);
+  // The store has erased the chunk.
+  CHECK(table.recovered_positions({}) == std::vector<broker::PositionRange>{{2, 3}});
+}
+
 TEST_CASE("messages that replace a stale chunk survive a crash while the chunk is still in the store") {
   MirrorFixture table;
   table.mirror.on(StartReplication{5}, table.effects);

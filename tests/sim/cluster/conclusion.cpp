@@ -26,6 +26,7 @@ void World::check_end() {
   if (mix_ != Mix::membership && rng_.one_in(4)) check_publishers_answered();
   if (sim_.failed()) return;
   heal();
+  if (sim_.failed()) return;
   run_until(sim_.now + kDetectionDelay + timeouts_.detection_delay());
   if (mix_ == Mix::membership && !reunite()) return;
   if (!converge_or_recover()) return;
@@ -63,6 +64,7 @@ void World::heal() {
     }
     if (member->up() && member->leaving) continue;
     if (!member->up()) start(*member);
+    if (sim_.failed()) return;
     if (member->up() && !member->controller()->serves()) feed(*member, shard::SetServing{true});
   }
 }
