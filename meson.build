@@ -25,8 +25,10 @@ else
 endif
 # GCC copies and clears short blocks with 'rep' instructions, whose start takes longer than a call of memcpy.
 add_project_arguments(cpp.get_supported_arguments('-mstringop-strategy=libcall'), language: 'cpp')
-# Relative relocations in their packed form: the loader reads 0.2 MB less of the program.
-add_project_link_arguments(cpp.get_supported_link_arguments('-Wl,-z,pack-relative-relocs'), language: 'cpp')
+# Relative relocations in their packed form: the loader reads 0.2 MB less of the program. What mold 1.10 packs, glibc refuses.
+if cpp.get_linker_id() == 'ld.bfd'
+  add_project_link_arguments(cpp.get_supported_link_arguments('-Wl,-z,pack-relative-relocs'), language: 'cpp')
+endif
 # In a large group of sources GCC reaches its limit for inlining (40 % of growth) before it has inlined what messages pass through.
 message_path_args = cpp.get_id() == 'gcc' and get_option('optimization') == '3' ? ['--param=inline-unit-growth=200'] : []
 if get_option('mutants')
