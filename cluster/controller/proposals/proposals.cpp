@@ -72,7 +72,10 @@ void Proposals::add(const OwnCommand& own, const ClusterView& view, Instant now)
 }
 
 void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, Instant now, StepEffects& effects) {
-  if (view.is_rejoining) return reject(proposal, rejoining_error(), now, effects);
+  // Owners replicate as soon as the winner lists this node as running, and they propose a mirror only once.
+  const bool is_of_owner = std::holds_alternative<broker::SetInSync>(proposal.command) && view.is_voter() &&
+                           view.has_registered() && view.self()->running;
+  if (view.is_rejoining && !is_of_owner) return reject(proposal, rejoining_error(), now, effects);
   if (auto why = check_limits(view.definition_limits, proposal.command, view.catalog))
     return effects.output.session_messages.push_back(
         {proposal.from, broker::ProposalReply{proposal.channel, *std::move(why), false}});

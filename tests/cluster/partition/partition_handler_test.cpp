@@ -241,6 +241,21 @@ TEST_CASE("autoheal: losers disconnect their clients before they follow") {
   CHECK(closed);
 }
 
+TEST_CASE("autoheal: a loser that is listed as running again proposes mirrors, though it still refuses clients") {
+  PartitionedCluster cluster({PartitionMode::autoheal});
+  cluster.disconnect(1, {2, 3});
+  cluster.advance(3000);
+  cluster.blocked_links.clear();
+  for (int i = 0; i < 900 && !cluster.running(2, 1); ++i) cluster.advance(10);
+  REQUIRE(cluster.running(1, 1));
+  REQUIRE(cluster.controller(1).view().is_rejoining);
+  const raft::Index last = cluster.controller(2).status().last.index;
+  const broker::SetInSync join{QueueId(1), Epoch(1), 1, NodeId(2), true};
+  cluster.node(1).controller->propose({{}, {}, join}, cluster.now);
+  cluster.run_until_idle();
+  CHECK(cluster.controller(2).status().last.index == last + 1);
+}
+
 TEST_CASE("autoheal: no node stays stopped if the winner fails while the losers disconnect their clients") {
   for (const Instant after : {0, 200, 600, 1000, 2000}) {
     PartitionedCluster cluster({PartitionMode::autoheal});
