@@ -3,6 +3,7 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <set>
@@ -45,20 +46,33 @@ pcre2_compile_context* make_syntax() {
   return syntax;
 }
 
+std::int64_t count_properties(std::string_view pattern) {
+  std::int64_t count = 0;
+  for (std::size_t at = 1; at < pattern.size(); ++at)
+    count += pattern[at - 1] == '\\' && (pattern[at] == 'p' || pattern[at] == 'P') ? 1 : 0;
+  return count;
+}
+
 struct SearchWork {
+  const std::string& pattern;
   std::int64_t item_units;
+  std::int64_t skip_units;
+  std::int64_t property_count;
   std::int64_t units_max;
   std::int64_t units = kSearchStartUnits;
 };
 
 // PCRE2 calls this before each item of the pattern. An item of several characters may be a repetition or a back
-// reference, which reads the rest of the name without another call.
+// reference, which reads the rest of the name without another call. A class tests its properties one by one. At the
+// start of a group and at the end of an alternative, PCRE2 may pass over all alternatives without a call.
 int count_item(pcre2_callout_block* at, void* data) {
   SearchWork& work = *static_cast<SearchWork*>(data);
+  const char item = work.pattern[at->pattern_position];
+  const auto rest_bytes = static_cast<std::int64_t>(at->subject_length - at->current_position);
   work.units += work.item_units;
-  if (at->next_item_length > 1)
-    work.units +=
-        static_cast<std::int64_t>((at->subject_length - at->current_position) / 8 * (1 + at->next_item_length / 32));
+  if (at->next_item_length > 1) work.units += rest_bytes / 8 * static_cast<std::int64_t>(1 + at->next_item_length / 32);
+  if (item == '(' || item == '|') work.units += work.skip_units;
+  if (item == '[') work.units += rest_bytes * work.property_count / 2;
   return work.units > work.units_max ? PCRE2_ERROR_CALLOUT : 0;
 }
 
@@ -72,11 +86,18 @@ std::unique_ptr<Object, void (*)(Object*)> owned(Object* object, void (*free)(Ob
 
 void Regex::Free::operator()(pcre2_real_code_8* code) const { pcre2_code_free(code); }
 
-// Each point to which a search may return has a copy of all groups.
-Regex::Regex(Code code) : code_(std::move(code)) {
+// Each point to which a search may return has a copy of all groups, and large copies need fresh memory.
+Regex::Regex(Code code, std::string_view pattern)
+    : code_(std::move(code)),
+      pattern_(pattern),
+      skip_units_(std::ranges::count(pattern, '|') / 8),
+      property_count_(count_properties(pattern)) {
   std::uint32_t groups = 0;
   pcre2_pattern_info(code_.get(), PCRE2_INFO_CAPTURECOUNT, &groups);
-  item_units_ = 2 + groups / 16;
+  item_units_ = 2 + groups / 16 + groups * groups / 4096;
+  // After a callout of the pattern's own, count_item() cannot see which item is next.
+  if (pattern.find("(?C") != std::string_view::npos)
+    item_units_ += skip_units_ + property_count_ * static_cast<std::int64_t>(kNameBytesMax) / 2;
 }
 
 Result<Regex, std::string> Regex::compile(std::string_view pattern) {
@@ -85,15 +106,15 @@ Result<Regex, std::string> Regex::compile(std::string_view pattern) {
   WorkBudget::spend_from_all(kCompileUnitsPerByte * pattern.size());
   int error = 0;
   std::size_t offset = 0;
-  Code code(pcre2_compile(code_units(pattern), pattern.size(), PCRE2_AUTO_CALLOUT, &error, &offset, syntax));
+  constexpr std::uint32_t kOptions = PCRE2_AUTO_CALLOUT | PCRE2_NEVER_UTF | PCRE2_NEVER_UCP;
+  Code code(pcre2_compile(code_units(pattern), pattern.size(), kOptions, &error, &offset, syntax));
   if (!code) return error_text(error);
-  return Regex(std::move(code));
+  return Regex(std::move(code), pattern);
 }
 
 Result<Regex, std::string> Regex::parse(std::string_view pattern) {
   Result<Regex, std::string> regex = compile(pattern);
-  if (regex && regex->is_exponential(pattern))
-    return std::string("nested quantifiers match the same text in too many ways");
+  if (regex && regex->is_exponential()) return std::string("nested quantifiers match the same text in too many ways");
   return regex;
 }
 
@@ -107,7 +128,7 @@ int Regex::search(std::string_view name, std::int64_t units_max) const {
   pcre2_set_match_limit(limits.get(), kStepsMax);
   pcre2_set_depth_limit(limits.get(), kDepthMax);
   pcre2_set_heap_limit(limits.get(), kHeapKiBMax);
-  SearchWork work{item_units_, units_max};
+  SearchWork work{pattern_, item_units_, skip_units_, property_count_, units_max};
   pcre2_set_callout(limits.get(), count_item, &work);
   const int result = pcre2_match(code_.get(), code_units(name), name.size(), 0, 0, match.get(), limits.get());
   WorkBudget::spend_from_all(static_cast<std::uint64_t>(work.units));
@@ -116,8 +137,8 @@ int Regex::search(std::string_view name, std::int64_t units_max) const {
 
 // Finds patterns such as ^(a+)+$ with names of one repeated byte. It only helps their authors: the limit of each search
 // protects the node.
-bool Regex::is_exponential(std::string_view pattern) const {
-  const std::set<char> literals(pattern.begin(), pattern.end());
+bool Regex::is_exponential() const {
+  const std::set<char> literals(pattern_.begin(), pattern_.end());
   std::set<char> repeated = literals;
   repeated.insert(kCommonBytes.begin(), kCommonBytes.end());
   // PCRE2 needs no steps for a name that lacks a required byte. The last one prevents most matches.

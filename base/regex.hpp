@@ -22,7 +22,8 @@ class Regex {
   // The work of one search, from all positions of the name together: about 1 ms.
   static constexpr std::int64_t kSearchUnitsMax = 100'000;
 
-  // Returns an error message for an invalid pattern.
+  // Returns an error message for an invalid pattern. Names are bytes: (*UTF) and (*UCP) are invalid, because the work
+  // that they cause cannot be counted.
   static Result<Regex, std::string> compile(std::string_view pattern);
   // For new definitions: also returns an error for a pattern whose search time grows exponentially with the name. Takes
   // some milliseconds at most.
@@ -38,14 +39,17 @@ class Regex {
   };
   using Code = std::unique_ptr<pcre2_real_code_8, Free>;
 
-  explicit Regex(Code code);
+  Regex(Code code, std::string_view pattern);
 
   // Returns PCRE2's result: a negative number if there is no match.
   int search(std::string_view name, std::int64_t units_max) const;
-  bool is_exponential(std::string_view pattern) const;
+  bool is_exponential() const;
 
   Code code_;
-  std::int64_t item_units_;  // of trying one item of the pattern
+  std::string pattern_;
+  std::int64_t item_units_;      // of trying one item of the pattern
+  std::int64_t skip_units_;      // of passing over the alternatives of a group, at most
+  std::int64_t property_count_;  // of the escapes \p and \P in the pattern, at most
 };
 
 }  // namespace warren

@@ -165,6 +165,26 @@ TEST_CASE("the work of a search is limited over all positions of the name, and c
   }
 }
 
+TEST_CASE("alternatives that are passed over, and the properties of a class, count as work") {
+  const std::string name = times(250, "0") + "!";
+  for (const std::string before : {"", "(?C1)\\Q\\E"}) {
+    CAPTURE(before);
+    CHECK(Regex::compile(before + "(?:" + times(100, "|") + "){0}[!?]")->matches(name));
+    CHECK_FALSE(Regex::compile(before + "(?:" + times(3900, "|") + "){0}[!?]")->matches(name));
+  }
+  CHECK(matches_in("^[\\pL\\pN]+[!?]$", name));
+  CHECK_FALSE(Regex::compile("^[^" + times(1000, "\\pL") + "]+$")->matches(name));
+  std::string names = "^(queue0";
+  for (int i = 1; i < 400; ++i) names += "|queue" + std::to_string(i);
+  CHECK(matches_in(names + ")$", "queue399"));
+}
+
+TEST_CASE("a pattern cannot switch to Unicode, in which compiling one class takes milliseconds") {
+  CHECK(error_of("(*UTF)a") == "using UTF is disabled by the application");
+  CHECK(error_of("(*UCP)a") == "using UCP is disabled by the application");
+  CHECK(matches_in("^gr\u00fc\u00dfe$", "gr\u00fc\u00dfe"));
+}
+
 TEST_CASE("the check of a pattern has limited work, however many bytes it tries") {
   std::string text = ".{0,9}.{0,9}[\\x01\\x02](?#";
   for (char byte = '0'; byte <= 'z'; ++byte) text += byte;
