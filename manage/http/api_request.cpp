@@ -14,6 +14,9 @@
 namespace warren::manage {
 namespace {
 
+// The field `redirect` becomes a header of the response, and a header holds less than 64 KiB.
+constexpr std::size_t kFormFieldBytesMax = 8 << 10;
+
 // Removes and returns the text up to the separator.
 std::string_view take_until(std::string_view& text, char separator) {
   const std::size_t end = text.find(separator);
@@ -108,7 +111,12 @@ std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view cont
   if (file == form->end()) return bad_request("the form has no field 'file'");
   request.text = std::move(file->second);
   form->erase(file);
-  for (const auto& [name, value] : *form) request.body[name] = value;
+  for (const auto& [name, value] : *form) {
+    if (value.size() > kFormFieldBytesMax)
+      return bad_request(
+          fmt::format("a field of the form other than 'file' has more than {} bytes", kFormFieldBytesMax));
+    request.body[name] = value;
+  }
   return std::nullopt;
 }
 

@@ -1,6 +1,7 @@
 #include "manage/http/api_rows.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -30,24 +31,28 @@ void set_at(JsonMap& object, std::string_view path, JsonValue value) {
   set_at(*inner.if_object(), path.substr(dot + 1), std::move(value));
 }
 
-// If the column is absent, the objects that would contain it are copied empty. A list stands for each of its objects.
-void copy_column(const JsonMap& from, std::string_view column, JsonMap& to) {
-  const std::size_t dot = column.find('.');
-  const JsonValue* value = from.if_contains(column.substr(0, dot));
-  if (value == nullptr || (dot != std::string_view::npos && !value->is_structured())) return;
-  const auto copy_rest = [rest = column.substr(dot + 1)](const JsonValue& inner, JsonValue& copy) {
-    if (inner.is_object())
-      copy_column(inner.get_object(), rest, copy.is_object() ? copy.get_object() : copy.emplace_object());
-  };
-  JsonValue& copy = to[column.substr(0, dot)];
-  if (dot == std::string_view::npos) {
-    copy = *value;
-  } else if (const JsonList* list = value->if_array()) {
-    if (!copy.is_array()) copy.emplace_array().resize(list->size());
-    for (std::size_t i = 0; i < list->size(); ++i) copy_rest((*list)[i], copy.get_array()[i]);
-  } else {
-    copy_rest(*value, copy);
+using ColumnPaths = std::set<std::string_view>;
+
+// Visits each field once, so the work does not grow with the number of columns. If a column is absent, the objects that
+// would contain it are kept empty. A list stands for each of its objects. `prefix`: the path of the object and a dot.
+JsonMap take_columns(JsonMap& from, const std::string& prefix, const ColumnPaths& columns) {
+  JsonMap selected;
+  for (auto& [name, value] : from) {
+    std::string path = prefix + std::string(name);
+    if (!columns.contains(path)) {
+      const auto inner = columns.lower_bound(path += '.');
+      if (!value.is_structured() || inner == columns.end() || !inner->starts_with(path)) continue;
+      const auto select = [&](JsonValue& one) {
+        one = one.is_object() ? JsonValue(take_columns(one.get_object(), path, columns)) : JsonValue();
+      };
+      if (value.is_array())
+        std::ranges::for_each(value.get_array(), select);
+      else
+        select(value);
+    }
+    selected[name] = std::move(value);
   }
+  return selected;
 }
 
 bool is_visible(const ApiRequest& request, const JsonMap& object) {
@@ -176,16 +181,13 @@ void sort_objects(JsonList& objects, const QueryParameters& query) {
 void select_columns(JsonList& objects, const QueryParameters& query) {
   const std::string columns = parameter(query, "columns");
   if (columns.empty()) return;
-  for (JsonValue& object : objects) {
-    JsonMap selected;
-    for (std::string_view rest = columns; !rest.empty();) {
-      const std::size_t end = rest.find(',');
-      const std::string_view column = rest.substr(0, end);
-      copy_column(*object.if_object(), column, selected);
-      rest = end == std::string_view::npos ? std::string_view() : rest.substr(end + 1);
-    }
-    object = std::move(selected);
+  ColumnPaths paths;
+  for (std::string_view rest = columns; !rest.empty();) {
+    const std::size_t end = rest.find(',');
+    paths.insert(rest.substr(0, end));
+    rest = end == std::string_view::npos ? std::string_view() : rest.substr(end + 1);
   }
+  for (JsonValue& object : objects) object = take_columns(object.get_object(), {}, paths);
 }
 
 Result<JsonMap, AdminError> page_of(JsonList objects, const QueryParameters& query) {

@@ -54,6 +54,7 @@ std::vector<std::string> response_columns(const QueryParameters& query, bool is_
   const std::string wanted = parameter(query, "columns");
   const bool without_stats = parameter(query, "disable_stats") == "true";
   const bool with_totals = parameter(query, "enable_queue_totals") == "true";
+  const JsonList names = split_list(wanted);
   return columns_with([&](const ColumnSpec& column) {
     const bool is_total =
         column.field == "messages" || column.field == "messages_ready" || column.field == "messages_unacknowledged";
@@ -61,7 +62,6 @@ std::vector<std::string> response_columns(const QueryParameters& query, bool is_
       return false;
     if (wanted.empty())
       return is_detailed || (column.field != "garbage_collection" && column.field != "recoverable_slaves");
-    const JsonList names = split_list(wanted);
     return std::ranges::any_of(names,
                                [&](const JsonValue& name) { return needs_field(*name.if_string(), column.field); });
   });

@@ -20,6 +20,20 @@ TEST_CASE("a query has parameters in the format of forms") {
   CHECK(query == QueryParameters{{"a", "1"}, {"b", "x y z"}, {"c", ""}, {"e", "%zz"}});
 }
 
+TEST_CASE("a form whose redirect would not fit into a header is refused") {
+  const auto status_with = [](std::size_t bytes) {
+    ApiRequest request = testing::api_request("POST", "/api/definitions", "");
+    const auto field = [](const std::string& name, const std::string& value) {
+      return "--b\r\nContent-Disposition: form-data; name=" + name + "\r\n\r\n" + value + "\r\n";
+    };
+    const std::string form = field("file", "{}") + field("redirect", std::string(bytes, 'a')) + "--b--\r\n";
+    const std::optional<HttpResponse> refusal = read_body(request, "multipart/form-data; boundary=b", form);
+    return refusal ? refusal->status : 0;
+  };
+  CHECK(status_with(1000) == 0);
+  CHECK(status_with(70'000) == 400);
+}
+
 TEST_CASE("a body is an object, or nothing") {
   for (const char* empty : {"", "null", "undefined", "{}"}) CHECK(parse_body(empty)->empty());
   for (const char* bad : {"[1]", "7", "{", R"("{}")"}) {

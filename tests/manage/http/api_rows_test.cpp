@@ -44,6 +44,14 @@ TEST_CASE("only requested columns remain") {
   CHECK(to_json(objects) == R"([{"name":"b","n":{"m":1}},{"name":"A","n":{"m":3}},{"name":"c"}])");
 }
 
+TEST_CASE("a field is not copied for each column that names it") {
+  JsonList objects{JsonMap{{"a", JsonList{1, 2}}, {"b", JsonList{JsonMap{{"c", 1}, {"d", 2}}, 3}}, {"e", 4}}};
+  const JsonValue* items = objects[0].at("a").get_array().data();
+  select_columns(objects, parse_query("columns=a,a,a.x,b.c,b.x,e.x,."));
+  CHECK(to_json(objects) == R"([{"a":[1,2],"b":[{"c":1},null]}])");
+  CHECK(objects[0].at("a").get_array().data() == items);
+}
+
 TEST_CASE("a page has its numbers, and names are filtered without regard to case") {
   CHECK(
       page("page=2&page_size=2&columns=name") ==
