@@ -278,6 +278,8 @@ manage::ProcessStatus Server::process_status() const {
   status.auth_mechanisms = settings_.session.auth_mechanisms;
   status.shards = static_cast<ShardIndex>(threads_.size());
   resources_->describe(status);
+  gateway_->describe(status);
+  http_server_->describe(status);
   for (const cluster::ListenerInfo& listener : open_listeners(settings_, *amqp_listeners_, *http_server_))
     status.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   status.connection_limit = settings_.session.connection_max;

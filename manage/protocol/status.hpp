@@ -113,6 +113,11 @@ struct ProcessStatus {
   bool has_suspended_listeners = false;
   std::vector<std::string> auth_mechanisms = {};  // that AMQP clients may choose
   std::vector<std::string> setting_notices = {};  // of the start: what has no effect, and why
+  std::uint64_t password_hashes_waiting = 0;
+  std::uint64_t password_hashes_dropped = 0;  // like the next two, since the start
+  std::uint64_t http_logins_failed = 0;
+  std::uint64_t http_requests_rejected = 0;  // by the quota of their user
+  std::uint64_t http_requests_waiting = 0;
 };
 
 JsonValue value_of(const ProcessStatus& status);

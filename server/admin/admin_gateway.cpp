@@ -59,6 +59,13 @@ void AdminGateway::on_request(const manage::AdminRequest& request, std::string_v
   run_here(request, author, std::move(answer));
 }
 
+void AdminGateway::describe(manage::ProcessStatus& status) const {
+  const PasswordHasher::Counts hashes = admin_.passwords().counts();
+  status.password_hashes_waiting = hashes.waiting;
+  status.password_hashes_dropped = hashes.dropped;
+  status.http_logins_failed = logins_.failures();
+}
+
 void AdminGateway::run_here(const manage::AdminRequest& request, std::string_view author, ResultHandler answer) {
   manage::AdminContext now = context();
   // The node needs the definitions of its configuration even if it has an alarm.

@@ -44,6 +44,11 @@ void PasswordHasher::make_slow(std::string fast_hash, std::function<void(std::op
   });
 }
 
+PasswordHasher::Counts PasswordHasher::counts() const {
+  const std::lock_guard lock(mutex_);
+  return {pending_, dropped_};
+}
+
 std::optional<bool> PasswordHasher::recall(const Check& check) {
   const std::lock_guard lock(mutex_);
   const auto found = remembered_.find(check.hash);
@@ -74,6 +79,7 @@ void PasswordHasher::add(const std::string& source, Job job) {
   longest->second.pop_back();
   if (longest->second.empty()) jobs_.erase(longest);
   --pending_;
+  ++dropped_;
   lock.unlock();
   dropped(true);
 }

@@ -3,6 +3,7 @@
 
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
@@ -49,6 +50,12 @@ class PasswordHasher {
   // Computes new_slow_hash().
   void make_slow(std::string fast_hash, std::function<void(std::optional<std::string>)> done);
 
+  struct Counts {
+    std::uint64_t waiting = 0;  // without the hash in progress
+    std::uint64_t dropped = 0;  // because too many were waiting
+  };
+  Counts counts() const;
+
  private:
   using Job = std::function<void(bool is_dropped)>;
 
@@ -58,11 +65,12 @@ class PasswordHasher {
   std::optional<bool> recall(const Check& check);
   std::optional<bool> compute(const Check& check);
 
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::condition_variable wake_;
   std::map<std::string, std::deque<Job>> jobs_;    // by source; no list is empty
   std::size_t pending_ = 0;                        // in all lists
   std::map<std::string, std::string> remembered_;  // fast hashes by slow hash
+  std::uint64_t dropped_ = 0;
   bool is_stopping_ = false;
   std::thread thread_;
 };

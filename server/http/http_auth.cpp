@@ -20,7 +20,10 @@ void HttpLogins::check(const HttpCaller& caller, const broker::Catalog& catalog,
   const std::string& user = caller.credentials.user;
   const std::string& address = caller.origin.address;
   if (!caller.was_delayed && throttle_.delays(address, user, now)) return done(HttpAuth::delayed);
-  if (throttle_.blocks(address, user, now)) return done(HttpAuth::throttled);
+  if (throttle_.blocks(address, user, now)) {
+    ++failures_;
+    return done(HttpAuth::throttled);
+  }
   const Authentication login = broker::session::authenticate_password(user, caller.credentials.password.reveal(),
                                                                       caller.origin.loopback, catalog, settings_);
   if (login.result != AuthenticationResult::undecided) return done(conclude(login, caller, now));
@@ -39,6 +42,7 @@ HttpAuth HttpLogins::conclude(const Authentication& login, const HttpCaller& cal
   if (login.result == AuthenticationResult::accepted) return HttpAuth::authenticated;
   if (login.result == AuthenticationResult::undecided) return HttpAuth::busy;
   if (login.wrong_address) return HttpAuth::not_local;
+  ++failures_;
   throttle_.record_failure(caller.origin.address, login.user, now);
   // Each category has its own limit of lines, so guesses do not displace the lines about changes.
   log({fmt::format("HTTP access denied: user '{}' - invalid credentials, from {}", login.user, caller.origin.address),

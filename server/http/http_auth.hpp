@@ -1,6 +1,7 @@
 // Authenticates HTTP clients.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
 #include <functional>
@@ -46,6 +47,8 @@ class HttpLogins {
 
   // Calls `done` once: at once, or on the context's thread after the check of a slow hash.
   void check(const HttpCaller& caller, const broker::Catalog& catalog, Instant now, std::function<void(HttpAuth)> done);
+  // Logins with a wrong name or password, or of a blocked user. Callable from any thread.
+  std::uint64_t failures() const { return failures_; }
 
  private:
   HttpAuth conclude(const broker::session::Authentication& login, const HttpCaller& caller, Instant now);
@@ -54,6 +57,7 @@ class HttpLogins {
   PasswordHasher& passwords_;
   boost::asio::io_context& context_;
   broker::session::LoginThrottle throttle_;
+  std::atomic<std::uint64_t> failures_ = 0;
 };
 
 }  // namespace warren::server

@@ -34,8 +34,8 @@ HttpListener::HttpListener(asio::io_context& context, std::shared_ptr<const Http
       acceptor_(context),
       retry_timer_(std::make_shared<asio::steady_timer>(context)) {}
 
-std::string HttpListener::open(const std::string& address, std::uint16_t port) {
-  std::string why = bind_acceptor(acceptor_, {address, port});
+std::string HttpListener::open(const std::string& address, std::uint16_t port, bool is_shared) {
+  std::string why = bind_acceptor(acceptor_, {.address = address, .port = port, .is_shared = is_shared});
   error_code error;
   if (why.empty()) acceptor_.listen(asio::socket_base::max_listen_connections, error);
   if (error) why = error.message();
@@ -47,6 +47,8 @@ std::string HttpListener::open(const std::string& address, std::uint16_t port) {
   accept();
   return {};
 }
+
+void HttpListener::share_port() { server::share_port(acceptor_); }
 
 void HttpListener::close() {
   error_code ignored;

@@ -27,8 +27,10 @@ class HttpListener {
                std::shared_ptr<HttpQuota> quota = nullptr, std::shared_ptr<const TlsServer> tls = nullptr);
   ~HttpListener() { close(); }
 
-  // Returns an error text; empty: it is open. Port 0 chooses a free one.
-  std::string open(const std::string& address, std::uint16_t port);
+  // Returns an error text; empty: it is open. Port 0 chooses a free one. `is_shared`: see ListenAddress.
+  std::string open(const std::string& address, std::uint16_t port, bool is_shared = false);
+  // Lets a listener with `is_shared` open the same port. Requires: this one is open.
+  void share_port();
   std::uint16_t port() const { return port_; }
   // Accepts no new clients. Pending requests still get their responses.
   void close();

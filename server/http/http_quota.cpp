@@ -23,9 +23,12 @@ struct QuotaUsage {
 
 HttpQuota::ClaimId HttpQuota::add(Claim claim) {
   const auto is_of_user = [&claim](const auto& entry) { return entry.second.user == claim.user; };
-  if (static_cast<std::size_t>(std::ranges::count_if(claims_, is_of_user)) >= kClaimsMax) return 0;
-  Claim& added = claims_[++last_id_] = std::move(claim);
-  if (fits(added)) std::exchange(added.on_granted, nullptr)();
+  if (static_cast<std::size_t>(std::ranges::count_if(claims_, is_of_user)) >= kClaimsMax) {
+    ++rejected_;
+    return 0;
+  }
+  ++waiting_;
+  grant_if_fits(claims_[++last_id_] = std::move(claim));
   return last_id_;
 }
 
@@ -37,7 +40,11 @@ void HttpQuota::shrink(ClaimId id, std::uint64_t body_bytes) {
 }
 
 void HttpQuota::remove(ClaimId id) {
-  if (claims_.erase(id) != 0) grant_waiting();
+  const auto removed = claims_.extract(id);
+  if (!removed) return;
+  if (!removed.mapped().on_granted) return grant_waiting();
+  --waiting_;
+  ++rejected_;
 }
 
 bool HttpQuota::fits(const Claim& claim) const {
@@ -53,9 +60,14 @@ bool HttpQuota::fits(const Claim& claim) const {
          of_pool.is_within(claim.is_administrator ? kOfAllAdministrators : kOfAllTenants, body_bytes_max_);
 }
 
+void HttpQuota::grant_if_fits(Claim& claim) {
+  if (!claim.on_granted || !fits(claim)) return;
+  --waiting_;
+  std::exchange(claim.on_granted, nullptr)();
+}
+
 void HttpQuota::grant_waiting() {
-  for (auto& [id, claim] : claims_)
-    if (claim.on_granted && fits(claim)) std::exchange(claim.on_granted, nullptr)();
+  for (auto& [id, claim] : claims_) grant_if_fits(claim);
 }
 
 }  // namespace warren::server

@@ -1,6 +1,7 @@
 // Shares the requests in progress, and the memory of their bodies, between the users of an HTTP site.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -34,6 +35,11 @@ class HttpQuota {
     std::function<void()> on_granted = nullptr;  // must not call this object; null: it was called
   };
 
+  struct Counts {
+    std::uint64_t waiting = 0;
+    std::uint64_t rejected = 0;  // claims that were not added, or were removed while they waited
+  };
+
   // `body_bytes_max`: no claim is greater.
   explicit HttpQuota(std::uint64_t body_bytes_max) : body_bytes_max_(body_bytes_max) {}
 
@@ -42,14 +48,19 @@ class HttpQuota {
   // The body has turned out to be shorter than claimed. Both ignore unknown ids.
   void shrink(ClaimId id, std::uint64_t body_bytes);
   void remove(ClaimId id);
+  // Callable from any thread.
+  Counts counts() const { return {waiting_, rejected_}; }
 
  private:
   bool fits(const Claim& claim) const;
+  void grant_if_fits(Claim& claim);
   void grant_waiting();
 
   const std::uint64_t body_bytes_max_;
   ClaimId last_id_ = 0;
-  std::map<ClaimId, Claim> claims_;  // in the order of their arrival
+  std::map<ClaimId, Claim> claims_;         // in the order of their arrival
+  std::atomic<std::uint64_t> waiting_ = 0;  // the claims with on_granted
+  std::atomic<std::uint64_t> rejected_ = 0;
 };
 
 }  // namespace warren::server

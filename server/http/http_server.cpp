@@ -43,6 +43,7 @@ std::vector<std::string> HttpServer::add(HttpSite site, const std::string& secti
   }
   const auto shared = std::make_shared<const HttpSite>(std::move(site));
   const auto quota = std::make_shared<HttpQuota>(shared->settings.body_bytes_max);
+  quotas_.push_back(quota);
   for (const ListenerSettings& where : shared->settings.listeners)
     if (std::string why = open(shared, quota, where, section); !why.empty()) errors.push_back(std::move(why));
   return errors;
@@ -57,12 +58,17 @@ std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const 
     added.tls = *std::move(opened);
   }
   added.listener = std::make_unique<HttpListener>(context_, site, quota, added.tls);
-  std::string why = added.listener->open(added.open_address, where.port);
+  added.is_deferred = site->starts_on_loopback;
+  const auto open_on_loopback = [&](const std::string& address) {
+    auto listener = std::make_unique<HttpListener>(context_, site, quota, added.tls);
+    std::string why = listener->open(address, where.port);
+    if (why.empty()) added.on_loopback.push_back(std::move(listener));
+    return why;
+  };
+  std::string why =
+      added.is_deferred ? open_on_loopback(added.open_address) : added.listener->open(where.address, where.port);
   if (!why.empty()) return why;
-  if (site->starts_on_loopback) {
-    added.ipv6_loopback = std::make_unique<HttpListener>(context_, site, quota, added.tls);
-    added.ipv6_loopback->open("::1", where.port);  // fails on a host without IPv6
-  }
+  if (added.is_deferred) open_on_loopback("::1");  // fails on a host without IPv6
   listeners_.push_back(std::move(added));
   return {};
 }
@@ -70,12 +76,12 @@ std::string HttpServer::open(const std::shared_ptr<const HttpSite>& site, const 
 void HttpServer::leave_loopback(std::function<void()> done) {
   boost::asio::post(context_, [this, done = std::move(done)] {
     for (SiteListener& one : listeners_) {
-      if (std::exchange(one.ipv6_loopback, nullptr) == nullptr) continue;
-      one.listener->close();
-      const std::string why = one.listener->open(one.where.address, one.where.port);
+      if (!std::exchange(one.is_deferred, false)) continue;
+      for (const std::unique_ptr<HttpListener>& first : one.on_loopback) first->share_port();
+      const std::string why = one.listener->open(one.where.address, one.where.port, true);
       if (!why.empty()) log(fault_line(LastingFault::listener_failed, why));
       const std::lock_guard lock(mutex_);
-      one.open_address = why.empty() ? one.where.address : "";
+      if (why.empty()) one.open_address = one.where.address;
     }
     done();
   });
@@ -90,6 +96,14 @@ std::vector<ListenerSettings> HttpServer::addresses(std::string_view section) co
   return all;
 }
 
+void HttpServer::describe(manage::ProcessStatus& status) const {
+  for (const std::shared_ptr<const HttpQuota>& quota : quotas_) {
+    const HttpQuota::Counts counts = quota->counts();
+    status.http_requests_waiting += counts.waiting;
+    status.http_requests_rejected += counts.rejected;
+  }
+}
+
 void HttpServer::start() {
   thread_ = std::thread([this] { context_.run(); });
 }
@@ -98,7 +112,8 @@ void HttpServer::close() {
   boost::asio::post(context_, [this] {
     for (SiteListener& one : listeners_) {
       one.listener->close();
-      one.ipv6_loopback.reset();
+      one.on_loopback.clear();
+      one.is_deferred = false;
       const std::lock_guard lock(mutex_);
       one.open_address.clear();
     }

@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "manage/protocol/status.hpp"
 #include "server/http/http_listener.hpp"
 
 namespace warren::server {
@@ -33,20 +34,23 @@ class HttpServer {
   void reload_certificates();
   // The certificates of the listener on this port; null: it does not use TLS.
   const TlsServer* tls_at(std::uint16_t port) const;
-  // Moves the listeners of sites with `starts_on_loopback` to their configured addresses. Then calls `done`, on
-  // the server's thread.
+  // Lets sites with `starts_on_loopback` listen at their configured addresses too. Their first listeners stay open,
+  // because closing one would reset the clients that are connecting. Then calls `done`, on the server's thread.
   void leave_loopback(std::function<void()> done = [] {});
   // The addresses on which the site that was added with this section listens at present.
   std::vector<ListenerSettings> addresses(std::string_view section) const;
+  // Adds the counters of the quotas of all sites to the status.
+  void describe(manage::ProcessStatus& status) const;
 
  private:
   struct SiteListener {
     ListenerSettings where;
-    std::shared_ptr<TlsServer> tls;  // null: in plain text
-    std::unique_ptr<HttpListener> listener;
-    std::unique_ptr<HttpListener> ipv6_loopback;  // set while `listener` has the loopback address of IPv4
+    std::shared_ptr<TlsServer> tls;          // null: in plain text
+    std::unique_ptr<HttpListener> listener;  // at the configured address
+    std::vector<std::unique_ptr<HttpListener>> on_loopback;
     std::string section = {};
-    std::string open_address = {};  // of `listener`; empty: it is closed. Guarded by `mutex_`
+    std::string open_address = {};  // the widest one; empty: all are closed. Guarded by `mutex_`
+    bool is_deferred = false;       // leave_loopback() opens `listener`
   };
 
   // Returns an error text; empty: the listener is open.
@@ -56,6 +60,7 @@ class HttpServer {
   boost::asio::io_context& context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   std::vector<SiteListener> listeners_;
+  std::vector<std::shared_ptr<const HttpQuota>> quotas_;
   mutable std::mutex mutex_;
   std::thread thread_;
 };

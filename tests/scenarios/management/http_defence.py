@@ -7,6 +7,7 @@ import socket
 import stat
 
 from api import EVERYTHING, Api, quote, single
+from health_checks import metric
 from nodes import same, wait_for
 
 PBKDF2 = "warren_password_hashing_pbkdf2_sha256"
@@ -28,6 +29,8 @@ def slow_requests_of_a_tenant(cluster):
         for length in [20_000_000] * 10 + [100] * 90:
             held.enter_context(unfinished_put(eve, length))
         bob.put("queues/%2F/b", b"{}" + b" " * 100_000)
+        wait_for(lambda: metric(api.node, "rabbitmq_http_requests_rejected_total") > 0, what="requests are rejected")
+        assert metric(api.node, "rabbitmq_http_requests_waiting") > 0
         api.post("definitions", b"{}" + b" " * 100_000, 204)
         api.node.ctl("delete_user", "eve")
 
@@ -38,6 +41,7 @@ def guesses_behind_one_address(cluster):
     guesser = Api(api.node, "guest:wrong")
     wait_for(lambda: any(guesser.send("GET", "whoami").status == 429 for _ in range(20)), what="status 429")
     api.get("whoami")
+    assert metric(api.node, "rabbitmq_http_logins_failed_total") >= 20
 
 
 def pages_of_other_sites(cluster):

@@ -62,6 +62,8 @@ TEST_CASE_FIXTURE(HasherFixture, "a flood of guesses loses its own checks, and a
   int turn = -1;
   std::future<Matches> other = check("other", "right", [&] { return turn = guesses_before, false; });
   CHECK(std::ranges::count_if(guesses, is_ready) == 11);
+  CHECK(hasher.counts().dropped == 11);
+  CHECK(hasher.counts().waiting == PasswordHasher::kPendingMax);
   release.set_value();
   CHECK(other.get() == true);
   CHECK(turn == 1);

@@ -31,6 +31,8 @@ TEST_CASE_FIXTURE(QuotaFixture, "the requests of one user wait for each other, a
   CHECK(granted["eve"] == HttpQuota::kOfTenant.requests);
   quota.remove(ids.front());
   CHECK(granted["eve"] == HttpQuota::kOfTenant.requests + 1);
+  CHECK(quota.counts().waiting == HttpQuota::kClaimsMax - HttpQuota::kOfTenant.requests - 2);
+  CHECK(quota.counts().rejected == 2);
 }
 
 TEST_CASE_FIXTURE(QuotaFixture, "all tenants together leave the administrator its requests and its memory") {

@@ -2,6 +2,7 @@
 
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
+#include <future>
 
 #include "tests/server/http/running_listener.hpp"
 #include "tests/server/transport/certificates.hpp"
@@ -69,6 +70,29 @@ TEST_CASE("one site is served in plain text and over TLS at the same time") {
   CHECK(plain_response(ports[1]).find("HTTP/1.1") == std::string::npos);
   CHECK(server.tls_at(ports[0]) == nullptr);
   CHECK(server.tls_at(ports[1])->certificates().front().subject == "CN=one");
+}
+
+TEST_CASE("a client that is connecting while a site leaves loopback is served, and the port stays exclusive") {
+  const std::uint16_t port = free_ports().front();
+  HttpSite site{.on_request = echo, .on_login = echo};
+  site.settings.listeners = {{"::", port}};
+  site.starts_on_loopback = true;
+  asio::io_context context;
+  HttpServer server(context);
+  // The server leaves loopback before it accepts anything.
+  std::promise<void> has_left;
+  server.leave_loopback([&] { has_left.set_value(); });
+  REQUIRE(server.add(site, "management.ssl").empty());
+  asio::io_context clients;
+  std::vector<asio::ip::tcp::socket> early;
+  for (int i = 0; i < 3; ++i) early.emplace_back(clients).connect({asio::ip::make_address("127.0.0.1"), port});
+  server.start();
+  has_left.get_future().wait();
+  for (asio::ip::tcp::socket& socket : early) CHECK(response_from(socket).starts_with("HTTP/1.1 200 "));
+  asio::ip::tcp::socket remote(clients);
+  remote.connect({asio::ip::make_address("127.0.0.2"), port});
+  CHECK(response_from(remote).starts_with("HTTP/1.1 200 "));
+  CHECK(HttpServer(clients).add(site, "management.ssl").size() == 1);
 }
 
 TEST_CASE("an unusable address does not affect further addresses") {
