@@ -26,7 +26,8 @@ Shard::Shard(ShardSettings settings)
       shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.stalled_after_ms,
                     settings_.bulk_window_bytes),
       wal_tracker_(settings_.storage),
-      queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self),
+      queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self,
+              &deferred_consumers_),
       reconciler_(settings_, catalog(), queues_, wal_tracker_),
       store_scheduler_(wal_tracker_, queues_, settings_.shard),
       sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),
@@ -126,6 +127,7 @@ void Shard::on(ResourceUsage& input) {
   if (controller_) controller_->controller().set_client_count(input.connections);
   queries_.record_usage(input, sessions_.counts().interval());
   flow_.update_alarms();
+  sessions_.limit_transactions(flow_.alarms().causes.memory);
 }
 
 void Shard::on(Shutdown&) {

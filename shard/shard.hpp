@@ -9,6 +9,7 @@
 
 #include "base/rng.hpp"
 #include "broker/exchange/router.hpp"
+#include "broker/queue/state/deferred_consumers.hpp"
 #include "shard/catalog_replica.hpp"
 #include "shard/controller_host.hpp"
 #include "shard/events/internal_publishers.hpp"
@@ -104,6 +105,7 @@ class Shard {
       if (batch.publish_bytes != 0) shard_sender_.add_owed_credit(from, batch.publish_bytes);
     };
   }
+  void resume_deferred_consumer();
   void deliver_queue_commands();
   // Requires: all commands are for the same queue.
   void deliver_or_forward(std::span<broker::AddressedCommand> commands);
@@ -174,6 +176,7 @@ class Shard {
   ShardSender shard_sender_;
   Timers timers_;
   WalTracker wal_tracker_;
+  broker::DeferredConsumers deferred_consumers_;
   QueueHost queues_;
   QueueReconciler reconciler_;
   StoreScheduler store_scheduler_;

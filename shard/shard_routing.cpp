@@ -55,6 +55,7 @@ bool Shard::route_all() {
   }
   replay_divergent(may_serve);
   sessions_.end_sender();
+  if (!deferred_consumers_.idle() && may_serve && !delivery_.interrupted()) resume_deferred_consumer();
   const bool for_queues = may_serve && !delivery_.interrupted() && (pending_.has_commands() || queues_.has_work());
   if (!for_queues && pending_.session_events.empty() && pending_.session_messages.empty() &&
       pending_.proposals.empty() && pending_.history.empty())
@@ -66,6 +67,17 @@ bool Shard::route_all() {
   forwarder_.deliver_session_messages();
   forward_proposals();
   return true;
+}
+
+// The queue gets the command in this round, so the next consumer resumes only if the session still has room.
+void Shard::resume_deferred_consumer() {
+  const auto is_backlogged = [this](const SessionRef& session) {
+    return shard_sender_.is_local({session.node, session.shard}) ? sessions_.is_backlogged(session.id)
+                                                                 : shard_sender_.is_backlogged(session);
+  };
+  while (const auto consumer = deferred_consumers_.take_resumed(is_backlogged))
+    if (const broker::QueueDefinition* queue = catalog().queue(consumer->queue); queue && queues_.has(consumer->queue))
+      return pending_.queue_commands.push_back({queue->ref, broker::WindowUpdate{consumer->slot, 0}});
 }
 
 void Shard::deliver_queue_commands() {
@@ -119,10 +131,13 @@ void Shard::deliver_session_events() {
         broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands,
                                              pending_.proposals);
     } else if (!shard_sender_.is_local(to)) {
-      shard_sender_.send(to, std::move(addressed));
+      const SessionRef session = addressed.to;
+      if (shard_sender_.send(to, std::move(addressed))) deferred_consumers_.set_backlogged(session);
     } else if (!deliver_internally(addressed.to.id, addressed.event) &&
                !sessions_.deliver(addressed.to.id, addressed.event)) {
       broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands, pending_.proposals);
+    } else if (sessions_.is_backlogged(addressed.to.id)) [[unlikely]] {
+      deferred_consumers_.set_backlogged(addressed.to);
     }
   }
   pending_.current_events.clear();

@@ -37,17 +37,27 @@ void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
   append_item(batch(to).queue_commands, std::move(addressed));
 }
 
-void ShardSender::send(ShardAddress to, broker::AddressedEvent&& addressed) {
+bool ShardSender::send(ShardAddress to, broker::AddressedEvent&& addressed) {
   // Confirms need no order with deliveries, so a client's consumers do not delay its publishes.
   if (to.node == node_ || std::holds_alternative<broker::PublishConfirmed>(addressed.event) ||
-      std::holds_alternative<broker::PublishRejected>(addressed.event))
-    return append_item(batch(to).session_events, std::move(addressed));
+      std::holds_alternative<broker::PublishRejected>(addressed.event)) {
+    append_item(batch(to).session_events, std::move(addressed));
+    return false;
+  }
   BulkWindow& window = bulk_window(to.node);
   const BulkWindow::Receiver receiver{.session = addressed.to.id};
   const std::int64_t bytes = bulk_bytes_of(addressed.event);
-  if (window.must_hold(receiver, bytes, now_ms_))
-    return window.hold(receiver, {to.shard, bytes, 0, std::move(addressed)});
+  if (window.must_hold(receiver, bytes, now_ms_)) {
+    window.hold(receiver, {to.shard, bytes, 0, std::move(addressed)});
+    return window.is_backlogged(receiver);
+  }
   append_item(on_sent(to, window, bytes, 0).session_events, std::move(addressed));
+  return false;
+}
+
+bool ShardSender::is_backlogged(const SessionRef& session) const {
+  const auto found = bulk_windows_.find(session.node);
+  return found != bulk_windows_.end() && found->second.is_backlogged({.session = session.id});
 }
 
 void ShardSender::send(ShardAddress to, mirror::ReplicationMessage message, bool is_catch_up) {

@@ -45,7 +45,8 @@ class ShardSender {
   // Requires: the address is another shard's.
   void send(ShardAddress to, broker::AddressedCommand&& addressed);
   void send(ShardAddress to, mirror::ReplicationMessage message, bool is_catch_up = false);
-  void send(ShardAddress to, broker::AddressedEvent&& addressed);
+  // Returns whether the event waits for a link, and its session is_backlogged().
+  bool send(ShardAddress to, broker::AddressedEvent&& addressed);
   void send(ShardAddress to, broker::SessionMessage message);
   // To another shard of this node.
   void send(ShardIndex to, broker::HistoryMessage history);
@@ -79,6 +80,8 @@ class ShardSender {
   }
   // The destination has processed this many bytes.
   void on_credit(ShardAddress from, std::int64_t bytes);
+  // Whether many deliveries to the session wait for the link to its node.
+  bool is_backlogged(const SessionRef& session) const;
   // Whether any window is full.
   bool full() const { return windows_.any_full(); }
   PublishWindows& windows() { return windows_; }

@@ -14,6 +14,7 @@
 namespace warren::broker {
 
 class DroppedMessages;
+class DeferredConsumers;
 class WindowReserve;
 
 struct AddressedEvent {
@@ -65,6 +66,8 @@ struct QueueEffects {
   QueueHostCounts* host_counts = nullptr;
   // The shard's, which must outlive the queue. Null: consumers have only their own window.
   WindowReserve* window_reserve = nullptr;
+  // The shard's. Null: no consumer is deferred.
+  DeferredConsumers* deferred_consumers = nullptr;
 
   void count(MessageCounter counter, std::uint64_t number = 1) {
     if (counts != nullptr) counts->*counter += number;

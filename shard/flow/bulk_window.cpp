@@ -14,17 +14,24 @@ bool BulkWindow::has_room(Instant now) const {
 }
 
 void BulkWindow::hold(Receiver receiver, Item item) {
-  Ring<Item>& items = held_[receiver];
-  if (items.empty()) line_.push_back(receiver);
-  items.push_back(std::move(item));
+  HeldItems& held = held_[receiver];
+  if (held.items.empty()) line_.push_back(receiver);
+  held.bulk_bytes += item.bulk_bytes;
+  held.items.push_back(std::move(item));
+}
+
+bool BulkWindow::is_backlogged(Receiver receiver) const {
+  const auto found = held_.find(receiver);
+  return found != held_.end() && found->second.bulk_bytes > kBacklogWindows * base_bytes_;
 }
 
 std::optional<BulkWindow::Item> BulkWindow::release(Instant now) {
   if (line_.empty()) return std::nullopt;
   const auto next = held_.find(line_.front());
-  Ring<Item>& items = next->second;
+  Ring<Item>& items = next->second.items;
   if (items.front().bulk_bytes != 0 && !has_room(now)) return std::nullopt;
   std::optional<Item> item = items.pop_front();
+  next->second.bulk_bytes -= item->bulk_bytes;
   if (items.empty()) {
     held_.erase(next);
     line_.pop_front();

@@ -17,7 +17,7 @@ namespace warren::shard {
 
 // Deliveries and the catch-up of mirrors are *bulk*. Bulk leaves while the window has room; the rest is held here, and
 // its receivers take turns. The window grows by what the link has carried in half a second, so that other traffic waits
-// little behind it. The window of each consumer and mirror limits the held items.
+// little behind it. The window of each mirror limits its held items, and a backlogged session gets no more.
 class BulkWindow {
  public:
   // A session or a mirror. Its items keep their order.
@@ -41,6 +41,8 @@ class BulkWindow {
     return bulk_bytes != 0 || held_.contains(receiver);
   }
   void hold(Receiver receiver, Item item);
+  // Whether more is held for the receiver than a single consumer's window usually allows.
+  bool is_backlogged(Receiver receiver) const;
   // Returns the next item that may leave. Call it after on_credit() until there is none.
   std::optional<Item> release(Instant now);
 
@@ -53,7 +55,12 @@ class BulkWindow {
 
  private:
   static constexpr Instant kRateInterval_ms = 500;
+  static constexpr std::int64_t kBacklogWindows = 4;  // of an idle link
 
+  struct HeldItems {
+    Ring<Item> items;
+    std::int64_t bulk_bytes = 0;  // of the items
+  };
   struct ExpectedCredit {
     std::int64_t bytes = 0;
     bool is_for_bulk = false;
@@ -63,7 +70,7 @@ class BulkWindow {
   void expect_credit(std::int64_t bytes, bool is_for_bulk);
 
   std::int64_t base_bytes_;
-  std::map<Receiver, Ring<Item>> held_;    // no list is empty
+  std::map<Receiver, HeldItems> held_;     // no list is empty
   Ring<Receiver> line_;                    // those of held_, in the order of their turns
   Ring<ExpectedCredit> expected_;          // in the order of sending
   std::int64_t in_flight_bytes_ = 0;       // of bulk

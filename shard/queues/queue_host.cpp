@@ -138,7 +138,8 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
           .dropped = &dropped_,
           .counts = &statistics_.begin_call(hosted.traffic.get()),
           .host_counts = &statistics_.host_counts(),
-          .window_reserve = &window_reserve_};
+          .window_reserve = &window_reserve_,
+          .deferred_consumers = deferred_consumers_};
 }
 
 bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {

@@ -63,7 +63,7 @@ struct HostEffects {
 class QueueHost {
  public:
   QueueHost(const broker::Catalog& catalog, broker::Router& router, Timers& timers, const StorageSettings& storage,
-            ShardIndex shard = 0, NodeId self = {})
+            ShardIndex shard = 0, NodeId self = {}, broker::DeferredConsumers* deferred_consumers = nullptr)
       : catalog_(catalog),
         timers_(timers),
         storage_(storage),
@@ -72,6 +72,7 @@ class QueueHost {
         divergent_(paging_.lists()),
         transfers_(catalog),
         window_reserve_(self),
+        deferred_consumers_(deferred_consumers),
         dead_letter_publisher_(catalog, router),
         statistics_(catalog) {}
 
@@ -271,7 +272,8 @@ class QueueHost {
   mirror::MirrorHost mirrors_;
   DivergentMessages divergent_;
   mirror::OwnerTransfers transfers_;
-  broker::WindowReserve window_reserve_;  // outlives the queues
+  broker::WindowReserve window_reserve_;           // outlives the queues
+  broker::DeferredConsumers* deferred_consumers_;  // null: none is deferred
   FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;
   LocalQueue* last_found_ = nullptr;  // by find()
   mirror::ReplicationId last_replication_id_ = 0;

@@ -12,6 +12,8 @@ inline constexpr const char* kIncompleteTooLargeReason =
     "the incomplete messages of this connection need too much memory; complete each large message before the next";
 inline constexpr const char* kIncompleteTooSlowReason =
     "an incomplete message of this connection holds memory for which other publishers wait";
+inline constexpr const char* kOpenTransactionsReason =
+    "the open transactions of this connection hold the memory alarm; commit smaller transactions";
 
 inline std::string vhost_deleted_reason(const std::string& vhost) { return "vhost '" + vhost + "' is deleted"; }
 inline std::string user_deleted_reason(const std::string& user) { return "user '" + user + "' is deleted"; }

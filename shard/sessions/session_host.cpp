@@ -15,6 +15,8 @@ namespace {
 // Output buffers kept for new sessions, and their largest capacity.
 constexpr std::size_t kSpareOutputsMax = 64;
 constexpr std::size_t kSpareOutputBytesMax = 512 << 10;
+// During a memory alarm, transactions have this time to be committed.
+constexpr Instant kTransactionGrace_ms = 5000;
 
 }  // namespace
 
@@ -256,6 +258,32 @@ void SessionHost::limit_incomplete_messages() {
     if (kind == Kind::close_too_large || kind == Kind::close_too_slow)
       entry.session.force_close(kind == Kind::close_too_large ? kIncompleteTooLargeReason : kIncompleteTooSlowReason,
                                 context_, amqp::ReplyCode::resource_error);
+  }
+}
+
+void SessionHost::limit_transactions(bool has_alarm) {
+  const bool is_due = has_alarm && now_.instant_ms >= check_transactions_at_;
+  if (!has_alarm)
+    check_transactions_at_ = kNever;
+  else if (is_due || check_transactions_at_ == kNever)
+    check_transactions_at_ = now_.instant_ms + kTransactionGrace_ms;
+  if (!is_due) return;
+  std::vector<std::pair<std::uint64_t, SessionId>> by_size;
+  std::uint64_t total_bytes = 0;
+  inspect([&](const Session& session) {
+    std::uint64_t bytes = 0;
+    session.for_each_channel([&](const broker::session::Channel& channel) {
+      if (channel.transaction) bytes += channel.transaction->open_bytes;
+    });
+    if (bytes != 0) by_size.emplace_back(bytes, session.session_state().self.id);
+    total_bytes += bytes;
+  });
+  for (std::ranges::sort(by_size); total_bytes > settings_.incomplete_bytes; by_size.pop_back()) {
+    const auto [bytes, id] = by_size.back();
+    total_bytes -= bytes;
+    SessionEntry& entry = *find(id);
+    touch(id, entry);
+    entry.session.force_close(kOpenTransactionsReason, context_, amqp::ReplyCode::resource_error);
   }
 }
 

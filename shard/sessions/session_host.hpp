@@ -118,6 +118,14 @@ class SessionHost {
   void pause_publisher(SessionRef publisher, ShardAddress window);
   // Publishers that were paused may continue if their windows have room.
   void resume_publishers(const PublishWindows& windows);
+  // Whether the session is here, and its client has not read so much that its consumers should get no more.
+  bool is_backlogged(SessionId id) {
+    const SessionEntry* at = find(id);
+    return at != nullptr && at->session.session_state().pending_output_bytes() > kBacklogBytes;
+  }
+  // Closes the connections with the largest open transactions if these hold the memory alarm, during which they cannot
+  // be completed. Call after each measurement of the memory. `has_alarm`: of this node.
+  void limit_transactions(bool has_alarm);
   // The time at which the shard must make a step, whatever its input.
   Instant deadline() const { return incomplete_.deadline(); }
 
@@ -134,6 +142,8 @@ class SessionHost {
   void collect_effects(ShardEffects& effects);
 
  private:
+  static constexpr std::size_t kBacklogBytes = 16 << 20;
+
   // A session, and what the driver knows of it.
   struct SessionEntry {
     explicit SessionEntry(Session&& hosted) : session(std::move(hosted)) {}
@@ -179,6 +189,7 @@ class SessionHost {
   std::vector<broker::session::Output> spare_outputs_;
   std::vector<MoveSession> moves_;  // of this step
   IncompleteMessages incomplete_;
+  Instant check_transactions_at_ = kNever;  // never: the node has no memory alarm
   Turns turns_{settings_.step_units};
   SessionId sender_;  // that sent commands_ from sender_commands_from_ on
   std::size_t sender_commands_from_ = 0;

@@ -167,7 +167,7 @@ TEST_CASE("the work of a search is limited over all positions of the name, and c
 
 TEST_CASE("alternatives that are passed over, and the properties of a class, count as work") {
   const std::string name = times(250, "0") + "!";
-  for (const std::string before : {"", "(?C1)\\Q\\E"}) {
+  for (const std::string before : {"0", "0(?C1)\\Q\\E"}) {
     CAPTURE(before);
     CHECK(Regex::compile(before + "(?:" + times(100, "|") + "){0}[!?]")->matches(name));
     CHECK_FALSE(Regex::compile(before + "(?:" + times(3900, "|") + "){0}[!?]")->matches(name));

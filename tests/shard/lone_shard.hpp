@@ -21,7 +21,8 @@ inline constexpr NodeId kOtherNode{2};
 class SingleShard {
  public:
   SingleShard() : SingleShard(hash_password("guest", 1)) {}
-  explicit SingleShard(const std::string& guest_hash) {
+  // The queue "far" is on the other node; with `has_own_queue`, "near" is on this one.
+  explicit SingleShard(const std::string& guest_hash, bool has_own_queue = false) {
     ShardSettings settings;
     settings.memory_high_watermark_bytes = 1 << 30;
     settings.initial_commands = broker::default_definitions(guest_hash);
@@ -34,6 +35,9 @@ class SingleShard {
     declare.queue.durable = true;
     declare.queue.owner = kOtherNode;
     settings.initial_commands.emplace_back(declare);
+    declare.queue.name = "near";
+    declare.queue.owner = settings.identity.self;
+    if (has_own_queue) settings.initial_commands.emplace_back(declare);
     shard = std::make_unique<Shard>(std::move(settings));
     step(Tick{});
   }
@@ -68,6 +72,11 @@ class SingleShard {
     step(ClientBytes{session, bytes.view()});
     sent_methods.clear();
     return session;
+  }
+  void send(SessionId session, std::string_view method) {
+    ByteBuffer bytes;
+    broker::session::testing::append_method_text(bytes, 1, std::string(method));
+    step(ClientBytes{session, bytes.view()});
   }
   ShardEffects publish(SessionId session, std::string_view queue, std::string_view body) {
     ByteBuffer bytes;

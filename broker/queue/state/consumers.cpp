@@ -82,13 +82,16 @@ void Consumers::remove(QueueConsumer& consumer) {
   }
 }
 
-QueueConsumer* Consumers::next() {
+QueueConsumer* Consumers::next(DeferredConsumers* deferred, QueueId queue) {
   for (; first_group_ < groups_.size(); ++first_group_) {
     Ring<ConsumerSlot>& line = groups_[first_group_].line;
     while (!line.empty()) {
       QueueConsumer* consumer = find(line.front());
       if (consumer != nullptr) {
-        if (consumer->can_receive()) return consumer;
+        if (consumer->can_receive()) {
+          if (deferred == nullptr || !deferred->defer(consumer->session, {queue, consumer->slot})) return consumer;
+          consumer->is_deferred = true;
+        }
         consumer->is_in_line = false;
       }
       line.pop_front();
@@ -127,6 +130,7 @@ void Consumers::add_window(ConsumerSlot slot, std::int64_t bytes) {
   if (mutant("ignore_window_updates") && ++window_updates_ % 4 == 0) return;
   QueueConsumer* consumer = find(slot);
   if (consumer == nullptr) return;
+  consumer->is_deferred = false;
   consumer->window_bytes += bytes;
   if (consumer->loan && consumer->window_bytes > limits::kWindowLoanBytes) {
     consumer->window_bytes -= limits::kWindowLoanBytes;

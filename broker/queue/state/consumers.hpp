@@ -10,6 +10,7 @@
 #include "base/ring.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/queue_protocol.hpp"
+#include "broker/queue/state/deferred_consumers.hpp"
 #include "broker/queue/state/window_reserve.hpp"
 
 namespace warren::broker {
@@ -27,11 +28,13 @@ struct QueueConsumer {
   bool no_ack = false;
   bool exclusive = false;
   bool paused = false;
-  bool is_in_line = false;  // is in the line of its priority
+  bool is_deferred = false;  // by DeferredConsumers, until the next add_window()
+  bool is_in_line = false;   // is in the line of its priority
 
   // The window must only be above zero, so the last delivery may exceed it.
   bool can_receive() const {
-    return !paused && window_bytes > 0 && unacked < std::uint64_t{unacked_max} + (mutant("exceed_prefetch") ? 1 : 0);
+    return !paused && !is_deferred && window_bytes > 0 &&
+           unacked < std::uint64_t{unacked_max} + (mutant("exceed_prefetch") ? 1 : 0);
   }
 };
 
@@ -55,8 +58,9 @@ class Consumers {
   // Removes all consumers of a node's sessions. Returns whether there were any.
   bool remove_node(NodeId node);
 
-  // Returns the consumer whose turn it is, or null. The pointer is valid until the next call.
-  QueueConsumer* next();
+  // Returns the consumer whose turn it is, or null. The pointer is valid until the next call. Consumers of
+  // backlogged sessions are passed to `deferred`, if there is one, as those of `queue`.
+  QueueConsumer* next(DeferredConsumers* deferred = nullptr, QueueId queue = {});
   // Counts a delivery and ends the turn. A consumer that has used up its window borrows from `reserve`, if there is
   // one. Requires: next() has just returned this consumer.
   void on_delivered(QueueConsumer& consumer, const Message& message, WindowReserve* reserve = nullptr,
@@ -64,7 +68,7 @@ class Consumers {
 
   // A message of the consumer is no longer unacked. This and the next two functions ignore a slot without a consumer.
   void on_acked(ConsumerSlot slot);
-  // Repays the consumer's loan once its own window covers all deliveries in transit.
+  // Resumes a deferred consumer. Repays its loan once its own window covers all deliveries in transit.
   void add_window(ConsumerSlot slot, std::int64_t bytes);
   // Returns the consumer, or null.
   const QueueConsumer* pause(ConsumerSlot slot, bool paused);

@@ -36,8 +36,9 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   }
   const Instant deadline = message_deadline(*enqueue.message, ttl_ms, now.instant_ms);
   QueueConsumer* const consumer =
-      messages_.ready().empty() && !has_requeued_ && consumers_ != nullptr && !is_dead_lettered ? consumers_->next()
-                                                                                                : nullptr;
+      messages_.ready().empty() && !has_requeued_ && consumers_ != nullptr && !is_dead_lettered
+          ? consumers_->next(effects.deferred_consumers, messages_.ref().id)
+          : nullptr;
   // A no-ack delivery is final, so the message needs neither the WAL nor a mirror.
   const bool is_recorded =
       (messages_.needs_wal(*enqueue.message) || messages_.is_mirrored()) && !(consumer != nullptr && consumer->no_ack);
@@ -225,7 +226,7 @@ void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueE
 void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most) {
   if (has_requeued_ || consumers_ == nullptr) return;
   for (; most > 0 && messages_.ready().available(); --most) {
-    QueueConsumer* consumer = consumers_->next();
+    QueueConsumer* consumer = consumers_->next(effects.deferred_consumers, messages_.ref().id);
     if (consumer == nullptr) return;
     QueuedMessage queued = messages_.ready().pop();
     if (queued.deadline <= now.instant_ms)

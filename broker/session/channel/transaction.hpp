@@ -38,6 +38,7 @@ struct ChannelTransaction {
   Ring<BufferedPublish> publishes;
   Ring<BufferedAck> acks;
   UnconfirmedPublishes unconfirmed;  // of the publishes being committed
+  std::uint64_t open_bytes = 0;      // memory of the publishes for which tx.commit has not arrived
 };
 
 }  // namespace warren::broker::session

@@ -105,6 +105,8 @@ void dispatch(MethodContext& ctx, const IncomingPublish& publish, MessageRef mes
                                    : &MessageCounts::drop_unroutable,
                 exchange);
   if (channel.mode == ChannelMode::transactional) {
+    channel.transaction->open_bytes +=
+        message->footprint_bytes() + sizeof(BufferedPublish) + targets.queues.size() * sizeof(QueueRef);
     channel.transaction->publishes.push_back({std::move(message), targets.queues, {}, targets.unavailable, returnable});
     return;
   }

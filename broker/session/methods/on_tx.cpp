@@ -43,6 +43,7 @@ MethodError on(MethodContext& ctx, const amqp::TxSelect&) {
 
 MethodError on(MethodContext& ctx, const amqp::TxCommit&) {
   if (MethodError failure = check_transactional(ctx)) return failure;
+  ctx.channel.transaction->open_bytes = 0;
   return resume_commit(ctx);
 }
 

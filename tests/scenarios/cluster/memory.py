@@ -55,6 +55,21 @@ def backlog_stays_below_the_watermark(cluster):
     assert node.memory() < watermark and "alarm set" not in node.log(), node.log()
 
 
+def consumers_do_not_load_the_backlog(cluster):
+    """many consumers of a connection that does not read leave the backlog on the disk, and get all of it later"""
+    node, watermark = with_room(cluster, 50 * MIB)
+    consumer = node.channel()
+    consumer.connection.send(method_bytes(consumer.number, "basic.consume", queue="q", no_ack=True, nowait=True) * 499)
+    consumer.consume("q", no_ack=True)
+    channel = confirming(node.channel())
+    for _ in range(500):
+        channel.publish("q", b"x" * 200_000, **PERSISTENT)
+    same(channel.outcomes(500), [True] * 500, "the confirms")
+    assert channel.ready("q") > 300 and node.memory() < watermark
+    for _ in range(500):
+        consumer.expect("basic.deliver", within=10 * PATIENCE)
+
+
 def large_messages_take_turns(cluster):
     """messages that together exceed the watermark are all confirmed, and their memory returns"""
     node, watermark = with_room(cluster, 30 * MIB)
