@@ -13,7 +13,8 @@ namespace {
 
 // How long a mirror may delay clients before its removal is proposed.
 constexpr Instant kRemovalDelay_ms = 5000;
-// After this time events are sent without the mirror's ack: without a majority the controller cannot remove a mirror.
+// After this time events are sent and publishes are rejected without the mirror's ack: without a majority the
+// controller cannot remove a mirror.
 constexpr Instant kEventTimeout_ms = 10'000;
 // Initial buffer for the records of a batch.
 constexpr std::size_t kInitialRecordBytes = 256;
@@ -251,6 +252,13 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
     else if (!progress.join_proposed)
       progress.state = MirrorProgress::State::disconnected;
   }
+  // A mirror of another generation returns credit and never acks, so its node does not count as stalled.
+  const auto delays = [this](const MirrorProgress& one) {
+    return broker::blocks_confirms(one) && pending_confirms_.is_delayed_by(one);
+  };
+  while (!pending_confirms_.empty() && pending_confirms_.front().since + kEventTimeout_ms <= now &&
+         std::ranges::any_of(mirrors_, delays))
+    effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }
 
 bool Replicator::is_durable_on(NodeId node) const {

@@ -163,6 +163,22 @@ TEST_CASE("clients do not wait for a mirror on an unresponsive node, and publish
   CHECK(pair.has_same_messages());
 }
 
+TEST_CASE("publishes are rejected after ten seconds if a mirror neither acks them nor leaves the in-sync set") {
+  MirroredQueue pair;
+  pair.deliver_all();
+  pair.publish("a", 1);
+  pair.finish_wal_writes();
+  pair.events.clear();
+  pair.drop_messages();
+  pair.now.instant_ms += 5000;
+  pair.end_batch();
+  CHECK(pair.events.empty());
+  pair.now.instant_ms += 5000;
+  pair.end_batch();
+  REQUIRE(pair.events.size() == 1);
+  CHECK(std::holds_alternative<broker::PublishRejected>(pair.events.front().event));
+}
+
 TEST_CASE("no event is sent to sessions of a node that is down") {
   MirroredQueue pair;
   pair.deliver_all();

@@ -5,6 +5,9 @@
 namespace warren::sim::multi_node {
 namespace {
 
+// After a transfer, later publishes wait this long for those on the old route (decision 26).
+constexpr Micros kOrderPause = 2 * kSecond;
+
 std::string to_text(const broker::PositionSet& ranges) {
   std::string text;
   for (const broker::PositionRange& range : ranges.ranges())
@@ -228,6 +231,7 @@ void MirrorChecks::published(std::size_t number, const Member& server) {
   if (const auto* queue = find(server.shard->catalog(), checks_.entities()[publish.queue]))
     publish.epoch = queue->ref.epoch;
   published_in_[number] = server.seen_generation;
+  published_at_[number] = sim_.now;
   triggers_.push_back({Trigger::Kind::published, publish.queue, {}, number});
 }
 
@@ -236,6 +240,9 @@ void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   // The step that forces a recovery confirms under the new one.
   const cluster::Controller& controller = *server.controller();
   confirmed_[publish] = controller.is_only_member() ? controller.generation().id : server.seen_generation;
+  const Publish& sent = checks_.publishes()[publish];
+  const Entity& queue = checks_.entities()[sent.queue];
+  if (queue.epoch != sent.epoch && sim_.now >= published_at_[publish] + kOrderPause) out_of_order_.insert(publish);
   triggers_.push_back({Trigger::Kind::confirmed, checks_.publishes()[publish].queue, {}, publish});
 }
 
