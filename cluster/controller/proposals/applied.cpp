@@ -86,7 +86,8 @@ bool Proposals::is_applied_everywhere(const LocalProposal& own, const ClusterVie
 void Proposals::complete_applied(const ClusterView& view, Instant now, StepEffects& effects) {
   std::vector<ProposalSeq> done;
   for (const LocalProposal& own : pending_.all()) {
-    if (!own.applied) break;  // applied nearly in this order
+    // They are applied nearly in this order, but one that was lost must not delay the later ones.
+    if (!own.applied && now < own.created_at + kApplyWaitAtMost_ms) break;
     if (own.is_done() && is_applied_everywhere(own, view, now)) done.push_back(own.seq);
   }
   for (const ProposalSeq seq : done) complete_if_done(seq, view, now, effects);
