@@ -230,6 +230,10 @@ void MirrorChecks::published(std::size_t number, const Member& server) {
   Publish& publish = checks_.publishes()[number];
   if (const auto* queue = find(server.shard->catalog(), checks_.entities()[publish.queue]))
     publish.epoch = queue->ref.epoch;
+  // Dead letters are unroutable on a side of a partition that has the queue, but not their target.
+  const std::optional<std::size_t> target = checks_.entities()[publish.queue].dead_letters;
+  publish.may_be_lost |=
+      has_forked_ && publish.epoch && target && find(server.shard->catalog(), checks_.entities()[*target]) == nullptr;
   published_in_[number] = server.seen_generation;
   published_at_[number] = sim_.now;
   triggers_.push_back({Trigger::Kind::published, publish.queue, {}, number});
@@ -329,6 +333,8 @@ void MirrorChecks::allow_loss_of_unknown(const broker::Catalog& catalog) {
     const bool set_has_changed = std::pair(queue->ref.epoch, queue->mirrors_version) <
                                  std::pair(watched->second.epoch, watched->second.mirrors_version);
     publish.may_be_lost |= publish.epoch > queue->ref.epoch || set_has_changed;
+    // The former owner then republishes the epoch (decision 24).
+    if (set_has_changed) replayed_.insert(static_cast<std::size_t>(&publish - checks_.publishes().data()));
   }
 }
 
