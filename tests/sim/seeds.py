@@ -22,14 +22,9 @@ SIMULATORS = {
     "cluster": "cluster-sim",
     "membership": "cluster-sim --mix membership",
     "mirrors": "cluster-sim --mix mirrors",
-    "cluster-varied": "cluster-sim --vary",
-    "membership-varied": "cluster-sim --mix membership --vary",
-    "mirrors-varied": "cluster-sim --mix mirrors --vary",
 }
 # The simulator for each group of mutants, and how many seeds it may need.
 SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors"}
-# These mutants need other timeouts or partition modes than the defaults.
-VARIED = {"report_silent_node_as_reachable", "serve_as_former_process", "drop_copy_during_partition"}
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 
@@ -89,7 +84,7 @@ def find(folder, simulator, mutant, known):
 
 def mutants(options, pool):
     table = re.findall(r'\{"(\w+)",\s+"(\w+)"', (HERE.parents[1] / "base/mutants.hpp").read_text())
-    simulators = {mutant: SEARCHES[group] + ("-varied" if mutant in VARIED else "") for group, mutant in table}
+    simulators = {mutant: SEARCHES[group] for group, mutant in table}
     wanted = [mutant for mutant in simulators if re.search(options.only, mutant)]
     chosen = {mutant: row for mutant, row in chosen_seeds().items() if mutant in simulators}
     known = {mutant: seed for mutant, (_, seed) in chosen.items()}

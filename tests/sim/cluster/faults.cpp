@@ -23,7 +23,7 @@ std::vector<broker::Command> definitions() {
 
 }  // namespace
 
-World::World(std::uint64_t seed, Mix mix, bool with_story, bool is_varied)
+World::World(std::uint64_t seed, Mix mix, bool with_story)
     : rng_(seed),
       trigger_rng_(~seed),
       mirror_rng_(~seed),
@@ -69,7 +69,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, bool is_varied)
     members_.push_back(std::move(member));
   }
   processes_of_.resize(nodes);
-  if (is_varied) choose_settings();
+  choose_settings();
   const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
   for (std::uint32_t number = clients; number > 0; --number)
     clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,

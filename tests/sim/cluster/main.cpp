@@ -1,4 +1,4 @@
-// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|membership] [--vary] [--story]: simulates one cluster per seed.
+// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|membership] [--story]: simulates one cluster per seed.
 // Exits with 1 if a check fails.
 #include <fmt/core.h>
 
@@ -17,7 +17,6 @@ struct Options {
   std::uint64_t first = 1;
   std::uint64_t seeds = 1;
   bool story = false;
-  bool vary = false;
   warren::sim::multi_node::Mix mix = warren::sim::multi_node::Mix::definitions;
 };
 
@@ -25,8 +24,8 @@ std::optional<Options> read_options(int count, char** arguments) {
   Options options;
   for (int i = 1; i < count; ++i) {
     const std::string_view argument = arguments[i];
-    if (argument == "--story" || argument == "--vary") {
-      (argument == "--story" ? options.story : options.vary) = true;
+    if (argument == "--story") {
+      options.story = true;
       continue;
     }
     if (i + 1 == count) return std::nullopt;
@@ -52,15 +51,15 @@ int main(int count, char** arguments) {
   constexpr int kFailedMax = 10;
   const std::optional<Options> options = read_options(count, arguments);
   if (!options) {
-    fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|membership] [--vary] [--story]\n");
+    fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|membership] [--story]\n");
     fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
     return 64;
   }
-  const auto [first, seeds, story, vary, mix] = *options;
+  const auto [first, seeds, story, mix] = *options;
   std::map<std::string, long> counts;
   int failed = 0;
   for (std::uint64_t seed = first; seed < first + seeds && failed < kFailedMax; ++seed) {
-    const warren::sim::multi_node::Outcome outcome = warren::sim::multi_node::World(seed, mix, story, vary).run();
+    const warren::sim::multi_node::Outcome outcome = warren::sim::multi_node::World(seed, mix, story).run();
     for (const auto& [name, times] : outcome.counts) counts[name] += times;
     if (story) fmt::print("{}", outcome.story);
     if ((seed - first + 1) % kProgressEach == 0) fmt::print("{} seeds\n", seed - first + 1), std::fflush(stdout);

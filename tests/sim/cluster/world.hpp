@@ -36,8 +36,7 @@ struct Outcome {
 
 class World {
  public:
-  // `is_varied`: with random timeouts, any partition mode, and the restarts of restarts.cpp.
-  World(std::uint64_t seed, Mix mix, bool with_story, bool is_varied = false);
+  World(std::uint64_t seed, Mix mix, bool with_story);
   // Equal seeds give equal outcomes, byte for byte.
   Outcome run();
 
