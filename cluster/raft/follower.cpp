@@ -23,6 +23,10 @@ void Raft::handle(const MessageHeader& header, AppendEntries& append) {
   // Paper, 5.3: never commit beyond the last entry that is known to match.
   commit_ = std::max(commit_, std::min(append.commit, matched));
   send_after_persist(header.from, AppendResponse{true, matched, {}});
+  // A leader that does not know that its configuration is committed may wait for a former voter (Peers::commit_index).
+  const Index configured_at = log_.configurations().current_since();
+  if (append.commit < configured_at && configured_at <= commit_)
+    send_after_persist(header.from, CommittedEntries{{*log().term_at(commit_), commit_}, {}});
 }
 
 // Without a majority no leader would send these entries, and the members would keep different states for good. After a
@@ -37,7 +41,9 @@ void Raft::send_committed(NodeId to, Index known) {
 }
 
 void Raft::handle(const MessageHeader&, CommittedEntries& committed) {
-  if (has_live_leader() || !log().contains(committed.prev_log)) return;
+  if (!log().contains(committed.prev_log)) return;
+  if (role_ == Role::leader && committed.entries.empty()) commit_ = std::max(commit_, committed.prev_log.index);
+  if (has_live_leader()) return;
   const Index last = committed.prev_log.index + committed.entries.size();
   append_received(committed.entries);
   commit_ = std::max(commit_, last);

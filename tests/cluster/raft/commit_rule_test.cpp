@@ -126,4 +126,24 @@ TEST_CASE("a third voter does not count until both disc voters know it, not even
   CHECK(group.status(1).commit == group.status(1).last.index);
 }
 
+TEST_CASE("a leader that has missed the commit of a third voter does not wait for a former voter") {
+  RaftGroup group({kDisc, kDisc});
+  REQUIRE(group.elect(1));
+  group.set_disc_alive(true);
+  group.join(3, kDisc);
+  group.step(1, ChangeMembership{1, {Op::add, NodeId(3), kDisc, group.status(3).member_id}});
+  group.run(500);
+  group.step(1, ChangeMembership{2, {Op::promote, NodeId(3), kDisc, 0}});
+  group.deliver(1, 3);
+  group.isolate(3);
+  group.run(300);
+  group.crash(2);
+  group.run(3000);
+  REQUIRE(group.status(3).commit < group.status(1).commit);
+  group.reconnect(3);
+  REQUIRE(group.elect(3));
+  group.run(300);
+  CHECK(group.status(3).commit == group.status(3).last.index);
+}
+
 }  // namespace warren::commit_rule_test
