@@ -12,6 +12,22 @@ namespace {
 // Clients are disconnected for this time before the node follows the winner.
 constexpr Instant kDisconnectFor_ms = 500;
 
+// The sides of a partition may have added and removed nodes, and may have given two nodes the same id.
+bool has_member(const PartitionStatus& status, const MemberView& member) {
+  return status.members.empty() || std::ranges::any_of(status.members, [&](const NodeInfo& info) {
+           return info.node.id == member.id && info.node.name == member.name;
+         });
+}
+
+std::vector<NodeInfo> ids_and_names(const std::vector<MemberView>& members) {
+  std::vector<NodeInfo> infos(std::min(members.size(), limits::kMembersMax));
+  for (std::size_t i = 0; i < infos.size(); ++i) {
+    infos[i].node.id = members[i].id;
+    infos[i].node.name = members[i].name;
+  }
+  return infos;
+}
+
 }  // namespace
 
 PartitionSurvey PartitionHandler::survey(const std::vector<broker::NodeDefinition>& peers,
@@ -195,6 +211,12 @@ void PartitionHandler::step(const SharePartitionStatus& input, const ClusterView
   if (view.handling.uses_autoheal()) run_autoheal(input.survey, view, now, effects);
   PartitionStatus status = local_status(input.survey, view);
   status.stamp = static_cast<std::uint64_t>(now);
+  const auto has_other_generation = [&](const MemberView& member) {
+    const PartitionStatus* theirs = tracker_.status_of(member.id, now);
+    return theirs != nullptr && theirs->generation.id != view.generation.id;
+  };
+  if (view.handling.uses_autoheal() && std::ranges::any_of(input.survey.members, has_other_generation))
+    status.members = ids_and_names(input.survey.members);
   for (const MemberView& member : input.survey.members) {
     if (member.id == view.identity.self) continue;
     status.last_stamp = tracker_.last_stamp_of(member.id);
@@ -207,14 +229,21 @@ void PartitionHandler::run_autoheal(const PartitionSurvey& survey, const Cluster
                                     StepEffects& effects) {
   const NodeId self = view.identity.self;
   const PartitionStatus own = local_status(survey, view);
+  // Nodes can only agree on the reachability of the members that all of them have.
+  std::vector<MemberView> common = survey.members;
+  for (const MemberView& peer : survey.members)
+    if (const PartitionStatus* status = tracker_.status_of(peer.id, now))
+      std::erase_if(common, [&](const MemberView& member) { return !has_member(*status, member); });
   std::vector<HealMember> reachable;
-  for (const MemberView& member : survey.members) {
+  for (const MemberView& member : common) {
     if (!member.is_reachable) continue;
     const PartitionStatus* status = member.id == self ? &own : tracker_.status_of(member.id, now);
     if (status == nullptr) return;  // not yet received
     HealMember heal_member{member.id,          member.name,         status->generation.id,
                            status->is_serving, status->connections, !status->partitioned.empty(),
                            status->unreachable};
+    std::erase_if(heal_member.unreachable,
+                  [&](NodeId node) { return std::ranges::find(common, node, &MemberView::id) == common.end(); });
     std::ranges::sort(heal_member.unreachable);
     reachable.push_back(std::move(heal_member));
   }

@@ -6,6 +6,7 @@
 
 #include "base/ids.hpp"
 #include "base/record_tags.hpp"
+#include "cluster/controller/node_info.hpp"
 #include "cluster/controller/raft_state.hpp"
 #include "cluster/raft/limits.hpp"
 #include "cluster/raft/types.hpp"
@@ -24,6 +25,7 @@ struct PartitionStatus {
   std::vector<NodeId> unreachable;  // nodes that it cannot reach
   std::uint64_t stamp = 0;          // time of sending by the sender's clock
   std::uint64_t last_stamp = 0;     // the last stamp that the sender received from the receiver
+  std::vector<NodeInfo> members;    // ids and names, for autoheal; empty unless it reaches a node of another generation
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -37,6 +39,7 @@ struct PartitionStatus {
     visit.numbers(8, self.unreachable, limits::kMembersMax);
     visit.number(9, self.stamp);
     visit.number(10, self.last_stamp);
+    visit.records(11, self.members, limits::kMembersMax);
   }
 };
 

@@ -227,6 +227,20 @@ TEST_CASE("autoheal: the partition with more clients wins, and the losers follow
   }
 }
 
+TEST_CASE("autoheal: a partition ends although only one side has removed a node that is down") {
+  PartitionedCluster cluster({PartitionMode::autoheal}, 4);
+  cluster.node(4).disconnected = true;
+  cluster.disconnect(1, {2, 3});
+  cluster.advance(8000);
+  cluster.node(2).controller->on_admin_request(77, {}, broker::RemoveNode{NodeId(4)}, cluster.now);
+  cluster.advance(2000);
+  REQUIRE(cluster.node(3).catalog->node(NodeId(4)) == nullptr);
+  REQUIRE(cluster.generation(1) != cluster.generation(2));
+  cluster.blocked_links.clear();
+  cluster.advance(9000);
+  for (const std::uint32_t at : {2u, 3u}) CHECK(cluster.generation(at) == cluster.generation(1));
+}
+
 TEST_CASE("autoheal: losers disconnect their clients before they follow") {
   PartitionedCluster cluster({PartitionMode::autoheal});
   cluster.disconnect(1, {2, 3});
