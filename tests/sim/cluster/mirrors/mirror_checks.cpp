@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/sim/cluster/mirrors/restart_check.hpp"
+
 namespace warren::sim::multi_node {
 namespace {
 
@@ -31,18 +33,6 @@ Position find_difference(const broker::QueueMessages& queue, const mirror::Mirro
 bool has_stale_chunks(const mirror::Mirror& copy) {
   const auto is_stale = [&](auto level, Position first, const auto&) { return copy.is_stale_chunk(level, first); };
   return copy.chunks()->find_from({0, 0}, is_stale).has_value();
-}
-
-// Includes stale chunks.
-broker::PositionSet all_of(const mirror::Mirror& copy) {
-  std::vector<broker::PositionRange> ranges;
-  if (copy.chunks() != nullptr)
-    broker::append_live_positions(
-        *copy.chunks(), [](broker::Level, Position) { return true; }, ranges);
-  copy.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
-    ranges.push_back({queued.position, queued.position});
-  });
-  return broker::PositionSet::from_ranges(std::move(ranges));
 }
 
 // Describes the catch-up of the mirror on that node.
@@ -140,7 +130,7 @@ void MirrorChecks::check_mirror(std::size_t entity, const Member& member, const 
   const mirror::Mirror& copy = *member.host_of(definition).mirrors().find(id);
   const bool stale = copy.chunks() != nullptr && has_stale_chunks(copy);
   if (!stale && before.empty()) return;
-  StaleMirror now{member.identity.incarnation, copy.ref(), definition.mirrors_version, all_of(copy)};
+  StaleMirror now{member.identity.incarnation, copy.ref(), definition.mirrors_version, positions_of(copy)};
   if (!before.empty()) {
     const StaleMirror& then = before.mapped();
     const bool same =

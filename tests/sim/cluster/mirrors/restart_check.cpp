@@ -5,9 +5,7 @@
 #include "broker/queue/storage/contents.hpp"
 
 namespace warren::sim::multi_node {
-namespace {
 
-// Includes messages in chunks that may be incomplete.
 broker::PositionSet positions_of(const mirror::Mirror& copy) {
   std::vector<broker::PositionRange> ranges;
   const auto all = [](broker::Level, Position) { return true; };
@@ -17,6 +15,8 @@ broker::PositionSet positions_of(const mirror::Mirror& copy) {
   });
   return broker::PositionSet::from_ranges(std::move(ranges));
 }
+
+namespace {
 
 broker::PositionSet positions_of(const broker::RecoveredQueue& recovered) {
   constexpr std::size_t kLevels = 1;
