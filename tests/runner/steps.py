@@ -104,7 +104,8 @@ def remaining():
         Step("build-baseline", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
         units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),
-        live("conformance-tsan", "tests/conformance/run.py --bin build/tsan/warren --shards 3 --jobs 8", "build-tsan"),
+        # The sanitizer never frees its own memory, so a memory alarm would not end.
+        live("conformance-tsan", "tests/conformance/run.py --bin build/tsan/warren --shards 3 --jobs 8 --without little_memory", "build-tsan"),
         live("differential", "CLUSTER_PATIENCE=5 tests/differential/run.py", "install-rabbitmq"),
         live("package", "tests/package/run.sh", "build-package"),
         live("upgrade", "CLUSTER_PATIENCE=5 tests/scenarios/care/upgrade/run.sh", "build-baseline"),
