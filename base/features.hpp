@@ -29,8 +29,9 @@ inline constexpr Feature kSlowPasswordHash{"slow_password_hash", 2, "users may h
 inline constexpr Feature kPartitionEpochs{"partition_epochs", 2,
                                           "mirrored queues begin an epoch when a node may continue in a partition"};
 inline constexpr Feature kChangesInParts{"changes_in_parts", 2, "changes of many queues take several catalog commands"};
-inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters, kSlowPasswordHash, kPartitionEpochs,
-                                        kChangesInParts};
+inline constexpr Feature kFederationPolicies{"federation_policies", 2, "policies may have the keys of federation"};
+inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters, kSlowPasswordHash,
+                                        kPartitionEpochs, kChangesInParts,  kFederationPolicies};
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
 // phrase.

@@ -13,7 +13,6 @@ namespace {
 
 using amqp::ReplyCode;
 
-constexpr Feature kFederationPolicies{"federation_policies", 2, "policies may have the keys of federation"};
 constexpr std::string_view kReservedPrefix = "amq.";
 
 // RabbitMQ replies "invalid" instead of "unknown" for words that exist as Erlang atoms. These are the ones that clients
