@@ -53,6 +53,7 @@ class Exporter final : public TextSource {
     catalog.for_each_vhost([&](const VhostDefinition& vhost) {
       if (only_.empty() || vhost.name == only_) vhosts_.push_back(vhost.name);
     });
+    if (only_.empty()) catalog.for_each_user([&](const broker::UserDefinition& user) { users_.push_back(user.name); });
   }
 
   TextProgress step(Rows, const AdminContext& context, std::string& text) override {
@@ -65,6 +66,17 @@ class Exporter final : public TextSource {
     out_ = &text;
     switch (section_) {
       case Section::start: write_start(); break;
+      case Section::users:
+      case Section::vhosts:
+      case Section::permissions:
+      case Section::topic_permissions:
+      case Section::global_parameters:
+        if (!only_.empty()) break;
+        [[fallthrough]];
+      case Section::parameters:
+      case Section::policies:
+        if (!write_by_name()) return true;
+        break;
       case Section::queues:
       case Section::exchanges:
       case Section::bindings:
@@ -78,9 +90,28 @@ class Exporter final : public TextSource {
   }
 
  private:
-  enum class Section : std::uint8_t { start, queues, exchanges, bindings, end };
+  enum class Section : std::uint8_t {
+    start,
+    users,
+    vhosts,
+    permissions,
+    topic_permissions,
+    global_parameters,
+    parameters,
+    policies,
+    queues,
+    exchanges,
+    bindings,
+    end
+  };
 
-  // The short lists.
+  std::string_view list_name() const {
+    constexpr std::string_view kNames[] = {
+        "users",      "vhosts",   "permissions", "topic_permissions", "global_parameters",
+        "parameters", "policies", "queues",      "exchanges",         "bindings"};
+    return kNames[static_cast<int>(section_) - static_cast<int>(Section::users)];
+  }
+
   void write_start() {
     *out_ += "{\"rabbit_version\":";
     write_json(JsonValue(kEmulatedRelease), *out_);
@@ -89,17 +120,37 @@ class Exporter final : public TextSource {
       write_json(JsonValue(kEmulatedRelease), *out_);
       *out_ += ",\"product_name\":\"Warren\",\"product_version\":";
       write_json(JsonValue(kEmulatedRelease), *out_);
-      write_list("users", [&] { write_users(); });
-      write_list("vhosts", [&] { write_vhosts(); });
-      write_list("permissions", [&] { write_permissions(); });
-      write_list("topic_permissions", [&] { write_topic_permissions(); });
-      write_list("global_parameters", [&] { write_global_parameters(); });
     }
-    write_list("parameters", [&] { for_each_vhost([&](const VhostDefinition& vhost) { write_parameters(vhost); }); });
-    write_list("policies", [&] { for_each_vhost([&](const VhostDefinition& vhost) { write_policies(vhost); }); });
   }
 
-  // ---- the long lists ----
+  // ---- the lists of users and vhosts ----
+
+  // Writes the definitions of the next users or vhosts. Returns whether the list is complete.
+  bool write_by_name() {
+    if (next_name_ == 0) begin_list();
+    const std::size_t count = section_ == Section::global_parameters ? 1
+                              : section_ == Section::users           ? users_.size()
+                                                                     : vhosts_.size();
+    for (const std::size_t end = written_ + kWrittenPerStep; next_name_ < count && written_ < end; ++next_name_) {
+      if (section_ == Section::global_parameters) {
+        write_global_parameters();
+      } else if (section_ == Section::users) {
+        if (const broker::UserDefinition* user = catalog_->find_user(users_[next_name_])) write_user(*user);
+      } else if (const VhostDefinition* vhost = catalog_->find_vhost(vhosts_[next_name_])) {
+        if (section_ == Section::vhosts) write_vhost(*vhost);
+        if (section_ == Section::permissions) write_permissions(*vhost);
+        if (section_ == Section::topic_permissions) write_topic_permissions(*vhost);
+        if (section_ == Section::parameters) write_parameters(*vhost);
+        if (section_ == Section::policies) write_policies(*vhost);
+      }
+    }
+    if (next_name_ < count) return false;
+    next_name_ = 0;
+    end_list();
+    return true;
+  }
+
+  // ---- queues, exchanges and bindings ----
 
   void collect() {
     std::vector<Entry> found;
@@ -125,7 +176,7 @@ class Exporter final : public TextSource {
     is_collected_ = ++vhost_ >= vhosts_.size();
     if (!is_collected_) return;
     vhost_ = 0;
-    begin_list(section_ == Section::queues ? "queues" : section_ == Section::exchanges ? "exchanges" : "bindings");
+    begin_list();
   }
 
   // Leaves out bindings that are newer than the lists of queues and exchanges.
@@ -159,21 +210,9 @@ class Exporter final : public TextSource {
 
   // ---- parts of the text ----
 
-  template <class Visit>
-  void for_each_vhost(Visit&& visit) const {
-    for (const std::string& name : vhosts_)
-      if (const VhostDefinition* vhost = catalog_->find_vhost(name)) visit(*vhost);
-  }
-
-  template <class Fill>
-  void write_list(std::string_view name, Fill&& fill) {
-    begin_list(name);
-    fill();
-    end_list();
-  }
-  void begin_list(std::string_view name) {
+  void begin_list() {
     *out_ += ",\n\"";
-    out_->append(name).append("\":[");
+    out_->append(list_name()).append("\":[");
     is_first_ = true;
   }
   void end_list() { *out_ += is_first_ ? "]" : "\n]"; }
@@ -181,6 +220,7 @@ class Exporter final : public TextSource {
     *out_ += is_first_ ? "\n" : ",\n";
     is_first_ = false;
     *out_ += definition;
+    ++written_;
   }
   void add(const JsonMap& definition) { add_text(to_json(definition)); }
   // Adds the name of the vhost, unless the file is for one vhost.
@@ -189,52 +229,46 @@ class Exporter final : public TextSource {
     add(definition);
   }
 
-  void write_users() {
-    catalog_->for_each_user([&](const broker::UserDefinition& user) {
-      const std::string_view algorithm = hashing_algorithm(user.password_hash);
-      add(JsonMap{{"name", user.name},
-                  {"password_hash", user.password_hash},
-                  {"hashing_algorithm", algorithm.empty() ? kPasswordSha256 : algorithm},
-                  {"tags", list_of_texts(user.tags)},
-                  {"limits", limits_map(user.limits)}});
+  void write_user(const broker::UserDefinition& user) {
+    const std::string_view algorithm = hashing_algorithm(user.password_hash);
+    add(JsonMap{{"name", user.name},
+                {"password_hash", user.password_hash},
+                {"hashing_algorithm", algorithm.empty() ? kPasswordSha256 : algorithm},
+                {"tags", list_of_texts(user.tags)},
+                {"limits", limits_map(user.limits)}});
+  }
+
+  void write_vhost(const VhostDefinition& vhost) {
+    const broker::VhostMetadata& metadata = vhost.metadata;
+    JsonMap values{{"description", metadata.description}, {"tags", list_of_texts(metadata.tags)}};
+    if (!metadata.default_queue_type.empty()) values["default_queue_type"] = metadata.default_queue_type;
+    // RabbitMQ 3.11 reads the outer values, and later versions those in `metadata`.
+    JsonMap written{{"name", vhost.name}};
+    for (const auto& [name, value] : values) written[name] = value;
+    written["metadata"] = std::move(values);
+    if (metadata.tracing) written["tracing"] = true;
+    add(written);
+  }
+
+  void write_permissions(const VhostDefinition& vhost) {
+    catalog_->for_each_permission(vhost.id, [&](const broker::PermissionDefinition& permission) {
+      if (!is_exported(permission.user)) return;
+      add(JsonMap{{"user", permission.user},
+                  {"vhost", vhost.name},
+                  {"configure", permission.configure},
+                  {"write", permission.write},
+                  {"read", permission.read}});
     });
   }
 
-  void write_vhosts() {
-    catalog_->for_each_vhost([&](const VhostDefinition& vhost) {
-      const broker::VhostMetadata& metadata = vhost.metadata;
-      JsonMap values{{"description", metadata.description}, {"tags", list_of_texts(metadata.tags)}};
-      if (!metadata.default_queue_type.empty()) values["default_queue_type"] = metadata.default_queue_type;
-      // RabbitMQ 3.11 reads the outer values, and later versions those in `metadata`.
-      JsonMap written{{"name", vhost.name}};
-      for (const auto& [name, value] : values) written[name] = value;
-      written["metadata"] = std::move(values);
-      if (metadata.tracing) written["tracing"] = true;
-      add(written);
-    });
-  }
-
-  void write_permissions() {
-    catalog_->for_each_vhost([&](const VhostDefinition& vhost) {
-      catalog_->for_each_permission(vhost.id, [&](const broker::PermissionDefinition& permission) {
-        add(JsonMap{{"user", permission.user},
-                    {"vhost", vhost.name},
-                    {"configure", permission.configure},
-                    {"write", permission.write},
-                    {"read", permission.read}});
-      });
-    });
-  }
-
-  void write_topic_permissions() {
-    catalog_->for_each_vhost([&](const VhostDefinition& vhost) {
-      catalog_->for_each_topic_permission(vhost.id, [&](const broker::TopicPermissionDefinition& permission) {
-        add(JsonMap{{"user", permission.user},
-                    {"vhost", vhost.name},
-                    {"exchange", permission.exchange},
-                    {"write", permission.write},
-                    {"read", permission.read}});
-      });
+  void write_topic_permissions(const VhostDefinition& vhost) {
+    catalog_->for_each_topic_permission(vhost.id, [&](const broker::TopicPermissionDefinition& permission) {
+      if (!is_exported(permission.user)) return;
+      add(JsonMap{{"user", permission.user},
+                  {"vhost", vhost.name},
+                  {"exchange", permission.exchange},
+                  {"write", permission.write},
+                  {"read", permission.read}});
     });
   }
 
@@ -295,6 +329,8 @@ class Exporter final : public TextSource {
     return to_json(written);
   }
 
+  // The import would refuse a permission of a user that is newer than the list of users.
+  bool is_exported(const std::string& user) const { return std::ranges::binary_search(users_, user); }
   static bool is_exported(const broker::QueueDefinition& queue) {
     return !queue.exclusive() && !names::is_reserved(queue.name);
   }
@@ -307,9 +343,12 @@ class Exporter final : public TextSource {
   const std::string only_;  // empty: all vhosts
   const std::uint64_t last_binding_;
   std::vector<std::string> vhosts_;   // of the file, by name
+  std::vector<std::string> users_;    // likewise
   const Catalog* catalog_ = nullptr;  // during a step
   std::string* out_ = nullptr;        // during a step
   Section section_ = Section::start;
+  std::size_t next_name_ = 0;   // in users_ or vhosts_, for write_by_name()
+  std::size_t written_ = 0;     // definitions so far
   bool is_collected_ = false;   // the entries of the current section
   std::size_t vhost_ = 0;       // being collected
   std::optional<Parts> parts_;  // of that vhost; none: not begun

@@ -80,7 +80,7 @@ JsonMap topic_permission_cells(std::string_view first, std::string_view name,
 
 }  // namespace
 
-JsonList user_rows(const Catalog& catalog, const ColumnNames& columns) {
+JsonMap user_cells(const broker::UserDefinition& listed, const ColumnNames& columns) {
   static const Column<broker::UserDefinition> kCells[] = {
       {"user", [](const broker::UserDefinition& user) { return user.name; }},
       {"tags", [](const broker::UserDefinition& user) { return JsonList(user.tags.begin(), user.tags.end()); }},
@@ -91,14 +91,10 @@ JsonList user_rows(const Catalog& catalog, const ColumnNames& columns) {
        }},
       {"limits", [](const broker::UserDefinition& user) { return limits_map(user.limits); }},
   };
-  JsonList rows;
-  catalog.for_each_user([&](const broker::UserDefinition& user) {
-    rows.emplace_back(select_columns(std::span<const Column<broker::UserDefinition>>(kCells), columns, user));
-  });
-  return rows;
+  return select_columns(std::span<const Column<broker::UserDefinition>>(kCells), columns, listed);
 }
 
-JsonList vhost_rows(const Catalog& catalog, const ColumnNames& columns) {
+JsonMap vhost_cells(const Catalog& catalog, const broker::VhostDefinition& listed, const ColumnNames& columns) {
   static const Column<broker::VhostDefinition> kCells[] = {
       {"name", [](const broker::VhostDefinition& vhost) { return vhost.name; }},
       {"description", [](const broker::VhostDefinition& vhost) { return vhost.metadata.description; }},
@@ -111,15 +107,13 @@ JsonList vhost_rows(const Catalog& catalog, const ColumnNames& columns) {
       {"default_queue_type", [](const broker::VhostDefinition& vhost) { return vhost.metadata.default_queue_type; }},
       {"tracing", [](const broker::VhostDefinition& vhost) { return vhost.metadata.tracing; }},
   };
-  JsonMap states;
-  catalog.for_each_node(
-      [&](const broker::NodeDefinition& node) { states[node.name] = node.running ? "running" : "nodedown"; });
-  JsonList rows;
-  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    rows.emplace_back(select_columns(std::span<const Column<broker::VhostDefinition>>(kCells), columns, vhost));
-    if (JsonValue* state = rows.back().if_object()->if_contains("cluster_state")) *state = states;
-  });
-  return rows;
+  JsonMap cells = select_columns(std::span<const Column<broker::VhostDefinition>>(kCells), columns, listed);
+  if (JsonValue* cell = cells.if_contains("cluster_state")) {
+    JsonMap& states = cell->emplace_object();
+    catalog.for_each_node(
+        [&](const broker::NodeDefinition& node) { states[node.name] = node.running ? "running" : "nodedown"; });
+  }
+  return cells;
 }
 
 JsonList permission_rows(const Catalog& catalog, std::string_view vhost) {

@@ -14,8 +14,8 @@ namespace warren::manage {
 
 using ColumnNames = std::vector<std::string>;
 
-JsonList user_rows(const broker::Catalog& catalog, const ColumnNames& columns);
-JsonList vhost_rows(const broker::Catalog& catalog, const ColumnNames& columns);
+JsonMap user_cells(const broker::UserDefinition& user, const ColumnNames& columns);
+JsonMap vhost_cells(const broker::Catalog& catalog, const broker::VhostDefinition& vhost, const ColumnNames& columns);
 // Empty if the vhost does not exist.
 JsonList permission_rows(const broker::Catalog& catalog, std::string_view vhost);
 JsonList user_permission_rows(const broker::Catalog& catalog, std::string_view user);

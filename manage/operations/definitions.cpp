@@ -16,6 +16,7 @@
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/protocol/names.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -98,9 +99,9 @@ RequestStep clear_parameter(const JsonMap& arguments, const AdminContext& contex
 
 RequestStep list_parameters(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
-  return AdminResult(rows_of_vhosts(arguments, context, [&context](std::string_view vhost) {
-    return parameter_rows(context.catalog, context.catalog.find_vhost(vhost)->id);
-  }));
+  return list_in_vhosts(arguments, context, [](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+    return parameter_rows(catalog, vhost.id);
+  });
 }
 
 RequestStep set_global_parameter(const JsonMap& arguments, const AdminContext& context) {

@@ -6,6 +6,7 @@
 #include "manage/http/routes.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -45,8 +46,9 @@ RequestStep clear_permissions(const JsonMap& arguments, const AdminContext& cont
 }
 
 RequestStep list_permissions(const JsonMap& arguments, const AdminContext& context) {
-  return AdminResult(rows_of_vhosts(
-      arguments, context, [&context](std::string_view vhost) { return permission_rows(context.catalog, vhost); }));
+  return list_in_vhosts(arguments, context, [](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+    return permission_rows(catalog, vhost.name);
+  });
 }
 
 // The HTTP API asks for the column "user".
@@ -90,9 +92,9 @@ RequestStep clear_topic_permissions(const JsonMap& arguments, const AdminContext
 }
 
 RequestStep list_topic_permissions(const JsonMap& arguments, const AdminContext& context) {
-  return AdminResult(rows_of_vhosts(arguments, context, [&context](std::string_view vhost) {
-    return topic_permission_rows(context.catalog, vhost);
-  }));
+  return list_in_vhosts(arguments, context, [](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+    return topic_permission_rows(catalog, vhost.name);
+  });
 }
 
 RequestStep list_user_topic_permissions(const JsonMap& arguments, const AdminContext& context) {

@@ -19,6 +19,7 @@
 #include "manage/operations/table.hpp"
 #include "manage/service/amqp_values.hpp"
 #include "manage/service/arguments.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -89,8 +90,9 @@ RequestStep clear_policy(const JsonMap& arguments, const AdminContext& context) 
 
 template <PolicyKind kKind>
 RequestStep list_policies(const JsonMap& arguments, const AdminContext& context) {
-  return AdminResult(rows_of_vhosts(
-      arguments, context, [&context](std::string_view vhost) { return policy_rows(context.catalog, vhost, kKind); }));
+  return list_in_vhosts(arguments, context, [](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+    return policy_rows(catalog, vhost.name, kKind);
+  });
 }
 
 // Policies that are compared with a name, as many in each step as its work allows.

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/base64.hpp"
@@ -13,6 +14,7 @@
 #include "manage/http/routes.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -79,16 +81,26 @@ RequestStep set_tags(const JsonMap& arguments, const AdminContext& context) {
   return propose(broker::SetUserTags{text_in(arguments, "username"), std::move(tags)});
 }
 
+RequestStep list_users_except(std::set<std::string> excluded, const JsonMap& arguments, const AdminContext& context) {
+  return list_by_user(context, [excluded = std::move(excluded), columns = columns_in(arguments)](
+                                   const broker::Catalog&, const broker::UserDefinition& user) {
+    JsonList rows;
+    if (!excluded.contains(user.name)) rows.emplace_back(user_cells(user, columns));
+    return rows;
+  });
+}
+
 RequestStep list_users(const JsonMap& arguments, const AdminContext& context) {
-  return AdminResult(user_rows(context.catalog, columns_in(arguments)));
+  return list_users_except({}, arguments, context);
 }
 
 RequestStep list_users_without_permissions(const JsonMap& arguments, const AdminContext& context) {
-  JsonList found;
-  for (JsonValue& row : user_rows(context.catalog, columns_in(arguments)))
-    if (user_permission_rows(context.catalog, text_of(*row.if_object(), "user")).empty())
-      found.push_back(std::move(row));
-  return AdminResult(std::move(found));
+  std::set<std::string> permitted;
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    context.catalog.for_each_permission(
+        vhost.id, [&](const broker::PermissionDefinition& permission) { permitted.insert(permission.user); });
+  });
+  return list_users_except(std::move(permitted), arguments, context);
 }
 
 // The hash for the new user, from one of password and password_hash; empty: no password matches.

@@ -10,6 +10,7 @@
 #include "manage/http/routes.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -102,7 +103,12 @@ RequestStep start_vhost(const JsonMap& arguments, const AdminContext& context) {
 }
 
 RequestStep list_vhosts(const JsonMap& arguments, const AdminContext& context) {
-  return AdminResult(vhost_rows(context.catalog, columns_in(arguments)));
+  return list_by_vhost(
+      context, [columns = columns_in(arguments)](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+        JsonList rows;
+        rows.emplace_back(vhost_cells(catalog, vhost, columns));
+        return rows;
+      });
 }
 
 const std::initializer_list<Option> kVhostMetadata = {

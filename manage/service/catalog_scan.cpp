@@ -37,6 +37,27 @@ RequestStep continue_scan(const std::shared_ptr<CatalogScan>& held, const AdminC
   return scan.finish ? scan.finish(scan.rows, context) : rows_result(std::move(scan.rows));
 }
 
+// A list with rows for each of some names.
+struct NameScan {
+  std::function<JsonList(const broker::Catalog& catalog, const std::string& name)> rows_of;
+  std::vector<std::string> names = {};
+  std::size_t next = 0;
+  JsonList rows = {};
+};
+
+RequestStep continue_scan(const std::shared_ptr<NameScan>& scan, const AdminContext& context) {
+  constexpr std::uint64_t kNamedRowUnits = 100;
+  WorkBudget work;
+  work.refill(limits::kStepUnits);
+  for (; scan->next < scan->names.size() && !work.spent(); work.spend(kScannedObjectUnits))
+    for (JsonValue& row : scan->rows_of(context.catalog, scan->names[scan->next++])) {
+      scan->rows.push_back(std::move(row));
+      work.spend(kNamedRowUnits);
+    }
+  if (scan->next == scan->names.size()) return AdminResult(std::move(scan->rows));
+  return LaterStep{[scan](const AdminContext& now) { return continue_scan(scan, now); }};
+}
+
 }  // namespace
 
 std::vector<QueueId> queues_in(const broker::Catalog& catalog, std::string_view vhost) {
@@ -71,6 +92,40 @@ CatalogScan binding_scan(const broker::Catalog& catalog, std::string_view vhost,
     self.bindings.add_rows(now.catalog, exchange.outgoing, columns, self.work, self.rows);
   };
   return scan;
+}
+
+RequestStep list_by_user(const AdminContext& context, RowsOf<broker::UserDefinition> rows_of) {
+  const auto scan = std::make_shared<NameScan>();
+  scan->rows_of = [rows_of = std::move(rows_of)](const broker::Catalog& catalog, const std::string& name) {
+    const broker::UserDefinition* user = catalog.find_user(name);
+    return user == nullptr ? JsonList() : rows_of(catalog, *user);
+  };
+  context.catalog.for_each_user([&](const broker::UserDefinition& user) { scan->names.push_back(user.name); });
+  return continue_scan(scan, context);
+}
+
+RequestStep list_by_vhost(const AdminContext& context, RowsOf<broker::VhostDefinition> rows_of) {
+  const auto scan = std::make_shared<NameScan>();
+  scan->rows_of = [rows_of = std::move(rows_of)](const broker::Catalog& catalog, const std::string& name) {
+    const broker::VhostDefinition* vhost = catalog.find_vhost(name);
+    return vhost == nullptr ? JsonList() : rows_of(catalog, *vhost);
+  };
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) { scan->names.push_back(vhost.name); });
+  return continue_scan(scan, context);
+}
+
+RequestStep list_in_vhosts(const JsonMap& arguments, const AdminContext& context,
+                           RowsOf<broker::VhostDefinition> rows_of) {
+  if (!flag_of(arguments, "global")) {
+    const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
+    return AdminResult(vhost == nullptr ? JsonList() : rows_of(context.catalog, *vhost));
+  }
+  return list_by_vhost(
+      context, [rows_of = std::move(rows_of)](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+        JsonList rows = rows_of(catalog, vhost);
+        for (JsonValue& row : rows) row.get_object()["vhost"] = vhost.name;
+        return rows;
+      });
 }
 
 }  // namespace warren::manage

@@ -1,4 +1,4 @@
-// Visits queues and exchanges of this node's catalog, as many in each step as its work budget allows.
+// Visits queues, exchanges, users and vhosts of this node's catalog, as many in each step as its work budget allows.
 #pragma once
 
 #include <functional>
@@ -38,5 +38,17 @@ RequestStep run_scan(CatalogScan scan, const AdminContext& context);
 
 // Lists the bindings of a vhost, or of all, with that of every queue to the default exchange.
 CatalogScan binding_scan(const broker::Catalog& catalog, std::string_view vhost, const ColumnNames& columns);
+
+// Returns the rows of one user or vhost.
+template <class Object>
+using RowsOf = std::function<JsonList(const broker::Catalog& catalog, const Object& object)>;
+
+// Both list the rows of all objects, by name. Those that are created or deleted meanwhile may be left out.
+RequestStep list_by_user(const AdminContext& context, RowsOf<broker::UserDefinition> rows_of);
+RequestStep list_by_vhost(const AdminContext& context, RowsOf<broker::VhostDefinition> rows_of);
+// Lists the rows of the vhost that the arguments name, if it exists. With the flag "global", those of all vhosts, with
+// a cell "vhost".
+RequestStep list_in_vhosts(const JsonMap& arguments, const AdminContext& context,
+                           RowsOf<broker::VhostDefinition> rows_of);
 
 }  // namespace warren::manage

@@ -222,19 +222,6 @@ std::string vhost_in(const JsonMap& arguments) {
   return std::string(named.empty() ? "/" : named);
 }
 
-JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& context,
-                        const std::function<JsonList(std::string_view vhost)>& rows_of) {
-  if (!flag_of(arguments, "global")) return rows_of(vhost_in(arguments));
-  JsonList all;
-  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    for (JsonValue& row : rows_of(vhost.name)) {
-      (*row.if_object())["vhost"] = vhost.name;
-      all.push_back(std::move(row));
-    }
-  });
-  return all;
-}
-
 std::string queried_vhost(const JsonMap& arguments) {
   return flag_of(arguments, "global") ? std::string() : vhost_in(arguments);
 }

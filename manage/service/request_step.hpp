@@ -122,9 +122,6 @@ RequestStep refuse(std::string message, int code, std::string kind);
 // For ShardQueryStep::next_step: ends the request without a result.
 RequestStep ignore_rows(const Rows& rows, const JsonMap& arguments, const AdminContext& context);
 std::string text_in(const JsonMap& arguments, std::string_view name);
-// The rows of the vhost that the arguments name. With the flag "global", those of all vhosts, with a cell "vhost".
-JsonList rows_of_vhosts(const JsonMap& arguments, const AdminContext& context,
-                        const std::function<JsonList(std::string_view vhost)>& rows_of);
 // "/" by default.
 std::string vhost_in(const JsonMap& arguments);
 // Empty with the flag "global": all.
