@@ -1,5 +1,6 @@
 // warren: runs one node of the broker.
 #include <fmt/core.h>
+#include <malloc.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -86,6 +87,9 @@ int main(int argc, char** argv) {
   // A closed log pipe or terminal must not end the broker.
   std::signal(SIGPIPE, SIG_IGN);
   warren::server::reserve_descriptors();
+  // glibc merges all blocks of its fast bins in one later malloc(). After another thread has freed a long list, that
+  // would occupy a shard for more than 100 ms.
+  ::mallopt(M_MXFAST, 0);
   int code = 0;
   try {
     using warren::server::Server;

@@ -192,6 +192,17 @@ TEST_CASE("an expensive publish takes turns with other clients and is confirmed 
   CHECK(node.is_reading(greedy));
 }
 
+TEST_CASE("other clients do not wait until the many consumers of a lost connection are cancelled") {
+  ShardGroup node(1);
+  const SessionId greedy = node.connect(0);
+  const SessionId other = node.connect(0);
+  node.send(greedy, "queue.declare queue='q'");
+  for (int i = 0; i < 2000; ++i) node.send(greedy, "basic.consume queue='q'");
+  node.step(0, ClientDisconnected{greedy});
+  node.send(other, "queue.declare queue='q' passive=1");
+  CHECK(node.take_output(other) == "queue.declare-ok");
+}
+
 TEST_CASE("a large commit takes turns with other clients, and is completed when its client disconnects") {
   constexpr int kPublishes = 20'000;
   ShardGroup node(1);

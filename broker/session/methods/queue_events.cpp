@@ -116,6 +116,9 @@ void abandon_channel(MethodContext& ctx) {
     if (consumer.slot) ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.slot});
     return_refused(ctx, consumer);
   });
+  // When the budget is spent, the commands are sent in turns, so that those of other clients do not wait behind them.
+  constexpr std::uint64_t kCancelUnits = 1000;
+  ctx.step.work.spend(kCancelUnits * channel.consumers.size());
   channel.consumers.clear();
   channel.consumer_tags.clear();
   channel.shared_prefetch.waiting_consumers.clear();
