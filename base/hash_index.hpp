@@ -1,6 +1,7 @@
 // A hash index over records that contain their own key: keys are not copied, and a lookup by view does not allocate.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <type_traits>
@@ -50,8 +51,10 @@ class HashIndex {
   // Calls visit(record) for each record, in unspecified order. `visit` must not change the index.
   template <class Visit>
   void for_each(Visit&& visit) const {
-    for (const Slot& slot : slots_)
-      if (slot.handle != nullptr) visit(*slot.handle);
+    for (std::size_t at = 0; at < slots_.size(); ++at) {
+      if (at + kPrefetchedSlots < slots_.size()) prefetch(slots_[at + kPrefetchedSlots]);
+      if (slots_[at].handle != nullptr) visit(*slots_[at].handle);
+    }
   }
 
  private:
@@ -61,6 +64,16 @@ class HashIndex {
   };
   static constexpr std::size_t kFirstSlots = 8;
   static constexpr std::size_t kKeptSlots = 1024;
+  static constexpr std::size_t kPrefetchedSlots = 16;
+
+  // Records are scattered over the heap, so a scan would wait for the memory at each.
+  [[gnu::always_inline]] static void prefetch(const Slot& slot) {
+    constexpr std::size_t kCacheLineBytes = 64;
+    constexpr std::size_t kBytes = std::min(sizeof(Record), 3 * kCacheLineBytes);
+    if (slot.handle == nullptr) return;
+    for (std::size_t offset = 0; offset < kBytes; offset += kCacheLineBytes)
+      __builtin_prefetch(reinterpret_cast<const char*>(&*slot.handle) + offset);
+  }
 
   static std::uint32_t tag_of(std::uint64_t hash) { return static_cast<std::uint32_t>(hash >> 32); }
   std::size_t home_slot(std::uint32_t tag) const { return tag & (slots_.size() - 1); }

@@ -312,7 +312,7 @@ void CatalogReplica::on_committed(const broker::CatalogChanges& applied, Control
     const auto* down = std::get_if<broker::NodeWentDown>(&change);
     const auto* removed = std::get_if<broker::NodeRemoved>(&change);
     if (up != nullptr || down != nullptr || removed != nullptr || std::holds_alternative<broker::NodeAdded>(change) ||
-        std::holds_alternative<broker::NodeDraining>(change))
+        std::holds_alternative<broker::NodeDraining>(change) || std::holds_alternative<broker::NodeLeaving>(change))
       host.on_nodes_changed();
     if (up != nullptr && up->node != self_) controller.on_node_up(up->node, now);
     if (removed != nullptr) controller.on_node_removed(removed->node);

@@ -164,20 +164,27 @@ raft::SnapshotBytes ControllerHost::snapshot() const {
       encode(cluster::ControllerSnapshot{proposals, broker::catalog_snapshot(catalog_), controller_->removed_nodes()}));
 }
 
+bool ControllerHost::new_member_needs_snapshot() const {
+  return unlogged_after_ != 0 && applied_.index > unlogged_after_ && !controller_->is_alone() &&
+         !mutant("omit_unlogged_changes");
+}
+
 // A new member has an empty log, so it starts with the latest snapshot. The entry that adds its node comes before.
 void ControllerHost::take_due_snapshot(Instant now) {
-  const bool covers_unlogged = unlogged_after_ != 0 && applied_.index > unlogged_after_;
-  const bool is_needed = covers_unlogged && !controller_->is_alone() && !mutant("omit_unlogged_changes");
+  const bool is_needed = new_member_needs_snapshot();
+  controller_->hold_new_members(is_needed);
   if (!is_needed && !controller_->wants_snapshot()) return;
   constexpr std::size_t kObjectsInOneStepMax = 5000;
-  if (!is_needed &&
-      catalog_.queue_count() + catalog_.exchange_count() + catalog_.binding_count() > kObjectsInOneStepMax) {
-    if (!slow_snapshot_) slow_snapshot_.emplace(SlowSnapshot{broker::SnapshotBuilder(catalog_)});
-    return;
-  }
+  if (catalog_.queue_count() + catalog_.exchange_count() + catalog_.binding_count() <= kObjectsInOneStepMax)
+    return finish_snapshot(applied_.index, snapshot(), now);
+  if (!slow_snapshot_) slow_snapshot_.emplace(SlowSnapshot{broker::SnapshotBuilder(catalog_)});
+}
+
+void ControllerHost::finish_snapshot(raft::Index index, raft::SnapshotBytes bytes, Instant now) {
   slow_snapshot_.reset();
-  if (covers_unlogged) unlogged_after_ = 0;
-  controller_->on_snapshot_taken(applied_.index, snapshot(), now);
+  if (index > unlogged_after_) unlogged_after_ = 0;
+  controller_->on_snapshot_taken(index, std::move(bytes), now);
+  controller_->hold_new_members(new_member_needs_snapshot());
 }
 
 void ControllerHost::continue_snapshot(Instant now) {
@@ -190,10 +197,7 @@ void ControllerHost::continue_snapshot(Instant now) {
     slow.content = {controller_->applied_proposals(), {}, controller_->removed_nodes()};
   } else if (slow.builder.write_some(work)) {
     slow.content.catalog = slow.builder.take();
-    const raft::Index index = slow.index;
-    auto bytes = std::make_shared<const std::string>(encode(slow.content));
-    slow_snapshot_.reset();
-    controller_->on_snapshot_taken(index, std::move(bytes), now);
+    finish_snapshot(slow.index, std::make_shared<const std::string>(encode(slow.content)), now);
   }
 }
 

@@ -135,6 +135,8 @@ class ControllerHost {
   // A ram node that starts receives old log entries first. Until it has caught up, its disk keeps the former manifest,
   // which has the queues of the messages on the disk.
   bool stores_definitions() const { return settings_.storage.enabled && (keeps_definitions() || catalog_ready_); }
+  bool new_member_needs_snapshot() const;
+  void finish_snapshot(raft::Index index, raft::SnapshotBytes bytes, Instant now);
   void erase_raft_state(const cluster::LogGeneration& generation);
   void persist(const raft::Persist& persist, Instant now);
   void persist_snapshot(const raft::Snapshot& snapshot);

@@ -135,7 +135,7 @@ void Shard::execute(const DropPeer& action) {
 }
 
 void Shard::execute(const ResolvePeer& action) {
-  if (action.found.ended) queues_.on_node_ended(action.found.node, host_effects());
+  if (action.found.ended) queues_.on_node_ended(action.found.node, now_, host_effects());
   sessions_.notify(broker::NodeResolved{action.found});
 }
 

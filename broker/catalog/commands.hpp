@@ -1,4 +1,4 @@
-// Catalog commands and the changes they cause. A command is checked when it is applied, and the same command on the
+// Catalog commands. A command is checked when it is applied, and the same command on the
 // same catalog has the same result on every node. Commands refer to objects by name where the proposer's catalog may be
 // out of date.
 #pragma once
@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "broker/catalog/changes.hpp"
 #include "broker/catalog/definitions.hpp"
 #include "broker/client_error.hpp"
 
@@ -243,158 +244,5 @@ using Command =
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors>;
-
-// ---- results of a command ----
-
-struct QueueCreated {
-  QueueId queue;
-};
-struct QueueDeleted {
-  QueueDefinition queue;
-};
-struct ExchangeCreated {
-  ExchangeId exchange;
-};
-struct ExchangeDeleted {
-  ExchangeDefinition exchange;
-};
-struct BindingCreated {
-  BindingDefinition binding;
-  std::uint64_t number = 0;
-};
-struct BindingDeleted {
-  BindingDefinition binding;
-  std::uint64_t number = 0;
-};
-// Follows the vhost's predeclared exchanges.
-struct VhostCreated {
-  VhostId vhost;
-};
-// Follows the deletion of everything in the vhost.
-struct VhostDeleted {
-  VhostDefinition vhost;
-};
-// Created or changed.
-struct UserChanged {
-  std::string name;
-  bool created = false;
-  bool password_changed = false;
-  bool tags_changed = false;
-};
-// Follows the deletion of the user's permissions.
-struct UserDeleted {
-  std::string name;
-};
-struct PermissionSet {
-  VhostId vhost;
-  std::string user;
-};
-// Also when the user or the vhost is deleted.
-struct PermissionCleared {
-  VhostId vhost;
-  std::string user;
-};
-
-struct TopicPermissionSet {
-  VhostId vhost;
-  std::string user;
-  std::string exchange;
-};
-// Also when the user or the vhost is deleted.
-struct TopicPermissionCleared {
-  VhostId vhost;
-  std::string user;
-  std::string exchange;
-};
-struct VhostLimitsChanged {
-  VhostId vhost;
-};
-struct VhostMetadataChanged {
-  VhostId vhost;
-};
-struct UserLimitsChanged {
-  std::string name;
-};
-struct ParameterSet {
-  VhostId vhost;  // none: a global parameter
-  std::string component;
-  std::string name;
-};
-// Also when the vhost is deleted.
-struct ParameterCleared {
-  VhostId vhost;
-  std::string component;
-  std::string name;
-};
-
-struct NodeAdded {
-  NodeId node;
-};
-// Precedes the changes that it causes.
-struct NodeWentUp {
-  NodeId node;
-  bool restarted = false;  // the node ran another process before
-};
-// Precedes the changes that it causes.
-struct NodeWentDown {
-  NodeId node;
-};
-// The process of a node that is down has ended. Follows NodeWentDown and precedes the deletion of the process's queues.
-struct NodeEnded {
-  NodeId node;
-};
-// Follows the changes that it causes.
-struct NodeRemoved {
-  NodeDefinition node;
-};
-// Draining started or stopped.
-struct NodeDraining {
-  NodeId node;
-};
-struct ClusterNameChanged {};
-// Effective policies in the vhost may have changed.
-struct PolicySet {
-  VhostId vhost;
-  PolicyKind kind = PolicyKind::user;
-  std::string name;
-};
-// As PolicySet. Also when the vhost is deleted.
-struct PolicyCleared {
-  VhostId vhost;
-  PolicyKind kind = PolicyKind::user;
-  std::string name;
-};
-
-// A new epoch began. If `from` equals `to`, another process of that node owns the queue now.
-struct OwnerChanged {
-  QueueId queue;
-  NodeId from;
-  NodeId to;
-};
-// The mirrors, the in-sync set or `syncing` changed. May accompany OwnerChanged.
-struct MirrorsChanged {
-  QueueId queue;
-  // The former values.
-  std::vector<NodeId> mirrors = {};
-  std::vector<NodeId> in_sync = {};
-  bool syncing = false;
-};
-
-// VhostDefinition::reassign_from changed.
-struct ReassignmentChanged {
-  VhostId vhost;
-};
-
-using Change =
-    std::variant<QueueCreated, QueueDeleted, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted,
-                 VhostCreated, VhostDeleted, UserChanged, UserDeleted, PermissionSet, PermissionCleared, NodeAdded,
-                 NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining, ClusterNameChanged, TopicPermissionSet,
-                 TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
-                 VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged>;
-
-// Changes in the order in which they happened. A command without effect has no changes.
-struct CatalogChanges {
-  std::vector<Change> changes;
-};
 
 }  // namespace warren::broker

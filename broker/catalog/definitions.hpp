@@ -23,6 +23,10 @@ inline constexpr std::string_view kEventExchange = "amq.rabbitmq.event";
 // How a node stores definitions. A witness has neither queues nor clients. The values are on disk.
 enum class NodeKind : std::uint8_t { none, disc, ram, witness };
 
+// The reason why a node leaves its mirrored queues. `partition`: like a failure, but the node may still serve its copy.
+// The values are on disk.
+enum class NodeExit : std::uint8_t { none, failure, partition, shutdown, removal };
+
 struct NodeDefinition {
   NodeId id;
   std::string name;  // "w1@localhost"
@@ -36,6 +40,9 @@ struct NodeDefinition {
   // The node is down, but its process may still run: its transient and exclusive queues are kept.
   bool may_return = false;
   FeatureLevel feature_level = kFirstFeatureLevel;  // as last announced; never below the committed level
+  // Not none: the node is losing its mirrored queues in parts. It counts as running until the last part marks it down,
+  // so clients of the remaining queues wait as they do before a failure is detected.
+  NodeExit leaving = NodeExit::none;
 };
 
 // None: no limit.

@@ -108,6 +108,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   if (!another && !moved && node->running && !command.last_epoch) return {};
   const bool restarted = another && node->incarnation != 0;
   // The former process ends first, in parts. Without another node no client waits.
+  if (restarted && !command.last_epoch && node->running && leave_some_queues(*node, NodeExit::failure)) return {};
   if (restarted && !command.last_epoch && is_other_running(node->id) && needs_parts(ending_with_process(node->id))) {
     node->may_return = true;
     return execute(NodeDown{node->id, node->incarnation});
@@ -122,7 +123,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   node->feature_level = command.feature_level;
   raise_feature_level();
   changes_.push_back(NodeWentUp{node->id, restarted});
-  if (command.last_epoch > catalog_.highest_epoch())
+  if (command.last_epoch && command.last_epoch > catalog_.highest_epoch())
     catalog_.counters_.epoch_floor = std::max(catalog_.counters_.epoch_floor, command.last_epoch);
   if (restarted)
     restart_process(*node, counted);
@@ -133,41 +134,66 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
 }
 
 void Catalog::NodeCommands::restart_process(NodeDefinition& node, bool unnoticed) {
-  Assigner assigner(catalog_, changes_);
   if (unnoticed && !mutant("keep_restarted_mirror_in_sync")) {
     node.running = false;
-    assigner.remove_node(node.id, NodeExit::failure);
+    leave_all_queues(node, NodeExit::failure);
     node.running = true;
   }
   remove_process_state(node.id);
   if (!is_other_running(node.id)) catalog_.topology_.remove_transient_exchanges(changes_);
-  assigner.bump_epochs(node.id);
+  Assigner(catalog_, changes_).bump_epochs(node.id);
 }
 
 CheckError Catalog::NodeCommands::execute(const NodeDown& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
-  if (node == nullptr || node->incarnation != command.incarnation) return {};
+  const bool runs = node != nullptr && node->incarnation == command.incarnation && node->running;
+  if (!runs || !leave_some_queues(*node, exit_of(command))) mark_down(command);
+  return {};
+}
+
+NodeExit Catalog::NodeCommands::exit_of(const NodeDown& command) const {
+  if (command.orderly) return NodeExit::shutdown;
+  const bool continues = command.may_continue && catalog_.feature_level() >= kPartitionEpochs.level;
+  return continues ? NodeExit::partition : NodeExit::failure;
+}
+
+bool Catalog::NodeCommands::leave_some_queues(NodeDefinition& node, NodeExit reason) {
+  const NodeExit before = node.leaving;
+  if (before == NodeExit::none) node.leaving = reason;
+  if (!Assigner(catalog_, changes_).remove_node_from_some(node.id, node.leaving)) {
+    node.leaving = before;
+    return false;
+  }
+  changes_.push_back(NodeLeaving{node.id});
+  return true;
+}
+
+void Catalog::NodeCommands::leave_all_queues(NodeDefinition& node, NodeExit reason) {
+  const NodeExit first = std::exchange(node.leaving, NodeExit::none);
+  Assigner(catalog_, changes_).remove_node(node.id, first == NodeExit::none ? reason : first);
+}
+
+void Catalog::NodeCommands::mark_down(const NodeDown& command) {
+  NodeDefinition* node = catalog_.node_record(command.node);
+  if (node == nullptr || node->incarnation != command.incarnation) return;
   const bool ends = !command.may_return && (node->running || node->may_return);
-  if (!node->running && !ends) return {};
+  if (!node->running && !ends) return;
   node->may_return = command.may_return;
   if (std::exchange(node->running, false)) {
     ++node->down_count;
     changes_.push_back(NodeWentDown{node->id});
-    const bool continues = command.may_continue && catalog_.feature_level() >= kPartitionEpochs.level;
-    const NodeExit unannounced = continues ? NodeExit::partition : NodeExit::failure;
-    Assigner(catalog_, changes_).remove_node(node->id, command.orderly ? NodeExit::shutdown : unannounced);
+    leave_all_queues(*node, exit_of(command));
   }
-  if (!ends) return {};
+  if (!ends) return;
   // The process counts as ended when the last part of its queues is deleted.
   if (const Topology::QueueFilter queues = ending_with_process(node->id); needs_parts(queues)) {
     node->may_return = true;
     catalog_.topology_.remove_some_queues(queues, changes_);
     delete_unused(node->id);
-    return {};
+    return;
   }
   changes_.push_back(NodeEnded{node->id});
   remove_process_state(node->id);
-  return {};
 }
 
 CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
@@ -182,6 +208,9 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
     catalog_.topology_.delete_unused(changes_);
     return {};
   }
+  // A node that is down is no mirror.
+  const bool is_down_owner = !node->running && catalog_.queues_of(node->id) != 0;
+  if (is_down_owner && Assigner(catalog_, changes_).remove_node_from_some(node->id, NodeExit::removal)) return {};
   const auto found =
       std::ranges::lower_bound(catalog_.nodes_, command.node, {}, [](const auto& held) { return held->id; });
   NodeRemoved removed{std::move(**found)};
@@ -222,7 +251,8 @@ bool Catalog::NodeCommands::is_unfinished(const Catalog& catalog, const Command&
   }
   if (const auto* down = std::get_if<NodeDown>(&command)) {
     const NodeDefinition* node = catalog.node(down->node);
-    return node != nullptr && node->incarnation == down->incarnation && node->may_return && !down->may_return;
+    if (node == nullptr || node->incarnation != down->incarnation) return false;
+    return node->leaving != NodeExit::none || (node->may_return && !down->may_return);
   }
   const auto* removal = std::get_if<RemoveNode>(&command);
   return removal != nullptr && catalog.node(removal->node) != nullptr;

@@ -18,12 +18,21 @@ class Catalog::NodeCommands {
   CheckError execute(const SetDraining& command);
   CheckError execute(const SetClusterName& command);
 
-  // Returns whether the command, which was just applied, has deleted only a part of a node's queues.
+  // Executes the command with the failover of all mirrored queues.
+  void mark_down(const NodeDown& command);
+
+  // Returns whether the command, which was just applied, has changed only a part of a node's queues.
   static bool is_unfinished(const Catalog& catalog, const Command& command);
 
  private:
   // Returns whether one command may not delete all these queues.
   bool needs_parts(const Topology::QueueFilter& queues) const;
+  NodeExit exit_of(const NodeDown& command) const;
+  // Takes a part of its mirrored queues from a running node. Returns false without any change if one command may take
+  // all. The reason of the first part holds for all.
+  bool leave_some_queues(NodeDefinition& node, NodeExit reason);
+  // Takes all of them, and ends NodeDefinition::leaving. Requires: the node is no longer marked as running.
+  void leave_all_queues(NodeDefinition& node, NodeExit reason);
   // Deletes the auto-delete exchanges that have lost their last binding with queues of the node.
   void delete_unused(NodeId node);
   // Removes the transient and exclusive queues of the node's process.

@@ -71,6 +71,8 @@ class Controller {
   void on_snapshot_installed(const raft::Snapshot& snapshot, ControllerSnapshot content, Instant now);
   // Raft wants a snapshot: call on_snapshot_taken with the state after the entry at `index`.
   bool wants_snapshot() const { return parts_.raft_driver.wants_snapshot(); }
+  // While this is on, no node is added to the Raft group, because Raft's snapshot and log lack changes of the catalog.
+  void hold_new_members(bool on) { parts_.membership.hold_requests(on); }
   void on_snapshot_taken(raft::Index index, raft::SnapshotBytes snapshot, Instant now);
 
   // ---- forced recovery (decision 17) ----

@@ -286,6 +286,8 @@ Events describe(const broker::NodeWentDown& change, const Names& names) {
   return describe_node("node.down", names.node(change.node));
 }
 
+// `node.down` will follow.
+Events describe(const broker::NodeLeaving&, const Names&) { return {}; }
 // `node.down` was already published.
 Events describe(const broker::NodeEnded&, const Names&) { return {}; }
 

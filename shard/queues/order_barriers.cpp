@@ -28,6 +28,7 @@ std::optional<ShardAddress> OrderBarriers::start(const QueueRef& queue, std::opt
     existing->second.queue = queue;
     return existing->second.old_route;
   }
+  if (barriers_.empty()) first_deadline_ms_ = now + kBarrierTimeout_ms;
   if (route) barriers_.emplace(queue.id, Barrier{queue, *route, now + kBarrierTimeout_ms});
   return route;
 }
@@ -67,9 +68,14 @@ void OrderBarriers::on_peer_reset(NodeId node) {
 }
 
 void OrderBarriers::expire(Instant now) {
+  if (now < first_deadline_ms_) return;
+  first_deadline_ms_ = kNever;
   for (auto barrier = barriers_.begin(); barrier != barriers_.end();) {
     const auto one = barrier++;
-    if (one->second.deadline_ms <= now) finish(one);
+    if (one->second.deadline_ms <= now)
+      finish(one);
+    else
+      first_deadline_ms_ = std::min(first_deadline_ms_, one->second.deadline_ms);
   }
 }
 
@@ -88,9 +94,8 @@ std::vector<NodeId> OrderBarriers::take_expired_owners(Instant now) {
 }
 
 Instant OrderBarriers::deadline() const {
-  Instant first = kNever;
+  Instant first = barriers_.empty() ? kNever : first_deadline_ms_;
   for (const auto& [owner, until] : forwarding_until_) first = std::min(first, until);
-  for (const auto& [queue, barrier] : barriers_) first = std::min(first, barrier.deadline_ms);
   return first;
 }
 

@@ -64,6 +64,7 @@ class OrderBarriers {
   void finish(std::map<QueueId, Barrier>::iterator barrier);
 
   std::map<QueueId, Barrier> barriers_;
+  Instant first_deadline_ms_ = kNever;  // no barrier expires earlier
   std::vector<broker::AddressedCommand> released_;
   std::size_t held_bytes_ = 0;
   std::map<NodeId, Instant> forwarding_until_;

@@ -28,6 +28,23 @@ CommitPath through_mirrors(mirror::Replicator& replicator) {
   return {.events = replicator.events(), .confirms = replicator.confirms(), .mirror_records = &replicator.records()};
 }
 
+void propose_deletions(std::vector<broker::QueueUnused>& queues, HostEffects effects) {
+  for (const broker::QueueUnused& unused : queues)
+    effects.proposals.push_back({{}, {}, broker::DeleteQueue{unused.queue.id}});
+  queues.clear();
+}
+
+// Returns whether end_batch has work. `replicator`: null if the queue has no mirrors.
+bool apply_peer_change(const PeerChange& change, broker::Queue& queue, mirror::Replicator* replicator,
+                       broker::QueueEffects& out) {
+  if (change.kind == PeerChange::Kind::ended) return queue.on_node_ended(change.node, out);
+  const bool is_reset = change.kind == PeerChange::Kind::reset;
+  const bool touched = is_reset && queue.on_node_down(change.node, change.now, out, change.has_ended);
+  if (replicator == nullptr) return touched;
+  if (is_reset) replicator->drop_events_to(change.node);
+  return replicator->on_peer_reset(change.node) || touched;
+}
+
 }  // namespace
 
 QueueHost::LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
@@ -58,12 +75,13 @@ broker::QueueSettings QueueHost::settings_of(const broker::QueueDefinition& defi
 void QueueHost::create(const broker::QueueDefinition& definition, const Now& now,
                        std::optional<broker::QueueContents> contents) {
   // The policies of a tenant may be expensive to search, and a node starts all its queues in one step.
-  const bool defers_policy = policy_sweep_.work().spent() && !contents && definition.mirrors.empty();
+  const bool defers_policy = sweep_.work().spent() && !contents && definition.mirrors.empty();
   broker::PolicyList::EffectivePolicyPtr policy = defers_policy ? nullptr : catalog_.policy_of(definition.ref.id);
   auto hosted = std::make_unique<LocalQueue>(definition, settings_of(definition, policy), now);
   hosted->policy = std::move(policy);
   hosted->lacks_settings = defers_policy;
-  if (defers_policy) policy_sweep_.add(definition.ref.id);
+  hosted->seen_changes = sweep_.change_count();
+  if (defers_policy) sweep_.add(definition.ref.id);
   if (contents) hosted->load(*std::move(contents), definition.contested);
   paging_.lists().update(hosted->paged);
   hosted->last_used = statistics_.interval();
@@ -76,10 +94,15 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
 void QueueHost::apply_policies(PolicyScope scope, const Now& now, HostEffects effects) {
   if (scope == PolicyScope::all)
     queues_.for_each([](QueueId, const std::unique_ptr<LocalQueue>& hosted) { hosted->lacks_settings = true; });
-  scope == PolicyScope::rest ? policy_sweep_.work().refill() : policy_sweep_.add_all();
-  policy_sweep_.run(queues_, [&](QueueId id) {
-    if (LocalQueue* hosted = find(id)) apply_policy(*hosted, now, effects);
+  scope == PolicyScope::rest ? sweep_.work().refill() : sweep_.add_all();
+  sweep_.run(queues_, [&](QueueId id) {
+    if (LocalQueue* hosted = find(id)) bring_up_to_date(*hosted, now, effects);
   });
+}
+
+void QueueHost::bring_up_to_date(LocalQueue& hosted, const Now& now, HostEffects effects) {
+  apply_policy(hosted, now, effects);
+  apply_peer_changes(hosted, effects);
 }
 
 void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects) {
@@ -88,7 +111,7 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
   mark_dirty(hosted);
   const broker::QueueDefinition* definition = catalog_.queue(hosted.ref.id);
   if (definition == nullptr) return;
-  WorkBudget::spend_from_all(PolicySweep::kChangeUnits);
+  WorkBudget::spend_from_all(QueueSweep::kChangeUnits);
   const broker::QueueSettings settings = settings_of(*definition, policy);
   hosted.policy = std::move(policy);
   // Messages that leave now already go to the new dead-letter exchange.
@@ -103,6 +126,7 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
   LocalQueue* hosted = find(id);
   if (hosted == nullptr) return;
+  if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
   ++statistics_.host_counts().deleted;
   transfers_.end(id, effects.of_transfers());
   broker::QueueEffects out = queue_effects(*hosted, effects);
@@ -151,7 +175,7 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
     commands = {commands.begin(), std::remove_if(commands.begin(), commands.end(), invalid)};
     if (commands.empty()) return true;
   }
-  if (!policy_sweep_.idle()) apply_policy(*hosted, now, effects);
+  if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
   broker::QueueEffects out = queue_effects(*hosted, effects);
   hosted->queue->step(commands, now, out);
@@ -164,7 +188,7 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
 std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
                                     const Now& now, HostEffects effects) {
   LocalQueue& hosted = *find(id);
-  if (!policy_sweep_.idle()) apply_policy(hosted, now, effects);
+  if (!sweep_.idle()) bring_up_to_date(hosted, now, effects);
   broker::QueueEffects out = queue_effects(hosted, effects);
   mark_dirty(hosted);
   return hosted.queue->remove_ready(level, removals, now, out);
@@ -181,6 +205,7 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
   for (const QueueId id : dirty_) {
     LocalQueue* hosted = find(id);
     if (hosted == nullptr) continue;
+    if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
     hosted->dirty = false;
     // apply_policy() will mark it again.
     if (hosted->lacks_settings) continue;
@@ -201,37 +226,39 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     if (const LocalQueue* hosted = find(letter.queue); hosted != nullptr && hosted->dead_letter_target)
       dead_letter_publisher_.publish_at_most_once(letter, *hosted->dead_letter_target, now, rng,
                                                   {effects.queue_commands, effects.history});
-  propose_deletions(effects);
+  propose_deletions(unused_queues_, effects);
 }
 
 void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
   LocalQueue* hosted = find(id);
   if (hosted == nullptr) return;
   hosted->scheduled_ms = kNever;
-  if (!policy_sweep_.idle()) apply_policy(*hosted, now, effects);
+  if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   broker::QueueEffects out = queue_effects(*hosted, effects);
   if (hosted->queue->next_deadline() <= now.instant_ms) hosted->queue->tick(now, out);
   if (hosted->transfer_retry_ms <= now.instant_ms) check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
 }
 
-void QueueHost::on_node_ended(NodeId node, HostEffects effects) {
-  queues_.for_each([&](QueueId, const std::unique_ptr<LocalQueue>& hosted) {
-    broker::QueueEffects out = queue_effects(*hosted, effects);
-    if (hosted->queue->on_node_ended(node, out)) mark_dirty(*hosted);
-  });
+void QueueHost::on_node_ended(NodeId node, const Now& now, HostEffects effects) {
+  sweep_.add(PeerChange{PeerChange::Kind::ended, node});
+  apply_policies(PolicyScope::changed, now, effects);
 }
 
 void QueueHost::on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended) {
-  queues_.for_each([&](QueueId, const std::unique_ptr<LocalQueue>& hosted) {
-    broker::QueueEffects out = queue_effects(*hosted, effects);
-    bool touched = hosted->queue->on_node_down(node, now, out, ended);
-    if (hosted->replicator != nullptr) {
-      hosted->replicator->drop_events_to(node);
-      touched |= hosted->replicator->on_peer_reset(node);
-    }
-    if (touched) mark_dirty(*hosted);
-  });
+  sweep_.add(PeerChange{PeerChange::Kind::reset, node, now, ended});
+  apply_policies(PolicyScope::changed, now, effects);
+}
+
+void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
+  bool touched = false;
+  for (const PeerChange& change : sweep_.changes_after(std::exchange(hosted.seen_changes, sweep_.change_count()))) {
+    broker::QueueEffects out = queue_effects(hosted, effects);
+    touched |= apply_peer_change(change, *hosted.queue, hosted.replicator.get(), out);
+  }
+  if (!touched) return;
+  WorkBudget::spend_from_all(QueueSweep::kChangeUnits);
+  mark_dirty(hosted);
 }
 
 void QueueHost::schedule(LocalQueue& hosted) {
@@ -251,12 +278,6 @@ void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now
   if (hosted == nullptr || hosted->ref != dead.queue) return;
   dead_letter_publisher_.publish_at_least_once(dead, hosted->dead_letter_target.get(), now, rng,
                                                {effects.queue_commands, effects.history});
-}
-
-void QueueHost::propose_deletions(HostEffects effects) {
-  for (const broker::QueueUnused& unused : unused_queues_)
-    effects.proposals.push_back({{}, {}, broker::DeleteQueue{unused.queue.id}});
-  unused_queues_.clear();
 }
 
 }  // namespace warren::shard

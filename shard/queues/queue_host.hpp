@@ -22,9 +22,9 @@
 #include "mirror/verification.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
 #include "shard/queues/divergent_messages.hpp"
-#include "shard/queues/policy_sweep.hpp"
 #include "shard/queues/queue_paging.hpp"
 #include "shard/queues/queue_statistics.hpp"
+#include "shard/queues/queue_sweep.hpp"
 #include "shard/queues/timers.hpp"
 #include "shard/storage/store_jobs.hpp"
 
@@ -79,7 +79,7 @@ class QueueHost {
   // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
   void begin_step(broker::StatsInterval interval) {
     statistics_.begin_step(interval, queues_.size());
-    policy_sweep_.work().refill();
+    sweep_.work().refill();
   }
 
   // `contents`: those that this node already has.
@@ -113,10 +113,11 @@ class QueueHost {
   void publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects);
   DeadLetterPublisher& dead_letter_publisher() { return dead_letter_publisher_; }
   const DeadLetterPublisher& dead_letter_publisher() const { return dead_letter_publisher_; }
-  // Requeues what sessions of that node had of the queues here. end_batch must follow.
+  // Requeues what sessions of that node had of the queues here. end_batch must follow. Like policies, this and the
+  // other changes of a peer reach many queues in steps, and each queue before its next input.
   void on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended = true);
   // The process of a node that was lost has ended.
-  void on_node_ended(NodeId node, HostEffects effects);
+  void on_node_ended(NodeId node, const Now& now, HostEffects effects);
 
   // ---- mirrors (queue_host_replication.cpp) ----
 
@@ -132,8 +133,8 @@ class QueueHost {
   // cannot take it over now.
   bool transfer(QueueId id, NodeId to, const Now& now);
   const mirror::OwnerTransfers& transfers() const { return transfers_; }
-  // Interrupts replication to the mirrors on that node. end_batch must follow: it starts replication again, unless the
-  // node is stalled.
+  // Interrupts replication to the mirrors on that node, from the next input of a queue or call of apply_policies() on.
+  // The end_batch after that starts replication again, unless the node is stalled.
   void restart_replication(NodeId node);
   // Handles a message between an owner and a mirror.
   void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);
@@ -153,8 +154,8 @@ class QueueHost {
   // Whether end_batch has work.
   bool has_work() const { return !dirty_.empty() || mirrors_.has_work(); }
 
-  // Whether messages of purged or deleted queues still have to be freed, or policies applied.
-  bool has_background_work() const { return !dropped_.empty() || !policy_sweep_.idle(); }
+  // Whether messages of purged or deleted queues still have to be freed, or policies and changes of peers applied.
+  bool has_background_work() const { return !dropped_.empty() || !sweep_.idle(); }
   void free_dropped(std::int64_t work_units) {
     WorkBudget work;
     work.refill(work_units);
@@ -225,6 +226,7 @@ class QueueHost {
     Instant scheduled_ms = kNever;
     Position copied_end = 0;
     std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
+    std::uint32_t seen_changes = 0;  // see QueueSweep::changes_after()
     broker::StatsInterval last_used = 0;
     bool dirty = false;           // has had input in this batch
     bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
@@ -240,11 +242,13 @@ class QueueHost {
                                     const broker::PolicyList::EffectivePolicyPtr& policy) const;
   broker::QueueEffects queue_effects(LocalQueue& hosted, HostEffects effects);
   // While a sweep is in progress, this must precede every input of a queue.
+  void bring_up_to_date(LocalQueue& hosted, const Now& now, HostEffects effects);
   void apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects);
+  // While a sweep is in progress, this must precede every output of a queue or its replicator.
+  void apply_peer_changes(LocalQueue& hosted, HostEffects effects);
   void mark_dirty(LocalQueue& hosted);
   void schedule(LocalQueue& hosted);
   void erase(LocalQueue& hosted);
-  void propose_deletions(HostEffects effects);
 
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition);
   void finish_replication(LocalQueue& hosted, const Now& now, HostEffects effects);
@@ -256,7 +260,6 @@ class QueueHost {
   // If the catalog does not have the queue any more, its consumers are cancelled.
   broker::QueueContents take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
                                       HostEffects effects);
-  bool is_marked_down(NodeId self) const;
   mirror::ReplicatorEffects replicator_effects(HostEffects effects) {
     return {.outbound_replication = effects.outbound_replication,
             .proposals = effects.proposals,
@@ -288,7 +291,7 @@ class QueueHost {
   std::vector<broker::QueueUnused> unused_queues_;
   broker::DroppedMessages dropped_;
   QueueStatistics statistics_;
-  PolicySweep policy_sweep_;
+  QueueSweep sweep_;
 };
 
 }  // namespace warren::shard

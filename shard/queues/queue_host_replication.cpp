@@ -22,18 +22,21 @@ bool syncs_automatically(const broker::PolicyList::EffectivePolicyPtr& policy) {
   return text != nullptr && *text == "automatic";
 }
 
-}  // namespace
-
-// Whether this node is marked as down. Its contents are then no valid mirrors, but spare most of a catch-up later.
-bool QueueHost::is_marked_down(NodeId self) const {
-  return catalog_.node(self) != nullptr && !catalog_.node_running(self);
+// Whether this node is marked as down, or about to be. Its contents are then no valid mirrors, but spare most of a
+// catch-up later.
+bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
+  const broker::NodeDefinition* node = catalog.node(self);
+  return node != nullptr && (!node->running || node->leaving != broker::NodeExit::none);
 }
+
+}  // namespace
 
 void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects,
                           bool keeps_copy) {
   const QueueId id = definition.ref.id;
   const bool is_mirror = contains(definition.mirrors, self);
   LocalQueue* hosted = find(id);
+  if (hosted != nullptr && !sweep_.idle()) apply_peer_changes(*hosted, effects);
   mirror::Mirror* mirror = mirrors_.find(id);
   if (definition.owner != self) {
     if (hosted != nullptr || (mirror == nullptr && (is_mirror || keeps_copy))) {
@@ -43,7 +46,7 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
       mirror->set_epoch(definition.ref);
     }
-    if (!is_mirror && !keeps_copy && !is_marked_down(self))
+    if (!is_mirror && !keeps_copy && !is_marked_down(catalog_, self))
       mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
     return;
   }
@@ -63,6 +66,7 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
 
 broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
                                                HostEffects effects) {
+  if (!sweep_.idle()) apply_peer_changes(hosted, effects);
   transfers_.end(hosted.ref.id, effects.of_transfers());
   if (hosted.replicator != nullptr && mutant("confirm_on_takeover"))
     hosted.replicator->release_all(effects.session_events);
@@ -113,11 +117,7 @@ void QueueHost::finish_replication(LocalQueue& hosted, const Now& now, HostEffec
                              effects.loads);
 }
 
-void QueueHost::restart_replication(NodeId node) {
-  queues_.for_each([&](QueueId, const std::unique_ptr<LocalQueue>& hosted) {
-    if (hosted->replicator != nullptr && hosted->replicator->on_peer_reset(node)) mark_dirty(*hosted);
-  });
-}
+void QueueHost::restart_replication(NodeId node) { sweep_.add(PeerChange{PeerChange::Kind::interrupted, node}); }
 
 void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
   LocalQueue* hosted = find(message.queue.id);
@@ -125,6 +125,7 @@ void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message,
     return mirrors_.on_replication(from, message, now, effects.of_mirrors(), divergent_.reserved(message.queue.id));
   // Drops messages of an epoch that is over or has not started here.
   if (hosted->replicator == nullptr || hosted->ref.epoch != message.queue.epoch) return;
+  if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
   mirror::Replicator& replicator = *hosted->replicator;
   bool more = false;
   if (auto* positions = std::get_if<mirror::MirrorPositions>(&message.content))
@@ -145,6 +146,7 @@ void QueueHost::on_wal_durable(HostEffects effects) {
     if (hosted == nullptr) continue;
     hosted->is_pending = false;
     if (hosted->replicator == nullptr) continue;
+    if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
     hosted->replicator->on_wal_durable(effects.durable_write, replicator_effects(effects));
     if (transfers_.contains(id)) mark_dirty(*hosted);
     if (hosted->replicator->has_pending() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);

@@ -102,7 +102,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
     if (read.load.for_digest) mirrors_.on_chunk_loaded(read.load, read.messages, effects.of_mirrors());
     return 0;
   }
-  if (!policy_sweep_.idle()) apply_policy(*hosted, now, effects);
+  if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   std::uint32_t lost = 0;
   if (read.load.for_digest) {
     if (hosted->verification == nullptr) return 0;

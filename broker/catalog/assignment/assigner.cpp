@@ -18,6 +18,8 @@ void drop(QueueAssignment& assignment, NodeId node) {
   std::erase(assignment.in_sync, node);
 }
 
+bool takes_new_mirrors(const NodeDefinition& node) { return !node.draining && node.leaving == NodeExit::none; }
+
 MirrorSpec spec_for(const Catalog& catalog, const QueueRecord& queue) {
   return catalog.has_mirror_policy(queue) ? mirror_spec(catalog, catalog.policy_of(queue)) : MirrorSpec{};
 }
@@ -104,7 +106,7 @@ QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, 
   Nodes running;
   for (const auto& node : catalog.nodes_) {
     const bool is_assigned = node->id == current.owner || contains(current.mirrors, node->id);
-    if (node->running && node->kind != NodeKind::witness && (is_assigned || !node->draining))
+    if (node->running && node->kind != NodeKind::witness && (is_assigned || takes_new_mirrors(*node)))
       running.push_back(node->id);
   }
   return assign_queue(spec, current, preferred_order(queue.ref.id, std::move(running)));
@@ -151,12 +153,29 @@ void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
   for (QueueRecord* queue : queues(held)) remove_node(*queue, node, reason);
 }
 
+// A queue that stays with the node is left to remove_node(), so every part makes progress.
+bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
+  if (!catalog_.changes_in_parts()) return false;
+  const auto loses_node = [&](const QueueRecord& queue) {
+    const QueueDefinition& definition = queue.definition;
+    if (definition.owner != node) return contains(definition.mirrors, node);
+    return !definition.in_sync.empty() || (!definition.mirrors.empty() && may_elect_unsynced(queue, reason));
+  };
+  std::vector<QueueRecord*> part = catalog_.topology_.oldest_queues(limits::kReassignedPerCommandMax + 1, loses_node);
+  if (part.size() <= limits::kReassignedPerCommandMax) return false;
+  part.pop_back();
+  for (QueueRecord* queue : part) remove_node(*queue, node, reason);
+  return true;
+}
+
+bool Catalog::Assigner::may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const {
+  return reason == NodeExit::removal || allows_unsynced_owner(catalog_.policy_of(queue), reason == NodeExit::shutdown);
+}
+
 void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit reason) {
   QueueAssignment assignment = assignment_of(queue.definition);
   drop(assignment, node);
-  const bool allow_unsynced =
-      reason == NodeExit::removal || allows_unsynced_owner(catalog_.policy_of(queue), reason == NodeExit::shutdown);
-  if (assignment.owner == node) elect_owner(assignment, allow_unsynced);
+  if (assignment.owner == node) elect_owner(assignment, may_elect_unsynced(queue, reason));
   const MirrorSpec spec = spec_for(catalog_, queue);
   if (spec.mode == MirrorSpec::Mode::exactly)
     assignment = preferred_assignment(catalog_, queue.definition, spec, assignment);
@@ -210,17 +229,20 @@ void Catalog::Assigner::fork_epochs(Revision certain) {
 
 void Catalog::Assigner::add_node(NodeId node) {
   const NodeDefinition* member = catalog_.node_record(node);
-  if (member == nullptr || !member->running || member->draining || member->kind == NodeKind::witness) return;
+  if (member == nullptr || !member->running || !takes_new_mirrors(*member) || member->kind == NodeKind::witness) return;
   const auto missing = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
     return definition.owner != node && !contains(definition.mirrors, node) && catalog_.has_mirror_policy(queue);
   };
-  std::size_t visited = 0;
-  for (QueueRecord* queue : queues(missing)) {
-    if (++visited > limits::kReassignedPerCommandMax && catalog_.changes_in_parts()) {
-      reassign_later(catalog_.tenants_.vhost(queue->definition.vhost)->definition, queue->definition.ref.id);
-      continue;
-    }
+  const std::size_t count = catalog_.changes_in_parts() ? limits::kReassignedPerCommandMax : catalog_.queue_count();
+  std::vector<QueueRecord*> part = catalog_.topology_.oldest_queues(count + 1, missing);
+  if (part.size() > count) {
+    catalog_.tenants_.for_each_vhost([&](VhostRecord& vhost) {
+      if (vhost.policies.sets_mirrors()) reassign_later(vhost.definition, part.back()->definition.ref.id);
+    });
+    part.pop_back();
+  }
+  for (QueueRecord* queue : part) {
     const MirrorSpec spec = spec_for(catalog_, *queue);
     QueueAssignment assignment = assignment_of(queue->definition);
     const bool named = spec.mode == MirrorSpec::Mode::nodes && contains(spec.nodes, node);

@@ -8,9 +8,6 @@
 
 namespace warren::broker {
 
-// The reason why a node leaves a queue. `partition`: like a failure, but the node may still serve its copy.
-enum class NodeExit : std::uint8_t { failure, partition, shutdown, removal };
-
 // Lives for one command. Invariant: the owner and the in-sync mirrors of a queue have every confirmed message. The
 // owner proposes additions to the in-sync set; nodes that go down are removed from it.
 class Catalog::Assigner {
@@ -29,6 +26,9 @@ class Catalog::Assigner {
   // Removes the node from the mirrors. An in-sync mirror takes over the queues that it owns. Requires: the node is no
   // longer marked as running.
   void remove_node(NodeId node, NodeExit reason);
+  // Does the same for as many queues as one command may change. Returns false without any change if remove_node() may
+  // do all. Requires: the node is leaving, or not running.
+  bool remove_node_from_some(NodeId node, NodeExit reason);
   // The nodes are about to be removed together. None of them may take over a queue from another one: if they continue
   // in a partition of their own, only the owner is sure to have all messages of its epoch.
   void remove_mirrors(const std::vector<NodeId>& nodes);
@@ -46,6 +46,7 @@ class Catalog::Assigner {
 
  private:
   void remove_node(QueueRecord& queue, NodeId node, NodeExit reason);
+  bool may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const;
   void bump_epoch(QueueRecord& queue, NodeId to);
   // The revision that this command begins; zero while a member would not record it.
   Revision next_revision() const;

@@ -50,7 +50,7 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   for (const NodeId excluded : generation.excluded_nodes) {
     const NodeDefinition* node = this->node(excluded);
     if (node == nullptr) continue;
-    NodeCommands(*this, changes).execute(NodeDown{excluded, node->incarnation, false, true});
+    NodeCommands(*this, changes).mark_down(NodeDown{excluded, node->incarnation, false, true});
   }
   ++counters_.revision.value;
   routes_revision_ = counters_.revision;

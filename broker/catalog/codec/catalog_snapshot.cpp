@@ -9,7 +9,6 @@
 #include "base/bytes.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/codec/definition_records.hpp"
-#include "broker/catalog/codec/definition_writes.hpp"
 
 namespace warren::broker {
 namespace {
@@ -65,7 +64,9 @@ std::string catalog_snapshot(const Catalog& catalog) {
 }
 
 SnapshotBuilder::SnapshotBuilder(const Catalog& catalog) : catalog_(catalog) {
+  catalog.for_each_user([this](const UserDefinition& user) { users_.push_back(user.name); });
   catalog.for_each_vhost([this](const VhostDefinition& vhost) {
+    vhosts_.push_back(vhost.id);
     catalog_.for_each_queue(vhost.id, [this](const QueueDefinition& queue) { queues_.push_back(queue.ref.id); });
     catalog_.for_each_exchange(vhost.id, [this](const Exchange& one) { exchanges_.push_back(one.definition.id); });
   });
@@ -80,6 +81,10 @@ void SnapshotBuilder::on_applied(const CatalogChanges& applied) {
   if (has_read_all_) return;
   std::vector<DefinitionWrite> writes;
   definition_writes(catalog_, applied, writes);
+  set_all(std::move(writes));
+}
+
+void SnapshotBuilder::set_all(std::vector<DefinitionWrite> writes) {
   for (DefinitionWrite& write : writes)
     write.erased ? void(records_.erase(write.key)) : set(std::move(write.key), std::move(write.value));
 }
@@ -99,15 +104,23 @@ bool SnapshotBuilder::read_exchange(const Exchange& exchange, WorkBudget& work) 
 void SnapshotBuilder::read_some(WorkBudget& work) {
   for (; !queues_.empty() && !work.spent(); queues_.pop_back(), work.spend(kReadRecordUnits))
     if (const QueueDefinition* queue = catalog_.queue(queues_.back())) set(queue_key(queue->ref.id), encode(*queue));
+  for (; !users_.empty() && !work.spent(); users_.pop_back(), work.spend(kReadRecordUnits))
+    if (const UserDefinition* user = catalog_.find_user(users_.back())) set(user_key(user->name), encode(*user));
+  for (; !vhosts_.empty() && !work.spent(); vhosts_.pop_back()) {
+    std::vector<DefinitionWrite> writes;
+    if (const VhostDefinition* vhost = catalog_.vhost(vhosts_.back())) add_vhost_writes(catalog_, *vhost, writes);
+    work.spend(kReadRecordUnits * writes.size());
+    set_all(std::move(writes));
+  }
   for (; !exchanges_.empty() && !work.spent(); exchanges_.pop_back(), work.spend(kReadRecordUnits)) {
     const Exchange* exchange = catalog_.exchange(exchanges_.back());
     if (exchange != nullptr && !read_exchange(*exchange, work)) return;
     last_binding_ = 0;
   }
-  if (!queues_.empty() || !exchanges_.empty()) return;
+  if (!queues_.empty() || !users_.empty() || !vhosts_.empty() || !exchanges_.empty()) return;
   std::vector<DefinitionWrite> writes;
-  add_tenant_writes(catalog_, writes);
-  for (DefinitionWrite& write : writes) set(std::move(write.key), std::move(write.value));
+  add_global_writes(catalog_, writes);
+  set_all(std::move(writes));
   has_read_all_ = true;
   snapshot_.reserve(sizeof kVersion + kNumberBytes + bytes_);
   snapshot_.push_back(kVersion);

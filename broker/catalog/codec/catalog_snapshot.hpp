@@ -9,6 +9,7 @@
 
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "broker/catalog/codec/definition_writes.hpp"
 
 namespace warren::broker {
 
@@ -39,9 +40,12 @@ class SnapshotBuilder {
   // Returns whether all bindings of the exchange have been read.
   bool read_exchange(const Exchange& exchange, WorkBudget& work);
   void set(std::string key, std::string value);
+  void set_all(std::vector<DefinitionWrite> writes);
 
   const Catalog& catalog_;
   std::vector<QueueId> queues_;                 // not read yet
+  std::vector<std::string> users_;              // likewise
+  std::vector<VhostId> vhosts_;                 // likewise
   std::vector<ExchangeId> exchanges_;           // likewise
   std::uint64_t last_binding_ = 0;              // number of the last one read of the last exchange
   std::map<std::string, std::string> records_;  // not written yet

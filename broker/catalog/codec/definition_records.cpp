@@ -27,6 +27,7 @@ void fields(IsOne<NodeDefinition> auto& node, Visitor& visit) {
   visit.number(8, node.down_count);
   visit.flag(9, node.may_return);
   visit.level(10, node.feature_level);
+  visit.choice(11, node.leaving, NodeExit::shutdown);
 }
 
 template <class Visitor>

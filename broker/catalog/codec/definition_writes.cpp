@@ -67,6 +67,7 @@ class Writer {
   void operator()(const NodeWentUp& change) { put_node(change.node); }
   void operator()(const NodeWentDown& change) { put_node(change.node); }
   void operator()(const NodeEnded& change) { put_node(change.node); }
+  void operator()(const NodeLeaving& change) { put_node(change.node); }
   void operator()(const NodeDraining& change) { put_node(change.node); }
   void operator()(const NodeRemoved& change) { erase(node_key(change.node.id)); }
   void operator()(const ClusterNameChanged&) {
@@ -78,6 +79,10 @@ class Writer {
 
   void put(std::string key, std::string value) { writes_.push_back({std::move(key), std::move(value), false}); }
   void erase(std::string key) { writes_.push_back({std::move(key), {}, true}); }
+  void put_parameters(VhostId vhost) {
+    for (const auto& [key, parameter] : after_.parameters(vhost))
+      put(parameter_key(vhost, parameter.component, parameter.name), encode(parameter));
+  }
 
  private:
   void put_node(NodeId id) {
@@ -100,37 +105,36 @@ void definition_writes(const Catalog& after, const CatalogChanges& applied, std:
 
 DefinitionWrite counters_write(const Catalog& catalog) { return {counters_key(), encode(catalog.counters()), false}; }
 
-void add_tenant_writes(const Catalog& catalog, std::vector<DefinitionWrite>& writes) {
+void add_global_writes(const Catalog& catalog, std::vector<DefinitionWrite>& writes) {
   Writer writer(catalog, writes);
   writer.put(counters_key(), encode(catalog.counters()));
   if (!catalog.cluster_name().empty()) writer(ClusterNameChanged{});
   catalog.for_each_node([&](const NodeDefinition& node) { writer(NodeAdded{node.id}); });
-  catalog.for_each_user([&](const UserDefinition& user) { writer.put(user_key(user.name), encode(user)); });
-  const auto put_parameters = [&](VhostId vhost) {
-    for (const auto& [key, parameter] : catalog.parameters(vhost))
-      writer.put(parameter_key(vhost, parameter.component, parameter.name), encode(parameter));
-  };
-  put_parameters(VhostId());
-  catalog.for_each_vhost([&](const VhostDefinition& vhost) {
-    put_parameters(vhost.id);
-    writer.put(vhost_key(vhost.id), encode(vhost));
-    catalog.for_each_permission(vhost.id, [&](const PermissionDefinition& permission) {
-      writer.put(permission_key(vhost.id, permission.user), encode(permission));
-    });
-    catalog.for_each_topic_permission(vhost.id, [&](const TopicPermissionDefinition& permission) {
-      writer(TopicPermissionSet{vhost.id, permission.user, permission.exchange});
-    });
-    catalog.for_each_policy(vhost.id, [&](const PolicyDefinition& policy) {
-      writer.put(policy_key(vhost.id, policy.kind, policy.name), encode(policy));
-    });
+  writer.put_parameters(VhostId());
+}
+
+void add_vhost_writes(const Catalog& catalog, const VhostDefinition& vhost, std::vector<DefinitionWrite>& writes) {
+  Writer writer(catalog, writes);
+  writer.put_parameters(vhost.id);
+  writer.put(vhost_key(vhost.id), encode(vhost));
+  catalog.for_each_permission(vhost.id, [&](const PermissionDefinition& permission) {
+    writer.put(permission_key(vhost.id, permission.user), encode(permission));
+  });
+  catalog.for_each_topic_permission(vhost.id, [&](const TopicPermissionDefinition& permission) {
+    writer(TopicPermissionSet{vhost.id, permission.user, permission.exchange});
+  });
+  catalog.for_each_policy(vhost.id, [&](const PolicyDefinition& policy) {
+    writer.put(policy_key(vhost.id, policy.kind, policy.name), encode(policy));
   });
 }
 
 std::vector<DefinitionWrite> all_definition_writes(const Catalog& catalog) {
   std::vector<DefinitionWrite> writes;
-  add_tenant_writes(catalog, writes);
+  add_global_writes(catalog, writes);
   Writer writer(catalog, writes);
+  catalog.for_each_user([&](const UserDefinition& user) { writer.put(user_key(user.name), encode(user)); });
   catalog.for_each_vhost([&](const VhostDefinition& vhost) {
+    add_vhost_writes(catalog, vhost, writes);
     catalog.for_each_exchange(vhost.id, [&](const Exchange& exchange) {
       writer.put(exchange_key(exchange.definition.id), encode(exchange.definition));
     });

@@ -26,8 +26,10 @@ void definition_writes(const Catalog& after, const CatalogChanges& applied, std:
 // The counters alone, which change when a generation starts.
 DefinitionWrite counters_write(const Catalog& catalog);
 
-// Appends the records of everything but exchanges, queues and bindings.
-void add_tenant_writes(const Catalog& catalog, std::vector<DefinitionWrite>& writes);
+// Appends the records that belong to no vhost and no user.
+void add_global_writes(const Catalog& catalog, std::vector<DefinitionWrite>& writes);
+// Appends the records of a vhost, except those of its exchanges, queues and bindings.
+void add_vhost_writes(const Catalog& catalog, const VhostDefinition& vhost, std::vector<DefinitionWrite>& writes);
 
 // Returns the records of a whole catalog, sorted by key. Equal catalogs have equal records.
 std::vector<DefinitionWrite> all_definition_writes(const Catalog& catalog);

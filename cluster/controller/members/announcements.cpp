@@ -31,6 +31,11 @@ broker::NodeUp node_up(const NodeIdentity& self, Epoch epochs) {
           .feature_level = self.feature_level};
 }
 
+// Whether a failover in parts has begun, which ends with this node marked as down.
+bool is_losing_queues(const ClusterView& view) {
+  return view.self() != nullptr && view.self()->leaving != broker::NodeExit::none;
+}
+
 bool has_queues_to_transfer(const ClusterView& view) {
   const NodeId self = view.identity.self;
   if (!view.has_registered() || !view.self()->running || view.catalog.queues_of(self) == 0) return false;
@@ -73,6 +78,8 @@ std::vector<broker::CatalogProposal> Announcements::take_admitted(const ClusterV
 
 void Announcements::step(const AnnounceAgain& input, const ClusterView& view, Instant now, StepEffects& effects) {
   if (input.at_once) announced_at_ = 0;
+  // Each part of the failover extends the stop.
+  if (is_shutting_down_ && is_losing_queues(view)) leave_by_ = std::max(leave_by_, now + kLeaveAtMost_ms);
   effects.updates_soon = is_shutting_down_;
   announce_up(view, now, effects);
 }
@@ -84,7 +91,7 @@ void Announcements::announce_up(const ClusterView& view, Instant now, StepEffect
   if (view.is_paused || (view.handling.keeps_partitions_separate() && view.tracker.must_wait())) return;
   if (view.has_registered() && view.self()->running && !unreported_epochs_) return;
   if (announced_at_ != 0 && now < announced_at_ + kAnnounceEach_ms) return;
-  if (view.proposals.contains(up_)) return;
+  if (view.proposals.contains(up_) || is_losing_queues(view)) return;
   announced_at_ = std::max<Instant>(now, 1);
   announced_epochs_ = unreported_epochs_;
   up_ = effects.propose({node_up(view.identity, unreported_epochs_)});
@@ -128,7 +135,7 @@ void Announcements::step(const ProcessStops&, const ClusterView& view, Instant n
 void Announcements::announce_down(const ClusterView& view, Instant now, StepEffects& effects) {
   // Proposals can be applied in another order: NodeUp after NodeDown.
   const bool is_listed = !serves_ && !is_shutting_down_ && view.has_registered() && view.self()->running;
-  if (is_listed && announce_down_by_ == 0 && !view.proposals.contains(down_))
+  if (is_listed && announce_down_by_ == 0 && !view.proposals.contains(down_) && !is_losing_queues(view))
     announce_down_by_ = now + kHandOverAtMost_ms;
   if (announce_down_by_ == 0) return;
   if (now < announce_down_by_ && has_queues_to_transfer(view)) {

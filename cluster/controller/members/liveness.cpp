@@ -67,6 +67,7 @@ void Liveness::step(Received<Heartbeat> heartbeat, const ClusterView& view, Inst
 }
 
 void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
+  nodes_changed_at_ = now;
   peer_statuses_.keep([&](NodeId node) { return view.catalog.node(node) != nullptr; });
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.id != self_) step(NodeLiveness{node.id, !node.running}, view, now, effects);
@@ -110,6 +111,13 @@ void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEff
   for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
       effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
+  // A failover in parts is completed even if its proposer has failed, or the node is reachable again.
+  constexpr Instant kNextPartWithin_ms = 1000;
+  if (!view.is_leader() || now < nodes_changed_at_ + kNextPartWithin_ms) return;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.leaving != broker::NodeExit::none && !view.proposals.has_down_proposal(node.id))
+      effects.propose({outages_.down_command(node, view.handling.every_partition_runs()), node.id});
+  });
 }
 
 void Liveness::update_quorum(const ClusterView& view, Instant now, StepEffects& effects) {

@@ -83,6 +83,7 @@ class Liveness {
   PeerStatuses peer_statuses_;
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
+  Instant nodes_changed_at_ = 0;
   bool is_disc_alive_ = false;  // as reported to Raft
 };
 

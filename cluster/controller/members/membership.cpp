@@ -184,7 +184,7 @@ raft::MembershipChange Membership::next_change(const ClusterView& view) {
   for (const raft::Member& member : group.members())
     if (view.catalog.node(member.id) == nullptr && member.id != view.identity.self && is_untried(Op::remove, member.id))
       return {Op::remove, member.id, raft::MemberKind::none, 0};
-  while (!requests_.empty()) {
+  while (!requests_.empty() && !holds_requests_) {
     const auto [node, member_id] = *requests_.begin();
     requests_.erase(requests_.begin());
     const broker::NodeDefinition* definition = view.catalog.node(node);

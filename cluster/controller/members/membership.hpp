@@ -32,6 +32,7 @@ class Membership {
   void step(const Received<NodeList>& list, const ClusterView& view, Instant now, StepEffects& effects);
 
   // The catalog has removed this node. The leader must remove it from the Raft group, too.
+  void hold_requests(bool on) { holds_requests_ = on; }
   void on_node_removed(const broker::NodeDefinition& node) { removed_nodes_.add(node); }
   // This configuration is in force at the last entry that the catalog has.
   void on_configuration_applied(const raft::Configuration& group) { removed_nodes_.keep_members(group); }
@@ -62,6 +63,7 @@ class Membership {
   std::vector<broker::NodeDefinition> known_nodes_;
   RemovedNodes removed_nodes_;
   std::map<NodeId, raft::MemberId> requests_;  // nodes that request membership, and their member ids
+  bool holds_requests_ = false;                // they wait until Raft has a snapshot for them
   bool is_change_pending_ = false;
   std::vector<std::pair<Op, NodeId>> tried_;  // the changes that Raft has rejected since the last update
   NodeId transfer_target_;                    // last target of a leader that was removed from the catalog

@@ -112,13 +112,58 @@ TEST_CASE("mirrors follow a policy and a returning node in parts") {
   world.declare_on_second(kQueues, true);
   CHECK(has_small_parts(world.apply_parts(mirror_policy("ha", "^q")), limits::kReassignedPerCommandMax));
   CHECK(world.mirrored_queues() == kQueues);
-  world.apply(NodeDown{kFirst, 1});
+  world.apply_parts(NodeDown{kFirst, 1});
   world.apply(world.start(kFirst, 2));
   CHECK(world.mirrored_queues() == limits::kReassignedPerCommandMax);
   world.apply_parts(*world.catalog().next_reassignment(world.catalog().vhost(world.vhost())));
   CHECK(world.mirrored_queues() == kQueues);
   CHECK(has_small_parts(world.apply_parts(ClearPolicy{"/", PolicyKind::user, "ha"}), limits::kReassignedPerCommandMax));
   CHECK(world.mirrored_queues() == 0);
+}
+
+TEST_CASE("many mirrored queues fail over in parts, of which the last marks the node as down") {
+  constexpr std::size_t kQueues = 2 * limits::kReassignedPerCommandMax + 100;
+  TwoNodes world;
+  world.apply_parts(mirror_policy("ha", "^q"));
+  world.declare_on_second(kQueues, true);
+  Command first = NodeDown{kSecond, 1};
+  SUBCASE("the node fails") {}
+  SUBCASE("the node is cut off") { first = NodeDown{kSecond, 1, false, true, true}; }
+  SUBCASE("another process starts") { first = world.start(kSecond, 2); }
+  world.apply(first);
+  CHECK(world.catalog().node_running(kSecond));
+  CHECK(world.catalog().queues_of(kFirst) == limits::kReassignedPerCommandMax);
+  world.apply_parts(mirror_policy("again", "^q"));
+  CHECK(world.mirrored_queues() == kQueues - limits::kReassignedPerCommandMax);
+  // A queue has two changes when its owner changes, and one more if the new process becomes its mirror.
+  CHECK(has_small_parts(world.apply_parts(first), 2 * limits::kReassignedPerCommandMax));
+  CHECK(world.catalog().queues_of(kFirst) == kQueues);
+  CHECK(world.catalog().node(kSecond)->leaving == NodeExit::none);
+  CHECK(world.catalog().node_running(kSecond) == std::holds_alternative<NodeUp>(first));
+}
+
+TEST_CASE("a stop that the leader completes as a failure promotes no mirror that is out of sync") {
+  TwoNodes world;
+  world.declare_on_second(1, true, "q-old");
+  SetPolicy policy = mirror_policy("ha", "^q");
+  policy.policy.definition.set("ha-promote-on-failure", "always");
+  world.apply_parts(policy);
+  world.declare_on_second(limits::kReassignedPerCommandMax + 1, true);
+  world.apply(NodeDown{kSecond, 1, true});
+  REQUIRE(world.catalog().node_running(kSecond));
+  world.apply_parts(NodeDown{kSecond, 1});
+  CHECK(world.catalog().queues_of(kSecond) == 1);
+}
+
+TEST_CASE("the mirrors of a removed node take over in parts") {
+  constexpr std::size_t kQueues = limits::kReassignedPerCommandMax + 100;
+  TwoNodes world;
+  world.declare_on_second(kQueues, true);
+  world.apply_parts(mirror_policy("ha", "^q"));
+  world.apply_parts(NodeDown{kSecond, 1, true});
+  REQUIRE(world.catalog().queues_of(kSecond) == kQueues);
+  CHECK(has_small_parts(world.apply_parts(RemoveNode{kSecond}), 2 * limits::kReassignedPerCommandMax));
+  CHECK(world.catalog().queues_of(kFirst) == kQueues);
 }
 
 TEST_CASE("beside nodes of the first feature level a command has no further parts") {

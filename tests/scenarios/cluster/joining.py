@@ -30,6 +30,18 @@ def row_02_join_without_stop_app(cluster):
     cluster.await_running(a, b)
 
 
+def first_join_with_a_large_catalog(cluster):
+    """the first node that joins gets the exclusive queues of the other one, whose snapshot takes several steps"""
+    a, b = cluster.standalone("ab")
+    channel = a.channel()
+    for number in range(6000):
+        channel.send("queue.declare", queue=f"q{number}", exclusive=True, nowait=True)
+    channel.call("queue.declare", queue="last", exclusive=True)
+    b.join(a)
+    cluster.await_running(a, b)
+    same(len(b.rows("list_bindings", "destination_name")), 6001, "the number of queues in the catalog of b")
+
+
 def row_03_join_to_start_interval(cluster):
     """a node that has joined but not started is listed as a member, and not as running"""
     a, b = cluster.standalone("ab")

@@ -188,6 +188,29 @@ TEST_CASE("when a node is lost, its sessions leave all queues") {
   CHECK_FALSE(world.host.has_work());
 }
 
+TEST_CASE("the loss of a node reaches many queues in steps, and each queue before its next input") {
+  HostFixture world;
+  constexpr SessionRef kFar{SessionId(5), NodeId(2), 0};
+  std::vector<QueueRef> queues;
+  for (int i = 0; i < 1000; ++i) {
+    queues.push_back(world.create_queue(std::to_string(i)));
+    world.publish(queues.back(), "a");
+    world.run(queues.back(), broker::Get{kFar, kChannel, false});
+  }
+  const auto is_requeued = [&](QueueRef queue) { return world.host.queue(queue.id).stats().ready == 1; };
+  world.host.begin_step(0);
+  world.host.on_peer_reset(NodeId(2), world.now, world.effects);
+  const auto waiting = std::ranges::find_if_not(queues, is_requeued);
+  REQUIRE(waiting != queues.end());
+  // The node is back, and gets the message again. The sweep must not take it away.
+  world.session_events.clear();
+  world.run(*waiting, broker::Get{kFar, kChannel, false});
+  CHECK(std::get<broker::GetReply>(world.session_events.back().event).redelivered);
+  while (world.host.has_background_work()) world.host.apply_policies(PolicyScope::rest, world.now, world.effects);
+  CHECK_FALSE(is_requeued(*waiting));
+  CHECK(std::ranges::count_if(queues, is_requeued) == 999);
+}
+
 TEST_CASE("queues follow their policies, dead-lettering included") {
   HostFixture world;
   const QueueRef one = world.create_queue("one");
