@@ -35,7 +35,7 @@ def main():
         os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     client = Client(int(sys.argv[1]))
     name = f"bystander{sys.argv[1]}"
-    client.run(method("queue.declare", queue=name))
+    client.run(method("queue.declare", queue=name, durable=True))  # outlasts a freeze of the node
     request = method("queue.declare", queue=name, passive=True)
 
     def ask():
