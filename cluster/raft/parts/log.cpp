@@ -8,6 +8,9 @@
 namespace warren::raft {
 namespace {
 
+constexpr std::size_t kFreedAtOnce = 10'000;
+constexpr std::size_t kFreedPerAppend = 4;
+
 std::size_t size_of(const Entry& entry) { return entry.command.size() + limits::kEntryOverheadBytes; }
 
 }  // namespace
@@ -24,7 +27,7 @@ std::optional<Term> Log::term_at(Index index) const {
 
 const Entry& Log::at(Index index) const {
   WARREN_CHECK(index > base_.index && index <= last_index(), "the index is in the log");
-  return entries_[index - base_.index - 1];
+  return entries_[compacted_ + (index - base_.index - 1)];
 }
 
 LogId Log::find_conflict_by_term(Index index, Term term) const {
@@ -60,6 +63,7 @@ void Log::append(Entry entry) {
   WARREN_CHECK(entry.id.term >= last().term, "terms never decrease in a log");
   bytes_ += size_of(entry);
   entries_.push_back(std::move(entry));
+  free_compacted(kFreedPerAppend);
 }
 
 void Log::truncate_after(Index index) {
@@ -73,15 +77,21 @@ void Log::truncate_after(Index index) {
 void Log::compact_to(Index index) {
   WARREN_CHECK(index >= base_.index && index <= last_index(), "the new base is in the log");
   while (base_.index < index) {
-    bytes_ -= size_of(entries_.front());
-    base_ = entries_.front().id;
-    entries_.pop_front();
+    const Entry& entry = entries_[compacted_++];
+    bytes_ -= size_of(entry);
+    base_ = entry.id;
   }
+  free_compacted(kFreedAtOnce);
+}
+
+void Log::free_compacted(std::size_t most) {
+  for (; compacted_ > 0 && most > 0; --compacted_, --most) entries_.pop_front();
 }
 
 void Log::reset(LogId base) {
   base_ = base;
   entries_.clear();
+  compacted_ = 0;
   bytes_ = 0;
 }
 

@@ -17,8 +17,8 @@ class Log {
   Log(LogId base, std::vector<Entry> entries);
 
   LogId base() const { return base_; }
-  Index last_index() const { return base_.index + entries_.size(); }
-  LogId last() const { return entries_.empty() ? base_ : entries_.back().id; }
+  Index last_index() const { return base_.index + entries_.size() - compacted_; }
+  LogId last() const { return entries_.size() == compacted_ ? base_ : entries_.back().id; }
   std::size_t bytes() const { return bytes_; }
 
   // The term of an entry or of the base; none outside of the log.
@@ -46,8 +46,13 @@ class Log {
   void reset(LogId base);
 
  private:
+  void free_compacted(std::size_t most);
+
   LogId base_;
   std::deque<Entry> entries_;
+  // So many of the first entries are no longer part of the log. Freeing a long log at once would stall the node, so
+  // later calls of append() do it.
+  std::size_t compacted_ = 0;
   std::size_t bytes_ = 0;
 };
 

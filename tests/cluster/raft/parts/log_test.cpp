@@ -61,4 +61,20 @@ TEST_CASE("the size stays correct when entries are removed at either end") {
   CHECK(log.bytes() == 0);
 }
 
+TEST_CASE("a long log keeps its indexes while compacted entries are freed by later appends") {
+  Log log;
+  const auto append = [&] { log.append(entry(1, log.last_index() + 1, std::to_string(log.last_index() + 1))); };
+  while (log.last_index() < 30'000) append();
+  log.compact_to(30'000);
+  CHECK(log.last() == LogId{1, 30'000});
+  CHECK(log.bytes() == 0);
+  bool is_right = true;
+  while (log.last_index() < 40'000) {
+    append();
+    is_right &= log.at(30'001).command == "30001" && log.at(log.last_index()).id == log.last();
+  }
+  CHECK(is_right);
+  CHECK_FALSE(log.term_at(29'999));
+}
+
 }  // namespace warren::log_test
