@@ -16,17 +16,15 @@ void add_bytes(manage::JsonMap& cells, const std::vector<broker::SocketCounts>& 
   cells["send_oct"] = counter_cell(values, [](const broker::SocketCounts& counts) { return counts.send_oct; });
 }
 
-void add_objects(manage::JsonMap& cells, const QueueHost& queues, const SessionHost& sessions) {
-  std::uint64_t consumers = 0;
-  queues.for_each([&](QueueId id) {
-    if (queues.has(id)) consumers += queues.queue(id).stats().consumers;
-  });
+void add_objects(manage::JsonMap& cells, const SessionHost& sessions) {
+  std::size_t consumers = 0;
   std::size_t connections = 0;
   std::size_t channels = 0;
   sessions.inspect([&](const broker::session::Session& session) {
     if (!manage::is_listed(session.session_state())) return;
     ++connections;
     channels += session.channels();
+    session.for_each_channel([&](const broker::session::Channel& channel) { consumers += channel.consumers.size(); });
   });
   cells["consumers"] = consumers;
   cells["connections"] = connections;
@@ -53,7 +51,7 @@ manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& que
       {"send_cnt", sockets.send_cnt}};
   add_bytes(cells, values_at(&clients.all_sockets(), samples.data_rates));
   manage::add_depth(cells, values_at(&queues.statistics().depth(), samples.lengths));
-  add_objects(cells, queues, sessions);
+  add_objects(cells, sessions);
   return {{}, std::move(cells)};
 }
 

@@ -111,6 +111,8 @@ ClientError consumer_timeout_error(ChannelNumber channel, std::int64_t timeout_m
 void abandon_channel(MethodContext& ctx) {
   Channel& channel = ctx.channel;
   ++ctx.step.counts.churn().channel_closed;
+  if (std::vector<AddressedCommand>& commands = ctx.step.queue_commands; channel.consumers.size() > commands.capacity())
+    commands.reserve(commands.size() + channel.consumers.size());
   // Cancel consumers first, so that they do not get the requeued messages again.
   channel.consumers.for_each([&](ConsumerId id, const ChannelConsumer& consumer) {
     if (consumer.slot) ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.slot});
