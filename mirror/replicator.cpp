@@ -26,6 +26,14 @@ broker::AddressedEvent to_rejection(broker::AddressedEvent addressed) {
   return addressed;
 }
 
+// Flags a message that leaves without the ack of a silent mirror, which may be the owner by now and have delivered it.
+broker::AddressedEvent to_redelivery(broker::AddressedEvent addressed) {
+  if (auto* delivery = std::get_if<broker::Delivery>(&addressed.event)) delivery->redelivered = true;
+  if (auto* reply = std::get_if<broker::GetReply>(&addressed.event); reply != nullptr && reply->message)
+    reply->redelivered = true;
+  return addressed;
+}
+
 }  // namespace
 
 void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_up) {
@@ -196,12 +204,7 @@ void Replicator::release_stalled(ReplicatorEffects& effects) {
     return broker::blocks_confirms(one) && contains(effects.stalled, one.node);
   });
   if (!waits_for_stalled) return;
-  while (!pending_events_.empty()) {
-    broker::AddressedEvent& released = effects.events.emplace_back(pending_events_.pop_front().event);
-    // The silent mirror may be the owner by now, and publish the same dead letter without the flag.
-    auto* dead = std::get_if<broker::Delivery>(&released.event);
-    if (dead != nullptr && released.to.id == broker::kDeadLetterSession) dead->redelivered = true;
-  }
+  while (!pending_events_.empty()) effects.events.push_back(to_redelivery(pending_events_.pop_front().event));
   while (!pending_confirms_.empty()) effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }
 
@@ -243,7 +246,7 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
   if (removal_due_at() > now) return;
   removals_proposed_at_ = now;
   while (!pending_events_.empty() && pending_events_.front().since + kEventTimeout_ms <= now)
-    effects.events.push_back(pending_events_.pop_front().event);
+    effects.events.push_back(to_redelivery(pending_events_.pop_front().event));
   for (MirrorProgress& progress : mirrors_) {
     if (!is_behind(progress, now)) continue;
     if (progress.in_sync)

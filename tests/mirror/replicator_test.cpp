@@ -144,6 +144,19 @@ TEST_CASE("clients do not wait forever when the controller cannot remove an unre
   CHECK(pair.unacked_count() == 1);
 }
 
+TEST_CASE("a message that leaves without the ack of an unresponsive mirror is flagged as redelivered") {
+  MirroredQueue pair;
+  pair.deliver_all();
+  pair.publish("a", 1);
+  pair.deliver_all();
+  pair.stalled = pair.definition.mirrors;
+  pair.drop_messages();
+  pair.events.clear();
+  pair.get(false);
+  REQUIRE(pair.events.size() == 1);
+  CHECK(std::get<broker::GetReply>(pair.events.front().event).redelivered);
+}
+
 TEST_CASE("clients do not wait for a mirror on an unresponsive node, and publishes that it lacks are rejected") {
   MirroredQueue pair;
   pair.deliver_all();

@@ -218,8 +218,8 @@ void Catalog::Assigner::fork_epochs(Revision certain) {
   };
   for (QueueRecord* queue : queues(mirrored)) {
     QueueDefinition& definition = queue->definition;
-    if (!definition.mirrors.empty() && !mutant("hide_deliveries_of_other_side"))
-      definition.contested = definition.ref.epoch;
+    // Also without mirrors: the other side may not know that its copy has been removed.
+    if (!mutant("hide_deliveries_of_other_side")) definition.contested = definition.ref.epoch;
     std::vector<Epoch>& forks = definition.fork_epochs;
     if (forks.size() == kGenerationsMax) forks.erase(forks.begin());
     forks.push_back(definition.epoch_revision <= certain ? definition.ref.epoch : kFirstEpoch);
