@@ -21,6 +21,7 @@
 #include "broker/session/channel/unconfirmed.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/connection_counts.hpp"
+#include "broker/session/ended_consumers.hpp"
 #include "broker/session/login_throttle.hpp"
 #include "broker/session/session_messages.hpp"
 #include "broker/session/unfinished_commit.hpp"
@@ -79,6 +80,7 @@ struct SessionContext {
   LoginThrottle* logins = nullptr;                 // null: failed logins are not limited
   WorkBudget work = {};                            // of this step; when it is spent, sessions with more work take turns
   Ring<UnfinishedCommit> unfinished_commits = {};  // the shard continues them in later steps
+  Ring<EndedConsumers> ended_consumers = {};       // the shard frees them in later steps
   std::vector<PasswordCheck> password_checks = {};
   ClientCounts counts = {};                                   // of all sessions of the shard
   std::shared_ptr<const std::string> client_properties = {};  // of the last client; most clients send equal ones

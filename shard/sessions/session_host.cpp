@@ -198,6 +198,8 @@ void SessionHost::run_turns() {
     if (!context_.work.spent()) at->session.take_turn(context_);
   }
   continue_commits();
+  Ring<broker::session::EndedConsumers>& ended = context_.ended_consumers;
+  while (!ended.empty() && ended.front().free_some(context_.work)) ended.pop_front();
 }
 
 void SessionHost::continue_commits() {

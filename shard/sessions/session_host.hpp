@@ -95,7 +95,7 @@ class SessionHost {
   // ---- long work ----
 
   // Whether no session has work left from earlier steps.
-  bool idle() const { return turns_.idle() && context_.unfinished_commits.empty(); }
+  bool idle() const { return turns_.idle() && context_.unfinished_commits.empty() && context_.ended_consumers.empty(); }
   void run_turns();
   // Ends the step of every session with input since the last call. False: there was none.
   bool end_steps();

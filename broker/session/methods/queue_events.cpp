@@ -121,8 +121,9 @@ void abandon_channel(MethodContext& ctx) {
   // When the budget is spent, the commands are sent in turns, so that those of other clients do not wait behind them.
   constexpr std::uint64_t kCancelUnits = 1000;
   ctx.step.work.spend(kCancelUnits * channel.consumers.size());
-  channel.consumers.clear();
-  channel.consumer_tags.clear();
+  constexpr std::size_t kFreedAtOnceMax = 1000;
+  EndedConsumers ended{std::exchange(channel.consumers, {}), std::exchange(channel.consumer_tags, {})};
+  if (ended.tags.size() > kFreedAtOnceMax) ctx.step.ended_consumers.push_back(std::move(ended));
   channel.shared_prefetch.waiting_consumers.clear();
   channel.shared_prefetch.turn_holder = {};
   channel.reply_consumer.reset();

@@ -1,0 +1,25 @@
+// The consumers of a closed channel, if they are too many to be freed in one step.
+#pragma once
+
+#include <cstdint>
+
+#include "base/work_budget.hpp"
+#include "broker/session/channel/channel.hpp"
+
+namespace warren::broker::session {
+
+// Their queues have been sent the cancellations. Invariant: `tags` names exactly the elements of `consumers`.
+struct EndedConsumers {
+  decltype(Channel::consumers) consumers;
+  decltype(Channel::consumer_tags) tags;
+
+  // Returns whether none is left.
+  bool free_some(WorkBudget& work) {
+    constexpr std::uint64_t kConsumerUnits = 50;
+    for (; !tags.empty() && !work.spent(); tags.erase(tags.begin()), work.spend(kConsumerUnits))
+      consumers.erase(tags.begin()->second);
+    return tags.empty();
+  }
+};
+
+}  // namespace warren::broker::session
