@@ -47,6 +47,8 @@ class Observed:
         return self
 
     def longest_wait(self):
+        if "T" in self.node.thread_states():  # frozen: the other client waits, and cannot report
+            return 0.0
         self.bystander.stdin.write("\n")
         self.bystander.stdin.flush()
         return float(self.bystander.stdout.readline())

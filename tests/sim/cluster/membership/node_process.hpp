@@ -18,7 +18,8 @@ struct NodeProcess {
   // ---- on disk ----
 
   std::optional<cluster::StoredIdentity> identity;
-  bool was_wiped = false;  // an operator has deleted the data, or reset the node by force
+  // Its former cluster may still list it: an operator has deleted the data, or reset the node by force or after a fork.
+  bool was_wiped = false;
 
   // ---- the current process ----
 

@@ -91,6 +91,13 @@ void World::run_script(Member& member, std::vector<cluster::MembershipCommand> s
     const std::string error = error_of(reply);
     ++checks_.counts[error.empty() ? "commands done" : "commands failed"];
     sim_.log("{} replies: {}", member.identity.name, error.empty() ? "done" : error);
+    // A generation that is abandoned later may have agreed to the node's removal.
+    const auto is_forked = [](const auto& one) {
+      return one->up() && !one->controller()->generation().ancestors.empty();
+    };
+    const bool leaves = std::holds_alternative<cluster::Reset>(script[next]) ||
+                        std::holds_alternative<cluster::JoinCluster>(script[next]);
+    if (leaves && std::ranges::any_of(members_, is_forked)) processes_of_[member.index].was_wiped = true;
     schedule(random(kSecond), member.index,
              Deferred{0, [this, &member, script, next] { run_script(member, script, next + 1); }});
   });
