@@ -20,10 +20,12 @@ struct HealMember {
   std::uint64_t connections = 0;
   bool is_partitioned = false;      // from at least one node
   std::vector<NodeId> unreachable;  // unreachable nodes, sorted
+  bool is_disc = true;
 };
 
 // Returns the generation of the partition with the most connections, then the most nodes, then the first node name.
-// Returns 0 if no member is settled.
+// A partition without a disc node loses, because it could not add the other nodes again. Returns 0 if no member is
+// settled.
 std::uint64_t choose_winner(const std::vector<HealMember>& members);
 
 class Autoheal {

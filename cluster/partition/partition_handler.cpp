@@ -239,9 +239,14 @@ void PartitionHandler::run_autoheal(const PartitionSurvey& survey, const Cluster
     if (!member.is_reachable) continue;
     const PartitionStatus* status = member.id == self ? &own : tracker_.status_of(member.id, now);
     if (status == nullptr) return;  // not yet received
-    HealMember heal_member{member.id,          member.name,         status->generation.id,
-                           status->is_serving, status->connections, !status->partitioned.empty(),
-                           status->unreachable};
+    HealMember heal_member{member.id,
+                           member.name,
+                           status->generation.id,
+                           status->is_serving,
+                           status->connections,
+                           !status->partitioned.empty(),
+                           status->unreachable,
+                           member.kind == broker::NodeKind::disc};
     std::erase_if(heal_member.unreachable,
                   [&](NodeId node) { return std::ranges::find(common, node, &MemberView::id) == common.end(); });
     std::ranges::sort(heal_member.unreachable);
