@@ -17,6 +17,9 @@ using broker::ClientError;
 constexpr Instant kResultWithin_ms = 10'000;
 // A proposal sent to a leader may be lost: it is sent again after this time.
 constexpr Instant kResendAfter_ms = 1000;
+// send() visits every pending proposal, so new ones are sent in groups while there are many.
+constexpr std::size_t kManyPending = 1000;
+constexpr ProposalSeq kSentTogether = 64;
 
 ClientError precondition_error(std::string text) { return {amqp::ReplyCode::precondition_failed, std::move(text)}; }
 
@@ -87,7 +90,8 @@ void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, 
   LocalProposal& own = add(type, std::move(proposal.user), proposal.command, view, now);
   own.session = proposal.from;
   own.channel = proposal.channel;
-  send(view, now, effects);
+  if (pending_.size() < kManyPending || own.seq % kSentTogether == 0) return send(view, now, effects);
+  effects.updates_soon = true;
 }
 
 void Proposals::reject(const broker::CatalogProposal& proposal, ClientError why, Instant now, StepEffects& effects) {
