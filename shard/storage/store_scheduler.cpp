@@ -18,6 +18,8 @@ constexpr Instant kErasesWait_ms = 500;
 constexpr Instant kDefinitionsWait_ms = 50;
 // This number of definitions does not wait, because LMDB keeps the memory of its largest transaction.
 constexpr std::size_t kDefinitionsPerJob = 500;
+// Of the queues with records in a segment that is flushed.
+constexpr std::size_t kQueuesPerJobMax = 5000;
 constexpr Instant kRetry_ms = 250;
 constexpr Instant kReadRetry_ms = 100;
 
@@ -82,7 +84,7 @@ void StoreScheduler::flush_oldest_segment(const Now& now, StoreJob& job) {
     unflushed_ranges_.erase(unflushed_ranges_.begin());
   const std::size_t bytes_max = wal_tracker_.settings().job_bytes;
   std::size_t bytes = 0;
-  while (!unflushed_ranges_.empty() && bytes < bytes_max) {
+  for (std::size_t left = kQueuesPerJobMax; left > 0 && !unflushed_ranges_.empty() && bytes < bytes_max; --left) {
     const std::size_t first = job.writes.size();
     const bool all =
         host_.flush_range(unflushed_ranges_.back().first, unflushed_ranges_.back().second, bytes_max - bytes, now, job);
