@@ -50,14 +50,22 @@ class HeldBatches {
     std::erase_if(batches_, [node](const auto& held) { return held.first.node == node; });
   }
 
+  // Grows when a snapshot replaces the node's catalog. Revisions of catalogs with different numbers cannot be compared,
+  // because those of another generation may be lower. release() must follow a change.
+  std::uint64_t catalog_number() const { return catalog_number_; }
+  void set_catalog_number(std::uint64_t number) { catalog_number_ = number; }
+
  private:
   // A batch may refer to a newer catalog. Replies to an unreachable node are dropped, so its requests wait until it is
   // reachable.
-  static bool must_wait(ShardAddress from, const ShardBatch& batch, const broker::Catalog& catalog) {
+  bool must_wait(ShardAddress from, const ShardBatch& batch, const broker::Catalog& catalog) const {
+    if (batch.catalog_number != 0 && batch.catalog_number != catalog_number_)
+      return batch.catalog_number > catalog_number_;
     return batch.catalog_revision > catalog.revision() || std::ranges::binary_search(catalog.unreachable(), from.node);
   }
 
   std::map<ShardAddress, Ring<ShardBatch>> batches_;
+  std::uint64_t catalog_number_ = 1;
 };
 
 // Each list is in the order in which its messages were sent. Commands for queues are delivered list by list.

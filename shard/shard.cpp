@@ -184,7 +184,7 @@ void Shard::collect_effects(ShardEffects& effects) {
   if (auto changed = sessions_.totals().count(catalog(), sessions_.connections()))
     controller_ ? share_connections() : shard_sender_.send_connections(kControllerShard, *std::move(changed));
   collect_storage_effects(effects);
-  shard_sender_.flush(catalog().revision(), effects);
+  shard_sender_.flush(catalog().revision(), pending_.held_batches.catalog_number(), effects);
   queries_.collect_results(catalog(), queues_, sessions_, effects.query_results);
   if (controller_) collect_controller_effects(effects);
   for (LogLine& line : std::exchange(pending_.log, {})) effects.log.push_back(std::move(line));

@@ -48,6 +48,8 @@ struct ShardBatch {
   std::vector<DivergentQueue> divergent_queues = {};
   // Keys of DivergentQueue records that the controller shard may erase. Only within a node.
   std::vector<std::string> replayed_keys = {};
+  // Of the sender (HeldBatches::catalog_number). Only within a node; zero between nodes.
+  std::uint64_t catalog_number = 0;
 
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&

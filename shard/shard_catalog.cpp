@@ -66,6 +66,7 @@ void Shard::apply(const cluster::CommittedSnapshot& item) {
       own.push_back(std::move(queue));
     else
       shard_sender_.send(to, std::move(queue));
+  pending_.held_batches.set_catalog_number(pending_.held_batches.catalog_number() + 1);
   replace_catalog(*image, std::move(own));
   controller_->on_snapshot_applied(item.snapshot, std::move(content), now_.instant_ms);
   shard_sender_.broadcast(std::shared_ptr<const broker::CatalogImage>(std::move(image)));

@@ -15,7 +15,10 @@ namespace warren::shard {
 void Shard::on(BatchReceived& input) {
   ShardBatch& batch = input.batch;
   const bool catalog_changed = batch.catalog_image != nullptr || !batch.catalog_commands.empty();
-  if (batch.catalog_image != nullptr) replace_catalog(*batch.catalog_image, std::move(batch.divergent_queues));
+  if (batch.catalog_image != nullptr) {
+    pending_.held_batches.set_catalog_number(batch.catalog_number);
+    replace_catalog(*batch.catalog_image, std::move(batch.divergent_queues));
+  }
   for (const broker::Command& command : batch.catalog_commands) execute(replica_.apply(command));
   if (catalog_changed) shard_sender_.report_catalog_applied(kControllerShard);
   if (controller_) {

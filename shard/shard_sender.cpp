@@ -151,12 +151,13 @@ void ShardSender::reset(NodeId node) {
   bulk_windows_.erase(node);
 }
 
-void ShardSender::flush(Revision revision, ShardEffects& effects) {
+void ShardSender::flush(Revision revision, std::uint64_t catalog_number, ShardEffects& effects) {
   for (ShardIndex to = 0; to < batches_.size(); ++to) {
     if (batches_[to].empty()) continue;
     ShardBatch batch = std::exchange(batches_[to], ShardBatch{});
     batch.from = self_;
     batch.catalog_revision = revision;
+    batch.catalog_number = catalog_number;
     effects.shard_batches.push_back({to, std::move(batch)});
   }
   for (auto& [to, batch] : remote_batches_) {

@@ -91,8 +91,8 @@ class ShardSender {
   // Asks the driver to reset the batch stream with that node.
   void reset_stream(NodeId node) { stream_resets_.push_back(node); }
 
-  // Moves the batches to the effects. `revision`: of this shard's catalog.
-  void flush(Revision revision, ShardEffects& effects);
+  // Moves the batches to the effects. `revision`, `catalog_number`: of this shard's catalog.
+  void flush(Revision revision, std::uint64_t catalog_number, ShardEffects& effects);
 
  private:
   ShardBatch& batch(ShardAddress to) { return to.node == node_ ? batches_[to.shard] : remote_batches_[to]; }

@@ -60,8 +60,10 @@ void MirroredQueue::end_batch() {
   for (const broker::ChunkKey& key : std::exchange(erased_chunks_, {})) store_.erase(key);
   collect_messages();
   for (broker::AddressedEvent& one : events)
-    if (const auto* answer = std::get_if<broker::GetReply>(&one.event); answer != nullptr && answer->message)
+    if (const auto* answer = std::get_if<broker::GetReply>(&one.event); answer != nullptr && answer->message) {
       unacked_.push_back(answer->position);
+      was_redelivered = answer->redelivered;
+    }
   std::erase_if(events, [](const auto& one) { return std::holds_alternative<broker::GetReply>(one.event); });
 }
 

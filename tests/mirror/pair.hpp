@@ -78,7 +78,8 @@ class MirroredQueue {
   broker::QueueDefinition definition;
   std::vector<broker::CatalogProposal> proposals;
   std::vector<broker::AddressedEvent> events;
-  std::vector<NodeId> stalled;  // unresponsive nodes
+  bool was_redelivered = false;  // the flag of the last message that get() returned
+  std::vector<NodeId> stalled;   // unresponsive nodes
   std::deque<ReplicationMessage> to_mirror;
   std::deque<ReplicationMessage> to_owner;
   broker::WalRecordWriter mirror_wal;

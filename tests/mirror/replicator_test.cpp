@@ -151,10 +151,9 @@ TEST_CASE("a message that leaves without the ack of an unresponsive mirror is fl
   pair.deliver_all();
   pair.stalled = pair.definition.mirrors;
   pair.drop_messages();
-  pair.events.clear();
   pair.get(false);
-  REQUIRE(pair.events.size() == 1);
-  CHECK(std::get<broker::GetReply>(pair.events.front().event).redelivered);
+  REQUIRE(pair.unacked_count() == 1);
+  CHECK(pair.was_redelivered);
 }
 
 TEST_CASE("clients do not wait for a mirror on an unresponsive node, and publishes that it lacks are rejected") {

@@ -29,6 +29,7 @@ shard_tests = files(
   'sessions/session_host_test.cpp',
   'sessions/session_moves_test.cpp',
   'sessions/turns_test.cpp',
+  'pending_messages_test.cpp',
   'shard_catalog_test.cpp',
   'flow/flow_control_test.cpp',
   'flow/incomplete_messages_test.cpp',

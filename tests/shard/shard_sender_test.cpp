@@ -21,7 +21,7 @@ broker::AddressedCommand publish(std::size_t body_bytes) {
 
 std::vector<SendToShard> take_batches(ShardSender& sender) {
   ShardEffects effects;
-  sender.flush(Revision(9), effects);
+  sender.flush(Revision(9), 1, effects);
   return std::move(effects.shard_batches);
 }
 
@@ -98,7 +98,7 @@ TEST_CASE("messages for another node are a batch of their own, and their publish
   sender.send(there, publish(limits::kPublishWindowBytes + 1));
   CHECK(sender.full());
   ShardEffects effects;
-  sender.flush(Revision(3), effects);
+  sender.flush(Revision(3), 1, effects);
   REQUIRE(effects.peer_batches.size() == 1);
   CHECK(effects.peer_batches[0].node == NodeId(2));
   CHECK(effects.peer_batches[0].to == 5);
@@ -113,7 +113,7 @@ TEST_CASE("everything on its way to a lost node is dropped, and publishers conti
   sender.reset(NodeId(2));
   CHECK_FALSE(sender.full());
   ShardEffects effects;
-  sender.flush(Revision(3), effects);
+  sender.flush(Revision(3), 1, effects);
   CHECK(effects.peer_batches.empty());
   // Credit from before the loss is ignored.
   sender.on_credit({NodeId(2), 0}, 1000);
@@ -125,7 +125,7 @@ TEST_CASE("all other shards get the last alarms of other nodes") {
   sender.announce_alarms(1);
   sender.announce_alarms(0);
   ShardEffects effects;
-  sender.flush(Revision(1), effects);
+  sender.flush(Revision(1), 1, effects);
   REQUIRE(effects.shard_batches.size() == 2);
   for (const SendToShard& post : effects.shard_batches) CHECK(post.batch.peer_alarms == 0);
 }

@@ -33,7 +33,7 @@ struct Link {
   // Returns the sessions of the events that have left, and the numbers of the replication batches.
   std::vector<std::uint64_t> take_sent() {
     ShardEffects effects;
-    sender.flush(Revision(1), effects);
+    sender.flush(Revision(1), 1, effects);
     std::vector<std::uint64_t> sent;
     for (const SendToPeer& one : effects.peer_batches) {
       owed_bytes += one.batch.publish_bytes;

@@ -1,0 +1,29 @@
+#include "shard/pending_messages.hpp"
+
+#include <doctest/doctest.h>
+
+namespace warren::shard::pending_messages_test {
+
+TEST_CASE("a batch of another shard waits for the sender's catalog, but not for one that has been replaced") {
+  const broker::Catalog catalog;
+  HeldBatches held;
+  int accepted = 0;
+  const auto accept = [&](ShardAddress, ShardBatch&) { ++accepted; };
+  const auto receive = [&](std::uint64_t catalog_number, Revision revision) {
+    ShardBatch batch;
+    batch.catalog_number = catalog_number;
+    batch.catalog_revision = revision;
+    held.receive({NodeId(1), 1}, batch, catalog, accept);
+  };
+  receive(1, Revision(50));
+  receive(3, Revision());
+  CHECK(accepted == 0);
+  held.set_catalog_number(2);
+  held.release(catalog, accept);
+  CHECK(accepted == 1);
+  held.set_catalog_number(3);
+  held.release(catalog, accept);
+  CHECK(accepted == 2);
+}
+
+}  // namespace warren::shard::pending_messages_test
