@@ -48,7 +48,7 @@ struct ShardBatch {
   std::vector<DivergentQueue> divergent_queues = {};
   // Keys of DivergentQueue records that the controller shard may erase. Only within a node.
   std::vector<std::string> replayed_keys = {};
-  // Of the sender (HeldBatches::catalog_number). Only within a node; zero between nodes.
+  // HeldBatches::catalog_number() of the sender. Only within a node; zero between nodes.
   std::uint64_t catalog_number = 0;
 
   bool empty() const {

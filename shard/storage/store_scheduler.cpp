@@ -18,7 +18,7 @@ constexpr Instant kErasesWait_ms = 500;
 constexpr Instant kDefinitionsWait_ms = 50;
 // This number of definitions does not wait, because LMDB keeps the memory of its largest transaction.
 constexpr std::size_t kDefinitionsPerJob = 500;
-// Of the queues with records in a segment that is flushed.
+// While a segment is flushed, one job visits at most this number of its queues.
 constexpr std::size_t kQueuesPerJobMax = 5000;
 constexpr Instant kRetry_ms = 250;
 constexpr Instant kReadRetry_ms = 100;

@@ -50,7 +50,7 @@ class Log {
 
   LogId base_;
   std::deque<Entry> entries_;
-  // So many of the first entries are no longer part of the log. Freeing a long log at once would stall the node, so
+  // The number of entries at the front that have left the log. Freeing a long log at once would stall the node, so
   // later calls of append() do it.
   std::size_t compacted_ = 0;
   std::size_t bytes_ = 0;
