@@ -13,7 +13,10 @@ Instant Controller::deadline() const {
   const bool has_peers = parts_.has_peers();
   const bool is_quiet =
       is_only_member() && !has_peers && status().role == raft::Role::leader && parts_.proposals.pending().size() == 0;
-  if (is_quiet) return kNever;
+  // A process whose last peer was removed while it started may still have to announce itself.
+  const broker::NodeDefinition* self = parts_.catalog.node(parts_.identity.self);
+  const bool may_announce = self != nullptr && self->incarnation != parts_.identity.incarnation && serves();
+  if (is_quiet && !may_announce) return kNever;
   return std::min(
       {parts_.raft_driver.deadline(), has_peers ? parts_.liveness.deadline() : kNever, dispatcher_.next_update_at()});
 }

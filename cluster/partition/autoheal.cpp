@@ -55,7 +55,8 @@ std::optional<std::uint64_t> Autoheal::update(NodeId self, const std::vector<Hea
     stable_since_ = kNever;
     return std::nullopt;
   }
-  if (now < decided_until_ && sides.contains(winner_)) return winner_;
+  const auto former = sides.find(winner_);
+  if (now < decided_until_ && former != sides.end() && former->second.has_disc) return winner_;
   if (stable_since_ == kNever) stable_since_ = now;
   if (now < stable_since_ + kStableFor_ms) return std::nullopt;
   winner_ = choose_winner(members);

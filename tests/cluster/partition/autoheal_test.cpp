@@ -62,6 +62,15 @@ TEST_CASE("there is no decision while the nodes report different reachability") 
   CHECK(healing.update(NodeId(1), voices, 5000 + Autoheal::kStableFor_ms) == kOther);
 }
 
+TEST_CASE("a decision ends when the winner has no disc node any more") {
+  Autoheal healing;
+  std::vector<HealMember> voices = partitioned_members();
+  (void)healing.update(NodeId(1), voices, 0);
+  CHECK(healing.update(NodeId(1), voices, 1000) == kOther);
+  voices[1].is_disc = voices[2].is_disc = false;
+  CHECK(healing.update(NodeId(1), voices, 1100) == kOne);
+}
+
 TEST_CASE("a decision stays while a loser is left, even if the numbers of clients change") {
   Autoheal healing;
   std::vector<HealMember> voices = partitioned_members();
