@@ -248,7 +248,9 @@ void ClusterChecks::check_definitions(const Member& any) {
       sim_.fail("deleted definitions stay deleted", "{} exists again", entity.name);
     const bool is_abandoned_queue =
         entity.created == RequestState::committed && is_abandoned(entity.created_in, entity.created_at, any);
-    if (!stands || is_abandoned_queue) lost_queues_.insert(number);
+    // An abandoned generation may have removed the owner, which then dropped its messages.
+    const bool may_be_emptied = leaving_.contains(entity.owner) && !catalog.counters().generations.ids.empty();
+    if (!stands || is_abandoned_queue || may_be_emptied) lost_queues_.insert(number);
     if (is_abandoned_queue && entity.deleted == RequestState::none && !gone_with_node) abandoned_queues_.insert(number);
   }
 }

@@ -237,7 +237,8 @@ void World::one_fault(Member& member) {
       for (const auto& one : members_) crash(*one, kind, random(timeouts_.stretch(kDownMax)));
       return;
     case 7:
-      member.frozen_until = sim_.now + random(timeouts_.stretch(1500 * kMilli));
+      // A shorter second freeze would let later messages overtake those that wait.
+      member.frozen_until = std::max(member.frozen_until, sim_.now + random(timeouts_.stretch(1500 * kMilli)));
       member.thawed_at = member.frozen_until;
       ++checks_.counts["nodes froze"];
       return sim_.log("{} freezes until {}", member.identity.name, member.frozen_until / kMilli);

@@ -85,17 +85,12 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
     check_mirror(number, member, *queue);
     if (!member.host_of(*queue).has(queue->ref.id) || queue->owner != member.identity.self) continue;
     observe_mirrors(number, member.host_of(*queue), queue->ref);
-    const Process self{member.identity.self, member.identity.incarnation};
-    const auto [owner, first] = owners_.emplace(Ownership{generation.id, number, queue->ref.epoch}, self);
+    const NodeId self = member.identity.self;
     // Message positions contain the epoch, so it must be unique over all generations.
-    const auto [anywhere, fresh] = owner_of_epoch_.emplace(queue->ref, self.first);
-    if (anywhere->second != self.first)
-      sim_.fail("epochs are unique over all generations", "{} is owned by nodes {} and {} in epoch {}", entity.name,
-                anywhere->second.value, self.first.value, queue->ref.epoch.value);
-    // A queue that was never mirrored keeps its first epoch over restarts.
-    if (owner->second.first != self.first)
-      sim_.fail("one owner per epoch", "{} is owned by nodes {} and {} in epoch {}", entity.name,
-                owner->second.first.value, self.first.value, queue->ref.epoch.value);
+    const NodeId first = owner_of_epoch_.emplace(queue->ref, self).first->second;
+    if (first != self)
+      sim_.fail("an epoch has one owner, in all generations", "{} is owned by nodes {} and {} in epoch {}", entity.name,
+                first.value, self.value, queue->ref.epoch.value);
   }
 }
 

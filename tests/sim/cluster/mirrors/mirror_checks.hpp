@@ -121,7 +121,6 @@ class MirrorChecks {
   Revision revision_;
   bool has_forked_ = false;                 // some node has forced a recovery
   std::map<std::size_t, Watched> watched_;  // by entity
-  std::map<Ownership, Process> owners_;
   std::map<QueueRef, NodeId> owner_of_epoch_;
   std::map<std::size_t, Got> got_in_;               // by publish: the last delivery
   std::set<Process> power_lost_;                    // processes that lost power
