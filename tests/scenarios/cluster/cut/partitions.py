@@ -19,6 +19,15 @@ def ip(*words):
     subprocess.run(["ip", *map(str, words)], check=True, capture_output=True)
 
 
+def free_subnet():
+    """A port belongs to one running scenario, and so does the subnet with its number. A killed scenario leaves its route."""
+    routes = subprocess.run(["ip", "route"], check=True, capture_output=True, text=True).stdout
+    while True:
+        net = "10.{}.{}".format(*divmod(200 * 256 + nodes.free_port() - PORTS.start, 256))
+        if f"{net}.0/24" not in routes:
+            return net
+
+
 class Network:
     """A bridge that connects the namespaces of the nodes; clients connect from the host."""
 
@@ -26,8 +35,7 @@ class Network:
         if os.geteuid() != 0 or shutil.which("ip") is None:
             raise nodes.Unsupported("network namespaces need root and ip")
         self.name = f"w{os.getpid() % 100000}n{next(_numbers)}"
-        # A port belongs to one running scenario, and so does the subnet with its number.
-        self.net = "10.{}.{}".format(*divmod(200 * 256 + nodes.free_port() - PORTS.start, 256))
+        self.net = free_subnet()
         ip("link", "add", self.name, "type", "bridge")
         cluster.cleanup.callback(ip, "link", "del", self.name)
         ip("addr", "add", f"{self.net}.254/24", "dev", self.name)
