@@ -100,7 +100,7 @@ def section_2_11_versions_and_listeners(cluster):
     a, b = cluster.form("disc", "ram")
     version = a.ctl("version").strip()
     for node in (a, b):
-        # A member opens its AMQP listener after it has joined, and tells the others afterwards.
+        # A node opens its AMQP listener after it has joined, so the other nodes list that listener later.
         wait_for(lambda node=node: count_listeners(node) == [2, 2], what=f"{node.name} lists the listeners of both nodes")
         status = node.status()
         for member in (a, b):
