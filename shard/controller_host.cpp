@@ -277,7 +277,7 @@ void ControllerHost::store_divergent(const broker::CatalogImage& next) {
        find_divergent_queues(catalog_, next, settings_.identity.self, wal_tracker_.highest_epoch())) {
     if (settings_.storage.enabled && queue.definition.survives_restart() && !mutant("forget_divergent_messages"))
       wal_tracker_.write_definition(divergent_queue_write(queue));
-    divergent_[queue.key()] = queue;
+    divergent_[queue.key] = queue;
   }
 }
 

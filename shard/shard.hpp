@@ -124,6 +124,7 @@ class Shard {
   // ---- the catalog (shard_catalog.cpp) ----
 
   bool apply_controller_effects();
+  void apply_committed(std::vector<cluster::CommittedItem> items);
   bool must_halt() const { return controller_ && !controller_->fatal_error().empty(); }
   void apply(const cluster::CommittedNoop& item) { controller_->on_noop(item); }
   void apply(cluster::CommittedCommand& item) { execute(replica_.apply(item, *controller_, now_.instant_ms)); }

@@ -9,6 +9,10 @@
 namespace warren::shard {
 namespace {
 
+// Applying an entry, and each change that it makes, in units of WorkBudget.
+constexpr std::uint64_t kEntryUnits = 300;
+constexpr std::uint64_t kChangeUnits = 300;
+
 std::vector<NodeId> running_but_unreachable(const broker::Catalog& catalog, const cluster::FailureDetector& detector) {
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
@@ -25,12 +29,8 @@ bool Shard::apply_controller_effects() {
   if (!controller_ || !controller_->controller().has_effects() || must_halt()) return false;
   cluster::Controller& controller = controller_->controller();
   cluster::ControllerEffects effects = controller_->take_effects(now_.instant_ms);
-  for (cluster::CommittedItem& item : effects.committed)
-    if (!must_halt()) std::visit([this](auto& any) { apply(any); }, item);
-  if (!must_halt() && !effects.committed.empty()) controller_->on_batch_applied(now_.instant_ms);
+  if (!effects.committed.empty()) apply_committed(std::move(effects.committed));
   if (must_halt()) return false;
-  if (!effects.committed.empty() && !mutant("strand_early_batches"))
-    pending_.held_batches.release(catalog(), accept_batches());
   for (broker::SessionMessage& reply : effects.session_messages)
     controller_->replies().hold(catalog().revision(), std::move(reply));
   for (const QueueId id : effects.rejected_deletions)
@@ -54,6 +54,23 @@ bool Shard::apply_controller_effects() {
   }
   controller_->replies().release(pending_.session_messages);
   return true;
+}
+
+// Applies these items, and further ones while the work of a step lasts.
+void Shard::apply_committed(std::vector<cluster::CommittedItem> items) {
+  WorkBudget work;
+  work.refill(settings_.step_units);
+  while (!items.empty()) {
+    for (cluster::CommittedItem& item : items) {
+      std::visit([this](auto& any) { apply(any); }, item);
+      if (must_halt()) return;
+    }
+    work.spend(kEntryUnits);
+    if (work.spent()) break;
+    items = controller_->controller().take_committed(now_.instant_ms);
+  }
+  controller_->on_batch_applied(now_.instant_ms);
+  if (!must_halt() && !mutant("strand_early_batches")) pending_.held_batches.release(catalog(), accept_batches());
 }
 
 void Shard::apply(const cluster::CommittedSnapshot& item) {
@@ -169,6 +186,7 @@ void Shard::execute(const CloseSessions& action) {
 }
 
 void Shard::execute(const PublishChanges& action) {
+  WorkBudget::spend_from_all(kChangeUnits * action.changes.changes.size());
   if (action.command) shard_sender_.broadcast(*action.command);
   publishers_.history().apply_changes(action.changes);
   pending_.add_log(change_log_lines(catalog(), action.changes, settings_.identity.self));

@@ -12,6 +12,7 @@
 #include "base/features.hpp"
 #include "base/ids.hpp"
 #include "base/secret.hpp"
+#include "base/sparse.hpp"
 #include "broker/catalog/policies/policy.hpp"
 
 namespace warren::broker {
@@ -134,6 +135,18 @@ struct ExchangeDefinition {
   amqp::Table arguments;
 };
 
+// What a mirrored queue remembers of its epochs, for the end of a partition (decision 24).
+struct EpochHistory {
+  // The last epoch whose messages another side of a partition may have delivered too; zero: none.
+  Epoch contested = {};
+  // The next three show which messages another generation lacks. The epochs from which the last generations of this
+  // log began, oldest first, since the queue is mirrored. kFirstEpoch: no later one is certain.
+  std::vector<Epoch> fork_epochs = {};
+  Revision epoch_revision = {};    // at which the epoch began; zero for the first one
+  Revision reduced_revision = {};  // the last one at which the in-sync set lost a node within an epoch
+  friend bool operator==(const EpochHistory&, const EpochHistory&) = default;
+};
+
 struct QueueDefinition {
   QueueRef ref;
   VhostId vhost;
@@ -145,17 +158,11 @@ struct QueueDefinition {
   NodeId owner;
   ShardIndex declared_on = 0;           // shard of the declaring session; the owner uses the same shard
   QueueType type = QueueType::classic;  // set by the declaration, and never changed
+  bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
   std::vector<NodeId> mirrors = {};     // oldest first, without the owner; only running nodes, unless the owner is down
   std::vector<NodeId> in_sync = {};     // mirrors that have every confirmed message, in the order in which they joined
-  bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
   std::uint64_t mirrors_version = 0;    // grows with every change of owner, mirrors or in_sync
-  // The last epoch whose messages another side of a partition may have delivered too; zero: none.
-  Epoch contested = {};
-  // The next three show which messages another generation lacks (decision 24). The epochs from which the last
-  // generations of this log began, oldest first, since the queue is mirrored. kFirstEpoch: no later one is certain.
-  std::vector<Epoch> fork_epochs = {};
-  Revision epoch_revision = {};    // at which the epoch began; zero for the first one
-  Revision reduced_revision = {};  // the last one at which the in-sync set lost a node within an epoch
+  Sparse<EpochHistory> history = {};
 
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }

@@ -5,6 +5,7 @@
 
 #include "base/hash.hpp"
 #include "base/limits.hpp"
+#include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/exchange/types.hpp"
 
@@ -71,6 +72,8 @@ std::uint64_t hash_session(const SessionRef& session) {
 template <class Index, class Matches, class Identity>
 auto choose(const Index& index, const Matches& matches, Identity identity, std::size_t count = SIZE_MAX) {
   using Record = typename Index::Record;
+  constexpr std::uint64_t kRecordUnits = 5;
+  WorkBudget::spend_from_all(kRecordUnits * index.size());
   std::vector<std::pair<std::uint64_t, Record*>> found;
   index.for_each([&](Record& record) {
     if (matches(record)) found.emplace_back(identity(record).value, &record);

@@ -117,9 +117,7 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   if (CheckError error = check_queue_owner(catalog_, command.queue)) return error;
   QueueDefinition definition = command.queue;
   definition.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
-  definition.contested = {};
-  definition.fork_epochs.clear();
-  definition.epoch_revision = definition.reduced_revision = {};
+  definition.history = {};
   PolicyList::Match policy;
   if (vhost->policies.sets_mirrors())
     catalog_.policies_of(definition.vhost).update(policy, definition.name, definition.type);

@@ -60,6 +60,9 @@ class Controller {
 
   // ---- committed items ----
 
+  // The items that follow those of take_effects(). A follower that is behind gets them one at a time, so that the
+  // caller can leave the rest to a later tick().
+  std::vector<CommittedItem> take_committed(Instant now) { return dispatcher_.take_committed(now); }
   // Call it before applying a committed command. Returns false if the command was applied before. Only this call marks
   // the proposal as applied, so that the stored ids always match the stored catalog.
   bool begin_apply(const CommittedCommand& item, Instant now);

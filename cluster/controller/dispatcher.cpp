@@ -61,6 +61,11 @@ void Dispatcher::step_raft(raft::Input input, Instant now) {
   if (reports.configuration_changed) step(parts_.membership, GroupChanged{}, now);
 }
 
+std::vector<CommittedItem> Dispatcher::take_committed(Instant now) {
+  if (effects_.committed.empty() && parts_.raft_driver.deadline() <= now) step_raft(raft::Tick{}, now);
+  return std::exchange(effects_.committed, {});
+}
+
 void Dispatcher::on(const raft::RoleChanged& event, Instant now) {
   step(parts_.proposals, event, now);
   step(parts_.membership, event, now);

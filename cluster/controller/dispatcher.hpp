@@ -34,6 +34,8 @@ class Dispatcher {
   // The effects that are for the shard.
   ControllerEffects take_effects() { return std::exchange(effects_, {}); }
   bool has_effects() const { return !effects_.empty(); }
+  // Takes only the committed items. If there are none, it asks Raft for the next one.
+  std::vector<CommittedItem> take_committed(Instant now);
 
  private:
   void carry_out(StepEffects& effects, Instant now);

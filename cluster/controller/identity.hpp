@@ -38,7 +38,7 @@ struct NodeIdentity {
 };
 
 struct ControllerSettings {
-  raft::RaftSettings raft{.heartbeat_ms = 100, .election_ms = 400, .rule = {kDiscMember}};
+  raft::RaftSettings raft{.heartbeat_ms = 100, .election_ms = 400, .rule = {kDiscMember}, .applies_in_steps = true};
   Instant ram_delay_ms = 150;      // election delay of ram nodes
   Instant witness_delay_ms = 200;  // election delay of witnesses
   DetectorSettings detector{.heartbeat_ms = 100, .down_after_ms = 600};

@@ -112,6 +112,7 @@ RaftReports RaftDriver::step(raft::Input input, Instant now, StepEffects& effect
     erase_users(persist.state.tail);
     effects.output.raft_writes.push_back(std::move(persist));
   }
+  if (has_emitted_log_) return reports;
   for (raft::StateMachineInput& item : step.state_machine_inputs) {
     if (const auto* apply = std::get_if<raft::Apply>(&item))
       effects.output.committed.push_back(committed_item(apply->entry));
@@ -146,7 +147,8 @@ bool RaftDriver::skips_sync(const raft::Persist& persist) const {
 
 // ---- forced recovery ----
 
-void RaftDriver::commit_log(std::vector<CommittedItem>& committed) const {
+void RaftDriver::commit_log(std::vector<CommittedItem>& committed) {
+  has_emitted_log_ = true;
   const raft::Log& log = raft_->log();
   // A received snapshot that is not applied yet precedes the entries in the log.
   if (status_.applied < log.base().index && raft_->snapshot().bytes)
@@ -191,7 +193,7 @@ void RaftDriver::restart(raft::InitialState start, std::uint64_t generation, std
   start.boot_id = identity_.boot_id;
   start.seed = ++seed_;
   deadline_ = kNever;
-  wants_snapshot_ = false;
+  wants_snapshot_ = has_emitted_log_ = false;
   timed_entry_ = 0;
   raft_.emplace(std::move(start), now);
   status_ = raft_->status();

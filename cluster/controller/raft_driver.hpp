@@ -47,8 +47,8 @@ class RaftDriver {
   // ---- forced recovery ----
 
   std::uint64_t seed() const { return seed_; }
-  // Treats the whole log as committed and emits what is not applied yet.
-  void commit_log(std::vector<CommittedItem>& committed) const;
+  // Treats the whole log as committed and emits what is not applied yet. start_log() must follow.
+  void commit_log(std::vector<CommittedItem>& committed);
   // Starts another log with this node as its only member, after the entries of the present one. Returns its first
   // write. Requires: the identity is that of a disc node by now.
   raft::Persist start_log(std::uint64_t generation, raft::SnapshotBytes snapshot, Instant now);
@@ -70,6 +70,7 @@ class RaftDriver {
   Instant deadline_ = kNever;
   bool is_founder_;
   bool wants_snapshot_ = false;
+  bool has_emitted_log_ = false;  // by commit_log()
 };
 
 }  // namespace warren::cluster

@@ -13,6 +13,11 @@ namespace {
 constexpr Instant kIsolateAtMost_ms = 9000;
 constexpr Instant kIsolateAfterwards_ms = 1000;
 
+bool is_reachable(NodeId node, const PartitionSurvey& survey) {
+  const auto member = std::ranges::find(survey.members, node, &MemberView::id);
+  return member != survey.members.end() && member->is_reachable;
+}
+
 }  // namespace
 
 bool Isolation::ignores(NodeId node) const { return std::ranges::find(ignored_, node) != ignored_.end(); }
@@ -22,7 +27,8 @@ void Isolation::step(const PartitionSurvey& survey, bool has_served, const Clust
   if (!ignored_.empty()) {
     if (view.generation.id != std::exchange(generation_, view.generation.id))
       ignored_until_ = std::min(ignored_until_, now + kIsolateAfterwards_ms);
-    if (now >= ignored_until_) ignored_.clear();
+    // If the partial partition has ended, the isolation would cause another one.
+    if (now >= ignored_until_ || is_reachable(unreachable_, survey)) ignored_.clear();
     return;
   }
   const auto partial = std::ranges::find_if(survey.partials, [&](const PartialPartition& one) {
@@ -36,6 +42,7 @@ void Isolation::step(const PartitionSurvey& survey, bool has_served, const Clust
   if (now < partial_since_ + partial_for_ms(view.detector.settings())) return;
   partial_since_ = kNever;
   ignored_ = partial->bridges;
+  unreachable_ = partial->node;
   ignored_until_ = now + view.detector.settings().down_after_ms + kIsolateAtMost_ms;
   generation_ = view.generation.id;
   effects.output.log_lines.push_back(

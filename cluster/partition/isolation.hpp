@@ -19,6 +19,7 @@ class Isolation {
 
  private:
   std::vector<NodeId> ignored_;
+  NodeId unreachable_;  // the other side of the partial partition
   Instant ignored_until_ = kNever;
   std::uint64_t generation_ = 0;  // this node's generation during the isolation
   Instant partial_since_ = kNever;

@@ -87,7 +87,9 @@ Result<Configuration, MembershipError> Configuration::with_change(const Membersh
     next.members_.erase(next.members_.begin() + (member - next.members_.data()));
   }
   if (next.voter_count() == 0) return MembershipError::last_voter;
-  if (required != MemberKind::none && voter_count(required) > 0 && next.voter_count(required) == 0)
+  // A voter that rejoins has lost its log already, and is promoted again.
+  if (change.op != What::rejoin && required != MemberKind::none && voter_count(required) > 0 &&
+      next.voter_count(required) == 0)
     return MembershipError::last_required_voter;
   return next;
 }

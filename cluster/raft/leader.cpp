@@ -11,8 +11,9 @@ void Raft::on(Propose& input) {
   const bool too_many = input.proposals.size() > limits::kProposalsMax;
   bool appended = false;
   for (Proposal& proposal : input.proposals) {
-    const bool known = proposal.type == EntryType::guarded_command || proposal.type == EntryType::command;
-    std::optional<ProposalError> why = rejection_reason(proposal.type, proposal.command.size());
+    const bool is_guarded = proposal.type == EntryType::guarded_command;
+    const bool known = is_guarded || proposal.type == EntryType::command;
+    std::optional<ProposalError> why = rejection_reason(is_guarded, proposal.command.size());
     if (!known) why = ProposalError::not_allowed;
     if (too_many) why = ProposalError::too_large;
     if (why) {
@@ -20,17 +21,16 @@ void Raft::on(Propose& input) {
       continue;
     }
     const Index index = append_new(proposal.type, std::move(proposal.command));
-    pending_proposals_.add(proposal.proposal_id, index, proposal.type == EntryType::guarded_command);
+    pending_proposals_.add(proposal.proposal_id, index, is_guarded);
     appended = true;
   }
   if (appended) send_to_all(false);
 }
 
-// Returns why the leader cannot accept an entry of this type now. `no_required_member` comes first, because no other
+// Returns why the leader cannot accept an entry now. `no_required_member` comes first, because no other
 // leader could accept it either.
-std::optional<ProposalError> Raft::rejection_reason(EntryType type, std::size_t bytes) const {
-  const bool guarded = type == EntryType::guarded_command || type == EntryType::configuration;
-  if (guarded && settings_.rule.required != MemberKind::none && !required_member_alive_ &&
+std::optional<ProposalError> Raft::rejection_reason(bool is_guarded, std::size_t bytes) const {
+  if (is_guarded && settings_.rule.required != MemberKind::none && !required_member_alive_ &&
       !mutant("raft_accept_without_disc"))
     return ProposalError::no_required_member;
   if (role_ != Role::leader) return ProposalError::not_leader;

@@ -8,7 +8,12 @@ void Raft::on(ChangeMembership& input) {
   const auto deny = [&](ProposalError why, std::optional<MembershipError> complaint = {}) {
     effects_->proposal_results.push_back(ProposalRejected{input.proposal_id, why, complaint});
   };
-  if (const auto why = rejection_reason(EntryType::configuration, 0)) return deny(*why);
+  // A member of the required kind must be able to return when no other one is left.
+  const Member* member = configuration().find(input.change.member);
+  const bool returns =
+      input.change.op == MembershipChange::Op::rejoin || input.change.op == MembershipChange::Op::promote;
+  const bool is_guarded = !returns || member == nullptr || member->kind != settings_.rule.required;
+  if (const auto why = rejection_reason(is_guarded, 0)) return deny(*why);
   // One change at a time, and none before an entry of this term is committed. Otherwise two disjoint majorities could
   // exist.
   const bool is_committed = log_.configurations().current_since() <= commit_ && log().term_at(commit_) == state_.term;
@@ -16,10 +21,8 @@ void Raft::on(ChangeMembership& input) {
     return deny(ProposalError::membership_change_pending);
   Result<Configuration, MembershipError> next = configuration().with_change(input.change, settings_.rule.required);
   if (!next) return deny(ProposalError::not_allowed, next.error());
-  if (input.change.op == MembershipChange::Op::promote) {
-    const Member* learner = configuration().find(input.change.member);
-    if (peers_.match_index(*learner) < commit_) return deny(ProposalError::not_caught_up);
-  }
+  if (input.change.op == MembershipChange::Op::promote && peers_.match_index(*member) < commit_)
+    return deny(ProposalError::not_caught_up);
   // The remaining voters must have the committed entries without the removed member. Otherwise they could never commit
   // its removal, nor anything else. A member that lost its state must rejoin before a needed one is removed.
   const bool resigns = input.change.op == MembershipChange::Op::resign;
@@ -27,7 +30,7 @@ void Raft::on(ChangeMembership& input) {
   if ((resigns || input.change.op == MembershipChange::Op::remove) && !peers_.has_quorum(*next, commit_))
     return deny(ProposalError::not_caught_up);
   const Index index = append_new(EntryType::configuration, encode(*next));
-  pending_proposals_.add(input.proposal_id, index, true);
+  pending_proposals_.add(input.proposal_id, index, is_guarded);
   peers_.sync(configuration(), log().last_index() + 1);
   send_to_all(false);
 }

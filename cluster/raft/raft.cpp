@@ -190,7 +190,8 @@ void Raft::apply_committed() {
     applied_ = snapshot().last.index;
     if (snapshot().bytes) effects_->state_machine_inputs.push_back(RestoreSnapshot{snapshot()});
   }
-  const Index until = std::min(commit_, outbox_.durable_index());
+  Index until = std::min(commit_, outbox_.durable_index());
+  if (settings_.applies_in_steps && role_ != Role::leader) until = std::min(until, applied_ + 1);
   while (applied_ < until) effects_->state_machine_inputs.push_back(Apply{log().at(++applied_)});
   if (log_.request_snapshot(applied_, settings_.snapshot_every_entries)) effects_->events.push_back(SnapshotDue{});
 }
@@ -225,7 +226,8 @@ void Raft::set_role(Role role, NodeId leader) {
 }
 
 Instant Raft::next_deadline() const {
-  if (role_ != Role::leader) return election_at_;
+  const bool can_apply = applied_ >= log().base().index && applied_ < std::min(commit_, outbox_.durable_index());
+  if (role_ != Role::leader) return can_apply ? now_ : election_at_;
   return std::min({heartbeat_at_, quorum_check_at_, transfer_.ends_at});
 }
 

@@ -125,7 +125,7 @@ class Raft {
 
   // leader.cpp
   void on(Propose& input);
-  std::optional<ProposalError> rejection_reason(EntryType type, std::size_t bytes) const;
+  std::optional<ProposalError> rejection_reason(bool is_guarded, std::size_t bytes) const;
   Index append_new(EntryType type, std::string command);
   void send_entries(NodeId to, Peer& peer, bool heartbeat);
   void send_to_all(bool heartbeat);

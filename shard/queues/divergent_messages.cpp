@@ -65,7 +65,7 @@ broker::PositionSet DivergentMessages::reserved(QueueId queue) const {
 
 bool DivergentMessages::needs_record(const DivergentQueue& queue) const {
   const auto [first, end] = held_.equal_range(queue.definition.ref.id);
-  return std::any_of(first, end, [&](const auto& entry) { return entry.second.queue.last_epoch == queue.last_epoch; });
+  return std::any_of(first, end, [&](const auto& entry) { return entry.second.queue.key == queue.key; });
 }
 
 broker::QueueContents take_divergent(broker::QueueContents& contents, const DivergentQueue& queue) {

@@ -245,7 +245,7 @@ void DivergentReplay::release(HeldMessages& held, const HostEffects& effects) {
   const DivergentQueue queue = held.queue;
   messages_.erase(held);
   if (!queue.definition.survives_restart() || messages_.needs_record(queue)) return;
-  obsolete_.push_back({queue.key(), effects.wal.touched().empty() ? effects.next_write - 1 : effects.next_write});
+  obsolete_.push_back({queue.key, effects.wal.touched().empty() ? effects.next_write - 1 : effects.next_write});
 }
 
 DivergentReplay::Results DivergentReplay::take_results(std::uint64_t durable_write) {

@@ -82,7 +82,7 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
   hosted->lacks_settings = defers_policy;
   hosted->seen_changes = sweep_.change_count();
   if (defers_policy) sweep_.add(definition.ref.id);
-  if (contents) hosted->load(*std::move(contents), definition.contested);
+  if (contents) hosted->load(*std::move(contents), definition.history->contested);
   paging_.lists().update(hosted->paged);
   hosted->last_used = statistics_.interval();
   statistics_.begin_call(nullptr);

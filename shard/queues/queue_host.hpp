@@ -211,7 +211,7 @@ class QueueHost {
   struct LocalQueue {
     LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
     void set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target);
-    // `contested`: see QueueDefinition.
+    // `contested`: see EpochHistory.
     void load(broker::QueueContents contents, Epoch contested);
 
     QueueRef ref;

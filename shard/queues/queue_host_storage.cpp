@@ -12,7 +12,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   broker::PagedMessages& paged = *find_paged(id);
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
-    hosted->load(std::move(contents), catalog_.queue(id)->contested);
+    hosted->load(std::move(contents), catalog_.queue(id)->history->contested);
     schedule(*hosted);
     mark_dirty(*hosted);
   } else {

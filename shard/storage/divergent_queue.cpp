@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hash.hpp"
 #include "base/mutants.hpp"
 #include "base/record_tags.hpp"
 #include "base/records.hpp"
@@ -77,14 +78,31 @@ std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::Q
   // The other log has the entries of the common generation only up to its own forced recovery.
   const broker::GenerationStart& start = found.other.back();
   const bool is_recorded = there != nullptr && start.revision;
-  const bool was_mirrored = is_recorded && there->fork_epochs.size() >= found.other.size();
+  const bool was_mirrored = is_recorded && there->history->fork_epochs.size() >= found.other.size();
   Epoch fork = is_recorded ? broker::kFirstEpoch : start.epoch;
-  if (was_mirrored) fork = there->fork_epochs[there->fork_epochs.size() - found.other.size()];
+  if (was_mirrored) fork = there->history->fork_epochs[there->history->fork_epochs.size() - found.other.size()];
   if (fork < found.common.last) epochs.push_back({fork, found.common.last, found.common.offset});
   // Its queue may descend from a mirror that has left the in-sync set here, and lacks the end of that epoch.
-  if (was_mirrored && queue.reduced_revision > start.revision)
+  if (was_mirrored && queue.history->reduced_revision > start.revision)
     epochs.push_back({Epoch(fork.value - 1), fork, broker::offset_of(fork)});
   return epochs;
+}
+
+std::string encode_record(const DivergentQueue& queue) {
+  return write_record(DivergentRecord{queue.definition.ref.id, queue.vhost, encode(queue.definition), queue.last_epoch,
+                                      queue.epochs, queue.is_new});
+}
+
+std::string key_of(const DivergentQueue& queue) {
+  std::string key(1 + 2 * sizeof(std::uint64_t), static_cast<char>(RaftStateTag::divergent_queue));
+  store_big(key.data() + 1, queue.definition.ref.id.value);
+  store_big(key.data() + 1 + sizeof(std::uint64_t), broker::hash_text(encode_record(queue)));
+  return key;
+}
+
+// Each side of a partition may have given the id to a node that joined it.
+bool is_in_both(NodeId node, const broker::Catalog& one, const broker::Catalog& other) {
+  return one.node(node) != nullptr && other.node(node) != nullptr && one.node(node)->name == other.node(node)->name;
 }
 
 }  // namespace
@@ -96,13 +114,6 @@ bool EpochSpan::contains(Epoch epoch) const {
 bool DivergentQueue::is_divergent(Position position) const {
   const Epoch epoch = broker::epoch_of(position);
   return is_new || std::ranges::any_of(epochs, [epoch](const EpochSpan& span) { return span.contains(epoch); });
-}
-
-std::string DivergentQueue::key() const {
-  std::string key(1 + 2 * sizeof(std::uint64_t), static_cast<char>(RaftStateTag::divergent_queue));
-  store_big(key.data() + 1, definition.ref.id.value);
-  store_big(key.data() + 1 + sizeof(std::uint64_t), last_epoch.value);
-  return key;
 }
 
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
@@ -125,16 +136,16 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
                            definition.ref.id > found.last_shared_queue};
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
-      if (queue.is_new || !queue.epochs.empty()) queues.push_back(std::move(queue));
+      if (!queue.is_new && queue.epochs.empty()) return;
+      if (!is_in_both(definition.owner, former, winner)) queue.definition.owner = self;
+      queue.key = key_of(queue);
+      queues.push_back(std::move(queue));
     });
   });
   return queues;
 }
 
-broker::DefinitionWrite divergent_queue_write(const DivergentQueue& queue) {
-  return {queue.key(), write_record(DivergentRecord{queue.definition.ref.id, queue.vhost, encode(queue.definition),
-                                                    queue.last_epoch, queue.epochs, queue.is_new})};
-}
+broker::DefinitionWrite divergent_queue_write(const DivergentQueue& queue) { return {queue.key, encode_record(queue)}; }
 
 std::optional<std::vector<DivergentQueue>> read_divergent_queues(const cluster::RaftStateRecords& records) {
   std::vector<DivergentQueue> queues;
@@ -144,7 +155,7 @@ std::optional<std::vector<DivergentQueue>> read_divergent_queues(const cluster::
     broker::QueueDefinition definition;
     if (!read_record(value, record) || !decode(record.definition, definition)) return std::nullopt;
     definition.ref.id = record.queue;
-    queues.push_back({record.vhost, std::move(definition), record.last_epoch, record.epochs, record.is_new});
+    queues.push_back({record.vhost, std::move(definition), record.last_epoch, record.epochs, record.is_new, key});
   }
   return queues;
 }

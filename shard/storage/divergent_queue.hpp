@@ -36,19 +36,19 @@ struct EpochSpan {
 
 struct DivergentQueue {
   std::string vhost;
-  broker::QueueDefinition definition;  // as the discarded generation had it
-  Epoch last_epoch = {};               // of that generation; distinguishes several records of one queue
+  broker::QueueDefinition definition;  // as the discarded generation had it, but see find_divergent_queues()
+  Epoch last_epoch = {};               // of that generation
   std::vector<EpochSpan> epochs = {};
   bool is_new = false;  // the winning generation never had the queue, so all its messages are divergent
+  // In the catalog's table. Records that differ have different keys, so a later one never replaces an earlier one.
+  std::string key = {};
 
   bool is_divergent(Position position) const;
-  // The key in the catalog's table.
-  std::string key() const;
 };
 
 // Returns the queues of which `self` may have divergent messages when `next` replaces `former`.
 // `stored_epoch`: the highest epoch of a message that recovery has found. After a power loss the stored catalog may not
-// have reached it.
+// have reached it. If `next` lacks the owner of a queue, that node will never republish, and `self` takes its place.
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
                                                   NodeId self, Epoch stored_epoch);
 

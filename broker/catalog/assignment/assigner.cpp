@@ -117,8 +117,8 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
   if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync) return;
   const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
-  if (definition.epoch_revision != next_revision() && std::ranges::any_of(definition.in_sync, leaves))
-    definition.reduced_revision = next_revision();
+  if (definition.history->epoch_revision != next_revision() && std::ranges::any_of(definition.in_sync, leaves))
+    definition.history.edit().reduced_revision = next_revision();
   changes_.push_back(MirrorsChanged{definition.ref.id, std::exchange(definition.mirrors, std::move(assignment.mirrors)),
                                     std::exchange(definition.in_sync, std::move(assignment.in_sync)),
                                     definition.syncing});
@@ -130,7 +130,7 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   const NodeId from = catalog_.topology_.set_owner(queue, to);
   Epoch& epoch = queue.definition.ref.epoch;
   epoch = next_epoch(std::max(epoch, catalog_.counters_.epoch_floor), catalog_.counters_.epoch_offset);
-  queue.definition.epoch_revision = next_revision();
+  queue.definition.history.edit().epoch_revision = next_revision();
   ++queue.definition.mirrors_version;
   changes_.push_back(OwnerChanged{queue.definition.ref.id, from, to});
 }
@@ -180,7 +180,7 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
   if (spec.mode == MirrorSpec::Mode::exactly)
     assignment = preferred_assignment(catalog_, queue.definition, spec, assignment);
   if (reason == NodeExit::partition && assignment.owner != node) {
-    queue.definition.contested = queue.definition.ref.epoch;
+    queue.definition.history.edit().contested = queue.definition.ref.epoch;
     if (assignment.owner == queue.definition.owner) bump_epoch(queue, assignment.owner);
   }
   apply(queue, std::move(assignment));
@@ -219,10 +219,10 @@ void Catalog::Assigner::fork_epochs(Revision certain) {
   for (QueueRecord* queue : queues(mirrored)) {
     QueueDefinition& definition = queue->definition;
     // Also without mirrors: the other side may not know that its copy has been removed.
-    if (!mutant("hide_deliveries_of_other_side")) definition.contested = definition.ref.epoch;
-    std::vector<Epoch>& forks = definition.fork_epochs;
+    if (!mutant("hide_deliveries_of_other_side")) definition.history.edit().contested = definition.ref.epoch;
+    std::vector<Epoch>& forks = definition.history.edit().fork_epochs;
     if (forks.size() == kGenerationsMax) forks.erase(forks.begin());
-    forks.push_back(definition.epoch_revision <= certain ? definition.ref.epoch : kFirstEpoch);
+    forks.push_back(definition.history->epoch_revision <= certain ? definition.ref.epoch : kFirstEpoch);
     bump_epoch(*queue, definition.owner);
   }
 }

@@ -124,6 +124,20 @@ void type_field(FieldNumber field, QueueType& type, CatalogFieldReader& visit) {
 }
 
 template <class Visitor>
+void fields(IsOne<EpochHistory> auto& history, Visitor& visit) {
+  visit.number(17, history.contested.value);
+  visit.numbers(18, history.fork_epochs, kGenerationsMax);
+  visit.number(19, history.epoch_revision.value);
+  visit.number(20, history.reduced_revision.value);
+}
+void history_fields(const Sparse<EpochHistory>& history, CatalogFieldWriter& visit) { fields(*history, visit); }
+void history_fields(Sparse<EpochHistory>& history, CatalogFieldReader& visit) {
+  EpochHistory read = *history;
+  fields(read, visit);
+  if (read != *history) history.edit() = std::move(read);
+}
+
+template <class Visitor>
 void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(1, queue.vhost.value);
   visit.text(2, queue.name);
@@ -141,10 +155,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(14, queue.mirrors_version);
   visit.flag(15, queue.syncing);
   type_field(16, queue.type, visit);
-  visit.number(17, queue.contested.value);
-  visit.numbers(18, queue.fork_epochs, kGenerationsMax);
-  visit.number(19, queue.epoch_revision.value);
-  visit.number(20, queue.reduced_revision.value);
+  history_fields(queue.history, visit);
 }
 
 void kind_field(FieldNumber field, const DestinationKind& kind, CatalogFieldWriter& visit) {

@@ -21,6 +21,7 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
   }
   own_status_.serves = view.is_serving && !view.is_shutting_down;
   own_status_.last_log = view.has_definitions() ? view.raft.last : raft::LogId{};
+  own_status_.revision = view.catalog.revision();
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats)
     effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers()});
@@ -73,6 +74,7 @@ void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, S
     if (node.id != self_) step(NodeLiveness{node.id, !node.running}, view, now, effects);
   });
   update_quorum(view, now, effects);
+  find_out_of_step(view, now);
 }
 
 // ---- processes ----
@@ -108,6 +110,7 @@ void Liveness::step(const ProcessStops&, const ClusterView& view, Instant, StepE
 // The leader marks processes as ended when that is known, or after they were down for too long.
 void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
   update_quorum(view, now, effects);
+  find_out_of_step(view, now);
   for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
       effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
@@ -130,15 +133,32 @@ void Liveness::update_quorum(const ClusterView& view, Instant now, StepEffects& 
   effects.raft_inputs.emplace_back(raft::RequiredMemberAlive{alive});
 }
 
+// Finds nodes that are reachable and yet cannot answer until the cluster commits again: no node answers one that is
+// marked as down, and batches wait until their receiver has the catalog of their sender.
+void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
+  const bool is_marked_down = view.has_registered() && !view.self()->running && view.is_serving;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    const NodeStatus* status = peer_statuses_.find(node.id);
+    const bool has_other_catalog = status != nullptr && status->revision && status->revision != view.catalog.revision();
+    if (node.id != self_ && (is_marked_down || (has_other_catalog && !view.raft.leader && view.has_registered())))
+      out_of_step_since_.try_emplace(node.id, now);
+    else
+      out_of_step_since_.erase(node.id);
+  });
+}
+
 // ---- state ----
 
 std::vector<NodeId> Liveness::unavailable_nodes(const broker::Catalog& catalog, Instant now) const {
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (!node.running) return;
-    const auto silent = unreachable_since_.find(node.id);
-    const bool is_silent = silent != unreachable_since_.end() && now >= silent->second + Outages::kQuorumGrace_ms;
-    if (is_silent || outages_.ended_long_ago(node, now)) nodes.push_back(node.id);
+    const auto has_lasted = [&](const std::map<NodeId, Instant>& since) {
+      const auto found = since.find(node.id);
+      return found != since.end() && now >= found->second + Outages::kQuorumGrace_ms;
+    };
+    if (has_lasted(unreachable_since_) || has_lasted(out_of_step_since_) || outages_.ended_long_ago(node, now))
+      nodes.push_back(node.id);
   });
   return nodes;
 }

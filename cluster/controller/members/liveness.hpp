@@ -63,7 +63,7 @@ class Liveness {
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
-  // Nodes that the catalog lists as running, but that have been unreachable for too long or whose process has ended.
+  // Nodes that the catalog lists as running, but that cannot have answered for too long, or whose process has ended.
   // Requests to them fail at once: a new process serves clients only after the catalog lists it.
   std::vector<NodeId> unavailable_nodes(const broker::Catalog& catalog, Instant now) const;
   // The last status of a node; null if it is not running or not reachable.
@@ -75,6 +75,7 @@ class Liveness {
  private:
   void report(const DetectorEffects& found, const ClusterView& view, Instant now, StepEffects& effects);
   void update_quorum(const ClusterView& view, Instant now, StepEffects& effects);
+  void find_out_of_step(const ClusterView& view, Instant now);
 
   NodeId self_;
   FailureDetector detector_;
@@ -83,6 +84,7 @@ class Liveness {
   PeerStatuses peer_statuses_;
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
+  std::map<NodeId, Instant> out_of_step_since_;  // see find_out_of_step()
   Instant nodes_changed_at_ = 0;
   bool is_disc_alive_ = false;  // as reported to Raft
 };

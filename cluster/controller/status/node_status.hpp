@@ -37,6 +37,7 @@ struct NodeStatus {
   bool serves = false;                             // accepts clients (start_app)
   bool is_stopping = false;                        // the process ends within seconds
   raft::LogId last_log = {};                       // end of its log; zero: it has no definitions
+  Revision revision = {};                          // of its catalog; zero: an older version does not send it
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -47,6 +48,7 @@ struct NodeStatus {
     visit.flag(5, self.serves);
     visit.flag(6, self.is_stopping);
     visit.record(7, self.last_log);
+    visit.number(8, self.revision.value);
   }
 };
 

@@ -136,8 +136,10 @@ class ControllerCluster {
     for (const raft::Persist& persist : effects.raft_writes)
       if (!persist.snapshot || !slow_disks.contains(one.identity.self.value))
         one.controller->on_persisted(persist.sequence, now);
-    for (CommittedItem& item : effects.committed) apply_committed(one, item);
-    if (!effects.committed.empty()) one.controller->on_batch_applied(log_index(effects.committed.back()), now);
+    for (auto& items = effects.committed; !items.empty(); items = one.controller->take_committed(now)) {
+      for (CommittedItem& item : items) apply_committed(one, item);
+      one.controller->on_batch_applied(log_index(items.back()), now);
+    }
     if (one.controller->wants_forced_recovery()) one.controller->start_generation(controller_snapshot(one), now);
     for (broker::SessionMessage& letter : effects.session_messages) one.session_messages.push_back(std::move(letter));
     for (AdminReply& answer : effects.admin_replies) one.admin_replies.push_back(std::move(answer));

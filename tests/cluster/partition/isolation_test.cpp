@@ -40,6 +40,16 @@ TEST_CASE("a node isolates itself from the nodes that reach both sides, once the
   CHECK(fixture.effects.output.log_lines.size() == 1);
 }
 
+TEST_CASE("the isolation ends when the other side is reachable again") {
+  IsolationFixture fixture;
+  fixture.step(1000);
+  fixture.step(2000);
+  fixture.survey.partials.clear();
+  fixture.survey.members[1].is_reachable = true;
+  fixture.step(2100);
+  CHECK_FALSE(fixture.isolation.ignores(NodeId(3)));
+}
+
 TEST_CASE("the isolation ends soon after this node has another generation, or after a long time") {
   for (const bool recovers : {false, true}) {
     IsolationFixture fixture;

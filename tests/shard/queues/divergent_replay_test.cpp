@@ -29,10 +29,10 @@ struct ReplayFixture : MirroredHostFixture {
 
   // Holds messages with the keys 1, 2, ... for a durable queue of that name.
   void hold(std::string name, Position messages, bool is_new = false) {
-    DivergentQueue queue{"/", *catalog.queue(target), Epoch(1), {{Epoch(0), Epoch(1), 0}}, is_new};
+    DivergentQueue queue{"/", *catalog.queue(target), Epoch(1), {{Epoch(0), Epoch(1), 0}}, is_new, "record"};
     queue.definition.name = std::move(name);
     queue.definition.durable = true;
-    key = queue.key();
+    key = queue.key;
     broker::RecoveredQueue recovered{{target, messages + 1}};
     for (Position position = 1; position <= messages; ++position)
       recovered.messages.push_back(

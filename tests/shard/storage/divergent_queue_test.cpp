@@ -36,7 +36,7 @@ struct ForkFixture : MirroredHostFixture {
   std::vector<DivergentQueue> follow_peer(Epoch stored = {}) const {
     cluster::RaftStateRecords records;
     for (const DivergentQueue& one : find_divergent_queues(catalog, image_of(peer), kLocalNode, stored))
-      records[one.key()] = divergent_queue_write(one).value;
+      records[one.key] = divergent_queue_write(one).value;
     std::vector<DivergentQueue> found = read_divergent_queues(records).value();
     std::erase_if(found, [](const DivergentQueue& one) { return one.definition.name == "far"; });
     return found;
@@ -68,11 +68,33 @@ TEST_CASE_FIXTURE(ForkFixture, "the epochs of all discarded generations are dive
   CHECK_FALSE(found[0].is_divergent(next_in(peer)));
 }
 
+TEST_CASE_FIXTURE(ForkFixture, "the record of a later partition does not replace that of an earlier one") {
+  const Epoch stored(1000);
+  catalog.start_generation({kLocalNode, 77});
+  peer.start_generation({kPeerNode, 88});
+  const DivergentQueue earlier = follow_peer(stored).at(0);
+  catalog.reset();
+  image_of(peer).restore(catalog);
+  peer.start_generation({kPeerNode, 89});
+  const DivergentQueue later = follow_peer(stored).at(0);
+  REQUIRE(later.last_epoch == earlier.last_epoch);
+  CHECK(later.key != earlier.key);
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "a mirror takes the place of an owner that the winner does not have as a member") {
+  apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, kPeerNode});
+  peer.start_generation({kLocalNode, 88});
+  CHECK(follow_peer().at(0).definition.owner == kPeerNode);
+  REQUIRE(peer.apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7}).ok());
+  REQUIRE(peer.apply(broker::RemoveNode{kPeerNode}).ok());
+  CHECK(follow_peer().at(0).definition.owner == kLocalNode);
+}
+
 TEST_CASE_FIXTURE(ForkFixture, "a majority that loses knows what it has accepted without the winner") {
   const Position shared = next_in(catalog);
   REQUIRE(catalog.feature_level() >= kPartitionEpochs.level);
   apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7, .may_return = true, .may_continue = true});
-  CHECK(catalog.queue(queue)->contested == broker::epoch_of(shared));
+  CHECK(catalog.queue(queue)->history->contested == broker::epoch_of(shared));
   declare_queue("later");
   peer.start_generation({kPeerNode, 88});
   peer.start_generation({kPeerNode, 89});

@@ -114,16 +114,19 @@ void World::remove_member(Member& member) {
   processes_of_[member.index].is_busy = true;
   checks_.on_leaving(member.identity.self);
   const Removal removal{member.identity.generation, member.identity.self};
+  const Member* remover = by->get();
   sim_.log("{} is asked to remove {}", (*by)->identity.name, member.identity.name);
   crash(member, CrashKind::process, kSecond + random(4 * kSecond));
   send_command(**by, cluster::ForgetNode{member.identity.name, false, true},
-               [this, &member, removal](const CommandReply& reply) {
+               [this, &member, remover, removal](const CommandReply& reply) {
                  processes_of_[member.index].is_busy = false;
                  const std::string error = error_of(reply);
                  sim_.log("the removal of {}: {}", member.identity.name, error.empty() ? "done" : error);
                  if (!error.empty()) return;
                  ++checks_.counts["nodes removed"];
-                 removals_.push_back(removal);
+                 // A generation of a forced recovery may be abandoned.
+                 if (remover->up() && remover->controller()->generation().ancestors.empty())
+                   removals_.push_back(removal);
                });
 }
 
