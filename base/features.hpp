@@ -15,7 +15,7 @@ using FeatureLevel = std::uint16_t;
 // The level of the first version. It never changes.
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
 // The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
-inline constexpr FeatureLevel kFeatureLevel = 2;
+inline constexpr FeatureLevel kFeatureLevel = 3;
 
 struct Feature {
   std::string_view name;
@@ -30,8 +30,11 @@ inline constexpr Feature kPartitionEpochs{"partition_epochs", 2,
                                           "mirrored queues begin an epoch when a node may continue in a partition"};
 inline constexpr Feature kChangesInParts{"changes_in_parts", 2, "changes of many queues take several catalog commands"};
 inline constexpr Feature kFederationPolicies{"federation_policies", 2, "policies may have the keys of federation"};
-inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters, kSlowPasswordHash,
-                                        kPartitionEpochs, kChangesInParts,  kFederationPolicies};
+inline constexpr Feature kNumberedPublishes{"numbered_publishes", 3,
+                                            "publishes to a mirrored queue are sent again after a failover"};
+inline constexpr Feature kDirectWrites{"direct_writes", 3, "the messages of a backlog go to the store without the WAL"};
+inline constexpr Feature kFeatures[] = {kStoredQueueType, kResigningVoters,    kSlowPasswordHash,  kPartitionEpochs,
+                                        kChangesInParts,  kFederationPolicies, kNumberedPublishes, kDirectWrites};
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
 // phrase.

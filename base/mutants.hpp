@@ -28,6 +28,7 @@ inline constexpr auto kMutants = std::to_array<MutantDefinition>({
     {"storage", "keep_transient_after_restart", "transient messages in the store survive a restart"},
     {"storage", "omit_deliveries_from_wal", "a queue omits deliveries from the WAL"},
     {"storage", "reuse_positions_after_restart", "a queue reuses positions after a restart"},
+    {"storage", "confirm_before_direct_write", "a message that is not in the WAL is confirmed before the store has it"},
     {"raft", "raft_respond_before_persist", "responses are sent before the write they depend on is durable"},
     {"raft", "raft_accept_without_disc", "the leader accepts definitions without a live disc member"},
     {"raft", "raft_vote_twice", "a member votes twice in one term"},
@@ -103,6 +104,9 @@ inline constexpr auto kMutants = std::to_array<MutantDefinition>({
     {"mirrors", "reorder_commands_after_transfer",
      "messages that waited for an owner transfer are placed behind newer ones at the former owner"},
     {"mirrors", "sync_before_last_batch", "a mirror counts as caught up before it has the last batch of messages"},
+    {"failovers", "accept_repeated_publishes",
+     "a new owner does not check whether it has a publish that is sent again"},
+    {"failovers", "apply_catch_up_at_once", "a mirror applies the batches of a new owner before it has all of them"},
 });
 
 // The index of a mutant. A name that is not in the list does not compile.

@@ -35,6 +35,7 @@ broker_sources = files(
   'queue/storage/paging_list.cpp',
   'queue/storage/position_set.cpp',
   'queue/storage/queue_storage.cpp',
+  'queue/storage/sender_table.cpp',
   'queue/storage/wal_records.cpp',
   'queue/types/classic_commands.cpp',
   'queue/types/classic_dead_letters.cpp',

@@ -63,7 +63,9 @@ void FailureDetector::on(const MessageReceived& input) {
 
 void FailureDetector::on(const ProcessEnded& input) {
   const auto found = peers_.find(input.node);
-  if (found != peers_.end() && !found->second.is_unreachable) mark_unreachable(found->first, found->second);
+  if (found == peers_.end() || found->second.is_unreachable) return;
+  mark_unreachable(found->first, found->second);
+  for (const auto& [id, peer] : peers_) effects_->heartbeats.push_back(id);
 }
 
 void FailureDetector::on(const ObserverReport& input) {

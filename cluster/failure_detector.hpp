@@ -34,7 +34,7 @@ struct ClusterMembers {
 struct MessageReceived {
   NodeId node;
 };
-// The node announced its shutdown and its process has ended: it is unreachable at once, without a timeout.
+// The node's process has ended: it is unreachable without a timeout, and the other observers are told at once.
 struct ProcessEnded {
   NodeId node;
 };
@@ -87,6 +87,8 @@ class FailureDetector {
   bool is_silent_since(NodeId node, Instant time) const;
   // Counts only observers with a recent report.
   std::size_t observers_reporting_unreachable(NodeId node) const;
+  // Whether a majority of all members reports the node as unreachable or, without `down`, as reachable.
+  bool majority_reports(NodeId node, bool down) const;
   Reachability reachability(NodeId observer, NodeId node) const;
 
  private:
@@ -112,7 +114,6 @@ class FailureDetector {
   void check_timeouts();
   void mark_unreachable(NodeId node, Peer& peer);
   void propose();
-  bool majority_reports(NodeId node, bool down) const;
   bool has_recent_report(const Peer& peer) const;
   bool is_silent(const Peer& peer) const;
   std::size_t majority() const { return (peers_.size() + 1) / 2 + 1; }

@@ -18,10 +18,8 @@ using broker::StoredMessage;
 
 namespace {
 
-// Catch-up bytes in flight to one mirror: few enough that new messages do not wait long behind them.
-constexpr std::size_t kCatchUpWindowBytes = 1 << 20;
-// Size of one record of a delivery mark.
-constexpr std::size_t kMarkBytes = 16;
+// Catch-up bytes in flight to one mirror while no publisher waits: enough to fill a commit of its store.
+constexpr std::size_t kCatchUpWindowBytes = 8 << 20;
 constexpr std::size_t kCatchUpBatchBytes = 256 << 10;  // in one batch
 // Messages collected from memory in one scan.
 constexpr std::size_t kCollectedBytesMax = 8 << 20;
@@ -36,19 +34,17 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
   return chunks.live_count(load.level, load.first) == 0 ? 0 : chunks.meta({load.queue.id, load.level, load.first}).last;
 }
 
-// The positions up to which the queue has delivered, per priority level; null if it has delivered nothing. The mirror
-// did not get the delivery records from before the start of its stream.
-std::shared_ptr<const ByteBuffer> encode_delivered_marks(const broker::QueueMessages& queue) {
+// What the mirror needs of the records from before the start of its stream, beside messages: the positions up to which
+// the queue has delivered, and the table of senders. Null: nothing.
+std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue, bool with_senders) {
   const std::vector<Position> marks = queue.meta().delivered;
-  if (std::ranges::all_of(marks, [](Position mark) { return mark == 0; })) return nullptr;
   broker::WalRecordWriter writer;
-  ByteBuffer buffer;
-  buffer.extend(kMarkBytes * marks.size());
-  buffer.clear();
-  writer.begin(std::move(buffer));
+  writer.begin({});
   for (std::size_t level = 0; level < marks.size(); ++level)
     if (marks[level] != 0) writer.delivered(queue.ref().id, static_cast<Level>(level), marks[level]);
-  return std::make_shared<const ByteBuffer>(writer.take());
+  const broker::SenderTable none(queue.ref().epoch);
+  if (with_senders) writer.senders(queue.ref().id, queue.senders() == nullptr ? none : *queue.senders());
+  return writer.empty() ? nullptr : std::make_shared<const ByteBuffer>(writer.take());
 }
 
 }  // namespace
@@ -109,7 +105,7 @@ void Replicator::finish_catch_up(MirrorProgress& progress, const broker::QueueMe
   progress.missing = {};
   progress.state =
       mutant("count_sent_as_received") ? MirrorProgress::State::caught_up : MirrorProgress::State::finishing;
-  send(progress, encode_delivered_marks(queue), true, effects);
+  send(progress, encode_state(queue, sends_senders_), true, effects);
   progress.on_batch_sent(batch_index_, 0);
   // The mutant waits neither for this batch nor for the one before it, which has the last messages.
   progress.final_batch =

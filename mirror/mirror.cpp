@@ -12,7 +12,17 @@ using broker::Level;
 using broker::PositionRange;
 using broker::QueuedMessage;
 
+namespace {
+
+// More than the publishes that one node can have on their way (limits::kPublishWindowBytes).
+constexpr std::size_t kDeferredBytesMax = 16 << 20;
+// With this many chunks, new messages count as a backlog.
+constexpr std::size_t kBacklogChunksMin = 16;
+
+}  // namespace
+
 void Mirror::load(broker::QueueContents contents) {
+  gets_new_positions_ &= contents.next_position == 1;
   next_position_ = std::max(next_position_, contents.next_position);
   storage_ = std::move(contents.storage);
   if (storage_ != nullptr) storage_->set_mirrored(false);
@@ -47,9 +57,14 @@ void Mirror::set_epoch(QueueRef ref) {
   ref_ = ref;
   replication_id_ = 0;
   unacked_batches_.clear();
+  deferred_.clear();
 }
 
 void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
+  gets_new_positions_ &= !std::exchange(has_started_, true);
+  has_caught_up_ = false;
+  deferred_.clear();
+  deferred_bytes_ = 0;
   replication_id_ = start.replication_id;
   received_batch_ = acked_batch_ = 0;
   unacked_batches_.clear();
@@ -75,12 +90,30 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
   if (batch.replication_id != replication_id_ || gap) return report_gap(batch.replication_id, effects);
   received_batch_ = batch.number;
   wrote_wal_ = false;
-  if (batch.records != nullptr && !apply(batch.records->view(), now, effects))
+  // The ack of a deferred batch only lets the owner send more: nothing counts before the catch-up is complete.
+  if (defer(batch)) return unacked_batches_.push_back({received_batch_, positions_write_});
+  if (!has_caught_up_ && storage_ != nullptr && !mutant("apply_catch_up_at_once")) storage_->forget_senders();
+  has_caught_up_ |= batch.completes;
+  const auto is_applied = [&](const auto& records) {
+    return records == nullptr || apply(records->view(), now, effects);
+  };
+  if (!std::ranges::all_of(std::exchange(deferred_, {}), is_applied) || !is_applied(batch.records)) {
+    storage().forget_senders();
     return report_gap(replication_id_, effects);
+  }
+  gets_new_positions_ |= batch.completes;
   if (batch.completes || mutant("drop_stale_chunk_early"))
     drop_stale([](const ChunkStart&) { return true; }, now, effects);
   flush(effects);
   unacked_batches_.push_back({received_batch_, wrote_wal_ ? effects.next_write : positions_write_});
+}
+
+bool Mirror::defer(const ReplicationBatch& batch) {
+  if (has_caught_up_ || batch.completes || senders() == nullptr || mutant("apply_catch_up_at_once")) return false;
+  deferred_bytes_ += batch.records == nullptr ? 0 : batch.records->capacity();
+  if (deferred_bytes_ > kDeferredBytesMax) return false;
+  deferred_.push_back(batch.records);
+  return true;
 }
 
 void Mirror::report_gap(ReplicationId replication_id, MirrorEffects& effects) {
@@ -119,6 +152,10 @@ bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effe
         if (record->level < levels_ && !mutant("omit_deliveries_from_mirrors"))
           storage().on_delivered(record->level, record->last, durable_);
         break;
+      case broker::RecordTag::senders:
+        if ((has_caught_up_ || senders() != nullptr) && !storage().senders(ref_.epoch).decode(record->value))
+          return false;
+        break;
       default: return false;
     }
   }
@@ -152,7 +189,11 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   if (inserted) memory_bytes_ += entry->second.message->footprint_bytes();
   if (!inserted || stale) return true;
   if (!durable_ || !last_message_->traits().persistent) return true;
-  effects.wal.enqueue(ref_.id, position, entry->second.message, to_wall(entry->second.deadline, now));
+  const WallMs deadline = to_wall(entry->second.deadline, now);
+  if (gets_new_positions_ && storage().chunks().size() >= kBacklogChunksMin)
+    effects.wal.enqueue_backlog(ref_.id, position, entry->second.message, deadline);
+  else
+    effects.wal.enqueue(ref_.id, position, entry->second.message, deadline);
   wrote_wal_ = true;
   return true;
 }

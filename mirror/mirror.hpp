@@ -32,10 +32,15 @@ struct MirrorEffects {
 
 // Like a queue, a mirror writes persistent messages to the WAL and pages out messages to chunks, but it never reads
 // chunks back. It keeps the contents of a former epoch until the new owner has said which of them are valid.
+//
+// Its table of senders must match its messages, which it does not during a catch-up. So a mirror that has a table
+// defers the batches of a new stream until the last one of the catch-up, or gives up the table if they are too many.
 class Mirror final : public broker::QueueMessages {
  public:
   // `levels`: priority levels of the queue. `durable`: the queue and its persistent messages survive a restart.
-  Mirror(QueueRef ref, std::size_t levels, bool durable) : QueueMessages(ref), levels_(levels), durable_(durable) {}
+  // `is_first_copy`: the WAL has no records of the queue.
+  Mirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_copy = false)
+      : QueueMessages(ref), levels_(levels), durable_(durable), gets_new_positions_(is_first_copy) {}
 
   // Moves all contents out; the mirror is empty afterwards.
   broker::QueueContents take_contents();
@@ -62,7 +67,7 @@ class Mirror final : public broker::QueueMessages {
   }
   // Whether the mirror has applied exactly the batches up to `number` of this replication stream.
   bool is_at(ReplicationId replication_id, std::uint64_t number) const {
-    return replication_id != 0 && replication_id == replication_id_ && number == received_batch_;
+    return replication_id != 0 && replication_id == replication_id_ && number == received_batch_ && deferred_.empty();
   }
   // Whether a chunk will be dropped; its messages that are still valid are in memory too.
   bool is_stale_chunk(broker::Level level, Position chunk) const { return stale_chunks_.contains({level, chunk}); }
@@ -73,6 +78,7 @@ class Mirror final : public broker::QueueMessages {
   void for_each_in_memory(const Visit& visit) const override;
   const broker::ChunkIndex* chunks() const override { return storage_ == nullptr ? nullptr : &storage_->chunks(); }
   broker::QueueMeta meta() const override;
+  const broker::SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
   broker::MemoryUse memory() const override { return {memory_bytes_, 0}; }
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<broker::ChunkWrite>& writes) override;
@@ -97,6 +103,8 @@ class Mirror final : public broker::QueueMessages {
 
   // Returns false if the records do not fit the contents: the owner must restart replication.
   bool apply(std::string_view records, const Now& now, MirrorEffects& effects);
+  // Returns whether the batch waits. Otherwise it follows those that have waited.
+  bool defer(const ReplicationBatch& batch);
   bool enqueue(const broker::WalRecord& record, const Now& now, MirrorEffects& effects);
   void mark_stale(const ChunkStart& chunk);
   void remove_range(Position first, Position last, const Now& now, MirrorEffects& effects);
@@ -114,6 +122,11 @@ class Mirror final : public broker::QueueMessages {
 
   std::size_t levels_;
   bool durable_;
+  bool gets_new_positions_;  // no message that arrives has been on this disk
+  bool has_started_ = false;
+  bool has_caught_up_ = false;  // in this stream
+  std::vector<std::shared_ptr<const ByteBuffer>> deferred_;
+  std::size_t deferred_bytes_ = 0;
   ReplicationId replication_id_ = 0;  // 0: no replication
   std::uint64_t received_batch_ = 0;  // the last batch received
   std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received

@@ -7,7 +7,8 @@ namespace warren::mirror {
 
 void MirrorHost::add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
                      broker::QueueContents contents) {
-  auto added = std::make_unique<LocalMirror>(definition.ref, settings.levels(), settings.durable);
+  auto added = std::make_unique<LocalMirror>(definition.ref, settings.levels(), settings.durable,
+                                             !dropped_.contains(definition.ref.id));
   added->mirror.load(std::move(contents));
   paging_.update(added->paged);
   mirrors_.insert(definition.ref.id, std::move(added));
@@ -15,6 +16,8 @@ void MirrorHost::add(const broker::QueueDefinition& definition, const broker::Qu
 
 void MirrorHost::drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved) {
   LocalMirror* hosted = find_local(id);
+  if (hosted != nullptr) on_dropped(id);
+  if (catalog_.queue(id) == nullptr) dropped_.erase(id);
   if (hosted == nullptr) return;
   hosted->mirror.drop(effects.wal, effects.erased_chunks, reserved);
   erase(*hosted);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "base/flat_map.hpp"
@@ -36,6 +37,8 @@ class MirrorHost {
            broker::QueueContents contents);
   // Erases the mirror with its messages, if it is here. `reserved`: see MirrorEffects.
   void drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved = {});
+  // The WAL has removed the messages of a copy of this queue, which a later mirror may get again.
+  void on_dropped(QueueId id) { dropped_.insert(id); }
   // Moves the contents out and erases the mirror. Requires: it is here.
   broker::QueueContents take(QueueId id);
 
@@ -70,7 +73,8 @@ class MirrorHost {
 
  private:
   struct LocalMirror {
-    LocalMirror(QueueRef ref, std::size_t levels, bool durable) : mirror(ref, levels, durable) {}
+    LocalMirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_copy)
+        : mirror(ref, levels, durable, is_first_copy) {}
 
     Mirror mirror;
     broker::PagedMessages paged{mirror};
@@ -92,6 +96,7 @@ class MirrorHost {
   const broker::Catalog& catalog_;
   broker::PagingLists& paging_;
   FlatMap<QueueId, std::unique_ptr<LocalMirror>> mirrors_;
+  std::set<QueueId> dropped_;     // see on_dropped(); until the queue is deleted
   std::vector<QueueId> ack_due_;  // in this batch
   std::vector<QueueId> pending_;  // mirrors with acks that wait for the WAL
 };

@@ -296,14 +296,19 @@ void Replicator::release_all(std::vector<broker::AddressedEvent>& out) {
 }
 
 void Replicator::reject_pending(std::vector<broker::AddressedEvent>& out) {
-  const auto reject = [&](broker::AddressedEvent& one) { out.push_back(to_rejection(std::move(one))); };
+  const auto reject = [&](broker::AddressedEvent one) {
+    if (auto* confirmed = std::get_if<broker::PublishConfirmed>(&one.event);
+        one.to.id == broker::kResenderSession && confirmed)
+      confirmed->first = confirmed->last = 0;
+    out.push_back(to_rejection(std::move(one)));
+  };
   std::vector<broker::AddressedEvent> events;
   release_events(events);
   for (broker::AddressedEvent& one : events)
     if (!std::holds_alternative<broker::Delivery>(one.event) && !std::holds_alternative<broker::GetReply>(one.event))
-      reject(one);
-  while (!pending_confirms_.empty()) out.push_back(to_rejection(pending_confirms_.pop()));
-  for (broker::AddressedEvent& one : confirms_) reject(one);
+      reject(std::move(one));
+  while (!pending_confirms_.empty()) reject(pending_confirms_.pop());
+  for (broker::AddressedEvent& one : confirms_) reject(std::move(one));
   confirms_.clear();
 }
 

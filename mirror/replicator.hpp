@@ -52,6 +52,9 @@ class Replicator {
   // Applies the queue's definition. `may_catch_up`: new mirrors catch up without a request by an operator.
   void set_mirrors(const broker::QueueDefinition& definition, bool may_catch_up);
 
+  // From now on a catch-up ends with the table of senders. Requires: all nodes have kNumberedPublishes.
+  void send_senders() { sends_senders_ = true; }
+
   // The queue writes the changes, confirms and events of a batch here.
   broker::WalRecordWriter& records();
   std::vector<broker::AddressedEvent>& confirms() { return confirms_; }
@@ -85,7 +88,8 @@ class Replicator {
   // Releases all confirms and events: the queue is deleted.
   void release_all(std::vector<broker::AddressedEvent>& out);
   // Rejects all publishes with pending confirms: this node no longer owns the queue, and their outcome is unknown.
-  // Drops pending deliveries; the next owner delivers the messages.
+  // Numbered publishes get no answer, because they are sent again. Drops pending deliveries; the next owner delivers
+  // the messages.
   void reject_pending(std::vector<broker::AddressedEvent>& out);
   // Releases held events without waiting for mirrors.
   void release_events(std::vector<broker::AddressedEvent>& out);
@@ -129,6 +133,7 @@ class Replicator {
   ReplicationId& last_replication_id_;
   std::uint64_t mirrors_version_ = 0;  // QueueDefinition::mirrors_version
   bool may_catch_up_ = true;
+  bool sends_senders_ = false;
   std::vector<MirrorProgress> mirrors_;
   std::vector<NodeId> ever_caught_up_;  // nodes whose mirror had caught up in this epoch
   broker::WalRecordWriter records_;

@@ -259,7 +259,7 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
     host.halt("the committed command", item.log_id.index);
     return actions;
   }
-  host.advance_applied(item.log_id);
+  host.advance_applied(item.log_id, logged.transient);
   if (!controller.begin_apply(item, now)) return actions;
   if (mutant("ignore_node_down") && std::holds_alternative<broker::NodeDown>(command) && self_ == NodeId(2))
     return actions;

@@ -85,11 +85,11 @@ void ControllerHost::persist(const raft::Persist& persist, Instant now) {
   if (at_once && pending_persists_.empty())
     controller_->on_persisted(persist.sequence, now);
   else
-    pending_persists_.push_back({persist.sequence, at_once ? wal_tracker_.durable_write() : wal_tracker_.next_write()});
+    pending_persists_.push_back({persist.sequence, at_once ? wal_tracker_.synced_write() : wal_tracker_.next_write()});
 }
 
 void ControllerHost::on_wal_durable(Instant now) {
-  while (!pending_persists_.empty() && pending_persists_.front().write <= wal_tracker_.durable_write())
+  while (!pending_persists_.empty() && pending_persists_.front().write <= wal_tracker_.synced_write())
     controller_->on_persisted(pending_persists_.pop_front().sequence, now);
 }
 
@@ -109,15 +109,21 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
 void ControllerHost::persist_applied(raft::LogId id) {
   if (!settings_.storage.enabled || !keeps_definitions()) return;
   if (mutant("advance_applied_index")) ++id.index;
-  wal_tracker_.write_definition(cluster::applied_write(
+  write_applied(cluster::applied_write(
       {id, controller_->applied_configuration(), controller_->applied_proposals(), controller_->removed_nodes()}));
 }
 
 // ---- committed items ----
 
-void ControllerHost::advance_applied(raft::LogId id) {
+void ControllerHost::advance_applied(raft::LogId id, bool is_transient) {
   applied_ = id;
-  if (settings_.storage.enabled && keeps_definitions()) wal_tracker_.write_definition(cluster::entry_erase(id.index));
+  applies_transient_ = is_transient;
+  if (settings_.storage.enabled && keeps_definitions()) write_applied(cluster::entry_erase(id.index));
+}
+
+// The log has a transient command durably, and no message depends on it, so what it has changed may be synced late.
+void ControllerHost::write_applied(const broker::DefinitionWrite& write) {
+  applies_transient_ ? wal_tracker_.write_transient_definition(write) : wal_tracker_.write_definition(write);
 }
 
 void ControllerHost::on_batch_applied(Instant now) {
@@ -127,6 +133,7 @@ void ControllerHost::on_batch_applied(Instant now) {
     return;
   }
   persist_applied(applied_);
+  applies_transient_ = false;
   controller_->on_batch_applied(applied_.index, now);
 }
 
@@ -231,7 +238,7 @@ std::vector<broker::DefinitionWrite> ControllerHost::select_writes(std::vector<b
 }
 
 void ControllerHost::write(std::vector<broker::DefinitionWrite> writes) {
-  for (const broker::DefinitionWrite& write : select_writes(std::move(writes))) wal_tracker_.write_definition(write);
+  for (const broker::DefinitionWrite& write : select_writes(std::move(writes))) write_applied(write);
 }
 
 void ControllerHost::write_unlogged_changes(const broker::CatalogChanges& applied) {
@@ -299,7 +306,7 @@ void ControllerHost::erase_divergent(const std::vector<std::string>& keys) {
 void ControllerHost::collect_effects(Instant now, ShardEffects& effects) {
   // A single-member controller acknowledges some writes before they are synced. They are synced before the first
   // message to a peer, which may rely on them.
-  if (controller_->is_only_member() || wal_tracker_.durable_write() >= unsynced_write_)
+  if (controller_->is_only_member() || wal_tracker_.synced_write() >= unsynced_write_)
     for (auto& message : std::exchange(control_messages_, {})) effects.control_messages.push_back(std::move(message));
   for (cluster::AdminReply& reply : std::exchange(admin_replies_, {}))
     if (!membership_service_->on_admin_reply(reply)) effects.admin_replies.push_back(std::move(reply));

@@ -62,7 +62,7 @@ class ControllerHost {
   // ---- committed items, in order ----
 
   // The catalog has this entry, or will have it before the next call.
-  void advance_applied(raft::LogId id);
+  void advance_applied(raft::LogId id, bool is_transient = false);
   void on_noop(const cluster::CommittedNoop& item) {
     advance_applied(item.log_id);
     controller_->on_noop(item);
@@ -142,6 +142,7 @@ class ControllerHost {
   void persist_snapshot(const raft::Snapshot& snapshot);
   void store_divergent(const broker::CatalogImage& next);
   void persist_applied(raft::LogId id);
+  void write_applied(const broker::DefinitionWrite& write);
   void write_all_definitions(const broker::CatalogImage& image, raft::Index index);
   // Returns those of a disc node's writes that this node makes.
   std::vector<broker::DefinitionWrite> select_writes(std::vector<broker::DefinitionWrite> writes);
@@ -166,6 +167,7 @@ class ControllerHost {
   raft::Index unlogged_after_ = 0;  // changes that neither log nor snapshot has follow this entry; 0: none
   bool has_become_disc_node_ = false;
   bool catalog_ready_ = false;
+  bool applies_transient_ = false;  // the last command of this batch is transient
   bool peers_changed_ = false;
   bool nodes_changed_ = false;
   std::string fatal_error_;

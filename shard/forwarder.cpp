@@ -11,10 +11,13 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   const broker::QueueDefinition* queue = catalog_.queue(addressed.to.id);
   if (queue == nullptr)
     return broker::session::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
+  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
+  // The resender sends it to the new owner itself.
+  if (enqueue != nullptr && enqueue->is_numbered())
+    return pending_.session_events.push_back({enqueue->publisher, broker::PublishRejected{enqueue->channel}});
   if (queue->owner != settings_.identity.self && !catalog_.node_reachable(queue->owner))
     return broker::session::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
   const ShardAddress owner = sender_.address_of(*queue);
-  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   const SessionRef publisher = enqueue == nullptr ? SessionRef{} : enqueue->publisher;
   sender_.send(owner, std::move(addressed));
   if (sender_.full() && sender_.windows().full(owner)) sessions_.pause_publisher(publisher, owner);

@@ -25,6 +25,7 @@ shard_sources = files(
   'queues/queue_paging.cpp',
   'queues/queue_reconciler.cpp',
   'queues/queue_statistics.cpp',
+  'queues/resender.cpp',
   'queues/transfer_requests.cpp',
   'queues/verify_requests.cpp',
   'sessions/connection_totals.cpp',

@@ -32,6 +32,9 @@ Shard::Shard(ShardSettings settings)
       store_scheduler_(wal_tracker_, queues_, settings_.shard),
       sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),
       publishers_(catalog(), router_, rng_, pending_),
+      resender_(catalog(), shard_sender_, pending_, {settings_.identity.self, settings_.shard},
+                settings_.stalled_after_ms,
+                static_cast<std::uint32_t>(Rng(settings_.seed ^ settings_.identity.incarnation).next())),
       forwarder_(settings_, catalog(), pending_, shard_sender_, sessions_),
       flow_({.settings = settings_,
              .catalog = catalog(),
@@ -64,13 +67,17 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   shard_sender_.begin_step(now.instant_ms);
   queues_.begin_step(sessions_.begin_step(state_.stopping || replica_.refuses_clients()));
   wal_tracker_.ensure_buffer();
+  wal_tracker_.allow_direct_writes(catalog().feature_level() >= kDirectWrites.level && own_alarms() == 0);
   if (controller_ && !controller_->is_started())
     controller_->start(std::exchange(settings_.raft_state, {}), rng_.next(), now_.instant_ms, pending_.log);
   std::visit([this](auto& any) { on(any); }, input);
   // After the input, whose searches for regular expressions would leave nothing to the queues.
   delivery_.begin_step(settings_.step_units);
   if (controller_) execute(replica_.refuse_clients(controller_->controller().refuses_clients()));
-  flow_.update_stalled_nodes(now_.instant_ms);
+  for (const NodeId node : flow_.update_stalled_nodes(now_.instant_ms)) {
+    resender_.on_peer_lost(node, now_.instant_ms);
+    flow_.check_paused_publishers();
+  }
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {
     while ((replica_.queues_run() &&
@@ -99,6 +106,10 @@ void Shard::on(Tick&) {
     release_barriers();
   }
   for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) execute(RestartPeer{owner});
+  if (now_.instant_ms >= resender_.deadline()) {
+    resender_.reject_expired(now_.instant_ms);
+    flow_.check_paused_publishers();
+  }
   store_scheduler_.retry_requests();
   queues_.dead_letter_publisher().publish_due(now_.instant_ms, pending_.queue_commands);
   while (timers_.next_ms() <= now_.instant_ms) {
@@ -154,6 +165,10 @@ void Shard::on(WalHealth& input) {
 void Shard::on(StoreJobDone& input) {
   if (input.error && !store_scheduler_.is_failing()) pending_.warn(input.error->message);
   wal_tracker_.release_before(store_scheduler_.on_job_done(std::move(input), now_));
+  if (wal_tracker_.has_direct_writes() && !store_scheduler_.is_failing()) {
+    wal_tracker_.on_stored(pending_.session_events);
+    queues_.on_wal_durable(host_effects());
+  }
   flow_.update_alarms();
   flow_.check_paused_publishers();
 }
@@ -222,10 +237,10 @@ Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
   if (controller_ && controller_->is_taking_snapshot()) return now;
-  Instant next =
-      std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
-                reconciler_.kept_deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
-                shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline()});
+  Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
+                           reconciler_.kept_deadline(), order_barriers_.deadline(),
+                           queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
+                           queries_.deadline(now), sessions_.deadline(), resender_.deadline()});
   if (controller_) next = std::min(next, controller_->controller().deadline());
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));

@@ -19,6 +19,7 @@
 #include "shard/queues/order_barriers.hpp"
 #include "shard/queues/queue_host.hpp"
 #include "shard/queues/queue_reconciler.hpp"
+#include "shard/queues/resender.hpp"
 #include "shard/queues/timers.hpp"
 #include "shard/sessions/session_host.hpp"
 #include "shard/shard_io.hpp"
@@ -41,7 +42,9 @@ class Shard {
 
   // After Shutdown: whether the other nodes know of it or need not, and no client's work is left.
   bool can_stop(Instant now) const {
-    return sessions_.idle() && !delivery_.interrupted() && (!controller_ || controller_->controller().has_left(now));
+    const bool is_stored = !wal_tracker_.has_direct_writes() || store_scheduler_.is_failing();
+    return sessions_.idle() && !delivery_.interrupted() && is_stored &&
+           (!controller_ || controller_->controller().has_left(now));
   }
 
   // For the driver and the tests.
@@ -107,7 +110,8 @@ class Shard {
   }
   void resume_deferred_consumer();
   void deliver_queue_commands();
-  // Requires: all commands are for the same queue.
+  // These require: all commands are for the same queue.
+  void deliver_outgoing(std::span<broker::AddressedCommand> commands);
   void deliver_or_forward(std::span<broker::AddressedCommand> commands);
   void deliver_session_events();
   bool deliver_internally(SessionId to, const broker::QueueEvent& event);
@@ -141,6 +145,8 @@ class Shard {
   void execute(const ResolvePeer& action);
   void execute(const RestartPeer& action);
   void execute(const ChangeOwners& action);
+  void execute(const CompareGenerations& action);
+  void execute(const ReviewMissingQueue& action);
   void execute(const CloseSessions& action);
   void execute(const WriteLog& action) { pending_.log.push_back(action.line); }
   void execute(const PublishChanges& action);
@@ -185,6 +191,7 @@ class Shard {
   std::optional<ControllerHost> controller_;  // only on the controller shard
   InternalPublishers publishers_;
   OrderBarriers order_barriers_;
+  Resender resender_;
   ShardQueries queries_;
   Forwarder forwarder_;
   FlowControl flow_;

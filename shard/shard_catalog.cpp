@@ -147,6 +147,7 @@ void Shard::execute(const DropPeer& action) {
   release_barriers();
   if (!mutant("keep_unacked_of_down_node")) queues_.on_peer_reset(node, now_, host_effects(), action.lost.ended);
   queues_.dead_letter_publisher().on_peer_reset(node, now_.instant_ms);
+  resender_.on_peer_lost(node, now_.instant_ms);
   sessions_.notify(action.lost);
   // Publishers that waited for that node may continue.
   flow_.check_paused_publishers();
@@ -176,7 +177,23 @@ void Shard::execute(const ChangeOwners& action) {
       shard_sender_.send(*route,
                          broker::AddressedCommand{catalog().queue(move.queue)->ref, broker::Inspect{self, {}, false}});
   dead_letters.on_owner_changes(moves, false, now_.instant_ms);
+  for (const broker::OwnerChanged& move : moves) resender_.on_owner_changed(move.queue, now_.instant_ms);
   sessions_.notify(broker::OwnersMoved{moves});
+  flow_.check_paused_publishers();
+}
+
+// The former owner republishes what it has accepted under a discarded generation, so that is not sent again.
+void Shard::execute(const CompareGenerations& action) {
+  const std::vector<std::uint64_t>& former = action.former.generations.ids;
+  if (!former.empty() && !catalog().counters().generations.contains(former.back())) resender_.reject_all();
+  flow_.check_paused_publishers();
+  reconciler_.execute(action, now_, host_effects());
+}
+
+void Shard::execute(const ReviewMissingQueue& action) {
+  resender_.reject(action.queue.queue.id);
+  flow_.check_paused_publishers();
+  reconciler_.execute(action, now_, host_effects());
 }
 
 void Shard::execute(const CloseSessions& action) {

@@ -90,15 +90,32 @@ void Shard::deliver_queue_commands() {
     delivery_.run(pending_.queue_commands, deliver);
     if (delivery_.interrupted()) delivery_.refill(settings_.step_units);  // neither list delays the other
     delivery_.run(pending_.outgoing_commands, [this](std::span<broker::AddressedCommand> commands) {
-      if (order_barriers_.idle()) return deliver_or_forward(commands);
+      if (order_barriers_.idle()) return deliver_outgoing(commands);
       for (broker::AddressedCommand& command : commands)
-        if (!order_barriers_.hold(command)) deliver_or_forward({&command, 1});
+        if (!order_barriers_.hold(command)) deliver_outgoing({&command, 1});
     });
   }
   sessions_.on_commands_taken();
   queues_.end_batch(now_, rng_, host_effects());
   forwarder_.send_replication();
   sessions_.pause_publishers(flow_.is_congested());
+}
+
+void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
+  const broker::QueueDefinition* queue =
+      catalog().node_count() > 1 ? resender_.find_target(commands.front().to.id) : nullptr;
+  if (queue == nullptr) return deliver_or_forward(commands);
+  for (broker::AddressedCommand& command : commands) {
+    auto* publish = std::get_if<broker::Enqueue>(&command.command);
+    const SessionRef publisher = publish == nullptr ? SessionRef{} : publish->publisher;
+    if (!publisher.id || publisher.id >= broker::kFirstInternalSession) {
+      deliver_or_forward({&command, 1});
+      continue;
+    }
+    const ShardAddress owner = resender_.number(*publish, *queue);
+    shard_sender_.is_local(owner) ? deliver_or_forward({&command, 1}) : shard_sender_.send(owner, std::move(command));
+    if (shard_sender_.full() && shard_sender_.windows().full(owner)) sessions_.pause_publisher(publisher, owner);
+  }
 }
 
 void Shard::deliver_or_forward(std::span<broker::AddressedCommand> commands) {
@@ -148,7 +165,11 @@ void Shard::deliver_session_events() {
 
 // Gives an event to the internal publisher with this id. False: there is none.
 bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
-  if (to == DivergentReplay::kPublisher) {
+  if (to < broker::kFirstInternalSession) return false;
+  if (to == broker::kResenderSession) {
+    resender_.on_reply(event, now_.instant_ms);
+    flow_.check_paused_publishers();
+  } else if (to == DivergentReplay::kPublisher) {
     reconciler_.replay().on_reply(event, now_.instant_ms);
   } else if (to == OrderBarriers::kRequester) {
     order_barriers_.on_reply(event);

@@ -29,12 +29,25 @@ using ConsumerSlot = Id<struct ConsumerSlotKind, std::uint64_t>;
 
 // ---- commands ----
 
+// The session that numbers the publishes of a shard's clients to mirrored queues, and sends them again after a failover
+// (decision 58). The generation of its channel names a stream of publishes to one queue, with consecutive sequences.
+inline constexpr SessionId kResenderSession{~std::uint64_t{4}};
+// The ids from this one on belong to the broker itself.
+inline constexpr SessionId kFirstInternalSession = kResenderSession;
+
 struct Enqueue {
   MessageRef message;
   SessionRef publisher;
   ChannelRef channel;
   std::uint64_t sequence = 0;  // 0: no confirm is wanted
   bool redelivered = false;    // a client may have received it from another queue
+  // The rest is for numbered publishes.
+  bool starts = false;      // the resender has an answer to all earlier ones of the stream
+  bool is_awaited = false;  // a client waits for the confirm
+  bool is_refused = false;  // the owner's shard wants the queue to reject it; not sent between nodes
+  Epoch repeats_from = {};  // the epoch in which it was sent first; none: this is the first time
+
+  bool is_numbered() const { return publisher.id == kResenderSession; }
 };
 
 // Registers a consumer. The reply is ConsumeOk or ConsumeRefused.
@@ -162,7 +175,8 @@ struct PublishConfirmed {
   std::uint64_t last = 0;
 };
 
-// The queue has rejected the publishes first..last of the channel because it is full.
+// The queue has rejected the publishes first..last of the channel because it is full. To the resender, 0..0 says that
+// some publishes of the stream will get no answer unless they are sent again.
 struct PublishRejected {
   ChannelRef channel;
   std::uint64_t first = 0;

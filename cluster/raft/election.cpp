@@ -27,6 +27,28 @@ void Raft::reset_election_timer() {
   election_at_ = now_ + settings_.election_ms + settings_.election_delay_ms + random_ms;
 }
 
+void Raft::on(MemberEnded& input) {
+  if (role_ != Role::follower || leader_ != input.member) return;
+  set_role(Role::follower, {});
+  hurry_until_ = now_ + settings_.election_ms;
+  hurry_election();
+}
+
+// The voters take turns, so that they do not split the vote. A pre-vote fails while the others do not know of the end
+// yet.
+void Raft::hurry_election() {
+  constexpr Instant kTurn_ms = 10;
+  if (now_ >= hurry_until_ || leader_) return;
+  const Member* own = configuration().find(self());
+  if (own == nullptr) return;
+  const auto rank = [this](const Member& member) {
+    return std::pair(member.kind != settings_.rule.required, member.id);
+  };
+  const auto ahead = std::ranges::count_if(
+      configuration().members(), [&](const Member& member) { return member.voter && rank(member) < rank(*own); });
+  election_at_ = now_ + kTurn_ms / 2 + kTurn_ms * ahead;
+}
+
 // The vote for itself also waits until the new term is durable.
 void Raft::request_votes(bool pre_vote, bool leadership_transfer) {
   votes_.clear();
@@ -41,11 +63,13 @@ void Raft::request_votes(bool pre_vote, bool leadership_transfer) {
 
 void Raft::start_pre_vote() {
   set_role(Role::pre_candidate, {});
+  hurry_election();
   request_votes(true, false);
 }
 
 void Raft::campaign(bool leadership_transfer) {
   ++state_.term;
+  hurry_until_ = 0;
   state_.vote = self();
   reset_election_timer();
   set_role(Role::candidate, {});
@@ -111,14 +135,18 @@ void Raft::handle(const MessageHeader& header, VoteResponse& response) {
   const Role requested_as = response.pre_vote ? Role::pre_candidate : Role::candidate;
   // A member that lost its state has another member id: its vote does not count.
   if (role_ != requested_as || !configuration().is_voter(header.from, header.member_id)) return;
-  votes_.emplace(header.from, response.granted);
+  // A refusal may belong to the pre-vote before this one.
+  votes_[header.from] |= response.granted;
   std::size_t granted = 0;
   std::size_t refused = 0;
   for (const Member& member : configuration().members())
     if (const auto vote = votes_.find(member.id); member.voter && vote != votes_.end())
       ++(vote->second ? granted : refused);
   const std::size_t majority = configuration().majority();
-  if (configuration().voter_count() - refused < majority) return become_follower(state_.term, {});
+  if (configuration().voter_count() - refused < majority) {
+    become_follower(state_.term, {});
+    return hurry_election();
+  }
   if (granted < majority) return;
   if (response.pre_vote)
     campaign(false);

@@ -43,6 +43,11 @@ struct RequiredMemberAlive {
   bool alive = false;
 };
 
+// The process of that member is known to have ended. If it was the leader, the election needs no timeout.
+struct MemberEnded {
+  NodeId member;
+};
+
 // The commit rule applies.
 struct ChangeMembership {
   ProposalId proposal_id = 0;
@@ -68,6 +73,6 @@ struct Stop {
 };
 
 using Input = std::variant<Receive, Tick, Propose, Persisted, RequiredMemberAlive, ChangeMembership, TransferLeadership,
-                           SnapshotTaken, Stop>;
+                           SnapshotTaken, Stop, MemberEnded>;
 
 }  // namespace warren::raft

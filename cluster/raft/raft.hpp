@@ -102,6 +102,8 @@ class Raft {
   void send_after_persist(NodeId to, MessageBody body);
 
   // election.cpp
+  void on(MemberEnded& input);
+  void hurry_election();
   bool has_live_leader() const;
   bool can_campaign() const;
   LogId min_log_for_vote() const;
@@ -168,12 +170,13 @@ class Raft {
   IncomingSnapshot incoming_snapshot_;
 
   // Candidate and leader state.
-  std::map<NodeId, bool> votes_;  // of the current election: whether the first response of each voter granted it
+  std::map<NodeId, bool> votes_;  // of the current election: whether each voter that has responded granted it
   Peers peers_;
   PendingProposals pending_proposals_;
   Transfer transfer_;
 
   Instant election_at_ = kNever;
+  Instant hurry_until_ = 0;  // the leader has ended; until then a pre-vote is repeated soon
   Instant heartbeat_at_ = kNever;
   Instant quorum_check_at_ = kNever;
 

@@ -17,9 +17,9 @@ constexpr std::size_t kBarrierBytesMax = 4 << 20;
 
 }  // namespace
 
-void FlowControl::update_stalled_nodes(Instant now) {
+std::vector<NodeId> FlowControl::update_stalled_nodes(Instant now) {
   const PublishWindows::Changes changes = parts_.windows.update(now);
-  if (changes.stalled.empty() && changes.recovered.empty()) return;
+  if (changes.stalled.empty() && changes.recovered.empty()) return {};
   const auto name_of = [this](NodeId node) {
     const broker::NodeDefinition* definition = parts_.catalog.node(node);
     return definition == nullptr ? std::to_string(node.value) : definition->name;
@@ -40,15 +40,19 @@ void FlowControl::update_stalled_nodes(Instant now) {
                                       rejected, name_of(node)));
   }
   parts_.sessions.resume_publishers(parts_.windows);
+  return changes.stalled;
 }
 
 bool FlowControl::reject_if_stalled(broker::AddressedCommand& addressed) {
-  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
+  auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   const broker::QueueDefinition* queue = enqueue == nullptr ? nullptr : parts_.catalog.queue(addressed.to.id);
   if (queue == nullptr) return false;
-  const NodeId stalled = parts_.windows.stalled_for(*queue, enqueue->sequence != 0);
+  const NodeId stalled =
+      parts_.windows.stalled_for(*queue, enqueue->is_numbered() ? enqueue->is_awaited : enqueue->sequence != 0);
   if (!stalled) return false;
   parts_.windows.count_rejected(stalled);
+  enqueue->is_refused = enqueue->is_numbered();
+  if (enqueue->is_refused) return false;
   broker::session::reply_unreachable(addressed.to, addressed.command, parts_.pending.session_events);
   return true;
 }

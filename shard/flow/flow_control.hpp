@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "shard/controller_host.hpp"
 #include "shard/events/internal_publishers.hpp"
@@ -43,9 +44,11 @@ class FlowControl {
   // Stops reading the publisher if the window to a mirror of the queue is full.
   void pause_for_mirrors(const broker::AddressedCommand& addressed);
 
-  // Tells sessions and queues of nodes that have stalled or recovered. Call in every step, before anything is sent.
-  void update_stalled_nodes(Instant now);
-  // Rejects a publish that would wait for a stalled node, and returns whether it did.
+  // Tells sessions and queues of nodes that have stalled or recovered, and returns the former. Call in every step,
+  // before anything is sent.
+  std::vector<NodeId> update_stalled_nodes(Instant now);
+  // Rejects a publish that would wait for a stalled node, and returns whether it did. A numbered one is only
+  // marked, because its queue must see every number.
   bool reject_if_stalled(broker::AddressedCommand& addressed);
 
   // update_alarms() must follow a change.

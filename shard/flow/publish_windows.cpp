@@ -30,6 +30,10 @@ void PublishWindows::on_processed(ShardAddress from, std::int64_t bytes) {
   });
 }
 
+void PublishWindows::add_kept(ShardAddress to, std::int64_t bytes) {
+  change(window(to), [bytes](Window& window) { window.kept_bytes += bytes; });
+}
+
 void PublishWindows::add_bulk(NodeId node, std::int64_t bytes) {
   if (bytes == 0) return;
   Window& window = remote_[node];

@@ -2,6 +2,7 @@
 // nodes that process nothing.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -40,6 +41,8 @@ class PublishWindows {
   void charge(ShardAddress to, std::int64_t bytes);
   // The destination has processed this many bytes.
   void on_processed(ShardAddress from, std::int64_t bytes);
+  // The resender keeps this many more bytes for the destination, or fewer if they are negative.
+  void add_kept(ShardAddress to, std::int64_t bytes);
   // Another node was sent this many bytes of bulk (BulkWindow), or has processed them if they are negative. Bulk fills
   // no window here, but a node that does not process it is stalled.
   void add_bulk(NodeId node, std::int64_t bytes);
@@ -73,6 +76,7 @@ class PublishWindows {
   struct Window {
     std::int64_t bytes = 0;
     std::int64_t bulk_bytes = 0;
+    std::int64_t kept_bytes = 0;
     bool unreachable = false;
     bool stalled = false;
     bool progressed = true;  // since the last update() something was processed, or the first bytes were sent
@@ -80,7 +84,7 @@ class PublishWindows {
     std::uint64_t rejected = 0;  // publishes, while it was stalled
 
     bool is_busy() const { return bytes > 0 || bulk_bytes > 0 || unreachable; }
-    bool full() const { return bytes > limits::kPublishWindowBytes && !stalled; }
+    bool full() const { return std::max(bytes, kept_bytes) > limits::kPublishWindowBytes && !stalled; }
   };
 
   const Window* find(ShardAddress to) const;

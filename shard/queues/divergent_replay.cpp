@@ -56,6 +56,8 @@ broker::DeclareQueue declaration_like(const broker::QueueDefinition& former, Vho
 }  // namespace
 
 void DivergentReplay::add(HeldMessages& held, const Now& now, const HostEffects& effects) {
+  // Erases chunks that recovery has found empty. They would return once the WAL no longer has their removals.
+  messages_.remove(held, {}, now, effects.of_mirrors());
   if (held.count == 0) return release(held, effects);
   const std::uint32_t channel = ++last_channel_;
   const std::uint64_t sequence = static_cast<std::uint64_t>(now.wall_ms()) << kSequenceTimeShift;

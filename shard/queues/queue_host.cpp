@@ -61,6 +61,8 @@ void QueueHost::LocalQueue::set_dead_letter_target(const std::optional<broker::D
 
 void QueueHost::LocalQueue::load(broker::QueueContents contents, Epoch contested) {
   broker::mark_redelivered(contents, paged.messages.levels(), contested);
+  if (contents.storage != nullptr && contents.storage->senders() != nullptr)
+    contents.storage->senders()->contest(contested);
   copied_end = contents.next_position;
   paged.messages.load(std::move(contents));
 }

@@ -179,6 +179,8 @@ class QueueHost {
   // Adds to the job what the store lacks of a queue's records in a segment, with about `bytes_max` of messages. False:
   // there are more messages.
   bool flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now, StoreJob& job);
+  // Adds to the job the messages of the run that are left and in no chunk.
+  void flush_direct(const broker::WalRecordWriter::DirectRun& run, const Now& now, StoreJob& job);
   // The store has committed the job.
   void on_job_committed(const StoreJob& job);
   // Requests the chunks that queues with input since the last call will need soon. While paging is behind, chunks are

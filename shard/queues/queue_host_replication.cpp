@@ -29,6 +29,17 @@ bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
   return node != nullptr && (!node->running || node->leaving != broker::NodeExit::none);
 }
 
+// The contents of a new mirror. One that is in sync from the declaration on knows that there were no publishes.
+broker::QueueContents first_contents(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                     NodeId self) {
+  if (queue.mirrors_version != 1 || !contains(queue.in_sync, self) ||
+      catalog.feature_level() < kNumberedPublishes.level)
+    return {};
+  broker::QueueContents contents{std::make_unique<broker::QueueStorage>()};
+  contents.storage->senders(queue.ref.epoch);
+  return contents;
+}
+
 }  // namespace
 
 void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects,
@@ -41,7 +52,7 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   if (definition.owner != self) {
     if (hosted != nullptr || (mirror == nullptr && (is_mirror || keeps_copy))) {
       broker::QueueContents contents =
-          hosted == nullptr ? broker::QueueContents() : take_contents(*hosted, definition, effects);
+          hosted == nullptr ? first_contents(catalog_, definition, self) : take_contents(*hosted, definition, effects);
       mirrors_.add(definition, settings_of(definition, catalog_.policy_of(id)), std::move(contents));
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
       mirror->set_epoch(definition.ref);
@@ -101,6 +112,7 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
     replicator =
         std::make_unique<mirror::Replicator>(definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s);
   replicator->set_mirrors(definition, syncs_automatically(hosted.policy));
+  if (catalog_.feature_level() >= kNumberedPublishes.level) replicator->send_senders();
   hosted.queue->set_mirrored(true);
 }
 

@@ -32,6 +32,7 @@ HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
     LocalQueue* hosted = find(id);
     broker::QueueContents rest = hosted == nullptr ? mirrors_.take(id) : take_contents(*hosted, definition, effects);
     divergent = take_divergent(rest, queue);
+    if (rest.storage != nullptr) rest.storage->forget_senders();
     mirrors_.add(definition, settings, std::move(rest));
   }
   return divergent_.add(std::move(queue), settings, std::move(divergent));
@@ -40,6 +41,7 @@ HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
 void QueueHost::drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects) {
   // A new mirror may be created here before the chunks are erased.
   const QueueId id = recovered.meta.queue;
+  mirrors_.on_dropped(id);
   effects.wal.removed_below(id, recovered.meta.next_position, divergent_.reserved(id));
   for (const broker::ChunkMeta& meta : recovered.chunks) {
     paging_.bodies().restore(meta);
@@ -65,6 +67,12 @@ bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t by
   if (broker::PagedMessages* paged = find_paged(id)) flush(*paged);
   if (!is_here) job.erased_queues.push_back(id);
   return is_complete;
+}
+
+void QueueHost::flush_direct(const broker::WalRecordWriter::DirectRun& run, const Now& now, StoreJob& job) {
+  const auto flush = [&](broker::PagedMessages& paged) { paging_.flush_direct(paged.messages, run, now, job); };
+  divergent_.for_each_of(run.queue, flush);
+  if (broker::PagedMessages* paged = find_paged(run.queue)) flush(*paged);
 }
 
 void QueueHost::on_job_committed(const StoreJob& job) {

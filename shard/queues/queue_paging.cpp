@@ -6,6 +6,12 @@ namespace {
 // A queue with less in memory is not worth a chunk.
 constexpr std::size_t kPagingBytesMin = 4 << 10;
 
+// Recovery leaves chunks without live messages in the index. New chunks may overlap them, so the same job erases them.
+void erase_empty_chunks(broker::QueueMessages& messages, StoreJob& job) {
+  if (const broker::ChunkIndex* chunks = messages.chunks(); chunks != nullptr && chunks->has_erased())
+    messages.take_changed_chunks(job.chunk_metas, job.erased_chunks);
+}
+
 }  // namespace
 
 void QueuePaging::page_out_largest(broker::PagingList& list, PageOut page_out, std::size_t bytes, const Now& now,
@@ -18,10 +24,7 @@ void QueuePaging::page_out_largest(broker::PagingList& list, PageOut page_out, s
     const std::size_t first_write = job.writes.size();
     const std::size_t first_meta = job.chunk_metas.size();
     const std::size_t more = (messages.*page_out)(bytes - taken, settings_.chunk_bytes, now, job.writes);
-    // Recovery leaves chunks without live messages in the index. New chunks may overlap them, so the same job erases
-    // them.
-    if (const broker::ChunkIndex* chunks = messages.chunks(); chunks != nullptr && chunks->has_erased())
-      messages.take_changed_chunks(job.chunk_metas, job.erased_chunks);
+    erase_empty_chunks(messages, job);
     add_chunk_metas(messages, first_write, first_meta, job);
     lists_.update(*entry->owner);
     if (more == 0) list.skip(*entry);
@@ -35,6 +38,15 @@ void QueuePaging::add_chunk_metas(const broker::QueueMessages& messages, std::si
   for (std::size_t i = first_write; i < job.writes.size(); ++i)
     job.chunk_metas.push_back(messages.chunks()->meta(job.writes[i].key));
   for (std::size_t i = first_meta; i < job.chunk_metas.size(); ++i) bodies_.set_bodies(job.chunk_metas[i]);
+}
+
+void QueuePaging::flush_direct(broker::QueueMessages& messages, const broker::WalRecordWriter::DirectRun& run,
+                               const Now& now, StoreJob& job) {
+  const std::size_t first_write = job.writes.size();
+  const std::size_t first_meta = job.chunk_metas.size();
+  messages.flush_to_chunks(run.first, run.last, ~std::size_t{0}, settings_.chunk_bytes, now, job.writes);
+  erase_empty_chunks(messages, job);
+  add_chunk_metas(messages, first_write, first_meta, job);
 }
 
 bool QueuePaging::flush_range(broker::QueueMessages& messages, const SegmentRange& span, std::size_t bytes_max,

@@ -234,6 +234,7 @@ void SessionHost::pause_publisher(SessionRef publisher, ShardAddress window) {
   if (publisher.node != settings_.identity.self || publisher.shard != settings_.shard) return;
   SessionEntry* at = find(publisher.id);
   if (at == nullptr || std::ranges::count(at->full_windows, window) != 0) return;
+  if (at->full_windows.empty()) paused_.push_back(publisher.id);  // the window may get room in this step
   at->full_windows.push_back(window);
   touch(publisher.id, *at);
   at->session.pause_input(true);

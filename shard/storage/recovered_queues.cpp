@@ -78,6 +78,11 @@ bool RecoveredQueues::apply(const broker::WalRecord& record) {
       break;
     }
     case broker::RecordTag::chunk_dropped: drop_chunk(queue, record); break;
+    // Later records may remove the position, so it must not be used again.
+    case broker::RecordTag::enqueue_direct:
+      queue.meta.next_position = std::max(queue.meta.next_position, record.first + 1);
+      break;
+    case broker::RecordTag::senders:
     case broker::RecordTag::queue:
     case broker::RecordTag::definition: break;
   }

@@ -15,6 +15,7 @@ struct StorageSettings {
   std::size_t shared_body_bytes = 4 << 10;     // bodies of at least this size are stored once for all queues
   std::size_t read_ahead_bytes = 1 << 20;      // of a queue whose next messages are paged out
   std::size_t unsynced_bytes_max = 64 << 20;   // of the WAL; beyond it publishers are not read
+  std::size_t direct_bytes = 256 << 10;        // with this much that is not durable, a backlog bypasses the WAL
   std::uint64_t catch_up_max_bytes_per_s = 0;  // per mirror; 0: see mirror::Replicator
   std::uint32_t segments_kept = 2;             // full WAL segments before the oldest is flushed to the store
 };

@@ -114,6 +114,11 @@ ByteBuffer encode(const broker::ChunkMeta& meta) {
 
 ByteBuffer encode(const std::vector<broker::StoredMessage>& messages) {
   ByteBuffer value;
+  // Reserves the space, so that the bodies are copied once.
+  std::size_t bytes = 0;
+  for (const broker::StoredMessage& one : messages) bytes += one.shared_body ? 0 : one.message->footprint_bytes();
+  value.extend(bytes);
+  value.clear();
   Position before = 0;
   for (const broker::StoredMessage& one : messages) {
     append_varint(value, one.position - before);

@@ -33,12 +33,16 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
     return std::exchange(failed_job_, std::nullopt);
   }
   StoreJob job;
+  // Confirms wait for these, and for the end of a job even if no message is left.
+  const bool is_awaited = wal_tracker_.has_direct_writes();
+  for (const auto& run : wal_tracker_.take_direct_runs()) host_.flush_direct(run, now, job);
   if (flushing_segment_ || wal_tracker_.should_flush_segment()) flush_oldest_segment(now, job);
   page_out(now, job);
   if (!erased_chunks_.empty()) flush_ms_ = std::min(flush_ms_, now.instant_ms + kErasesWait_ms);
   if (wal_tracker_.definition_count() >= kDefinitionsPerJob) definitions_ms_ = now.instant_ms;
   if (wal_tracker_.has_definitions()) flush_ms_ = std::min(flush_ms_, std::max(now.instant_ms, definitions_ms_));
-  if (job.empty() && erased_chunks_.size() < kErasesPerJobMin && flush_ms_ > now.instant_ms) return std::nullopt;
+  if (!is_awaited && job.empty() && erased_chunks_.size() < kErasesPerJobMin && flush_ms_ > now.instant_ms)
+    return std::nullopt;
   broker::take_overlapping(erased_chunks_, job.writes, job.erased_chunks);
   // The store must have every removal in a segment before the segment is released, so all erases go into this job.
   const std::size_t erases =
@@ -54,7 +58,7 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
   if (!job.definitions.empty()) definitions_ms_ = now.instant_ms + kDefinitionsWait_ms;
   paging_ = !job.writes.empty();
   if (mutant("free_before_stored")) host_.on_job_committed(job);
-  if (job.empty()) return std::nullopt;
+  if (!is_awaited && job.empty()) return std::nullopt;
   job_running_ = true;
   return job;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.hpp"
+#include "base/mutants.hpp"
 #include "persist/wal/format.hpp"
 #include "shard/storage/store_codec.hpp"
 
@@ -53,18 +54,44 @@ std::optional<ByteBuffer> WalTracker::take_write() {
   ++last_write_;
   for (const broker::WalRecordWriter::TouchedQueue& touched : records_.touched())
     widen(current_ranges_[touched.queue], touched.first, touched.last);
-  pending_writes_.push_back({last_write_, records_.bytes()});
-  unsynced_bytes_ += records_.bytes();
+  std::size_t bytes = records_.bytes();
+  for (const broker::WalRecordWriter::DirectRun& run : records_.direct_runs()) {
+    direct_writes_.push_back({last_write_, run});
+    bytes += run.bytes;
+  }
+  pending_writes_.push_back({last_write_, bytes});
+  unsynced_bytes_ += bytes;
   pending_confirms_.add(confirms_, last_write_);
   return records_.take();
 }
 
 void WalTracker::on_durable(WriteNumber write, std::vector<broker::AddressedEvent>& events) {
-  pending_confirms_.on_wal_durable(write);
+  synced_write_ = std::max(synced_write_, write);
+  release_confirms(events);
+  free_spare_buffers();
+}
+
+std::vector<broker::WalRecordWriter::DirectRun> WalTracker::take_direct_runs() {
+  std::vector<broker::WalRecordWriter::DirectRun> runs;
+  for (std::size_t bytes = 0; taken_direct_writes_ < direct_writes_.size() && bytes < settings_.job_bytes;) {
+    const broker::WalRecordWriter::DirectRun& next = direct_writes_[taken_direct_writes_++].run;
+    bytes += next.bytes;
+    if (std::ranges::none_of(runs, [&](auto& run) { return run.extend(next); })) runs.push_back(next);
+  }
+  return runs;
+}
+
+void WalTracker::on_stored(std::vector<broker::AddressedEvent>& events) {
+  for (; taken_direct_writes_ > 0; --taken_direct_writes_) direct_writes_.pop_front();
+  release_confirms(events);
+}
+
+void WalTracker::release_confirms(std::vector<broker::AddressedEvent>& events) {
+  const bool waits = !direct_writes_.empty() && !mutant("confirm_before_direct_write");
+  pending_confirms_.on_wal_durable(waits ? std::min(synced_write_, direct_writes_.front().write - 1) : synced_write_);
   while (!pending_writes_.empty() && pending_writes_.front().write <= durable_write())
     unsynced_bytes_ -= pending_writes_.pop_front().bytes;
   pending_confirms_.release(0, events);
-  free_spare_buffers();
 }
 
 // Spare buffers take no more memory than unsynced writes may.

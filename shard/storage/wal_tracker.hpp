@@ -69,11 +69,28 @@ class WalTracker {
   // ---- confirms that wait for the WAL ----
 
   std::vector<broker::AddressedEvent>& events_when_durable() { return confirms_; }
-  // Writes up to this one are durable: moves the confirms that waited for them to `events`.
+  // Writes up to this one are synced: moves the confirms that waited for them to `events`.
   void on_durable(WriteNumber write, std::vector<broker::AddressedEvent>& events);
+  // Definitions are durable up to this write.
+  WriteNumber synced_write() const { return synced_write_; }
+  // Messages are durable up to this write: it is synced, and the store has those that bypassed it and earlier ones.
   WriteNumber durable_write() const { return pending_confirms_.durable_write(); }
   // Whether too much is written and not durable.
   bool is_full() const { return unsynced_bytes_ > settings_.unsynced_bytes_max; }
+
+  // ---- messages that bypass the WAL (decision 59) ----
+
+  // Must be called at the start of a step. They do so only while publishers keep the disk busy: for a single message, a
+  // commit of the store takes longer than a sync.
+  void allow_direct_writes(bool on) {
+    const bool is_busy = on && unsynced_bytes_ >= settings_.direct_bytes;
+    records_.set_direct_after(is_busy ? settings_.chunk_bytes / 2 : broker::WalRecordWriter::kNeverDirect);
+  }
+  bool has_direct_writes() const { return !direct_writes_.empty(); }
+  // Returns the oldest runs, of about the size of a job. Requires: on_stored() has followed the last call.
+  std::vector<broker::WalRecordWriter::DirectRun> take_direct_runs();
+  // The store has the runs that were taken: moves the confirms that waited for them to `events`.
+  void on_stored(std::vector<broker::AddressedEvent>& events);
 
   // ---- segments ----
 
@@ -119,14 +136,22 @@ class WalTracker {
     WriteNumber write = 0;
     std::size_t bytes = 0;
   };
+  struct DirectWrite {
+    WriteNumber write = 0;
+    broker::WalRecordWriter::DirectRun run;
+  };
 
+  void release_confirms(std::vector<broker::AddressedEvent>& events);
   void free_spare_buffers();
 
   StorageSettings settings_;
   broker::WalRecordWriter records_;
   std::vector<ByteBuffer> buffers_;
   WriteNumber last_write_ = 0;
+  WriteNumber synced_write_ = 0;
   Ring<PendingWrite> pending_writes_;
+  Ring<DirectWrite> direct_writes_;  // that the store does not have yet
+  std::size_t taken_direct_writes_ = 0;
   std::size_t unsynced_bytes_ = 0;
   std::vector<broker::AddressedEvent> confirms_;  // for what is being recorded now
   broker::PendingConfirms pending_confirms_;

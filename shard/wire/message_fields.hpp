@@ -65,6 +65,10 @@ void message_fields(Of<broker::Enqueue> auto& item, auto& visit) {
   visit.session(item.publisher);
   visit.channel(item.channel);
   visit.number(item.sequence);
+  if (!item.is_numbered()) return;
+  visit.flag(item.starts);
+  visit.flag(item.is_awaited);
+  visit.number(item.repeats_from.value);
 }
 
 constexpr WireTag tag_of(const broker::Consume&) { return WireTag::consume; }

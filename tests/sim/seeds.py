@@ -22,9 +22,10 @@ SIMULATORS = {
     "cluster": "cluster-sim",
     "membership": "cluster-sim --mix membership",
     "mirrors": "cluster-sim --mix mirrors",
+    "failovers": "cluster-sim --mix failovers",
 }
 # The simulator for each group of mutants, and how many seeds it may need.
-SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors"}
+SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 

@@ -131,7 +131,8 @@ void add_run_options(CLI::App& app, Draft& draft) {
   CLI::Option* churn = app.add_option(
       "--churn", draft.churn, "instead of a load: open and close, over and over, a connection, channel or queue");
   app.add_option("--workers", plan.workers, "that do so at once: 4")->check(between(1));
-  app.add_flag("--exclusive", plan.exclusive, "the queues of --churn and --declare-queues");
+  app.add_flag("--exclusive", plan.exclusive,
+               "the queues of --churn and --declare-queues; a connection of --churn declares one");
   CLI::Option* idle = app.add_option("--idle-connections", plan.idle_connections,
                                      "instead of a load: hold connections with a channel for the duration");
   idle->check(between(1))->excludes(churn);

@@ -24,6 +24,12 @@ MirrorSpec spec_for(const Catalog& catalog, const QueueRecord& queue) {
   return catalog.has_mirror_policy(queue) ? mirror_spec(catalog, catalog.policy_of(queue)) : MirrorSpec{};
 }
 
+// Whether a node that continues in a partition may not know that it has left the in-sync set of another node's queue.
+bool may_be_taken_over(const Catalog& catalog, const QueueDefinition& queue, NodeId node, NodeExit reason) {
+  return reason == NodeExit::partition && queue.owner != node && catalog.feature_level() >= kNumberedPublishes.level &&
+         queue.history->reduced_revision > queue.history->epoch_revision;
+}
+
 // Makes the oldest in-sync mirror the owner. Without one, `allow_unsynced` selects the oldest mirror.
 void elect_owner(QueueAssignment& assignment, bool allow_unsynced) {
   auto next_owner =
@@ -148,7 +154,8 @@ std::vector<QueueRecord*> Catalog::Assigner::queues(const Wanted& wanted) const 
 void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
   const auto held = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
-    return !definition.mirrors.empty() && (definition.owner == node || contains(definition.mirrors, node));
+    return (!definition.mirrors.empty() && (definition.owner == node || contains(definition.mirrors, node))) ||
+           may_be_taken_over(catalog_, definition, node, reason);
   };
   for (QueueRecord* queue : queues(held)) remove_node(*queue, node, reason);
 }
@@ -158,7 +165,8 @@ bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
   if (!catalog_.changes_in_parts()) return false;
   const auto loses_node = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
-    if (definition.owner != node) return contains(definition.mirrors, node);
+    if (definition.owner != node)
+      return contains(definition.mirrors, node) || may_be_taken_over(catalog_, definition, node, reason);
     return !definition.in_sync.empty() || (!definition.mirrors.empty() && may_elect_unsynced(queue, reason));
   };
   std::vector<QueueRecord*> part = catalog_.topology_.oldest_queues(limits::kReassignedPerCommandMax + 1, loses_node);

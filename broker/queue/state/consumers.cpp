@@ -11,6 +11,16 @@ namespace warren::broker {
 namespace {
 
 constexpr std::uint32_t kNoMaximum = std::numeric_limits<std::uint32_t>::max();
+// With fewer consumers, each gets enough of a batch anyway.
+constexpr std::size_t kRunConsumersMin = 16;
+constexpr std::size_t kRunMax = 32;
+// A run is at most this part of what an average consumer has got of the flood.
+constexpr std::size_t kRunsPerShareMin = 4;
+// A flood consists of batches of at least this many deliveries, or with a backlog, without a longer pause.
+constexpr std::uint32_t kFloodBatchMin = 32;
+constexpr Instant kFloodPause_ms = 50;
+constexpr std::uint32_t kFloodMax = 1 << 30;
+
 std::int64_t first_window_bytes() { return mutant("ignore_window_updates") ? 2048 : limits::kConsumerWindowBytes; }
 
 // The upper half of a slot is a serial number that is never reused, the lower half the consumer's index in entries_.
@@ -110,12 +120,26 @@ void Consumers::on_delivered(QueueConsumer& consumer, const Message& message, Wi
     if (consumer.loan) consumer.window_bytes += limits::kWindowLoanBytes;
   }
   if (!consumer.no_ack) ++consumer.unacked;
+  ++in_batch_;
   if (!consumer.can_receive()) {
     consumer.is_in_line = false;
     line.pop_front();
-  } else if (line.size() > 1) {
+    in_run_ = 0;
+  } else if (line.size() > 1 && ++in_run_ >= run_) {
     line.push_back(line.pop_front());
+    in_run_ = 0;
   }
+}
+
+void Consumers::end_batch(Instant now, bool has_backlog) {
+  const std::uint32_t delivered = std::exchange(in_batch_, 0);
+  if (size_ < kRunConsumersMin) return void(run_ = 1);
+  if (now - flood_seen_at_ > kFloodPause_ms) flood_ = 0;
+  if (delivered >= kFloodBatchMin || has_backlog) {
+    flood_ = std::min(flood_ + delivered, kFloodMax);
+    flood_seen_at_ = now;
+  }
+  run_ = static_cast<std::uint8_t>(std::clamp<std::size_t>(flood_ / (kRunsPerShareMin * size_), 1, kRunMax));
 }
 
 void Consumers::on_acked(ConsumerSlot slot) {

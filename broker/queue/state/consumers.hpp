@@ -8,6 +8,7 @@
 #include "base/ids.hpp"
 #include "base/mutants.hpp"
 #include "base/ring.hpp"
+#include "base/time.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/state/deferred_consumers.hpp"
@@ -38,8 +39,9 @@ struct QueueConsumer {
   }
 };
 
-// Delivers in turn, one message each, to the consumers that can receive, higher priorities first. A consumer that
-// cannot receive leaves the line and rejoins it at the end, so next() needs no search.
+// Delivers in turn to the consumers that can receive, higher priorities first. A consumer that cannot receive leaves
+// the line and rejoins it at the end, so next() needs no search. A turn is one message, except under the load that
+// end_batch() describes.
 class Consumers {
  public:
   // With single_active only one consumer receives: the first one, and when it leaves, the oldest one of the highest
@@ -61,10 +63,15 @@ class Consumers {
   // Returns the consumer whose turn it is, or null. The pointer is valid until the next call. Consumers of
   // backlogged sessions are passed to `deferred`, if there is one, as those of `queue`.
   QueueConsumer* next(DeferredConsumers* deferred = nullptr, QueueId queue = {});
-  // Counts a delivery and ends the turn. A consumer that has used up its window borrows from `reserve`, if there is
-  // one. Requires: next() has just returned this consumer.
+  // Counts a delivery, which may end the turn. A consumer that has used up its window borrows from `reserve`, if there
+  // is one. Requires: next() has just returned this consumer.
   void on_delivered(QueueConsumer& consumer, const Message& message, WindowReserve* reserve = nullptr,
                     bool is_mirrored = false);
+
+  // Chooses the length of the next turns. While a flood of messages is spread over many consumers, one message each
+  // would cost a system call per message. Then a turn is a run, which is short compared to what each has got of the
+  // flood.
+  void end_batch(Instant now, bool has_backlog);
 
   // A message of the consumer is no longer unacked. This and the next two functions ignore a slot without a consumer.
   void on_acked(ConsumerSlot slot);
@@ -111,6 +118,11 @@ class Consumers {
   std::uint32_t window_updates_ = 0;  // for the mutant ignore_window_updates only
   ConsumerSlot active_;               // with single_active: the consumer that receives
   ConsumerSlot exclusive_;
+  Instant flood_seen_at_ = 0;
+  std::uint32_t flood_ = 0;     // deliveries of the present flood
+  std::uint32_t in_batch_ = 0;  // deliveries since end_batch()
+  std::uint8_t run_ = 1;        // the length of a turn
+  std::uint8_t in_run_ = 0;     // deliveries of the present turn
   bool single_active_;
 };
 

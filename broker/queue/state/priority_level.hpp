@@ -123,9 +123,9 @@ class PriorityLevel {
                                 : requeued_->head().queued.deadline != kNever;
   }
 
-  // Calls visit(const QueuedMessage&) for each message in memory.
+  // Calls visit(const QueuedMessage&) for each message in memory. It may skip those outside of first..last.
   template <class Visit>
-  void for_each_hot(Visit&& visit) const;
+  void for_each_hot(Visit&& visit, Position first = 0, Position last = ~Position{0}) const;
 
  private:
   void count_in(const QueuedMessage& queued) {
@@ -175,12 +175,16 @@ void PriorityLevel::read_ahead(std::size_t returned_bytes, std::size_t bytes, Ch
 }
 
 template <class Visit>
-void PriorityLevel::for_each_hot(Visit&& visit) const {
+void PriorityLevel::for_each_hot(Visit&& visit, Position first, Position last) const {
+  const auto visit_ring = [&](const Ring<QueuedMessage>& ring) {
+    std::size_t i = ring.partition_point([first](const QueuedMessage& one) { return one.position < first; });
+    for (; i < ring.size() && ring[i].position <= last; ++i) visit(ring[i]);
+  };
   if (requeued_ != nullptr) requeued_->for_each_in_memory(visit);
-  for (std::size_t i = 0; i < front_.size(); ++i) visit(front_[i]);
-  for (std::size_t i = 0; i < cold_.size(); ++i)
+  visit_ring(front_);
+  for (std::size_t i = first_range_of(first); i < cold_.size() && cold_[i].first <= last; ++i)
     for (const QueuedMessage& queued : cold_[i].messages) visit(queued);
-  for (std::size_t i = 0; i < tail_.size(); ++i) visit(tail_[i]);
+  visit_ring(tail_);
 }
 
 }  // namespace warren::broker

@@ -41,6 +41,8 @@ class QueueMessages {
   // Null: no message was ever stored.
   virtual const ChunkIndex* chunks() const = 0;
   virtual QueueMeta meta() const = 0;
+  // Null: see QueueStorage::senders().
+  virtual const SenderTable* senders() const = 0;
 
   // ---- paging ----
 

@@ -37,6 +37,7 @@ void QueueStorage::flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* r
   if (replication != nullptr) {
     for (const Level level : delivered_for_mirrors_) replication->delivered(queue, level, delivered_[level]);
     for (const Run& run : removed_for_mirrors_) replication->removed(queue, run.first, run.last);
+    if (senders_ != nullptr && senders_->take_changed()) replication->senders(queue, *senders_);
   }
   delivered_for_mirrors_.clear();
   removed_for_mirrors_.clear();

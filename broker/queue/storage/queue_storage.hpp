@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -47,6 +48,14 @@ class QueueStorage {
   }
   const std::vector<Position>& delivered_positions() const { return delivered_; }
   void restore_delivered(std::vector<Position> marks) { delivered_ = std::move(marks); }
+  // Null: nothing is known of the numbered publishes that these messages come from.
+  SenderTable* senders() const { return senders_.get(); }
+  // Begins a table if there is none.
+  SenderTable& senders(Epoch since) {
+    if (senders_ == nullptr) senders_ = std::make_unique<SenderTable>(since);
+    return *senders_;
+  }
+  void forget_senders() { senders_.reset(); }
   std::size_t heap_bytes() const { return sizeof(QueueStorage) + chunks_.heap_bytes(); }
 
  private:
@@ -72,6 +81,7 @@ class QueueStorage {
   std::vector<Level> newly_delivered_;  // levels with a new position
   std::vector<Level> delivered_for_mirrors_;
   std::vector<Run> removed_for_mirrors_;
+  std::unique_ptr<SenderTable> senders_;
   bool mirrored_ = false;
 };
 

@@ -45,6 +45,35 @@ void WalRecordWriter::enqueue(QueueId queue, Position position, const MessageRef
   append_message(out_, *message);
 }
 
+// A chunk that spans the gap would have to be written again when a mirror gets the messages in it.
+bool WalRecordWriter::DirectRun::extend(const DirectRun& later) {
+  constexpr Position kGapMax = 256;
+  if (later.queue != queue || later.first <= last || later.first - last > kGapMax) return false;
+  last = later.last;
+  bytes += later.bytes;
+  return true;
+}
+
+void WalRecordWriter::enqueue_backlog(QueueId queue, Position position, const MessageRef& message, WallMs deadline) {
+  if (std::exchange(backlog_queue_, queue) != queue) backlog_bytes_ = 0;
+  const DirectRun run{queue, position, position, message->footprint_bytes()};
+  if (std::exchange(backlog_bytes_, backlog_bytes_ + run.bytes) < direct_after_bytes_)
+    return enqueue(queue, position, message, deadline);
+  select_queue(queue, position);
+  ++next_position_;
+  tag(RecordTag::enqueue_direct);
+  if (direct_runs_.empty() || !direct_runs_.back().extend(run)) direct_runs_.push_back(run);
+}
+
+void WalRecordWriter::senders(QueueId queue, const SenderTable& table) {
+  select_queue(queue, 0);
+  tag(RecordTag::senders);
+  const std::size_t size_at = out_.size();
+  out_.extend(sizeof(std::uint16_t));
+  table.encode(out_);
+  store_big(out_.data() + size_at, static_cast<std::uint16_t>(out_.size() - size_at - sizeof(std::uint16_t)));
+}
+
 void WalRecordWriter::removed(QueueId queue, Position first, Position last) {
   WARREN_CHECK(first <= last, "a removed range is not empty");
   select_queue(queue, 0);
@@ -112,6 +141,14 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       record_.level = reader_.octet();
       record_.first = record_.last = reader_.varint();
       return static_cast<bool>(record_.queue);
+    case RecordTag::enqueue_direct:
+      record_.first = record_.last = next_position_++;
+      return record_.queue && record_.first != 0;
+    case RecordTag::senders: {
+      const std::size_t high = reader_.octet();
+      record_.value = reader_.bytes(high << 8 | reader_.octet());
+      return static_cast<bool>(record_.queue);
+    }
     case RecordTag::definition:
       record_.erased = reader_.octet() != 0;
       record_.key = reader_.bytes(reader_.varint());

@@ -10,6 +10,8 @@
 //   5 delivered      level (1 octet), position: messages of the level up to this position were delivered
 //   6 definition     erased (1 octet: 1 or 0), key and value (each: size, bytes)
 //   7 chunk_dropped  level (1 octet), first position, distance to the last one; messages left in it follow as enqueue
+//   8 senders        size (2 octets), a SenderTable (only for other nodes)
+//   9 enqueue_direct nothing: the message goes to a chunk at once, and is lost if the store does not have it
 //
 // Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
 // between nodes.
@@ -18,6 +20,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -28,6 +31,7 @@
 #include "broker/message.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 #include "broker/queue/storage/position_set.hpp"
+#include "broker/queue/storage/sender_table.hpp"
 #include "broker/queue/storage/types.hpp"
 
 namespace warren::broker {
@@ -39,7 +43,9 @@ enum class RecordTag : std::uint8_t {
   removed = 4,
   delivered = 5,
   definition = 6,
-  chunk_dropped = 7
+  chunk_dropped = 7,
+  senders = 8,
+  enqueue_direct = 9,
 };
 
 // The clock for to_wall() and to_instant() in records between nodes: a deadline is the time left, in milliseconds.
@@ -55,11 +61,24 @@ class WalRecordWriter {
     Position last = 0;
   };
 
+  // Messages of one queue that the records lack.
+  struct DirectRun {
+    QueueId queue;
+    Position first = 0;
+    Position last = 0;
+    std::size_t bytes = 0;  // their footprints
+
+    // Appends a later run of the same queue, unless many positions are between them.
+    bool extend(const DirectRun& later);
+  };
+  static constexpr std::size_t kNeverDirect = std::numeric_limits<std::size_t>::max();
+
   // Appends the following records to the contents of the buffer.
   void begin(ByteBuffer buffer) {
     out_ = std::move(buffer);
     begin_ = out_.size();
     touched_.clear();
+    direct_runs_.clear();
   }
   bool begun() const { return out_.capacity() != 0; }
   bool empty() const { return out_.size() == begin_; }
@@ -70,8 +89,16 @@ class WalRecordWriter {
   ByteBuffer take();
   // Returns the queues of the records since the last begin(). A queue may occur more than once.
   const std::vector<TouchedQueue>& touched() const { return touched_; }
+  // The runs since the last begin(). The records are durable only when the store has the messages that are left of
+  // them.
+  const std::vector<DirectRun>& direct_runs() const { return direct_runs_; }
+  // From now on enqueue_backlog() leaves out messages that follow this many bytes for the same queue.
+  void set_direct_after(std::size_t bytes) { direct_after_bytes_ = bytes; }
 
   void enqueue(QueueId queue, Position position, const MessageRef& message, WallMs deadline);
+  // Does the same for a message that will be paged out anyway, and may leave it to the store (decision 59). Requires:
+  // no record on this disk removes the position.
+  void enqueue_backlog(QueueId queue, Position position, const MessageRef& message, WallMs deadline);
   void removed(QueueId queue, Position first, Position last);
   // Removes all positions below `end` that are not `kept`.
   void removed_below(QueueId queue, Position end, const PositionSet& kept);
@@ -80,6 +107,9 @@ class WalRecordWriter {
   // that stay in the queue.
   void chunk_dropped(QueueId queue, Level level, Position first, Position last);
   void definition(std::string_view key, std::string_view value, bool erased);
+  void senders(QueueId queue, const SenderTable& table);
+  // Makes sure that there is a write, for which a confirm can wait.
+  void touch(QueueId queue) { select_queue(queue, 0); }
 
  private:
   void select_queue(QueueId queue, Position next_position);
@@ -92,13 +122,17 @@ class WalRecordWriter {
   std::vector<TouchedQueue> touched_;
   MessageRef last_message_;  // the last message written, if other queues may need it too
   std::size_t last_message_offset_ = 0;
+  std::vector<DirectRun> direct_runs_;
+  std::size_t direct_after_bytes_ = kNeverDirect;
+  QueueId backlog_queue_;          // of the last enqueue_backlog()
+  std::size_t backlog_bytes_ = 0;  // of the calls for it since one for another queue
 };
 
 // A decoded record. Views point into the batch.
 struct WalRecord {
   RecordTag tag = RecordTag::queue;
   QueueId queue;
-  Position first = 0;  // enqueue, enqueue_same: the position; removed, chunk_dropped: the first; delivered: the last
+  Position first = 0;  // of an enqueue: the position; removed, chunk_dropped: the first; delivered: the last
   Position last = 0;
   Level level = 0;
   WallMs deadline = kNever;
@@ -106,7 +140,7 @@ struct WalRecord {
   std::string_view message;  // the encoded message of enqueue and enqueue_same
   bool erased = false;
   std::string_view key;
-  std::string_view value;
+  std::string_view value;  // of definition and senders
 };
 
 // Reads the records of one batch.

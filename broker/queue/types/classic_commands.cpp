@@ -21,6 +21,7 @@ std::uint32_t as_count(std::size_t size) { return static_cast<std::uint32_t>(siz
 void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (closed_) return confirms_.accept(enqueue, false);
   if (held_during_delete_ != nullptr) return held_during_delete_->push_back(std::move(enqueue));
+  if (enqueue.is_numbered() && !admit(enqueue, effects)) return;
   std::int64_t ttl_ms = kUnlimited;
   bool is_dead_lettered = false;
   if (limits_ != nullptr) {
@@ -58,6 +59,21 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   discard_expired(now.instant_ms, effects);
   // A message of a higher priority can be delivered while the chunk of the head is being read.
   if (head_is_cold) deliver_ready(now, effects);
+}
+
+bool ClassicQueue::admit(const Enqueue& enqueue, QueueEffects& effects) {
+  using enum SenderTable::Verdict;
+  switch (messages_.track_senders().admit(enqueue, messages_.ref().epoch)) {
+    case is_new: return true;
+    case is_accepted:
+      // The first copy may not be durable yet.
+      if (messages_.is_durable()) effects.wal.touch(messages_.ref().id);
+      confirms_.accept(enqueue, messages_.is_durable() || messages_.is_mirrored());
+      break;
+    case is_doubtful: confirms_.reject(enqueue); break;
+    case is_early: effects.events.push_back({enqueue.publisher, PublishRejected{enqueue.channel}}); break;
+  }
+  return false;
 }
 
 void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effects) {

@@ -31,6 +31,7 @@ void ClassicQueue::reject(QueuedMessage queued, QueueEffects& effects) {
 
 void ClassicQueue::reject_publish(Enqueue& enqueue, QueueEffects& effects) {
   confirms_.reject(enqueue);
+  if (enqueue.is_numbered()) messages_.track_senders().on_rejected(enqueue);
   if (!has_dead_letter_ || !limits_->dead_letters_rejected()) return;
   effects.count_dead(DeathReason::maxlen, DeadLetterStrategy::at_most_once);
   effects.dead_letters.push_back({std::move(enqueue.message), messages_.ref().id, DeathReason::maxlen});

@@ -15,7 +15,9 @@ void ClassicMessages::for_each_in_memory(const Visit& visit) const {
 
 void ClassicMessages::record_enqueued(const QueuedMessage& queued, const Now& now, QueueEffects& effects) {
   storage();
-  if (needs_wal(*queued.message))
+  if (needs_wal(*queued.message) && !ready_.level(level_of(queued)).cold().empty())
+    effects.wal.enqueue_backlog(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now));
+  else if (needs_wal(*queued.message))
     effects.wal.enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now));
   if (mirrored_)
     effects.replication->enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, time_left_at(now)));

@@ -47,6 +47,7 @@ class ClassicMessages final : public QueueMessages {
     return queued.redelivered != 0 && queued.position < repeated_end_;
   }
 
+  SenderTable& track_senders() { return storage().senders(ref_.epoch); }
   // Gives a new message its position.
   QueuedMessage accept(MessageRef message, bool redelivered, Instant deadline) {
     memory_bytes_ += message->footprint_bytes();
@@ -122,6 +123,7 @@ class ClassicMessages final : public QueueMessages {
   void for_each_in_memory(const Visit& visit) const override;
   const ChunkIndex* chunks() const override { return storage_ == nullptr ? nullptr : &storage_->chunks(); }
   QueueMeta meta() const override;
+  const SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
   // Requeued messages are ready. Rejected ones that wait, and dead ones that were sent, count as unacked.
   MemoryUse memory() const override;
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,

@@ -45,7 +45,8 @@ bool ClassicMessages::flush_to_chunks(Position first, Position last, std::size_t
       return;
     by_level[level].push_back(to_stored_message(queued, now));
   };
-  for_each_ready(take);
+  for (std::size_t level = 0; level < ready_.level_count(); ++level)
+    ready_.level(static_cast<Level>(level)).for_each_hot(take, first, last);
   for_each_unacked(take);
   if (storage_ == nullptr) return true;  // no message was taken
   return ChunkWriter(ref_.id, storage_->chunks(), writes).write(by_level, bytes_max, chunk_bytes);

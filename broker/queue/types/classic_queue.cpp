@@ -69,6 +69,7 @@ void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
   confirms_.flush(effects);
   messages_.flush(effects);
   messages_.set_consumed(consumers() != 0);
+  if (consumers_ != nullptr) consumers_->end_batch(now.instant_ms, messages_.ready().size() > consumers());
 }
 
 void ClassicQueue::tick(const Now& now, QueueEffects& effects) {

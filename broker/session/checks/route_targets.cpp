@@ -1,7 +1,5 @@
 #include "broker/session/checks/route_targets.hpp"
 
-#include <algorithm>
-
 namespace warren::broker::session {
 
 void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueRef> route, RouteTargets& targets) {
@@ -21,7 +19,7 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
       continue;
     }
     targets.queues.push_back(ref);
-    if (owner != self && std::ranges::find(targets.remote_nodes, owner) == targets.remote_nodes.end())
+    if (owner != self && !has_numbered_publishes(catalog, *queue) && !contains(targets.remote_nodes, owner))
       targets.remote_nodes.push_back(owner);
   }
 }

@@ -11,13 +11,18 @@ namespace warren::broker::session {
 
 struct RouteTargets {
   std::vector<QueueRef> queues;
-  std::vector<NodeId> remote_nodes;  // other nodes that own some of them, each once
+  std::vector<NodeId> remote_nodes;  // other nodes whose loss rejects a publish to them, each once
   bool unavailable = false;          // the route also leads to a queue whose owner is down
 };
 
 // Whether the node is reachable. `self` always is.
 inline bool is_available(const Catalog& catalog, NodeId node, NodeId self) {
   return node == self || catalog.node_reachable(node);
+}
+
+// Whether the publisher's shard sends publishes to this queue again after a failover. Once true, it stays so.
+inline bool has_numbered_publishes(const Catalog& catalog, const QueueDefinition& queue) {
+  return queue.mirrors_version != 0 && catalog.feature_level() >= kNumberedPublishes.level;
 }
 
 // The result is valid for one revision of the catalog. A single node needs no lookups.

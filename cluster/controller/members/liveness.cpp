@@ -84,9 +84,9 @@ void Liveness::step(const IncarnationEnded& input, const ClusterView& view, Inst
   // The end of another process must not hide that the one in the catalog has ended: clients would wait for it.
   if (known != nullptr && known->running && outages_.has_ended(*known)) return;
   outages_.on_process_ended(input.node, input.incarnation, now);
-  // A node that announced its stop needs no timeout.
-  if (known == nullptr || known->running || known->incarnation != input.incarnation) return;
+  if (known == nullptr || known->incarnation != input.incarnation) return;
   step(ProcessEnded{input.node}, view, now, effects);
+  effects.raft_inputs.emplace_back(raft::MemberEnded{input.node});
   effects.updates_soon = true;
 }
 
@@ -114,6 +114,12 @@ void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEff
   for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
       effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
+  // The detector has made its proposal before this node became the leader, and would repeat it only later.
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (view.is_leader() && node.running && node.leaving == broker::NodeExit::none && outages_.has_ended(node) &&
+        detector_.majority_reports(node.id, true) && !view.proposals.has_down_proposal(node.id))
+      effects.propose({outages_.down_command(node, view.handling.every_partition_runs()), node.id});
+  });
   // A failover in parts is completed even if its proposer has failed, or the node is reachable again.
   constexpr Instant kNextPartWithin_ms = 1000;
   if (!view.is_leader() || now < nodes_changed_at_ + kNextPartWithin_ms) return;

@@ -60,6 +60,7 @@ void Proposals::step(SnapshotApplied input, const ClusterView& view, Instant now
 
 void Proposals::step(const BatchApplied& input, const ClusterView&, Instant, StepEffects& effects) {
   for (const NodeId node : std::exchange(proposers_to_notify_, {})) effects.send(node, AppliedNotice{input.last});
+  effects.updates_soon = pending_.size() != 0 && !pending_.all().back().sent;
 }
 
 void Proposals::step(const Received<AppliedNotice>& notice, const ClusterView& view, Instant now,

@@ -17,9 +17,8 @@ using broker::ClientError;
 constexpr Instant kResultWithin_ms = 10'000;
 // A proposal sent to a leader may be lost: it is sent again after this time.
 constexpr Instant kResendAfter_ms = 1000;
-// send() visits every pending proposal, so new ones are sent in groups while there are many.
-constexpr std::size_t kManyPending = 1000;
-constexpr ProposalSeq kSentTogether = 64;
+// Proposals of one node that are sent and not applied. The leader applies all that it commits in one step.
+constexpr std::size_t kSentMax = 128;
 
 ClientError precondition_error(std::string text) { return {amqp::ReplyCode::precondition_failed, std::move(text)}; }
 
@@ -90,7 +89,7 @@ void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, 
   LocalProposal& own = add(type, std::move(proposal.user), proposal.command, view, now);
   own.session = proposal.from;
   own.channel = proposal.channel;
-  if (pending_.size() < kManyPending || own.seq % kSentTogether == 0) return send(view, now, effects);
+  if (pending_.size() <= kSentMax) return send(view, now, effects);
   effects.updates_soon = true;
 }
 
@@ -189,7 +188,9 @@ void Proposals::send(const ClusterView& view, Instant now, StepEffects& effects)
   const bool is_local = leader == view.identity.self;
   raft::Propose local;
   ForwardProposals remote{{}, view.identity.incarnation};
+  std::size_t unapplied = 0;
   for (LocalProposal& own : pending_.all()) {
+    if (!own.applied && ++unapplied > kSentMax) break;
     const bool lost = !is_local && !own.committed && now >= own.sent_at + kResendAfter_ms;
     if (own.sent && !lost) continue;
     if (local.proposals.size() + remote.proposals.size() >= limits::kProposalsMax) break;

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -16,9 +17,11 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path += [str(ROOT / "tests/scenarios" / folder) for folder in ("cluster", "operators")]
 
 from nodes import free_port
-from rabbitmq import INSTALLED, children
+from operated import CACHE
+from rabbitmq import children
 
 BUILD = ROOT / "build/release"
+RABBITMQ_PROGRAMS = CACHE / "rabbitmq-3.13.7/bin"
 START_TIMEOUT_S = 90
 RUN_TIMEOUT_S = 300
 # The defaults of OpenSSL: a host may be configured for other curves, some of which take ten times as long.
@@ -34,6 +37,8 @@ def output_of(*command, **options):
 
 class Node(contextlib.ExitStack):
     """A broker process with its own ports and data. `features`: "tls" adds tls_settings(), and so on. `first`: a node to join."""
+
+    host = "127.0.0.1"
 
     def __init__(self, features=(), first=None):
         super().__init__()
@@ -81,6 +86,17 @@ class Node(contextlib.ExitStack):
     def resident_mb(self):
         return int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE") / (1 << 20)
 
+    def written_bytes(self):
+        """What the process has caused to be written to disks."""
+        return int(re.search(r"^write_bytes: (\d+)", pathlib.Path(f"/proc/{self.pid}/io").read_text(), re.M)[1])
+
+    def mirror_all(self):
+        self.ctl("set_policy", "ha", ".*", '{"ha-mode":"all","ha-sync-mode":"automatic"}')
+
+    def in_sync_mirrors(self, queue):
+        rows = json.loads(self.ctl("list_queues", "name", "synchronised_slave_pids", "--formatter", "json"))
+        return sum(len(row["synchronised_slave_pids"]) for row in rows if row["name"] == queue)
+
     def load_command(self, arguments):
         port = self.tls_port if "--tls" in arguments else self.port
         return [str(BUILD / "warren-perf"), "--quiet", "--port", str(port), "--pid", str(self.pid), *arguments.split()]
@@ -122,6 +138,12 @@ class Warren(Node):
         files = "--config", self.config, "--data-dir", self.folder / "data"
         self.pid = self.serve(self.programs / "warren", "--name", self.name, "--shards", self.shards, *files, *ports, *join)
 
+    def restart(self):
+        self.start(None)
+
+    def is_leader(self):
+        return json.loads(self.ctl("cluster_status", "--formatter", "json")).get("leader") == self.name
+
     def ctl(self, *words):
         return output_of(self.programs / "warrenctl", "-n", self.name, *words, env=self.environment)
 
@@ -133,25 +155,40 @@ class RabbitMQ(Node):
 
     def start(self, first):
         if not first:
-            path = f"{INSTALLED}/rabbitmq/bin:{INSTALLED}/erlang/bin:{os.environ['PATH']}"
+            path = f"{RABBITMQ_PROGRAMS}:{os.environ['PATH']}"
             self.environment |= {"PATH": path, "ERL_EPMD_PORT": str(free_port())}
             self.spawn("epmd")
         files = {"MNESIA_BASE": "data", "LOG_BASE": "logs", "ENABLED_PLUGINS_FILE": "plugins", "CONFIG_FILE": self.config}
         variables = {"NODENAME": self.name, "NODE_PORT": self.port, "DIST_PORT": self.cluster_port}
         variables |= {name: self.folder / file for name, file in files.items()}
         self.environment |= {f"RABBITMQ_{name}": str(value) for name, value in variables.items()}
-        script = self.serve("rabbitmq-server")
-        self.pid = next(pid for pid in (script, *children(script)) if "beam" in pathlib.Path(f"/proc/{pid}/comm").read_text())
+        self.restart()
         for words in (["stop_app"], ["join_cluster", first.name], ["start_app"]) if first else ():
             self.ctl(*words)
+
+    def restart(self):
+        script = self.serve("rabbitmq-server")
+        self.pid = next(pid for pid in (script, *children(script)) if "beam" in pathlib.Path(f"/proc/{pid}/comm").read_text())
+
+    def is_leader(self):
+        """Mirrored queues need no leader."""
+        return False
 
     def ctl(self, *words):
         return output_of("rabbitmqctl", "-n", self.name, *words, env=self.environment)
 
 
 @contextlib.contextmanager
+def three_nodes(start_node):
+    """Gives the first node of a cluster, whose `members` are all three."""
+    with start_node() as first, start_node(first=first) as second, start_node(first=first) as third:
+        first.members = [first, second, third]
+        yield first
+
+
+@contextlib.contextmanager
 def mirrored(start_node):
-    """Gives the first of three nodes, whose queues have mirrors on both other nodes."""
-    with start_node() as first, start_node(first=first), start_node(first=first):
-        first.ctl("set_policy", "ha", ".*", '{"ha-mode":"all","ha-sync-mode":"automatic"}')
+    """The same, and queues have mirrors on both other nodes."""
+    with three_nodes(start_node) as first:
+        first.mirror_all()
         yield first

@@ -15,7 +15,7 @@ import time
 from brokers import ROOT, RabbitMQ, Warren
 from scenarios import SCENARIOS, machine_limit
 
-SMALL_IS_GOOD = {"ns", "µs", "ms", "KiB", "MB"}
+SMALL_IS_GOOD = {"ns", "µs", "ms", "s", "KiB", "MB", "GiB"}
 # A measurement that takes this much longer than planned is not repeated.
 OVERRUN_MAX_S = 12
 LIMITS = {
@@ -98,7 +98,7 @@ def main():
     if options.previous:
         brokers["previous"] = functools.partial(Warren, shards=options.shards, programs=options.previous.resolve())
     if not options.no_peer:
-        subprocess.run([ROOT / "tests/scenarios/operators/install.sh"], check=True)
+        subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
         brokers["RabbitMQ"] = RabbitMQ
     columns = [*brokers, *(f"× {name}" for name in list(brokers)[1:])]
     print_row("scenario", "unit", *columns)

@@ -10,11 +10,14 @@ import time
 import typing
 import urllib.request
 
-from brokers import BUILD, mirrored, output_of
+from brokers import BUILD, mirrored, output_of, three_nodes
+from failover import fail_over_at
+from nodes import wait_for
 
 ACKED = "--acks 100 --prefetch 1000"
 EACH_ACKED = "--body 1024 --acks 1 --prefetch 1000 --backlog 20000"
 SAFE = f"--persistent --durable --body 1024 {ACKED}"
+GIBIBYTE = "--persistent --durable --body 16384 --confirms 200 --count 65536 --consumers 0 --no-check"
 
 
 def plain(start_node):
@@ -79,6 +82,24 @@ def drain(node, _):
     return node.load(f"{backlog} --publishers 0 --no-declare {ACKED}")["delivered_per_s"]
 
 
+def backlog_rate(node, _):
+    return node.load(GIBIBYTE)["confirmed_per_s"]
+
+
+def backlog_written(node, _):
+    before = node.written_bytes()
+    node.load(GIBIBYTE)
+    return (node.written_bytes() - before) / (1 << 30)
+
+
+def first_sync(node, _):
+    node.load(f"{GIBIBYTE} --prefix synced --keep")
+    begin = time.monotonic()
+    node.mirror_all()
+    wait_for(lambda: node.in_sync_mirrors("synced.0") == 2 or time.sleep(0.2), 300, "both mirrors are in sync")
+    return time.monotonic() - begin
+
+
 def on_a_busy_machine(measure):
     def beside_loops(node, seconds):
         with contextlib.ExitStack() as loops:
@@ -128,6 +149,8 @@ def machine_limit(name, seconds):
 
 QUEUES = "--declare-queues 10000 --duration 0.1"
 CONNECTIONS = "--idle-connections 1000 --duration 0.1"
+EXCLUSIVE_CHURN = "--churn connection --exclusive --workers 1"
+MANY_QUEUES = f"{SAFE} --confirms 1 --queues 1000 --publishers 1000 --consumers 1000"
 SCENARIOS = [
     Scenario("l", "start to first accept", "ms", start_ms, is_fresh=True),
     Scenario("idle", "resident memory when idle", "MB", idle_mb, is_fresh=True),
@@ -146,6 +169,9 @@ SCENARIOS = [
     delivered("d100k", "100 KiB bodies", "--body 102400 --backlog 200 --no-check", limit="relay"),
     delivered("e10", "fanout to 10 queues", "--exchange fanout --queues 10 --consumers 10 --backlog 100000"),
     delivered("m100", "100 consumers of one queue", "--consumers 100 --acks 50 --prefetch 100 --backlog 50000"),
+    delivered("m1000", "1,000 consumers of one queue, auto-ack", "--consumers 1000 --backlog 50000"),
+    delivered("m1000ack", "1 KiB, prefetch 10, each acked", "--consumers 1000 --body 1024 --acks 1 --prefetch 10 --backlog 20000"),
+    Scenario("q1000", "1,000 durable queues, each with 1 confirm in flight", "confirmed/s", load("confirmed_per_s", MANY_QUEUES)),
     delivered("f1000", "topic, 1,000 bindings", "--exchange topic --bindings 1000 --queues 4 --consumers 4 --backlog 50000"),
     Scenario("h_p50", "latency at 5,000/s, p50", "µs", load("latency_us/p50", "--rate 5000")),
     Scenario("h_p99", "p99", "µs", load("latency_us/p99", "--rate 5000")),
@@ -156,10 +182,15 @@ SCENARIOS = [
     Scenario("k_excl", "declare and delete an exclusive queue", "cycles/s", load("cycles_per_s", "--churn queue --exclusive")),
     Scenario("j10k", "declare 10,000 exclusive queues", "/s", load("declares_per_s", f"{QUEUES} --exclusive")),
     Scenario("g_drain", "consume a backlog of 1,000,000", "delivered/s", drain),
+    Scenario("g_fill", "publish a backlog of 1 GiB, persistent 16 KiB", "confirmed/s", backlog_rate, is_fresh=True),
+    Scenario("g_written", "the same, written to the disk", "GiB", backlog_written, is_fresh=True),
+    Scenario("n_sync", "3 nodes: this backlog to two new mirrors", "s", first_sync, three_nodes, is_fresh=True),
+    Scenario("n_excl", "connect, declare an exclusive queue, close", "cycles/s", load("cycles_per_s", EXCLUSIVE_CHURN), three_nodes),
     Scenario("n_ha1", "3 nodes, ha-mode all, 1 in flight", "confirmed/s", confirms(1), mirrored),
     Scenario("n_ha100", "100 in flight", "confirmed/s", confirms(100), mirrored),
     Scenario("n_ha1000", "1,000 in flight", "confirmed/s", confirms(1000), mirrored, limit="logs"),
     Scenario("n_ha_p50", "the same, latency to the consumer, p50", "µs", load("latency_us/p50", f"{SAFE} --confirms 1000"), mirrored),
+    Scenario("n_kill", "kill -9 of the owner's node until the next confirm", "ms", lambda node, _: fail_over_at(node, False).gap_ms, mirrored),
     Scenario("t_start", "with TLS, HTTP and metrics: start", "ms", start_ms, complete, is_fresh=True),
     Scenario("t_idle", "resident memory when idle", "MB", idle_mb, complete, is_fresh=True),
     delivered("t_plain", "1 KiB, each acked", EACH_ACKED, setup=complete),

@@ -363,6 +363,7 @@ void ClusterClient::confirm(std::uint64_t tag, bool multiple, bool good) {
     const std::size_t message = first->second.message;
     checks_.publishes()[message].confirmed = good;
     if (mirrors_ != nullptr && good) mirrors_->confirmed(message, *server_);
+    if (mirrors_ != nullptr && !good) mirrors_->nacked(message);
     sim_.log("g{}: message {} is {}", number_, message, good ? "kept" : "nacked");
     ++checks_.counts[good ? "messages confirmed" : "messages nacked"];
     first = unconfirmed_.erase(first);

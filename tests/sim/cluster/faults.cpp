@@ -30,7 +30,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
       burst_rng_(seed),
       thread_rng_(Rng(~seed).next()),
       restart_rng_(Rng(seed).next()),
-      mix_(mix),
+      mix_(mix == Mix::failovers ? Mix::mirrors : mix),
       with_story_(with_story),
       sim_(with_story),
       checks_(sim_),
@@ -51,8 +51,9 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
   post_delay_max_ = thread_rng_.one_in(4) ? 10 * kMilli : kMilli / 5;
   plan_triggered_faults();
   if (mix_ == Mix::mirrors) plan_mirror_faults();
+  if (mix == Mix::failovers) scenario_ = Scenario::failovers;
   const bool two = scenario_ == Scenario::split;
-  const std::size_t nodes = two ? 2 : 2 + rng_.below(6);
+  const std::size_t nodes = two ? 2 : mix == Mix::failovers ? 3 + rng_.below(4) : 2 + rng_.below(6);
   for (MemberIndex index = 0; index < nodes; ++index) {
     auto member = std::make_unique<Member>();
     member->index = index;
@@ -69,7 +70,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
     members_.push_back(std::move(member));
   }
   processes_of_.resize(nodes);
-  choose_settings();
+  mix == Mix::failovers ? plan_failovers() : choose_settings();
   const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
   for (std::uint32_t number = clients; number > 0; --number)
     clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,
@@ -94,7 +95,8 @@ void World::form_by_operator() {
   start(founder);
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
-    if (member->member || (scenario_ != Scenario::split && rng_.one_in(5))) continue;
+    if (member->member || (scenario_ != Scenario::split && scenario_ != Scenario::failovers && rng_.one_in(5)))
+      continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
             {.joiner = member->index});
     run_until(sim_.now + random(kSecond));
@@ -219,6 +221,7 @@ void World::on_event(Member&, Fault&) {
 }
 
 void World::one_fault(Member& member) {
+  if (scenario_ == Scenario::failovers) return;
   if (scenario_ == Scenario::split) return split_in_two();
   if (scenario_ == Scenario::restarts) return restart_some_nodes();
   const CrashKind kind = rng_.one_in(3) ? CrashKind::power : CrashKind::process;

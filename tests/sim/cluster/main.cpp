@@ -1,5 +1,5 @@
-// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|membership] [--story]: simulates one cluster per seed.
-// Exits with 1 if a check fails.
+// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership] [--story]: simulates one cluster per
+// seed. Exits with 1 if a check fails.
 #include <fmt/core.h>
 
 #include <cstdlib>
@@ -38,6 +38,8 @@ std::optional<Options> read_options(int count, char** arguments) {
       options.mix = warren::sim::multi_node::Mix::mirrors;
     else if (argument == "--mix" && std::string_view(value) == "membership")
       options.mix = warren::sim::multi_node::Mix::membership;
+    else if (argument == "--mix" && std::string_view(value) == "failovers")
+      options.mix = warren::sim::multi_node::Mix::failovers;
     else if (argument != "--mutant" || !warren::enable_mutant(value))
       return std::nullopt;
   }
@@ -51,7 +53,7 @@ int main(int count, char** arguments) {
   constexpr int kFailedMax = 10;
   const std::optional<Options> options = read_options(count, arguments);
   if (!options) {
-    fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|membership] [--story]\n");
+    fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership] [--story]\n");
     fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
     return 64;
   }

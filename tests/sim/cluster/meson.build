@@ -6,6 +6,7 @@ sim_sources += files(
   'faults.cpp',
   'cluster_client.cpp',
   'cluster_checks.cpp',
+  'mirrors/failovers.cpp',
   'mirrors/mirror_faults.cpp',
   'mirrors/mirror_checks.cpp',
   'mirrors/mirror_work.cpp',

@@ -29,7 +29,8 @@ Outcome World::run() {
   form_cluster();
   run_until(sim_.now + 3 * kSecond + random(6 * kSecond) + 3 * timeouts_.detection_delay());
   run_until(quiet_until_);  // a triggered fault runs its course
-  if (!sim_.failed() && mirror_rng_.one_in(6) && scenario_ != Scenario::restarts) isolate_one_node();
+  const bool has_healthy_network = scenario_ == Scenario::restarts || scenario_ == Scenario::failovers;
+  if (!sim_.failed() && mirror_rng_.one_in(6) && !has_healthy_network) isolate_one_node();
   if (!sim_.failed()) heal_with_restarts();
   if (!sim_.failed()) check_end();
   Outcome outcome;

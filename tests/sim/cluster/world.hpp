@@ -26,7 +26,8 @@
 namespace warren::sim::multi_node {
 
 // The main subject of the workload.
-enum class Mix : std::uint8_t { definitions, mirrors, membership };
+// `failovers` is `mirrors` with the scenario of that name.
+enum class Mix : std::uint8_t { definitions, mirrors, membership, failovers };
 
 struct Outcome {
   std::vector<Violation> violations;
@@ -297,6 +298,11 @@ class World {
   void split_in_two();
   void outdate_mirror(const Trigger& trigger);
   void recover_on_outdated_mirror();
+
+  // mirrors/failovers.cpp
+  void plan_failovers();
+  void kill_owner(const Trigger& trigger);
+  bool is_fully_mirrored() const;
 
   // conclusion.cpp
   void check_end();

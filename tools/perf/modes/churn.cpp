@@ -51,6 +51,8 @@ class Worker {
       case Mode::churn_connections: {
         const std::unique_ptr<AmqpConnection> connection = connect();
         connection->open_channel(kChannel);
+        if (plan_.exclusive)
+          connection->call<amqp::QueueDeclareOk>(kChannel, amqp::QueueDeclare{.queue = "", .exclusive = true});
         connection->close();
         break;
       }

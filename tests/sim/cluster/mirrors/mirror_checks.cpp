@@ -213,8 +213,9 @@ void MirrorChecks::allow_loss_of_all(std::size_t entity) {
 
 void MirrorChecks::published(std::size_t number, const Member& server) {
   Publish& publish = checks_.publishes()[number];
-  if (const auto* queue = find(server.shard->catalog(), checks_.entities()[publish.queue]))
-    publish.epoch = queue->ref.epoch;
+  const broker::QueueDefinition* queue = find(server.shard->catalog(), checks_.entities()[publish.queue]);
+  if (queue != nullptr) publish.epoch = queue->ref.epoch;
+  if (queue != nullptr && forbids_nacks_ && !queue->in_sync.empty()) protected_[number] = false;
   // Dead letters are unroutable on a side of a partition that has the queue, but not their target.
   const std::optional<std::size_t> target = checks_.entities()[publish.queue].dead_letters;
   publish.may_be_lost |=
@@ -235,7 +236,22 @@ void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   triggers_.push_back({Trigger::Kind::confirmed, checks_.publishes()[publish].queue, {}, publish});
 }
 
+void MirrorChecks::nacked(std::size_t number) {
+  if (protected_.contains(number))
+    sim_.fail("a failover causes no nack", "message {} of {}", number,
+              checks_.entities()[checks_.publishes()[number].queue].name);
+}
+
+// Each copy is first delivered without the flag.
+void MirrorChecks::check_one_copy(std::size_t number, bool redelivered) {
+  const auto found = protected_.find(number);
+  if (found != protected_.end() && !redelivered && std::exchange(found->second, true))
+    sim_.fail("a failover causes no second copy", "message {} of {}", number,
+              checks_.entities()[checks_.publishes()[number].queue].name);
+}
+
 void MirrorChecks::got(std::size_t number, const Member& server, const broker::Catalog& catalog, bool redelivered) {
+  check_one_copy(number, redelivered);
   const Publish& publish = checks_.publishes()[number];
   const broker::QueueDefinition* queue = find(catalog, checks_.entities()[publish.queue]);
   if (queue == nullptr) return;
@@ -266,6 +282,7 @@ void MirrorChecks::expect_redelivery(const std::set<std::size_t>& publishes, con
 }
 
 void MirrorChecks::drained(std::size_t number, bool redelivered) {
+  check_one_copy(number, redelivered);
   const Publish& publish = checks_.publishes()[number];
   const std::string& name = checks_.entities()[publish.queue].name;
   // Divergent messages are republished to the owner, and once more if the first result is unknown.

@@ -44,6 +44,11 @@ class MirrorChecks {
   // The message is about to be sent.
   void published(std::size_t publish, const Member& server);
   void confirmed(std::size_t publish, const Member& server);
+  void nacked(std::size_t publish);
+  // From now on, a publish to a queue with an in-sync mirror gets no nack, and the queue does not accept it twice.
+  void expect_unnoticed_failovers() { forbids_nacks_ = true; }
+  // Ends this for later publishes.
+  void allow_nacks() { forbids_nacks_ = false; }
   // `catalog`: of the session's shard.
   void got(std::size_t publish, const Member& server, const broker::Catalog& catalog, bool redelivered);
   // Returns the triggers since the last call.
@@ -107,6 +112,7 @@ class MirrorChecks {
   const Member* running(NodeId id) const;
   void on_queue_changed(std::size_t entity, const broker::QueueDefinition& definition, const broker::Catalog& catalog);
   void allow_loss_of_transient(std::size_t entity);
+  void check_one_copy(std::size_t publish, bool redelivered);
   void allow_loss_of_all(std::size_t entity);
   bool equal(const broker::QueueDefinition& queue, const std::string& name, std::string* why) const;
   // Whether the owner has some of these messages in that epoch.
@@ -119,7 +125,10 @@ class MirrorChecks {
   const Members& members_;
   std::uint64_t generation_ = 0;  // of the newest catalog
   Revision revision_;
-  bool has_forked_ = false;                 // some node has forced a recovery
+  bool has_forked_ = false;  // some node has forced a recovery
+  bool forbids_nacks_ = false;
+  std::map<std::size_t, bool>
+      protected_;  // the publishes meanwhile, and whether each has been delivered without the flag
   std::map<std::size_t, Watched> watched_;  // by entity
   std::map<QueueRef, NodeId> owner_of_epoch_;
   std::map<std::size_t, Got> got_in_;               // by publish: the last delivery

@@ -24,7 +24,7 @@ constexpr std::string_view kSometimes = "^g";
 
 void World::set_mirror_policy(Member& at, std::string_view pattern) {
   static constexpr std::array<std::string_view, 3> kModes{"all", "exactly", "nodes"};
-  const std::uint64_t mode = rng_.below(kModes.size());
+  const std::uint64_t mode = scenario_ == Scenario::failovers ? 0 : rng_.below(kModes.size());
   broker::PolicyDefinition policy;
   policy.name = policy.pattern = std::string(pattern);
   policy.definition.set("ha-mode", kModes[mode]);
@@ -35,13 +35,15 @@ void World::set_mirror_policy(Member& at, std::string_view pattern) {
       if (rng_.one_in(2) || names.empty()) names.push_back(std::string_view(member->identity.name));
     policy.definition.set("ha-params", std::move(names));
   }
-  policy.definition.set("ha-sync-mode", std::string_view(rng_.one_in(6) ? "manual" : "automatic"));
+  policy.definition.set("ha-sync-mode",
+                        std::string_view(scenario_ != Scenario::failovers && rng_.one_in(6) ? "manual" : "automatic"));
   sim_.log("{} is asked to mirror {}: {}", at.identity.name, pattern, kModes[mode]);
   ++checks_.counts["mirror policies set"];
   feed(at, shard::AdminProposal{++requests_, "operator", broker::SetPolicy{"/", std::move(policy)}});
 }
 
 void World::mirror_work(Member& at) {
+  if (scenario_ == Scenario::failovers) return;
   if (mirror_rng_.one_in(16)) return set_draining(at, mirror_rng_.one_in(2));
   if (mirror_rng_.one_in(24)) return fill_disk(any());
   switch (rng_.below(6)) {

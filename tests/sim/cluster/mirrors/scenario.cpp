@@ -33,6 +33,7 @@ void World::choose_scenario() {
 void World::advance_scenario(const Trigger& trigger) {
   using Kind = Trigger::Kind;
   if (scenario_ == Scenario::split || scenario_ == Scenario::restarts) return;
+  if (scenario_ == Scenario::failovers) return kill_owner(trigger);
   if (target_ && sim_.now > target_->until) release_target();
   if (!target_) return scenario_ == Scenario::outdated_mirror ? outdate_mirror(trigger) : choose_target(trigger);
   if (target_->entity != trigger.entity) return;

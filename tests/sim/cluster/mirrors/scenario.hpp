@@ -27,6 +27,9 @@ enum class Scenario : std::uint8_t {
   // The only in-sync mirror is cut off, and does not learn that it has replaced its restarted owner. It forces a
   // recovery in which that node is still the owner; all other nodes restart and follow it.
   outdated_mirror,
+  // No fault but the end of an owner's node during publishes, and often that of the next owner right afterwards. A
+  // majority and an in-sync mirror always survive, so clients must not notice.
+  failovers,
 };
 
 // The queue and the node that a scenario has chosen for its next fault.

@@ -1,0 +1,104 @@
+#!/usr/bin/python3
+"""Measures how long a mirrored queue confirms nothing after its owner's node is killed, in Warren and in RabbitMQ 3.13.7.
+
+The publisher and the consumer are at the two other nodes. The gap ends with the first confirm of a message that was published after the
+kill. Fails if Warren nacks a message, loses one or enqueues one twice, or if its median gap is not the shorter one.
+"""
+
+import argparse
+import dataclasses
+import functools
+import itertools
+import os
+import pathlib
+import signal
+import statistics
+import subprocess
+import sys
+import time
+
+from brokers import BUILD, ROOT, RabbitMQ, Warren, mirrored
+
+sys.path += [str(ROOT / "tests" / folder) for folder in ("scenarios/mirror", "crash")]
+
+from fast import Client
+from load import Consumer, History, Publisher
+from nodes import wait_for
+
+CONFIRMS_BEFORE = 100
+QUEUE_NUMBERS = itertools.count()
+
+
+@dataclasses.dataclass
+class Failover:
+    gap_ms: float
+    nacked: int
+    lost: int
+    repeated: int  # delivered twice without the redelivered flag
+
+
+def fail_over(owner, others, stop=signal.SIGKILL):
+    """Declares a queue at `owner`, and ends that node while the queue is in use. The node is running again afterwards."""
+    queue, history = f"failover{next(QUEUE_NUMBERS)}", History()
+    client = Client(owner)
+    client.channel(1).call("queue.declare", queue=queue, durable=True)
+    client.close_socket()
+    wait_for(lambda: owner.in_sync_mirrors(queue) == len(others), 60, "the mirrors are in sync")
+    publisher, consumer = Publisher(history, others[:1], queue, 0, window=1000, rate=1000.0), Consumer(history, others[-1:], queue)
+    publisher.start()
+    consumer.start()
+    wait_for(lambda: len(history.confirmed) > CONFIRMS_BEFORE, what="messages flow")
+    os.kill(owner.pid, stop)
+    stopped_at = time.monotonic()
+    confirmed_at = wait_for(lambda: history.first_confirm(stopped_at), 60, "a confirm")
+    wait_for(lambda: not pathlib.Path(f"/proc/{owner.pid}/exe").exists(), 60, "the node has ended")
+    publisher.finish()
+    deadline = time.monotonic() + 10
+    wait_for(lambda: not history.lost() or time.monotonic() > deadline, 20, "the consumer has all messages")
+    consumer.finish()
+    repeated = sum(count > 1 for count in history.unflagged.values())
+    client = Client(others[0])
+    client.channel(1).call("queue.delete", queue=queue)
+    client.close_socket()
+    owner.restart()
+    return Failover((confirmed_at - stopped_at) * 1000, history.nacked + len(history.errors), len(history.lost()), repeated)
+
+
+def fail_over_at(first, is_leader, stop=signal.SIGKILL):
+    """The owner is the Raft leader or another node."""
+    owner = wait_for(lambda: next((node for node in first.members if node.is_leader() == is_leader), None), what="a leader")
+    return fail_over(owner, [node for node in first.members if node is not owner], stop)
+
+
+def report(name, failovers):
+    """Prints a row, and returns the median gap."""
+    gaps = sorted(one.gap_ms for one in failovers)
+    counts = (sum(getattr(one, count) for one in failovers) for count in ("nacked", "lost", "repeated"))
+    cells = name, len(gaps), f"{statistics.median(gaps):.0f}", f"{gaps[len(gaps) * 99 // 100]:.0f}", *counts
+    print("| " + " | ".join(map(str, cells)) + " |", flush=True)
+    return statistics.median(gaps)
+
+
+def main():
+    options = argparse.ArgumentParser(description=__doc__)
+    options.add_argument("--bin", type=pathlib.Path, default=BUILD, help="folder of warren and warrenctl")
+    options.add_argument("--times", type=int, default=50, help="kills of Warren, half of them of the Raft leader (50)")
+    options.add_argument("--peer-times", type=int, default=10, help="kills of RabbitMQ, and orderly stops of Warren (10)")
+    options = options.parse_args()
+    print("| owner's node | times | gap in ms, p50 | p99 | nacked | lost | enqueued twice |\n| --- |" + " ---: |" * 6)
+    with mirrored(functools.partial(Warren, programs=options.bin.resolve())) as first:
+        kills = [fail_over_at(first, number % 2 == 0) for number in range(options.times)]
+        median_ms = report("Warren, `kill -9`", kills)
+        report("of these, the Raft leader", kills[::2])
+        if options.peer_times:
+            report("Warren, orderly stop", [fail_over_at(first, n % 2 == 0, signal.SIGTERM) for n in range(options.peer_times)])
+    is_good = not any(one.nacked or one.lost or one.repeated for one in kills)
+    if options.peer_times:
+        subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
+        with mirrored(RabbitMQ) as first:
+            is_good &= median_ms < report("RabbitMQ 3.13.7, `kill -9`", [fail_over_at(first, False) for _ in range(options.peer_times)])
+    return int(not is_good)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
