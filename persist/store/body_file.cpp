@@ -105,7 +105,10 @@ IoResult BodyFile::write(std::uint64_t offset, std::string_view bytes) {
     if (!file) return std::move(file.error());
     file_ = std::move(*file);
   }
-  return file_->write(offset, bytes);
+  IoResult outcome = file_->write(offset, bytes);
+  // The disk works while the next pages are staged, and flush() has less to wait for.
+  if (bytes.size() >= kStagedBytesMax) file_->start_writeback(offset, bytes.size());
+  return outcome;
 }
 
 IoResult BodyFile::flush() {

@@ -89,8 +89,10 @@ void WalTracker::on_stored(std::vector<broker::AddressedEvent>& events) {
 void WalTracker::release_confirms(std::vector<broker::AddressedEvent>& events) {
   const bool waits = !direct_writes_.empty() && !mutant("confirm_before_direct_write");
   pending_confirms_.on_wal_durable(waits ? std::min(synced_write_, direct_writes_.front().write - 1) : synced_write_);
+  const std::size_t before = unsynced_bytes_;
   while (!pending_writes_.empty() && pending_writes_.front().write <= durable_write())
     unsynced_bytes_ -= pending_writes_.pop_front().bytes;
+  if (unsynced_bytes_ != before) was_busy_ = before >= settings_.direct_bytes;
   pending_confirms_.release(0, events);
 }
 

@@ -83,7 +83,7 @@ class WalTracker {
   // Must be called at the start of a step. They do so only while publishers keep the disk busy: for a single message, a
   // commit of the store takes longer than a sync.
   void allow_direct_writes(bool on) {
-    const bool is_busy = on && unsynced_bytes_ >= settings_.direct_bytes;
+    const bool is_busy = on && (was_busy_ || unsynced_bytes_ >= settings_.direct_bytes);
     records_.set_direct_after(is_busy ? settings_.chunk_bytes / 2 : broker::WalRecordWriter::kNeverDirect);
   }
   bool has_direct_writes() const { return !direct_writes_.empty(); }
@@ -153,6 +153,7 @@ class WalTracker {
   Ring<DirectWrite> direct_writes_;  // that the store does not have yet
   std::size_t taken_direct_writes_ = 0;
   std::size_t unsynced_bytes_ = 0;
+  bool was_busy_ = false;  // when the last write became durable; one commit often confirms all that was in flight
   std::vector<broker::AddressedEvent> confirms_;  // for what is being recorded now
   broker::PendingConfirms pending_confirms_;
   std::deque<Segment> segments_;  // full ones, the oldest first

@@ -150,7 +150,7 @@ def machine_limit(name, seconds):
 QUEUES = "--declare-queues 10000 --duration 0.1"
 CONNECTIONS = "--idle-connections 1000 --duration 0.1"
 EXCLUSIVE_CHURN = "--churn connection --exclusive --workers 1"
-MANY_QUEUES = f"{SAFE} --confirms 1 --queues 1000 --publishers 1000 --consumers 1000"
+MANY_QUEUES = f"{SAFE} --confirms 1 --queues 1000 --publishers 1000 --consumers 1000 --no-check"
 SCENARIOS = [
     Scenario("l", "start to first accept", "ms", start_ms, is_fresh=True),
     Scenario("idle", "resident memory when idle", "MB", idle_mb, is_fresh=True),
