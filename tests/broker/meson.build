@@ -71,6 +71,7 @@ broker_tests = files(
   'queue/storage/paging_list_test.cpp',
   'queue/storage/position_set_test.cpp',
   'queue/storage/queue_storage_test.cpp',
+  'queue/storage/sender_table_test.cpp',
   'queue/storage/wal_records_test.cpp',
   'queue/types/classic_commands_test.cpp',
   'queue/types/classic_dead_letters_test.cpp',

@@ -98,7 +98,7 @@ class Publisher:
         self.next += 1
         self.unconfirmed[self.next] = identity
         self.history.publish(identity, (QUEUE,))
-        self.client.send(self.client.content(1, "", QUEUE, bodies.make(*identity, SIZE), PERSISTENT))
+        self.client.send(self.client.content(1, "", QUEUE, bodies.make(*identity, self.history.size_of(*identity)), PERSISTENT))
 
     def process_events(self, within):
         """Processes received methods. Returns whether one of them confirmed a message."""
@@ -125,7 +125,7 @@ class Publisher:
         last_confirm = time.monotonic()
         while not self.reason and time.monotonic() - last_confirm < STALLED:
             if self.confirms > limit:
-                raise Failure(f"{limit} messages of {SIZE} bytes were confirmed and the connection is not blocked")
+                raise Failure(f"{limit} messages were confirmed and the connection is not blocked")
             while len(self.unconfirmed) < WINDOW:
                 self.send_one()
             if self.process_events(0.2):
@@ -147,9 +147,9 @@ class Publisher:
 class Disk:
     """The checks on one small disk."""
 
-    def __init__(self, tally, kind, point, broker, capacity):
+    def __init__(self, tally, kind, point, broker, capacity, size=SIZE):
         self.tally, self.kind, self.point, self.broker, self.capacity = tally, kind, point, broker, capacity
-        self.history = History(lambda publisher, number: SIZE)
+        self.history = History(lambda publisher, number: size)
         self.declare()
 
     def check(self, name, function, *arguments):

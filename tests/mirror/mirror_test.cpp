@@ -123,4 +123,27 @@ TEST_CASE("delivered messages are marked as redelivered when the mirror becomes 
   CHECK(contents.messages.back().redelivered == 0);
 }
 
+TEST_CASE("a mirror with a table of senders applies a catch-up as a whole") {
+  MirrorFixture table;
+  broker::WalRecordWriter writer;
+  writer.begin({});
+  writer.senders(QueueId(7), broker::SenderTable(Epoch(1)));
+  const auto senders = std::make_shared<const ByteBuffer>(writer.take());
+  table.mirror.on(StartReplication{5}, table.effects);
+  table.mirror.on(ReplicationBatch{5, 1, senders, true}, table.now, table.effects);
+  REQUIRE(table.mirror.senders() != nullptr);
+  table.mirror.on(StartReplication{6}, table.effects);
+  table.mirror.on(MirrorFixture::make_batch(1, MirrorFixture::records(1, "a"), 6), table.now, table.effects);
+  CHECK(table.mirror.positions().empty());
+  SUBCASE("with its last batch") {
+    table.mirror.on(ReplicationBatch{6, 2, senders, true}, table.now, table.effects);
+    CHECK(table.mirror.positions().count() == 1);
+  }
+  SUBCASE("or not at all, if the owner changes") {
+    table.mirror.set_epoch({QueueId(7), Epoch(2)});
+    CHECK(table.mirror.positions().empty());
+  }
+  CHECK(table.mirror.senders() != nullptr);
+}
+
 }  // namespace warren::mirror::testing

@@ -21,6 +21,7 @@ shard_tests = files(
   'queues/queue_paging_test.cpp',
   'queues/queue_reconciler_test.cpp',
   'queues/queue_statistics_test.cpp',
+  'queues/resender_test.cpp',
   'queues/timers_test.cpp',
   'queues/transfer_requests_test.cpp',
   'queues/verify_requests_test.cpp',

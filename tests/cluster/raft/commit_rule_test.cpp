@@ -146,4 +146,13 @@ TEST_CASE("a leader that has missed the commit of a third voter does not wait fo
   CHECK(group.status(3).commit == group.status(3).last.index);
 }
 
+TEST_CASE("the only disc voter can rejoin after it has lost its log") {
+  RaftGroup group({kRam, kRam, kDisc});
+  REQUIRE(group.elect(1));
+  group.set_disc_alive(false);
+  group.step(1, ChangeMembership{1, {Op::rejoin, NodeId(3), kDisc, group.status(3).member_id + 1}});
+  group.run(300);
+  CHECK(committed_count(group, 1) == 1);
+}
+
 }  // namespace warren::commit_rule_test

@@ -50,6 +50,27 @@ def rolling_kills_under_load(cluster):
     restarted(cluster, mirrored(cluster), lambda node: node.kill())
 
 
+def failovers_are_not_noticed(cluster):
+    """clients of a surviving node get no nack and no second copy when the owner is killed twice in a row"""
+    members = mirrored(cluster)
+    history = History()
+    for turn in range(2):
+        owner = next(node for node in members if node.short == queue_nodes(members[0])[0])
+        others = [node for node in members if node is not owner]
+        publisher = Publisher(history, others[:1], "m", turn, window=1000, rate=2000.0)
+        publisher.start()
+        count = len(history.confirmed)
+        wait_for(lambda count=count: len(history.confirmed) > count + 200, what="messages flow")
+        owner.kill()
+        wait_for(lambda count=count: len(history.confirmed) > count + 600, what="messages flow again")
+        publisher.finish()
+        owner.start()
+        cluster.await_running(*members)
+        wait_for(lambda: len((queue_nodes(members[0]) or "   ")[2]) == 2, what="all mirrors are in sync")
+    same((history.nacked, history.reconnects, history.errors), (0, 0, []), "nacks, reconnects and errors")
+    same(drained(members[0]), list(history.attempts), "the messages")
+
+
 def stop_transfers_the_queues_of_all_shards(cluster):
     """while a node with three shards stops, no publish to one of its mirrored queues is rejected"""
     a, b, _ = mirrored(cluster, options=("--shards", "3"))

@@ -213,4 +213,33 @@ TEST_CASE("only a write of transient definitions needs no sync") {
   CHECK(tracker.needs_sync());
 }
 
+TEST_CASE("a backlog bypasses the WAL while the disk is busy, and later confirms wait for the store too") {
+  StorageSettings settings = enabled_settings();
+  settings.chunk_bytes = 0;
+  settings.direct_bytes = 1000;
+  TestTracker tracker(settings);
+  const auto write_backlog = [&](Position position) {
+    tracker.ensure_buffer();
+    tracker.allow_direct_writes(true);
+    tracker.records().enqueue_backlog(kOne, position, message("k", 2000), kNever);
+    tracker.events_when_durable().push_back(confirm(position));
+    return tracker.take_write()->size();
+  };
+  CHECK(write_backlog(1) > 2000);
+  CHECK(write_backlog(2) < 100);
+  CHECK(write_backlog(3) < 100);
+  CHECK(tracker.take_released(3) == Sequences{1});
+  const auto runs = tracker.take_direct_runs();
+  REQUIRE(runs.size() == 1);
+  CHECK(std::pair(runs[0].first, runs[0].last) == std::pair<Position, Position>(2, 3));
+  CHECK(write_backlog(4) < 100);
+  CHECK(tracker.take_released(4).empty());
+  std::vector<AddressedEvent> events;
+  tracker.on_stored(events);
+  CHECK(tracker.durable_write() == 3);
+  REQUIRE_FALSE(events.empty());
+  CHECK(std::get<broker::PublishConfirmed>(events.back().event).last == 3);
+  CHECK(tracker.has_direct_writes());
+}
+
 }  // namespace warren::wal_tracker_test

@@ -195,4 +195,17 @@ TEST_CASE("corrupt bytes are decoded or rejected, and nothing else happens") {
   CHECK(read > 100);
 }
 
+TEST_CASE("a numbered publish keeps what the queue needs to recognise a repeat") {
+  const ShardBatch back = encode_and_decode(batch_with(broker::Enqueue{.message = sample_message("hi"),
+                                                                       .publisher = {broker::kResenderSession, {}, 0},
+                                                                       .channel = kChannel,
+                                                                       .sequence = 5,
+                                                                       .starts = true,
+                                                                       .is_awaited = true,
+                                                                       .repeats_from = Epoch(3)}));
+  const auto& publish = std::get<broker::Enqueue>(back.queue_commands.at(0).command);
+  CHECK((publish.is_numbered() && publish.starts && publish.is_awaited));
+  CHECK(publish.repeats_from == Epoch(3));
+}
+
 }  // namespace warren::batch_codec_test

@@ -180,4 +180,22 @@ TEST_CASE("a slot of another session or from before a restart matches no consume
   CHECK(remove(consumers, mine));
 }
 
+TEST_CASE("many consumers get a flood in runs, and single messages in turn again after a pause") {
+  Consumers consumers(false);
+  for (std::uint32_t id = 1; id <= 16; ++id) add(consumers, id, {.no_ack = true});
+  deliver(consumers, 16 * 8);
+  consumers.end_batch(1000, false);
+  CHECK(deliver(consumers, 4) == Ids{1, 1, 2, 2});
+  consumers.end_batch(2000, false);
+  CHECK(deliver(consumers, 2) == Ids{3, 4});
+}
+
+TEST_CASE("a few consumers get one message per turn under any load") {
+  Consumers consumers(false);
+  for (std::uint32_t id = 1; id <= 2; ++id) add(consumers, id, {.no_ack = true});
+  deliver(consumers, 200);
+  consumers.end_batch(1000, true);
+  CHECK(deliver(consumers, 4) == Ids{1, 2, 1, 2});
+}
+
 }  // namespace warren::consumers_test

@@ -116,4 +116,19 @@ TEST_CASE("a node that restarts without a majority becomes unavailable, also if 
   CHECK(observer.unavailable_nodes(cluster.now + Outages::kQuorumGrace_ms) == std::vector{NodeId(1)});
 }
 
+TEST_CASE("a node whose process is known to have ended is marked as down without a timeout, also the leader") {
+  for (const std::uint32_t victim : {1u, 2u, 3u}) {
+    ControllerCluster cluster;
+    cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+    cluster.advance(1000);
+    cluster.node(victim).disconnected = true;
+    for (std::uint32_t at = 1; at <= 3; ++at)
+      if (at != victim)
+        cluster.node(at).controller->on_process_ended(NodeId(victim), cluster.node(victim).identity.incarnation,
+                                                      cluster.now);
+    cluster.advance(100);
+    CHECK_FALSE(cluster.node(victim % 3 + 1).catalog->node_running(NodeId(victim)));
+  }
+}
+
 }  // namespace warren::liveness_test
