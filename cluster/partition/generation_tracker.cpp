@@ -62,10 +62,12 @@ void GenerationTracker::set_members(const std::vector<NodeId>& others, const std
 PartitionAction GenerationTracker::update(const LocalView& own, Instant now) {
   PartitionAction action;
   update_partitioned(own, now, action);
+  track_since(waiting_since_, !own.is_serving && own.has_no_leader, now);
   if (own.is_serving && !own.is_paused)
     check_own_partition(own, now, action);
   else
     choose_generation(own, now, action);
+  if (action.type == PartitionAction::Type::follow) waiting_since_ = kNever;
   return action;
 }
 
@@ -96,12 +98,21 @@ std::optional<LogGeneration> GenerationTracker::preferred_generation(const Local
   return best;
 }
 
+// Ram nodes without a leader cannot force a recovery, so they do not count if a disc node serves another generation.
+bool GenerationTracker::is_own_served(const LocalView& own, Instant now) const {
+  const auto serves = [&](bool is_own, bool needs_disc) {
+    return std::ranges::any_of(peers_, [&](const auto& entry) {
+      const Peer& peer = entry.second;
+      return has_valid_status(peer, now) && peer.status.is_serving && (peer.is_disc || !needs_disc) &&
+             (peer.status.generation.id == own.generation.id) == is_own;
+    });
+  };
+  return serves(true, has_lasted(waiting_since_, down_after_ms_ + kLeaderlessFor_ms, now) && serves(false, true));
+}
+
 // A node that does not serve clients follows the nodes that do, first of all those with its own generation.
 void GenerationTracker::choose_generation(const LocalView& own, Instant now, PartitionAction& action) {
-  const bool own_is_served = std::ranges::any_of(peers_, [&](const auto& peer) {
-    return has_valid_status(peer.second, now) && peer.second.status.is_serving &&
-           peer.second.status.generation.id == own.generation.id;
-  });
+  const bool own_is_served = is_own_served(own, now);
   std::optional<LogGeneration> served =
       own_is_served ? std::nullopt : preferred_generation(own, true, own.is_paused, now);
   const bool all_reported =

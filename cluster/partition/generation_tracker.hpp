@@ -103,6 +103,7 @@ class GenerationTracker {
   // precedence over this node's.
   std::optional<LogGeneration> preferred_generation(const LocalView& own, bool is_serving, bool only_preferred,
                                                     Instant now) const;
+  bool is_own_served(const LocalView& own, Instant now) const;
   void choose_generation(const LocalView& own, Instant now, PartitionAction& action);
   void check_own_partition(const LocalView& own, Instant now, PartitionAction& action);
   Instant recovery_delay(const LocalView& own, Instant now) const;
@@ -113,6 +114,7 @@ class GenerationTracker {
   bool must_wait_ = true;
   Instant majority_lost_since_ = kNever;
   Instant leaderless_since_ = kNever;
+  Instant waiting_since_ = kNever;  // for a leader of the own generation, without serving clients
   Instant unserved_since_ =
       kNever;  // since when no node serves clients with the winning generation that this node follows
 };

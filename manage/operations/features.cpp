@@ -42,7 +42,7 @@ RequestStep list_extensions(const JsonMap&, const AdminContext&) {
 
 const Operation kFeatureOperations[] = {
     {.name = "list_feature_flags",
-     .meaning = "Lists the feature flags of RabbitMQ whose features Warren has",
+     .meaning = "Lists Warren's feature flags, and those of RabbitMQ whose features it has",
      .arguments = {{"columns", Presence::rest}},
      .shape = ResultShape::rows,
      .banner = "Listing feature flags ...",
@@ -52,7 +52,7 @@ const Operation kFeatureOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/feature-flags", respond_plain_list}}},
     {.name = "enable_feature_flag",
-     .meaning = "Succeeds for the feature flags of list_feature_flags and for 'all': they are always enabled",
+     .meaning = "Checks that a feature flag, or 'all', is enabled; that happens when all members support it",
      .arguments = {{"name"}},
      .options = {{.name = "opt_in", .meaning = "accepted for old scripts"},
                  {.name = "experimental", .meaning = "accepted for old scripts"}},

@@ -16,9 +16,8 @@ constexpr std::size_t kRunConsumersMin = 16;
 constexpr std::size_t kRunMax = 32;
 // A run is at most this part of what an average consumer has got of the flood.
 constexpr std::size_t kRunsPerShareMin = 4;
-// A flood consists of batches of at least this many deliveries, or with a backlog, without a longer pause.
+// A flood consists of batches of at least this many deliveries, or with a backlog, without a pause.
 constexpr std::uint32_t kFloodBatchMin = 32;
-constexpr Instant kFloodPause_ms = 50;
 constexpr std::uint32_t kFloodMax = 1 << 30;
 
 std::int64_t first_window_bytes() { return mutant("ignore_window_updates") ? 2048 : limits::kConsumerWindowBytes; }

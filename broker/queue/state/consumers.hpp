@@ -72,6 +72,10 @@ class Consumers {
   // would cost a system call per message. Then a turn is a run, which is short compared to what each has got of the
   // flood.
   void end_batch(Instant now, bool has_backlog);
+  // Must precede next(): after a pause a turn is one message again.
+  void begin_deliveries(Instant now) {
+    if (run_ > 1 && now - flood_seen_at_ > kFloodPause_ms) run_ = 1;
+  }
 
   // A message of the consumer is no longer unacked. This and the next two functions ignore a slot without a consumer.
   void on_acked(ConsumerSlot slot);
@@ -93,6 +97,8 @@ class Consumers {
   std::size_t heap_bytes() const { return entries_.capacity() * (sizeof(QueueConsumer) + sizeof(ConsumerSlot)); }
 
  private:
+  static constexpr Instant kFloodPause_ms = 50;
+
   // The consumers of one priority. The line may have slots of consumers that were removed or cannot receive now.
   struct PriorityGroup {
     std::int32_t priority = 0;

@@ -9,6 +9,8 @@ namespace warren::broker {
 namespace {
 
 constexpr std::size_t kSendersMax = 256;
+// The senders share this many ranges of rejected publishes. Everything before a sender's oldest one is doubtful.
+constexpr std::size_t kRejectedRangesMax = kSendersMax;
 
 }  // namespace
 
@@ -37,18 +39,31 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
   if (number > sender->last + 1 && !publish.starts) return Verdict::is_early;
   // Also for a repeat: its confirm waits for a batch, which shows that the mirrors have caught up.
   has_changed_ = true;
-  if (number <= sender->last && !mutant("accept_repeated_publishes"))
-    return number <= sender->last_doubtful ? Verdict::is_doubtful : Verdict::is_accepted;
+  if (number <= sender->last && !mutant("accept_repeated_publishes")) {
+    const bool was_rejected = std::ranges::any_of(
+        sender->rejected, [number](const Numbers& range) { return range.first <= number && number <= range.last; });
+    return was_rejected || number <= sender->last_doubtful ? Verdict::is_doubtful : Verdict::is_accepted;
+  }
   sender->last = number;
   if (publish.is_refused || (publish.repeats_from && publish.repeats_from < since_)) {
-    sender->last_doubtful = number;
+    reject_last(*sender);
     return Verdict::is_doubtful;
   }
   last_epoch_ = epoch;
   return Verdict::is_new;
 }
 
-void SenderTable::on_rejected(const Enqueue& publish) { find(publish.publisher)->last_doubtful = publish.sequence; }
+void SenderTable::on_rejected(const Enqueue& publish) { reject_last(*find(publish.publisher)); }
+
+void SenderTable::reject_last(Sender& sender) {
+  std::vector<Numbers>& ranges = sender.rejected;
+  if (!ranges.empty() && ranges.back().last + 1 == sender.last) return void(ranges.back().last = sender.last);
+  while (ranges.size() >= kRejectedRangesMax / senders_.size()) {
+    sender.last_doubtful = std::max(sender.last_doubtful, ranges.front().last);
+    ranges.erase(ranges.begin());
+  }
+  ranges.push_back({sender.last, sender.last});
+}
 
 void SenderTable::contest(Epoch contested) {
   if (last_epoch_ > contested) return;
@@ -58,10 +73,16 @@ void SenderTable::contest(Epoch contested) {
 void SenderTable::encode(ByteBuffer& out) const {
   append_varint(out, since_.value);
   append_varint(out, last_epoch_.value);
-  for (const Sender& sender : senders_)
+  for (const Sender& sender : senders_) {
     for (const std::uint64_t number : {std::uint64_t{sender.node.value}, std::uint64_t{sender.shard},
                                        std::uint64_t{sender.stream}, sender.last, sender.last_doubtful})
       append_varint(out, number);
+    append_varint(out, sender.rejected.size());
+    for (const Numbers& range : sender.rejected) {
+      append_varint(out, sender.last - range.first);
+      append_varint(out, range.last - range.first);
+    }
+  }
 }
 
 bool SenderTable::decode(std::string_view bytes) {
@@ -69,9 +90,18 @@ bool SenderTable::decode(std::string_view bytes) {
   since_ = Epoch(reader.varint());
   last_epoch_ = Epoch(reader.varint());
   senders_.clear();
-  while (!reader.at_end() && senders_.size() < kSendersMax)
-    senders_.push_back({NodeId(static_cast<std::uint32_t>(reader.varint())), static_cast<ShardIndex>(reader.varint()),
-                        static_cast<std::uint32_t>(reader.varint()), reader.varint(), reader.varint()});
+  while (reader.ok() && !reader.at_end() && senders_.size() < kSendersMax) {
+    Sender& sender = senders_.emplace_back(
+        Sender{NodeId(static_cast<std::uint32_t>(reader.varint())), static_cast<ShardIndex>(reader.varint()),
+               static_cast<std::uint32_t>(reader.varint()), reader.varint(), reader.varint()});
+    const std::uint64_t ranges = reader.varint();
+    if (ranges > kRejectedRangesMax) return false;
+    sender.rejected.resize(ranges);
+    for (Numbers& range : sender.rejected) {
+      range.first = sender.last - reader.varint();
+      range.last = range.first + reader.varint();
+    }
+  }
   return reader.ok() && reader.at_end();
 }
 

@@ -41,17 +41,23 @@ class SenderTable {
   bool decode(std::string_view bytes);
 
  private:
+  struct Numbers {
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
+  };
   // The latest stream of one shard.
   struct Sender {
     NodeId node;
     ShardIndex shard = 0;
     std::uint32_t stream = 0;
-    std::uint64_t last = 0;           // all publishes up to it have been admitted
-    std::uint64_t last_doubtful = 0;  // at most `last`; all later ones up to `last` were accepted
+    std::uint64_t last = 0;              // all publishes up to it have been admitted
+    std::uint64_t last_doubtful = 0;     // at most `last`; all later ones up to `last` were accepted, except `rejected`
+    std::vector<Numbers> rejected = {};  // the latest ones, in ascending order
   };
 
   Sender* find(const SessionRef& resender);
   Sender& add(const SessionRef& resender, Epoch epoch);
+  void reject_last(Sender& sender);
 
   Epoch since_;
   Epoch last_epoch_;  // in which a publish was last accepted

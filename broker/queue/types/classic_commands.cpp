@@ -36,6 +36,7 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
     }
   }
   const Instant deadline = message_deadline(*enqueue.message, ttl_ms, now.instant_ms);
+  if (consumers_ != nullptr) consumers_->begin_deliveries(now.instant_ms);
   QueueConsumer* const consumer =
       messages_.ready().empty() && !has_requeued_ && consumers_ != nullptr && !is_dead_lettered
           ? consumers_->next(effects.deferred_consumers, messages_.ref().id)
@@ -241,6 +242,7 @@ void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueE
 
 void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most) {
   if (has_requeued_ || consumers_ == nullptr) return;
+  consumers_->begin_deliveries(now.instant_ms);
   for (; most > 0 && messages_.ready().available(); --most) {
     QueueConsumer* consumer = consumers_->next(effects.deferred_consumers, messages_.ref().id);
     if (consumer == nullptr) return;

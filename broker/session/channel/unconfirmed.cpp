@@ -75,7 +75,7 @@ void UnconfirmedPublishes::reject_from_node(NodePublishes& range) {
   range.node = {};
   for (std::uint64_t number = std::max(range.first, first_); number <= range.last && number < end; ++number) {
     Entry& entry = entries_[number - first_];
-    if (entry.state != State::open) continue;
+    if (entry.state != State::open || entry.is_numbered) continue;
     entry.rejected = true;
     complete(entry, number);
   }

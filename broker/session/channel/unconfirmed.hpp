@@ -38,6 +38,8 @@ class UnconfirmedPublishes {
 
   // The last publish went to queues on another node.
   void expect_from(NodeId node);
+  // The last publish is numbered for all its queues. It is answered whichever node is lost.
+  void expect_from_resender() { entries_[entries_.size() - 1].is_numbered = true; }
   // After an owner change, `to` may confirm publishes to `from` (none: all open ones). The loss of either rejects them.
   void move_to_owner(NodeId from, NodeId to);
   // The node answers no more: rejects its open publishes.
@@ -63,6 +65,7 @@ class UnconfirmedPublishes {
     std::uint32_t pending_queues;
     State state;
     bool rejected;
+    bool is_numbered = false;
   };
 
   // A range of publishes that one node has to confirm, or had to while they were open.

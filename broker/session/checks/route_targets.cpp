@@ -6,6 +6,7 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
   targets.queues.clear();
   targets.remote_nodes.clear();
   targets.unavailable = false;
+  targets.are_numbered = catalog.node_count() > 1;
   if (catalog.node_count() <= 1) {
     targets.queues.assign(route.begin(), route.end());
     return;
@@ -19,8 +20,9 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
       continue;
     }
     targets.queues.push_back(ref);
-    if (owner != self && !has_numbered_publishes(catalog, *queue) && !contains(targets.remote_nodes, owner))
-      targets.remote_nodes.push_back(owner);
+    if (owner != self && has_numbered_publishes(catalog, *queue)) continue;
+    targets.are_numbered = false;
+    if (owner != self && !contains(targets.remote_nodes, owner)) targets.remote_nodes.push_back(owner);
   }
 }
 

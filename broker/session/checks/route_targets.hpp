@@ -13,6 +13,7 @@ struct RouteTargets {
   std::vector<QueueRef> queues;
   std::vector<NodeId> remote_nodes;  // other nodes whose loss rejects a publish to them, each once
   bool unavailable = false;          // the route also leads to a queue whose owner is down
+  bool are_numbered = false;         // the publishes to all of `queues`
 };
 
 // Whether the node is reachable. `self` always is.

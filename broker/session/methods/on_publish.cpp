@@ -193,6 +193,7 @@ MethodError resume_publish(MethodContext& ctx) {
 std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets) {
   const std::uint64_t sequence = confirms.add(static_cast<std::uint32_t>(targets.queues.size()), targets.unavailable);
   for (const NodeId node : targets.remote_nodes) confirms.expect_from(node);
+  if (targets.are_numbered) confirms.expect_from_resender();
   if (targets.queues.empty()) ctx.mark_unflushed();
   return sequence;
 }

@@ -257,4 +257,20 @@ TEST_CASE("a status expires, and a generation is served by nodes that are settle
   CHECK_FALSE(one.tracker.served_generation(kOfB.id, GenerationTracker::kStatusValidFor_ms).has_value());
 }
 
+TEST_CASE("a starting node does not wait for ever for ram nodes without a leader while a disc node serves") {
+  TrackerFixture one;
+  one.tracker.set_members({NodeId(2), NodeId(3)}, {NodeId(2)});
+  one.local.is_serving = false;
+  one.local.has_no_leader = true;
+  const auto update = [&](Instant at) {
+    one.now = at;
+    one.on_status(2, status_of(kOfB));
+    one.on_status(3, status_of(kRoot));
+    return one.update(at).type;
+  };
+  CHECK(update(0) == ActionType::none);
+  CHECK(update(kLeaderlessFor_ms - 1) == ActionType::none);
+  CHECK(update(kLeaderlessFor_ms) == ActionType::follow);
+}
+
 }  // namespace warren::generation_tracker_test

@@ -186,7 +186,7 @@ TEST_CASE("many consumers get a flood in runs, and single messages in turn again
   deliver(consumers, 16 * 8);
   consumers.end_batch(1000, false);
   CHECK(deliver(consumers, 4) == Ids{1, 1, 2, 2});
-  consumers.end_batch(2000, false);
+  consumers.begin_deliveries(2000);
   CHECK(deliver(consumers, 2) == Ids{3, 4});
 }
 

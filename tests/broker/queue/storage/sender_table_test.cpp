@@ -55,12 +55,19 @@ TEST_CASE("streams and senders are numbered separately") {
   CHECK(table.admit(publish(1, {}, 10), kFirst) == is_new);
 }
 
-TEST_CASE("the repeat of a rejected publish is never confirmed") {
-  SenderTable table = table_with(2);
-  table.on_rejected(publish(2));
-  CHECK(table.admit(publish(3), kFirst) == is_new);
-  CHECK(table.admit(publish(2, kFirst), kSecond) == is_doubtful);
-  CHECK(table.admit(publish(3, kFirst), kSecond) == is_accepted);
+TEST_CASE("the repeat of a rejected publish is never confirmed, and those of its latest neighbours are") {
+  SenderTable table(kFirst);
+  for (std::uint64_t number = 1; number <= 2000; ++number) {
+    table.admit(publish(number), kFirst);
+    if (number % 2 == 0) table.on_rejected(publish(number));
+  }
+  ByteBuffer bytes;
+  table.encode(bytes);
+  CHECK(bytes.size() < 1000);
+  REQUIRE(table.decode(bytes.view()));
+  for (const std::uint64_t number : {2, 1998, 2000})
+    CHECK(table.admit(publish(number, kFirst), kSecond) == is_doubtful);
+  for (const std::uint64_t number : {1901, 1999}) CHECK(table.admit(publish(number, kFirst), kSecond) == is_accepted);
 }
 
 TEST_CASE("a repeat from before the start of the table is doubtful, and a first publish is not") {

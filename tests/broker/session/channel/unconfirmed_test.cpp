@@ -246,4 +246,15 @@ TEST_CASE("a publish with an unavailable queue is rejected once the available on
   CHECK(flush_text(confirms) == "2-");
 }
 
+TEST_CASE("the loss of a new owner does not reject numbered publishes") {
+  UnconfirmedPublishes confirms;
+  confirms.add(1);
+  confirms.add(1);
+  confirms.expect_from_resender();
+  confirms.move_to_owner({}, NodeId(2));
+  confirms.reject_from_node(NodeId(2));
+  CHECK(flush_text(confirms) == "1-");
+  CHECK(confirms.open() == 1);
+}
+
 }  // namespace warren::broker::session
