@@ -90,7 +90,8 @@ void Shard::deliver_queue_commands() {
     delivery_.run(pending_.queue_commands, deliver);
     if (delivery_.interrupted()) delivery_.refill(settings_.step_units);  // neither list delays the other
     delivery_.run(pending_.outgoing_commands, [this](std::span<broker::AddressedCommand> commands) {
-      if (order_barriers_.idle()) return deliver_outgoing(commands);
+      if (order_barriers_.idle())
+        return catalog().node_count() > 1 ? deliver_outgoing(commands) : deliver_or_forward(commands);
       for (broker::AddressedCommand& command : commands)
         if (!order_barriers_.hold(command)) deliver_outgoing({&command, 1});
     });
@@ -102,8 +103,7 @@ void Shard::deliver_queue_commands() {
 }
 
 void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
-  const broker::QueueDefinition* queue =
-      catalog().node_count() > 1 ? resender_.find_target(commands.front().to.id) : nullptr;
+  const broker::QueueDefinition* queue = resender_.find_target(commands.front().to.id);
   if (queue == nullptr) return deliver_or_forward(commands);
   for (broker::AddressedCommand& command : commands) {
     auto* publish = std::get_if<broker::Enqueue>(&command.command);

@@ -110,7 +110,8 @@ void Session::on_channel_frame(const amqp::Frame& frame, SessionContext& context
   if (frame.is(FrameType::body)) {
     step = content.body(frame.payload, frame.last);
   } else if (frame.is(FrameType::header)) {
-    const std::string address = own_reply_address(MethodContext{session_, channel, context});
+    const std::string address =
+        channel.reply_consumer ? own_reply_address(MethodContext{session_, channel, context}) : std::string();
     const PropertyRules rules{session_.user, session_.impersonator, address};
     step = content.header(frame.payload, rules, channel.closing ? 0 : context.settings.max_message_size,
                           context.properties);

@@ -43,8 +43,7 @@ SessionHost::SessionHost(const ShardSettings& settings, const broker::Catalog& c
   context_.logins = &logins_;
 }
 
-SessionHost::SessionEntry* SessionHost::find(SessionId id) {
-  if (id == cached_id_ && cached_id_) return cached_;
+SessionHost::SessionEntry* SessionHost::look_up(SessionId id) {
   std::unique_ptr<SessionEntry>* found = sessions_.find(id);
   if (found == nullptr) return nullptr;
   cached_id_ = id;
@@ -70,10 +69,7 @@ std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
   return entry;
 }
 
-void SessionHost::touch(SessionId id, SessionEntry& entry) {
-  set_sender(id);
-  entry.dirty = any_dirty_ = true;
-  if (entry.busy) return;
+void SessionHost::make_busy(SessionId id, SessionEntry& entry) {
   entry.busy = true;
   busy_.push_back(id);
   if (entry.session.output().bytes().capacity() != 0 || spare_outputs_.empty()) return;

@@ -159,12 +159,18 @@ class SessionHost {
     std::vector<ShardAddress> full_windows;  // to which it has published; it is not read until they have room
   };
 
-  SessionEntry* find(SessionId id);
+  SessionEntry* find(SessionId id) { return id == cached_id_ && cached_id_ ? cached_ : look_up(id); }
+  SessionEntry* look_up(SessionId id);
   Session& add(Session&& session);
   // Removes the session, and stops counting its connection.
   std::unique_ptr<SessionEntry> take(SessionId id);
   void move_away(SessionId id, ShardIndex to);
-  void touch(SessionId id, SessionEntry& entry);
+  void touch(SessionId id, SessionEntry& entry) {
+    set_sender(id);
+    entry.dirty = any_dirty_ = true;
+    if (!entry.busy) make_busy(id, entry);
+  }
+  void make_busy(SessionId id, SessionEntry& entry);
   // The following queue commands come from this session (none: not from a session).
   void set_sender(SessionId id);
   void continue_commits();
