@@ -34,7 +34,7 @@ struct ClusterMembers {
 struct MessageReceived {
   NodeId node;
 };
-// The node's process has ended: it is unreachable without a timeout, and the other observers are told at once.
+// The node's process has ended: it is unreachable without a timeout, and heartbeats report that at once.
 struct ProcessEnded {
   NodeId node;
 };

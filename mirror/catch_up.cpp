@@ -34,7 +34,7 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
   return chunks.live_count(load.level, load.first) == 0 ? 0 : chunks.meta({load.queue.id, load.level, load.first}).last;
 }
 
-// What the mirror needs of the records from before the start of its stream, beside messages: the positions up to which
+// The state from before the start of the stream that a mirror needs beside messages: the positions up to which
 // the queue has delivered, and the table of senders. Null: nothing.
 std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue, bool with_senders) {
   const std::vector<Position> marks = queue.meta().delivered;

@@ -16,6 +16,16 @@ constexpr Instant kStalledAfter_ms = 600;
 // Messages of a discarded generation that could not be sent are retried after this time.
 constexpr Instant kReplayRetry_ms = 20;
 
+std::uint32_t first_stream(const ShardSettings& settings) {
+  return static_cast<std::uint32_t>(Rng(settings.seed ^ settings.identity.incarnation).next());
+}
+
+LogLine loss_line(const broker::QueueDefinition* queue, std::uint32_t messages, const persist::IoError& error) {
+  std::string text = fmt::format("store: {} messages of queue '{}' lost: {}", messages,
+                                 queue == nullptr ? "" : queue->name, error.message);
+  return fault_line(LastingFault::data_damaged, std::move(text), LogLevel::warning);
+}
+
 }  // namespace
 
 Shard::Shard(ShardSettings settings)
@@ -33,8 +43,7 @@ Shard::Shard(ShardSettings settings)
       sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),
       publishers_(catalog(), router_, rng_, pending_),
       resender_(catalog(), shard_sender_, pending_, {settings_.identity.self, settings_.shard},
-                settings_.stalled_after_ms,
-                static_cast<std::uint32_t>(Rng(settings_.seed ^ settings_.identity.incarnation).next())),
+                settings_.stalled_after_ms, first_stream(settings_)),
       forwarder_(settings_, catalog(), pending_, shard_sender_, sessions_),
       flow_({.settings = settings_,
              .catalog = catalog(),
@@ -106,10 +115,7 @@ void Shard::on(Tick&) {
     release_barriers();
   }
   for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) execute(RestartPeer{owner});
-  if (now_.instant_ms >= resender_.deadline()) {
-    resender_.reject_expired(now_.instant_ms);
-    flow_.check_paused_publishers();
-  }
+  if (resender_.reject_expired(now_.instant_ms)) flow_.check_paused_publishers();
   store_scheduler_.retry_requests();
   queues_.dead_letter_publisher().publish_due(now_.instant_ms, pending_.queue_commands);
   while (timers_.next_ms() <= now_.instant_ms) {
@@ -179,11 +185,7 @@ void Shard::on(ChunkReply& input) {
   if (input.load.for_scan != 0) return queries_.messages().on_chunk_loaded(input, queues_);
   if (input.load.for_replay) return reconciler_.replay().on_chunk_loaded(input.load, input.messages);
   const std::uint32_t lost = queues_.on_chunk_loaded(input, now_, host_effects());
-  if (!damaged || lost == 0) return;
-  const broker::QueueDefinition* queue = catalog().queue(input.load.queue.id);
-  std::string text = fmt::format("store: {} messages of queue '{}' lost: {}", lost, queue == nullptr ? "" : queue->name,
-                                 input.error->message);
-  pending_.log.push_back(fault_line(LastingFault::data_damaged, std::move(text), LogLevel::warning));
+  if (damaged && lost != 0) pending_.log.push_back(loss_line(catalog().queue(input.load.queue.id), lost, *input.error));
 }
 
 // ---- the end of a step ----
@@ -211,7 +213,7 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
   effects.wal_needs_sync = wal_tracker_.needs_sync();
   if (std::optional<ByteBuffer> write = wal_tracker_.take_write()) effects.wal_writes.push_back(*std::move(write));
   std::vector<broker::ChunkRequest>& requests = store_scheduler_.chunk_requests();
-  queues_.request_chunks(requests, store_scheduler_.is_paging() && queues_.is_overfull());
+  queues_.request_chunks(requests, store_scheduler_.is_paging() && queues_.paging().is_overfull());
   effects.loads.insert(effects.loads.end(), requests.begin(), requests.end());
   requests.clear();
   // Until the queues run, it is unknown which WAL segments they need.

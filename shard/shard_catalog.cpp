@@ -21,6 +21,10 @@ std::vector<NodeId> running_but_unreachable(const broker::Catalog& catalog, cons
   return nodes;
 }
 
+bool is_discarded(const std::vector<std::uint64_t>& generations, const broker::Catalog& next) {
+  return !generations.empty() && !next.counters().generations.contains(generations.back());
+}
+
 }  // namespace
 
 // ---- effects of the controller ----
@@ -184,8 +188,7 @@ void Shard::execute(const ChangeOwners& action) {
 
 // The former owner republishes what it has accepted under a discarded generation, so that is not sent again.
 void Shard::execute(const CompareGenerations& action) {
-  const std::vector<std::uint64_t>& former = action.former.generations.ids;
-  if (!former.empty() && !catalog().counters().generations.contains(former.back())) resender_.reject_all();
+  if (is_discarded(action.former.generations.ids, catalog())) resender_.reject_all();
   flow_.check_paused_publishers();
   reconciler_.execute(action, now_, host_effects());
 }

@@ -89,9 +89,8 @@ void Shard::deliver_queue_commands() {
   if (!delivery_.interrupted()) {  // a publisher's newer messages must not overtake its returned ones
     delivery_.run(pending_.queue_commands, deliver);
     if (delivery_.interrupted()) delivery_.refill(settings_.step_units);  // neither list delays the other
-    delivery_.run(pending_.outgoing_commands, [this](std::span<broker::AddressedCommand> commands) {
-      if (order_barriers_.idle())
-        return catalog().node_count() > 1 ? deliver_outgoing(commands) : deliver_or_forward(commands);
+    delivery_.run(pending_.outgoing_commands, [this, is_alone = catalog().node_count() <= 1](auto commands) {
+      if (order_barriers_.idle()) return is_alone ? deliver_or_forward(commands) : deliver_outgoing(commands);
       for (broker::AddressedCommand& command : commands)
         if (!order_barriers_.hold(command)) deliver_outgoing({&command, 1});
     });

@@ -12,8 +12,8 @@
 #include "base/features.hpp"
 #include "base/ids.hpp"
 #include "base/secret.hpp"
-#include "base/sparse.hpp"
 #include "broker/catalog/policies/policy.hpp"
+#include "broker/catalog/sparse.hpp"
 
 namespace warren::broker {
 
@@ -135,7 +135,7 @@ struct ExchangeDefinition {
   amqp::Table arguments;
 };
 
-// What a mirrored queue remembers of its epochs, for the end of a partition (decision 24).
+// The former epochs of a mirrored queue, for the end of a partition (decision 24).
 struct EpochHistory {
   // The last epoch whose messages another side of a partition may have delivered too; zero: none.
   Epoch contested = {};

@@ -34,8 +34,7 @@ void Raft::on(MemberEnded& input) {
   hurry_election();
 }
 
-// The voters take turns, so that they do not split the vote. A pre-vote fails while the others do not know of the end
-// yet.
+// The voters take turns, so that they do not split the vote. A pre-vote fails until other voters know of the end.
 void Raft::hurry_election() {
   constexpr Instant kTurn_ms = 10;
   if (now_ >= hurry_until_ || leader_) return;

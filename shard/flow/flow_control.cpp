@@ -77,7 +77,7 @@ void FlowControl::check_paused_publishers() {
 bool FlowControl::is_congested() const {
   // Publishers wait while messages are written to the store, but not for messages that the store never gets.
   return parts_.wal_tracker.is_full() || parts_.order_barriers.held_bytes() > kBarrierBytesMax ||
-         (parts_.store_scheduler.is_paging() && parts_.queues.is_overfull());
+         (parts_.store_scheduler.is_paging() && parts_.queues.paging().is_overfull());
 }
 
 void FlowControl::update_alarms() {

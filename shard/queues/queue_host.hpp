@@ -85,9 +85,8 @@ class QueueHost {
   // `contents`: those that this node already has.
   void create(const broker::QueueDefinition& definition, const Now& now,
               std::optional<broker::QueueContents> contents = {});
-  // Must be called before any queue is restored.
-  void restore(const RecoveredBodies& bodies) { paging_.bodies().restore(bodies); }
-  // Loads recovered contents into a queue or mirror that was just created. Requires: it is here.
+  // Loads recovered contents into a queue or mirror that was just created. Requires: it is here, and the shared bodies
+  // are restored.
   void restore(broker::RecoveredQueue recovered, const Now& now);
   // Erases recovered contents of a queue that this node neither owns nor mirrors any more.
   void drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects);
@@ -175,12 +174,15 @@ class QueueHost {
 
   QueuePaging& paging() { return paging_; }
   const QueuePaging& paging() const { return paging_; }
-  bool is_overfull() const { return paging_.is_overfull(); }
+  // Calls visit(PagedMessages&) for the divergent messages of a queue, and then for the queue or mirror here.
+  template <class Visit>
+  void for_each_paged(QueueId id, const Visit& visit) {
+    divergent_.for_each_of(id, visit);
+    if (broker::PagedMessages* paged = find_paged(id)) visit(*paged);
+  }
   // Adds to the job what the store lacks of a queue's records in a segment, with about `bytes_max` of messages. False:
   // there are more messages.
   bool flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now, StoreJob& job);
-  // Adds to the job the messages of the run that are left and in no chunk.
-  void flush_direct(const broker::WalRecordWriter::DirectRun& run, const Now& now, StoreJob& job);
   // The store has committed the job.
   void on_job_committed(const StoreJob& job);
   // Requests the chunks that queues with input since the last call will need soon. While paging is behind, chunks are

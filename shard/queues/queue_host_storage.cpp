@@ -58,21 +58,13 @@ bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t by
                             StoreJob& job) {
   bool is_here = false;
   bool is_complete = true;
-  const auto flush = [&](broker::PagedMessages& paged) {
+  // The store keeps the metadata of the last one.
+  for_each_paged(id, [&](broker::PagedMessages& paged) {
     is_here = true;
     is_complete &= paging_.flush_range(paged.messages, span, bytes_max, now, job);
-  };
-  divergent_.for_each_of(id, flush);
-  // Comes last, so that the store keeps its metadata.
-  if (broker::PagedMessages* paged = find_paged(id)) flush(*paged);
+  });
   if (!is_here) job.erased_queues.push_back(id);
   return is_complete;
-}
-
-void QueueHost::flush_direct(const broker::WalRecordWriter::DirectRun& run, const Now& now, StoreJob& job) {
-  const auto flush = [&](broker::PagedMessages& paged) { paging_.flush_direct(paged.messages, run, now, job); };
-  divergent_.for_each_of(run.queue, flush);
-  if (broker::PagedMessages* paged = find_paged(run.queue)) flush(*paged);
 }
 
 void QueueHost::on_job_committed(const StoreJob& job) {
@@ -82,12 +74,10 @@ void QueueHost::on_job_committed(const StoreJob& job) {
   for (const broker::ChunkWrite& write : job.writes) {
     const QueueId id = write.key.queue;
     // Messages ignore a chunk that they do not have.
-    const auto on_written = [&](broker::PagedMessages& paged) {
+    for_each_paged(id, [&](broker::PagedMessages& paged) {
       paged.messages.on_chunk_written(write.key.level, write.key.first);
       paging_.lists().update(paged);
-    };
-    divergent_.for_each_of(id, on_written);
-    if (broker::PagedMessages* paged = find_paged(id)) on_written(*paged);
+    });
     if (LocalQueue* hosted = find(id); hosted != nullptr && hosted->queue->stats().consumers != 0)
       may_need_chunks_.push_back(id);
   }

@@ -34,7 +34,7 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
   for (const QueueId id : defined_queues())
     if (const broker::QueueDefinition& queue = *catalog_.queue(id); queue.owner == self || queue.mirrored_by(self))
       queues_.reconcile(queue, self, now, effects);
-  queues_.restore(bodies);
+  queues_.paging().bodies().restore(bodies);
   for (DivergentQueue& queue : divergent) replay_.add(set_aside(std::move(queue), recovered, now), now, effects);
   for (broker::RecoveredQueue& queue : recovered) {
     const broker::QueueDefinition* definition = catalog_.queue(queue.meta.queue);

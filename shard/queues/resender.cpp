@@ -61,8 +61,8 @@ void Resender::answer(StreamId id, std::uint64_t first, std::uint64_t last, bool
   for (std::uint64_t number = std::max(first, stream->first); number <= last; ++number) {
     KeptPublish& publish = stream->kept[number - stream->first];
     if (publish.sequence != 0)
-      is_confirmed ? tell_publisher<broker::PublishConfirmed>(publish)
-                   : tell_publisher<broker::PublishRejected>(publish);
+      is_confirmed ? answer_publisher<broker::PublishConfirmed>(publish)
+                   : answer_publisher<broker::PublishRejected>(publish);
     publish.sequence = 0;
     publish.is_answered = true;
   }
@@ -80,7 +80,7 @@ void Resender::answer(StreamId id, std::uint64_t first, std::uint64_t last, bool
 
 // One event covers consecutive publishes of a channel.
 template <class Answer>
-void Resender::tell_publisher(const KeptPublish& publish) {
+void Resender::answer_publisher(const KeptPublish& publish) {
   std::vector<broker::AddressedEvent>& events = pending_.session_events;
   Answer* run =
       events.empty() || events.back().to != publish.publisher ? nullptr : std::get_if<Answer>(&events.back().event);
@@ -145,11 +145,13 @@ void Resender::reject_all() {
   for (const StreamId id : streams_where([](const Stream&) { return true; })) reject_stream(id);
 }
 
-void Resender::reject_expired(Instant now) {
+bool Resender::reject_expired(Instant now) {
+  if (now < deadline_) return false;
   for (const StreamId id : streams_where([now](const Stream& stream) { return stream.expires_at <= now; }))
     reject_stream(id);
   deadline_ = kNever;
   streams_.for_each([this](StreamId, const Stream& stream) { deadline_ = std::min(deadline_, stream.expires_at); });
+  return true;
 }
 
 }  // namespace warren::shard

@@ -1,8 +1,8 @@
-// Keeps what the clients of a shard publish to mirrored queues elsewhere until the queue has answered, and sends it
+// Keeps the publishes of a shard's clients to mirrored queues elsewhere until the queue has answered, and sends them
 // again when the queue has another owner or the link was reset (decision 58).
 //
 // The publishes to one queue form a stream with consecutive numbers, by which the queue recognises those that it has
-// (SenderTable). A stream ends with its last answer. What it keeps counts against the window to the owner.
+// (SenderTable). A stream ends with its last answer. Its messages count against the window to the owner.
 #pragma once
 
 #include <cstdint>
@@ -41,13 +41,14 @@ class Resender {
 
   // These send publishes again, or reject them if their queue has no owner that can answer.
   void on_owner_changed(QueueId queue, Instant now);
-  // What was on its way to or from that node is lost, or the node is stalled.
+  // The batches to or from that node are lost, or the node is stalled.
   void on_peer_lost(NodeId node, Instant now);
 
   // These reject publishes: their queue is not the same in another generation, or this node has discarded its own.
   void reject(QueueId queue);
   void reject_all();
-  void reject_expired(Instant now);
+  // Returns whether the deadline had come.
+  bool reject_expired(Instant now);
   Instant deadline() const { return deadline_; }
 
  private:
@@ -76,7 +77,7 @@ class Resender {
   void answer(StreamId id, std::uint64_t first, std::uint64_t last, bool is_confirmed);
   void reject_stream(StreamId id) { answer(id, 0, ~std::uint64_t{0}, false); }
   template <class Answer>
-  void tell_publisher(const KeptPublish& publish);
+  void answer_publisher(const KeptPublish& publish);
   void start_timeout(Stream& stream, Instant now);
   template <class Wanted>
   std::vector<StreamId> streams_where(const Wanted& wanted) const;

@@ -35,7 +35,8 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
   StoreJob job;
   // Confirms wait for these, and for the end of a job even if no message is left.
   const bool is_awaited = wal_tracker_.has_direct_writes();
-  for (const auto& run : wal_tracker_.take_direct_runs()) host_.flush_direct(run, now, job);
+  for (const auto& run : wal_tracker_.take_direct_runs())
+    host_.for_each_paged(run.queue, [&](auto& paged) { host_.paging().flush_direct(paged.messages, run, now, job); });
   if (flushing_segment_ || wal_tracker_.should_flush_segment()) flush_oldest_segment(now, job);
   page_out(now, job);
   if (!erased_chunks_.empty()) flush_ms_ = std::min(flush_ms_, now.instant_ms + kErasesWait_ms);

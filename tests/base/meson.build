@@ -13,5 +13,4 @@ base_tests = files(
   'ring_test.cpp',
   'rng_test.cpp',
   'secret_test.cpp',
-  'sparse_test.cpp',
 )

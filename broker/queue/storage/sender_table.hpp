@@ -1,4 +1,4 @@
-// What a queue remembers of numbered publishes, so that it accepts each one once, however often it is sent.
+// The numbers of the publishes that a queue has received, so that it accepts each one once, however often it is sent.
 //
 // The table is replicated in the same batches as the messages, and is never stored: a process that starts has none.
 // See decision 58, and the idempotent producers of Kafka (KIP-98).

@@ -39,7 +39,7 @@ struct ResenderFixture {
     REQUIRE(queue().owner == kLocalNode);
     resender.on_owner_changed(id, 0);
   }
-  // What the publisher was told since the last call.
+  // The answers to the publisher since the last call.
   std::string take_answers() {
     std::string text;
     for (const broker::AddressedEvent& one : std::exchange(pending.session_events, {})) {

@@ -152,7 +152,7 @@ TEST_CASE("recovery counts references, and erases bodies without any") {
   CHECK(shard.bodies.last_id == 78);
   CHECK(shard.bodies.pinned.empty());
   QueueHost host(world.catalog, world.router, world.timers, world.storage);
-  host.restore(shard.bodies);
+  host.paging().bodies().restore(shard.bodies);
   for (broker::RecoveredQueue& queue : shard.queues) {
     host.create(*world.catalog.queue(queue.meta.queue), world.now);
     host.restore(std::move(queue), world.now);

@@ -30,7 +30,7 @@ SenderTable table_with(std::uint64_t publishes) {
 
 }  // namespace
 
-TEST_CASE("a replicated table of senders tells the publishes that the queue has from those that it lacks") {
+TEST_CASE("a replicated table of senders separates the publishes that the queue has from those that it lacks") {
   ByteBuffer bytes;
   table_with(2).encode(bytes);
   SenderTable copy(kSecond);

@@ -287,6 +287,8 @@ void World::check_clusters() {
       const NodeProcess& process = processes_of_[(*found)->index];
       if (node.incarnation == 0 || process.was_wiped || !process.identity) return;
       const cluster::NodeIdentity& identity = process.identity->identity;
+      // The process of a node that has just been reset is still stopping.
+      if (found->get() == leader.get() && identity.generation != leader->identity.generation) return;
       if (identity.generation != leader->identity.generation || identity.self != node.id)
         sim_.fail("no node is in two clusters", "{} is in another cluster than {}, which lists it", node.name,
                   leader->identity.name);

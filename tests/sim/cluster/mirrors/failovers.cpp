@@ -1,5 +1,6 @@
-// The scenario `failovers`.
+// The scenario `failovers`, and its checks.
 #include <algorithm>
+#include <utility>
 
 #include "tests/sim/cluster/world.hpp"
 
@@ -55,6 +56,20 @@ void World::kill_owner(const Trigger& trigger) {
   const bool is_silent = owner != nullptr && owner->disc() && mirror_rng_.one_in(4);
   crash_later(holders.front(), is_silent ? CrashKind::power : CrashKind::process,
               random(is_second ? 4 * kKillWithin : kKillWithin), 1 + random(kOwnerAwayMax));
+}
+
+void MirrorChecks::nacked(std::size_t number) {
+  if (protected_.contains(number))
+    sim_.fail("a failover causes no nack", "message {} of {}", number,
+              checks_.entities()[checks_.publishes()[number].queue].name);
+}
+
+// Each copy is first delivered without the flag.
+void MirrorChecks::check_one_copy(std::size_t number, bool redelivered) {
+  const auto found = protected_.find(number);
+  if (found != protected_.end() && !redelivered && std::exchange(found->second, true))
+    sim_.fail("a failover causes no second copy", "message {} of {}", number,
+              checks_.entities()[checks_.publishes()[number].queue].name);
 }
 
 }  // namespace warren::sim::multi_node

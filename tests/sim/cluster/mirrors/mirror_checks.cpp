@@ -236,20 +236,6 @@ void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   triggers_.push_back({Trigger::Kind::confirmed, checks_.publishes()[publish].queue, {}, publish});
 }
 
-void MirrorChecks::nacked(std::size_t number) {
-  if (protected_.contains(number))
-    sim_.fail("a failover causes no nack", "message {} of {}", number,
-              checks_.entities()[checks_.publishes()[number].queue].name);
-}
-
-// Each copy is first delivered without the flag.
-void MirrorChecks::check_one_copy(std::size_t number, bool redelivered) {
-  const auto found = protected_.find(number);
-  if (found != protected_.end() && !redelivered && std::exchange(found->second, true))
-    sim_.fail("a failover causes no second copy", "message {} of {}", number,
-              checks_.entities()[checks_.publishes()[number].queue].name);
-}
-
 void MirrorChecks::got(std::size_t number, const Member& server, const broker::Catalog& catalog, bool redelivered) {
   check_one_copy(number, redelivered);
   const Publish& publish = checks_.publishes()[number];

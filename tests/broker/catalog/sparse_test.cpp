@@ -1,10 +1,12 @@
-#include "base/sparse.hpp"
+#include "broker/catalog/sparse.hpp"
 
 #include <doctest/doctest.h>
 
 #include <vector>
 
 namespace warren::sparse_test {
+
+using broker::Sparse;
 
 TEST_CASE("a sparse value is its default until it is edited, and a copy is independent") {
   Sparse<std::vector<int>> first;

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-namespace warren {
+namespace warren::broker {
 
 // Is copied like a value.
 template <class Value>
@@ -28,4 +28,4 @@ class Sparse {
   std::unique_ptr<Value> value_;
 };
 
-}  // namespace warren
+}  // namespace warren::broker
