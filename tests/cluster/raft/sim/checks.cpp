@@ -74,7 +74,7 @@ void InvariantChecker::on_proposal_committed(ProposalId proposal_id, Index index
   applied_in_term_.emplace(index, by.raft->status().term);
   if (!first && found->second != entry)
     report_violation(fmt::format("entry {} was accepted and is another", entry.id.index));
-  if (entry.type == EntryType::command) return;
+  if (!guarded_.contains(proposal_id)) return;
   definitions_.push_back(entry);
   const auto holds = [&](const Node& node) { return node.kind == kDisc && node.disk.contains(entry); };
   if (std::none_of(nodes.begin(), nodes.end(), holds))

@@ -26,6 +26,7 @@ class InvariantChecker {
   void compare_logs(const std::vector<Node>& nodes);
 
   void on_definition_proposed(ProposalId proposal_id, const Node& at) {
+    guarded_.insert(proposal_id);
     if (!at.disc_alive) must_be_rejected_.insert(proposal_id);
   }
   void on_proposal_committed(ProposalId proposal_id, Index index, const Node& by, const std::vector<Node>& nodes);
@@ -42,8 +43,9 @@ class InvariantChecker {
   std::map<Index, Term>
       applied_in_term_;  // term of the first member that applied it: it was committed in that term or earlier
   std::map<Index, std::uint64_t> checksums_;  // checksum of the state machine after each entry
-  std::set<ProposalId> must_be_rejected_;     // definitions proposed on a node that knew no live disc member
-  std::vector<Entry> definitions_;            // acknowledged
+  std::set<ProposalId> guarded_;
+  std::set<ProposalId> must_be_rejected_;  // definitions proposed on a node that knew no live disc member
+  std::vector<Entry> definitions_;         // acknowledged
 };
 
 }  // namespace warren::raft::sim

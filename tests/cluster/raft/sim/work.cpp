@@ -28,7 +28,11 @@ void Simulation::change_membership(std::size_t index) {
   membership_changes_.insert(last_proposal_id_);
   log(fmt::format("{} is asked for change {} of member {}", nodes_[index].id.value, static_cast<int>(change.op),
                   change.member.value));
-  checker_.on_definition_proposed(last_proposal_id_, nodes_[index]);
+  // A disc member may return while no other one is alive.
+  const Member* member = configuration.find(change.member);
+  const bool returns = change.op == MembershipChange::Op::rejoin || change.op == MembershipChange::Op::promote;
+  if (!returns || member == nullptr || member->kind != kDisc)
+    checker_.on_definition_proposed(last_proposal_id_, nodes_[index]);
   step(index, ChangeMembership{last_proposal_id_, change});
 }
 
