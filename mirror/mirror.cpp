@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 
 #include "base/mutants.hpp"
 #include "broker/queue/storage/message_codec.hpp"
@@ -18,6 +19,25 @@ namespace {
 constexpr std::size_t kDeferredBytesMax = 16 << 20;
 // With this many chunks, new messages count as a backlog.
 constexpr std::size_t kBacklogChunksMin = 16;
+
+// Returns the chunks that are not stale yet, and mark a message of these batches as removed.
+std::set<std::pair<Level, Position>> find_conflicts(const Mirror& mirror, std::size_t levels,
+                                                    const std::vector<std::shared_ptr<const ByteBuffer>>& batches) {
+  std::set<std::pair<Level, Position>> conflicts;
+  for (const auto& records : batches) {
+    broker::WalRecordReader reader(records == nullptr ? std::string_view() : records->view());
+    while (const broker::WalRecord* record = reader.next()) {
+      if (record->tag != broker::RecordTag::enqueue && record->tag != broker::RecordTag::enqueue_same) continue;
+      broker::VarintReader bytes(record->message);
+      const broker::MessageRef message = broker::read_message(bytes);
+      const Level level = message ? broker::level_of(*message, levels) : Level{};
+      const auto chunk = mirror.chunks()->find_spanning(level, record->first);
+      if (chunk && !mirror.is_stale_chunk(level, *chunk) && !mirror.chunks()->find_holding(level, record->first))
+        conflicts.emplace(level, *chunk);
+    }
+  }
+  return conflicts;
+}
 
 }  // namespace
 
@@ -92,6 +112,11 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
   wrote_wal_ = false;
   // The ack of a deferred batch only lets the owner send more: nothing counts before the catch-up is complete.
   if (defer(batch)) return unacked_batches_.push_back({received_batch_, positions_write_});
+  // A conflict restarts replication. Found in advance, it leaves the messages matching the table of senders.
+  if (const auto conflicts = find_conflicts(*this, levels_, deferred_); !conflicts.empty()) {
+    for (const ChunkStart& chunk : conflicts) mark_stale(chunk);
+    return report_gap(replication_id_, effects);
+  }
   if (!has_caught_up_ && storage_ != nullptr && !mutant("apply_catch_up_at_once")) storage_->forget_senders();
   has_caught_up_ |= batch.completes;
   const auto is_applied = [&](const auto& records) {
@@ -110,7 +135,7 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
 
 bool Mirror::defer(const ReplicationBatch& batch) {
   if (has_caught_up_ || batch.completes || senders() == nullptr || mutant("apply_catch_up_at_once")) return false;
-  deferred_bytes_ += batch.records == nullptr ? 0 : batch.records->capacity();
+  deferred_bytes_ += sizeof(ReplicationBatch) + (batch.records == nullptr ? 0 : batch.records->size());
   if (deferred_bytes_ > kDeferredBytesMax) return false;
   deferred_.push_back(batch.records);
   return true;

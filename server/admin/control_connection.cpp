@@ -51,11 +51,17 @@ void ControlConnection::read_line(std::size_t bytes_max) {
 void ControlConnection::on_request_line(std::string_view line) {
   auto request = manage::decode_request(line);
   if (!request) return send_result(manage::AdminError{request.error(), manage::kUsage, "malformed", {}}, true);
-  const auto answered = std::make_shared<std::atomic<bool>>(false);
-  on_request_(std::move(*request), [self = shared_from_this(), answered](manage::AdminResult answer) {
-    if (answered->exchange(true)) return;
-    asio::post(self->socket_.get_executor(),
-               [self, answer = std::move(answer)]() mutable { self->send_result(std::move(answer), false); });
+  // Another thread answers. It gives up the reference, so that the connection is destroyed on its own thread.
+  struct Call {
+    std::shared_ptr<ControlConnection> connection;
+    std::atomic<bool> is_answered = false;
+  };
+  const auto call = std::make_shared<Call>(shared_from_this());
+  on_request_(std::move(*request), [executor = socket_.get_executor(), call](manage::AdminResult answer) {
+    if (call->is_answered.exchange(true)) return;
+    asio::post(executor, [self = std::move(call->connection), answer = std::move(answer)]() mutable {
+      self->send_result(std::move(answer), false);
+    });
   });
 }
 
