@@ -17,6 +17,8 @@ using broker::ClientError;
 constexpr Instant kResultWithin_ms = 10'000;
 // A proposal sent to a leader may be lost: it is sent again after this time.
 constexpr Instant kResendAfter_ms = 1000;
+// And after this time, if it is reported as committed but does not arrive.
+constexpr Instant kAppliedWithin_ms = 5000;
 // Proposals of one node that are sent and not applied. The leader applies all that it commits in one step.
 constexpr std::size_t kSentMax = 128;
 
@@ -191,6 +193,8 @@ void Proposals::send(const ClusterView& view, Instant now, StepEffects& effects)
   std::size_t unapplied = 0;
   for (LocalProposal& own : pending_.all()) {
     if (!own.applied && ++unapplied > kSentMax) break;
+    // The result may have come from a leader that has begun another generation since.
+    if (own.committed && !own.applied && now >= own.sent_at + kAppliedWithin_ms) own.committed = own.sent = false;
     const bool lost = !is_local && !own.committed && now >= own.sent_at + kResendAfter_ms;
     if (own.sent && !lost) continue;
     if (local.proposals.size() + remote.proposals.size() >= limits::kProposalsMax) break;
