@@ -276,6 +276,7 @@ bool World::wait_for(Micros time, const std::function<bool()>& condition) {
 void World::check_clusters() {
   for (const auto& leader : members_) {
     if (!leader->leads() || !leader->controller()->generation().ancestors.empty()) continue;
+    if (leader->frozen(sim_.now)) continue;  // it may have been replaced
     const broker::Catalog& catalog = leader->shard->catalog();
     for (const Removal& removal : removals_)
       if (removal.generation == leader->identity.generation && catalog.node(removal.node) != nullptr)
