@@ -64,7 +64,8 @@ void AmqpTaskRunner::on_frame(const amqp::Frame& frame, ByteBuffer& out) {
     reply.properties = std::string(header.properties);
     reply.body.reserve(kept);
     reply.cut_bytes = header.body_bytes - kept;
-    kept_bytes_ += reply.properties.size() + kept;
+    // The queue keeps the whole message in memory until the task ends.
+    kept_bytes_ += reply.properties.size() + header.body_bytes;
   } else {
     step = content_.body(frame.payload, frame.last);
     reply.body += frame.payload.substr(0, task_.body_bytes_max - reply.body.size());

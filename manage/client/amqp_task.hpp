@@ -62,7 +62,7 @@ class AmqpTask {
   std::vector<Step>& steps() { return steps_; }
 
   static constexpr ChannelNumber kChannel = 1;
-  static constexpr std::size_t kKeptBytesMax = 48 << 20;
+  static constexpr std::size_t kKeptBytesMax = 64 << 20;
 
   NodeId queue_owner;                     // of the queues that it declares; none: their locator decides
   std::size_t body_bytes_max = SIZE_MAX;  // that a reply keeps

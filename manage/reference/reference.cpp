@@ -38,7 +38,7 @@ Requests use Basic authentication, by default on port 15672. Names in a path are
   list (`"a,b"`), and an empty list for an object.
 - Lists accept `?columns=a,b` and `?sort=a`. Those of queues, exchanges, virtual hosts, connections and channels also accept
   `?page=1&page_size=100`.
-- A list has at most 150,000 samples of a counter, except that of queues. `get` takes no further message after 48 MiB.
+- A list has at most 150,000 samples of a counter, except that of queues. `get` takes no further message after 64 MiB.
 - During an alarm, routes that publish have status 503, and during a memory alarm also imports.
 - The header `x-unanswered-nodes` names the nodes whose rows are missing from a response.
 - An error has a status of 400 or above, and the body `{"error": ..., "reason": ...}`.
