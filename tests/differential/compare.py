@@ -55,7 +55,9 @@ def differences(path, theirs, ours, is_measured=False):
         for name in sorted(theirs | ours):
             inner = f"{path}.{name}" if path else name
             if name in theirs and name in ours:
-                yield from differences(inner, theirs[name], ours[name], is_measured or bool(MEASURED.match(name)))
+                # Beside samples RabbitMQ reports the last one of them, which may be seconds old.
+                is_sampled = "samples" in (theirs.get(f"{name}_details") or {})
+                yield from differences(inner, theirs[name], ours[name], is_measured or is_sampled or bool(MEASURED.match(name)))
             else:
                 yield f"{inner} is {'missing' if name in theirs else 'extra'}"
     elif isinstance(theirs, list):

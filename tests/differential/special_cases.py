@@ -27,7 +27,7 @@ QUERIES = """
     channels/CHANNEL?columns=number consumers?columns=consumer_tag&page=1 bindings/v?columns=vhost&page=1
     policies?columns=name&page=1 permissions?columns=user&page=1 vhosts/v/connections?columns=user&page=1
     overview?columns=cluster_name,queue_totals nodes?columns=name,mem_used_details.rate whoami?columns=name
-    overview?columns=queue_totals.messages_details&lengths_age=60&lengths_incr=5 vhosts/v/channels?columns=number&page=1
+    overview?columns=queue_totals&lengths_age=60&lengths_incr=5 vhosts/v/channels?columns=number&page=1
     exchanges/v/amq.default exchanges/v/amq.default/bindings/source bindings/v/e/amq.default/q/q bindings/v/e/amq.default/q/q/q
     bindings/v/e/x/q/q/~ bindings/v/e/x/q/q/%7E queues/v/private queues/v/dead topic-permissions/v/manager user-limits/manager
     vhost-limits/spare users/root/permissions permissions/v/root global-parameters/cluster_name parameters/vhost-limits
