@@ -136,6 +136,7 @@ def new_node_becomes_a_mirror(cluster):
     b.kill()
     cluster.await_running(a, c)
     a.kill()
+    wait_for(lambda: f"node {a.name} unreachable" in c.log(), what="c has noticed the loss")
     c.ctl("forget_cluster_node", "--accept-loss", b.name, exit_code=69)  # there is no majority
     a.start()
     b.start()
