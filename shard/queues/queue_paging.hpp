@@ -47,7 +47,7 @@ class QueuePaging {
   // are more messages.
   bool flush_range(broker::QueueMessages& messages, const SegmentRange& span, std::size_t bytes_max, const Now& now,
                    StoreJob& job);
-  // See QueueHost::flush_direct().
+  // Adds to the job the messages of the run that are left and in no chunk.
   void flush_direct(broker::QueueMessages& messages, const broker::WalRecordWriter::DirectRun& run, const Now& now,
                     StoreJob& job);
   // The bodies that several queues share in the store.
