@@ -84,7 +84,7 @@ def continuous():
         live("crash-kills", "tests/crash/kill_cycles.py --cycles 10", clients),
         live("crash-restarts", "tests/crash/restart_clients.py", clients),
         live("crash-full-disk", "tests/crash/full_disk.py", clients),
-        live("crash-backlog", "tests/crash/backlog.py", clients),
+        live("crash-backlog", "tests/crash/backlog.py", clients, "build-tools"),
         live("crash-damage", "tests/crash/damage.py --sample 60", clients),
         live("documents", "tests/docs/run.py", clients, operators),
         scenarios("care", "install-care", "build-tools"),
