@@ -13,6 +13,7 @@ void UnackedMessages::add(UnackedMessage delivery) {
   WARREN_CHECK((page->occupied >> index & 1) == 0, "a position is unacked on one channel at a time");
   ::new (static_cast<void*>(&page->at(index))) UnackedMessage(std::move(delivery));
   page->occupied |= std::uint32_t{1} << index;
+  page->in_memory |= std::uint32_t{1} << index;
   if (page->next == nullptr) link(*page);
   ++size_;
 }
@@ -40,7 +41,6 @@ UnackedMessages::Page& UnackedMessages::new_page(Position number) {
 
 void UnackedMessages::drop_page(Page& page) {
   if (last_page_ == &page) last_page_ = nullptr;
-  if (page.next != nullptr) unlink(page);
   pages_.erase(page_key(page.number));
   pool::release(&page, sizeof(Page));
 }
@@ -67,10 +67,8 @@ UnackedMessages::Span UnackedMessages::next_in_memory(std::size_t bytes) {
   for (; number < numbers_end && sum < bytes; ++number) {
     Page* page = find_page(number);
     if (page == nullptr || page->next == nullptr) continue;
-    for (std::uint32_t held = page->occupied; held != 0; held &= held - 1) {
-      const QueuedMessage& queued = page->at(static_cast<unsigned>(std::countr_zero(held))).queued;
-      if (queued.message) sum += queued.message->footprint_bytes();
-    }
+    for (std::uint32_t held = page->in_memory; held != 0; held &= held - 1)
+      sum += page->at(static_cast<unsigned>(std::countr_zero(held))).queued.message->footprint_bytes();
     unlink(*page);
     link(*page);
     span.last = number * kPagePositions + kPagePositions - 1;

@@ -82,8 +82,9 @@ class UnackedMessages {
 
   struct Page {
     Position number = 0;
-    std::uint32_t occupied = 0;  // a bit per position
-    Page* next = nullptr;        // in the ring of pages with messages in memory; null: not in it
+    std::uint32_t occupied = 0;   // a bit per position
+    std::uint32_t in_memory = 0;  // those of `occupied` that are not paged out
+    Page* next = nullptr;         // in the ring of pages with messages in memory; null: it has none
     Page* previous = nullptr;
     alignas(UnackedMessage) std::array<std::byte, kPagePositions * sizeof(UnackedMessage)> slots;
 
@@ -154,6 +155,8 @@ void UnackedMessages::take_from(Page& page, Position first, Position last, const
     visit(std::move(delivery));
     std::destroy_at(&delivery);
   }
+  page.in_memory &= page.occupied;
+  if (page.in_memory == 0 && page.next != nullptr) unlink(page);
   if (page.occupied == 0) drop_page(page);
 }
 
@@ -164,21 +167,20 @@ std::size_t UnackedMessages::page_out(Position first, Position last, Visit&& vis
   for (Position number = first / kPagePositions; number <= last / kPagePositions; ++number) {
     Page* page = find_page(number);
     if (page == nullptr || page->next == nullptr) continue;
-    bool some_left = false;
-    for (std::uint32_t held = page->occupied; held != 0; held &= held - 1) {
-      UnackedMessage& delivery = page->at(static_cast<unsigned>(std::countr_zero(held)));
+    for (std::uint32_t held = page->in_memory; held != 0; held &= held - 1) {
+      const auto index = static_cast<unsigned>(std::countr_zero(held));
+      UnackedMessage& delivery = page->at(index);
       QueuedMessage& queued = delivery.queued;
-      if (!queued.message) continue;
       const bool wanted = queued.position >= first && queued.position <= last;
       const std::optional<Level> level = wanted ? visit(std::as_const(queued)) : std::nullopt;
-      some_left |= !level;
       if (!level) continue;
+      page->in_memory &= ~(std::uint32_t{1} << index);
       delivery.level = *level;
       delivery.body_bytes = queued.message->body_bytes();
       bytes += queued.message->footprint_bytes();
       queued.message = MessageRef();
     }
-    if (!some_left) unlink(*page);
+    if (page->in_memory == 0) unlink(*page);
   }
   return bytes;
 }

@@ -22,11 +22,10 @@ std::size_t ClassicMessages::requeued_front_bytes() const { return consumed_ ? k
 std::size_t ClassicMessages::page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                               std::vector<ChunkWrite>& writes) {
   std::size_t taken = 0;
-  constexpr int kEmptySpansMax = 8;
-  for (int tries = kEmptySpansMax; tries > 0 && taken < bytes_max && unacked_.has_in_memory();) {
+  while (taken < bytes_max && unacked_.has_in_memory()) {
     const UnackedMessages::Span span = unacked_.next_in_memory(chunk_bytes);
     const std::size_t more = page_out_range(span.first, span.last, chunk_bytes, now, writes);
-    if (more == 0) --tries;  // the store is still writing these messages, or they were acked
+    if (more == 0) break;  // the store is still writing these messages
     taken += more;
   }
   return taken;
