@@ -1,6 +1,7 @@
 // basic.ack, nack, reject and recover (docs/conformance.md, 8.5).
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -72,6 +73,19 @@ void ack_one(MethodContext& ctx, AckRange& run, UnackedDelivery& entry) {
   ctx.channel.unacked.mark_acked(entry);
 }
 
+// Requeues some deliveries up to the tag, and returns whether none is left. A queue may redeliver between two commands,
+// so they are in the order of the positions. After a redelivery that is not the order of the tags.
+bool requeue_part(MethodContext& ctx, std::uint64_t tag) {
+  constexpr std::size_t kPartMessages = 1024;
+  std::vector<UnackedDelivery*> part;
+  const bool is_complete = ctx.channel.unacked.for_each_ackable(
+      tag, [&](UnackedDelivery& entry) { part.push_back(&entry); }, [&] { return part.size() == kPartMessages; });
+  std::ranges::sort(part, {}, [](const UnackedDelivery* entry) { return std::pair(entry->queue, entry->position); });
+  AckRange run(ctx, AckOutcome::requeued);
+  for (UnackedDelivery* entry : part) ack_one(ctx, run, *entry);
+  return is_complete;
+}
+
 // Buffers the acks until tx.commit. The client cannot use their tags again.
 void buffer_acks(MethodContext& ctx, std::uint64_t tag, bool multiple, AckOutcome outcome) {
   Ring<BufferedAck>& acks = ctx.channel.transaction->acks;
@@ -124,7 +138,9 @@ MethodError continue_ack(MethodContext& ctx) {
   const MultipleAck& pending = ctx.channel.multiple_ack;
   const WorkBudget& work = ctx.step.work;
   bool complete = false;
-  {
+  if (pending.outcome == AckOutcome::requeued) {
+    complete = requeue_part(ctx, pending.last_tag);
+  } else {
     AckRange run(ctx, pending.outcome);
     complete = ctx.channel.unacked.for_each_ackable(
         pending.last_tag, [&](UnackedDelivery& entry) { ack_one(ctx, run, entry); }, [&work] { return work.spent(); });
