@@ -107,6 +107,9 @@ inline constexpr auto kMutants = std::to_array<MutantDefinition>({
     {"failovers", "accept_repeated_publishes",
      "a new owner does not check whether it has a publish that is sent again"},
     {"failovers", "apply_catch_up_at_once", "a mirror applies the batches of a new owner before it has all of them"},
+    {"partitions", "release_fence_early", "a hand-over ends while its source has unacked messages of the slots"},
+    {"partitions", "accept_old_slot_map", "a partition accepts messages of slots that it has handed over"},
+    {"partitions", "share_partition", "a partition delivers to a consumer while another one has unacked messages"},
 });
 
 // The index of a mutant. A name that is not in the list does not compile.

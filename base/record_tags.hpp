@@ -59,6 +59,10 @@ enum class CommandTag : std::uint8_t {
   set_parameter = 33,
   clear_parameter = 34,
   reassign_mirrors = 40,
+  set_partitions = 41,
+  move_slots = 42,
+  end_hand_over = 43,
+  move_partitions = 44,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

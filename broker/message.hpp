@@ -68,6 +68,8 @@ class Message {
   std::uint32_t body_bytes() const { return body_bytes_; }
   // Size of the whole allocation.
   std::size_t footprint_bytes() const { return sizeof(Message) + names_bytes() + properties_bytes_ + body_bytes_; }
+  // For message_slot(), so that a long key is hashed once for all queues. Zero at first.
+  std::atomic<std::uint16_t>& slot_cache() const { return slot_cache_; }
 
   const MessageTraits& traits() const { return traits_; }
   // Returns whether more than one reference exists. True can be out of date, because other threads may drop theirs;
@@ -94,6 +96,7 @@ class Message {
   std::uint32_t body_bytes_ = 0;
   std::uint8_t exchange_bytes_ = 0;
   std::uint8_t routing_key_bytes_ = 0;
+  mutable std::atomic<std::uint16_t> slot_cache_{0};
   MessageTraits traits_;
 };
 

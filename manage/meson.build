@@ -45,6 +45,7 @@ manage_sources = files(
   'operations/messages.cpp',
   'operations/mirrors.cpp',
   'operations/node_checks.cpp',
+  'operations/partitions.cpp',
   'operations/permissions.cpp',
   'operations/policies.cpp',
   'operations/process.cpp',
@@ -82,6 +83,7 @@ manage_sources = files(
   'listings/feature_rows.cpp',
   'listings/verify_text.cpp',
   'listings/policy_rows.cpp',
+  'listings/partition_rows.cpp',
   'listings/queue_rows.cpp',
   'listings/session_columns.cpp',
   'listings/session_rows.cpp',
@@ -95,10 +97,12 @@ manage_sources = files(
   'doctor/cluster_rules.cpp',
   'doctor/definition_rules.cpp',
   'doctor/node_rules.cpp',
+  'doctor/partition_rules.cpp',
   'doctor/problem.cpp',
   'doctor/process_rules.cpp',
   'doctor/queue_rules.cpp',
   'messages/message_arguments.cpp',
+  'messages/partition_results.cpp',
   'messages/route_explanation.cpp',
 )
 manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, manage_protocol_dep, manage_http_dep, web_dep])

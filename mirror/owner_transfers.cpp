@@ -40,7 +40,7 @@ void OwnerTransfers::step(QueueRef queue, const Replicator* replicator, const No
 void OwnerTransfers::end(QueueId queue, TransferEffects effects) {
   if (!running_.contains(queue)) return;
   std::vector<broker::AddressedCommand> held = running_.take(queue).held_commands;
-  // Such a node may be on the other side of a partition, where it sends them to the new owner.
+  // A node that is down may be on the other side of a partition, where it sends its publishes to the new owner.
   std::erase_if(held, [this](const broker::AddressedCommand& one) {
     const auto* publish = std::get_if<broker::Enqueue>(&one.command);
     return publish != nullptr && publish->is_numbered() && !catalog_.node_running(publish->publisher.node);

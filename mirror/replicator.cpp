@@ -37,7 +37,7 @@ broker::AddressedEvent to_redelivery(broker::AddressedEvent addressed) {
 }  // namespace
 
 void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_up) {
-  may_catch_up_ = may_catch_up || definition.syncing;
+  may_catch_up_ = may_catch_up || definition.syncing || definition.partitioning->destination;
   const std::uint64_t before = std::exchange(mirrors_version_, definition.mirrors_version);
   const bool changed = before != definition.mirrors_version;
   // After missed versions a mirror may have been removed and added again, with other contents. This cannot happen to an

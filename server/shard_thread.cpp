@@ -1,5 +1,7 @@
 #include "server/shard_thread.hpp"
 
+#include <fmt/core.h>
+#include <pthread.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -49,6 +51,7 @@ ShardThread::ShardThread(shard::ShardSettings settings, std::vector<std::unique_
 
 void ShardThread::start(std::chrono::microseconds poll_time, std::function<void()> ended) {
   thread_ = std::thread([this, poll_time, ended = std::move(ended)] {
+    pthread_setname_np(pthread_self(), fmt::format("shard-{}", index_).c_str());
     // Recovered queues have deadlines, and may have records to write.
     run_input(shard::Tick{});
     run_event_loop(context_, poll_time);

@@ -1,6 +1,7 @@
 #include "shard/catalog_replica.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/check.hpp"
@@ -10,6 +11,36 @@
 #include "shard/sessions/close_reasons.hpp"
 
 namespace warren::shard {
+namespace {
+
+bool has_hand_over(const broker::Catalog& catalog, QueueId first) {
+  const broker::QueueDefinition* queue = catalog.queue(first);
+  return queue != nullptr && !queue->partitioning->slots->sources().empty();
+}
+
+// The partitioned queues whose partitions must learn of these changes. A hand-over waits for all running nodes, and a
+// new owner or process of its source begins it again.
+std::set<QueueId> affected_partitioned_queues(const broker::Catalog& catalog, const broker::CatalogChanges& applied) {
+  std::set<QueueId> queues;
+  if (catalog.partitioned_queues().empty()) return queues;
+  bool has_node_changed = false;
+  for (const broker::Change& change : applied.changes) {
+    has_node_changed |= std::holds_alternative<broker::NodeWentUp>(change) ||
+                        std::holds_alternative<broker::NodeWentDown>(change) ||
+                        std::holds_alternative<broker::NodeRemoved>(change);
+    if (const auto* changed = std::get_if<broker::PartitionsChanged>(&change)) queues.insert(changed->queue);
+    const auto* moved = std::get_if<broker::OwnerChanged>(&change);
+    const broker::QueueDefinition* queue = moved == nullptr ? nullptr : catalog.queue(moved->queue);
+    if (queue != nullptr && has_hand_over(catalog, queue->partitioning->first))
+      queues.insert(queue->partitioning->first);
+  }
+  if (has_node_changed)
+    for (const QueueId first : catalog.partitioned_queues())
+      if (has_hand_over(catalog, first)) queues.insert(first);
+  return queues;
+}
+
+}  // namespace
 
 bool CatalogReplica::is_registered() const {
   const broker::NodeDefinition* self = catalog_.node(self_);
@@ -91,6 +122,11 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions
   }
   if (!moves.changes.empty()) actions.push_back(std::move(moves));
   if (policies_changed) actions.push_back(ApplyPolicies{});
+  const std::set<QueueId> partitioned = affected_partitioned_queues(catalog_, applied);
+  for (const QueueId first : partitioned)
+    if (const broker::QueueDefinition* queue = catalog_.queue(first))
+      std::ranges::for_each(queue->partitioning->partitions, reconcile);
+  if (!partitioned.empty()) actions.push_back(UpdatePartitions{{partitioned.begin(), partitioned.end()}});
 }
 
 void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions& actions) {
@@ -192,6 +228,8 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
     queues_run_ = true;
     actions.push_back(StartQueues{});
   }
+  if (const std::set<QueueId>& partitioned = catalog_.partitioned_queues(); !partitioned.empty())
+    actions.push_back(UpdatePartitions{{partitioned.begin(), partitioned.end()}});
   return actions;
 }
 

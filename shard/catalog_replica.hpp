@@ -74,6 +74,11 @@ struct ChangeOwners {
 
 // ---- other actions ----
 
+// Sessions follow the partitions of their queues, and the shard flushes its routes to the sources of hand-overs.
+struct UpdatePartitions {
+  std::vector<QueueId> queues;  // their first partitions; some may be deleted
+};
+
 // Closes the connections to the vhost or of the user. If neither is set, closes all.
 struct CloseSessions {
   std::string reason;
@@ -93,7 +98,7 @@ struct PublishChanges {
 using CatalogAction =
     std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, ApplyPolicies, TransferQueues,
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, DropPeer, ResolvePeer, RestartPeer,
-                 ChangeOwners, CloseSessions, WriteLog, PublishChanges>;
+                 ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, PublishChanges>;
 // In the order in which the shard must take them, before it applies anything else.
 using CatalogActions = std::vector<CatalogAction>;
 

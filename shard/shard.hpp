@@ -147,13 +147,15 @@ class Shard {
   void execute(const ChangeOwners& action);
   void execute(const CompareGenerations& action);
   void execute(const ReviewMissingQueue& action);
-  void execute(const CloseSessions& action);
   void execute(const WriteLog& action) { pending_.log.push_back(action.line); }
   void execute(const PublishChanges& action);
-  // All other actions are for the queues.
-  template <class QueueAction>
-  void execute(const QueueAction& action) {
-    reconciler_.execute(action, now_, host_effects());
+  // All other actions are for the sessions or for the queues.
+  template <class Action>
+  void execute(const Action& action) {
+    if constexpr (requires { sessions_.execute(action); })
+      sessions_.execute(action);
+    else
+      reconciler_.execute(action, now_, host_effects());
   }
 
   HostEffects host_effects() {

@@ -199,12 +199,6 @@ void Shard::execute(const ReviewMissingQueue& action) {
   reconciler_.execute(action, now_, host_effects());
 }
 
-void Shard::execute(const CloseSessions& action) {
-  sessions_.close(action.reason, [&](const broker::session::SessionState& state) {
-    return (!action.vhost || state.vhost == action.vhost) && (action.user.empty() || state.user == action.user);
-  });
-}
-
 void Shard::execute(const PublishChanges& action) {
   WorkBudget::spend_from_all(kChangeUnits * action.changes.changes.size());
   if (action.command) shard_sender_.broadcast(*action.command);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -122,8 +123,8 @@ class Catalog {
   // Returns whether the policy wants mirrors for the queue, even if no node is available for one.
   bool has_mirror_policy(QueueId queue) const;
   bool has_mirror_policy(const QueueRecord& queue) const;
-  // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes. None:
-  // the owner keeps it.
+  // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes or the
+  // partition moves. None: the owner keeps it.
   NodeId preferred_owner(QueueId queue) const;
   const Exchange* find_exchange(VhostId vhost, std::string_view name) const { return topology_.exchange(vhost, name); }
   const Exchange* exchange(ExchangeId id) const { return topology_.exchange(id); }
@@ -132,14 +133,18 @@ class Catalog {
   }
   const QueueDefinition* queue(QueueId id) const { return definition_of(topology_.queue(id)); }
 
+  // The ids of their first partitions.
+  const std::set<QueueId>& partitioned_queues() const { return topology_.partitioned_queues(); }
+
   // Return bindings in order of creation, or an empty list for an unknown queue. Exchange has its own lists.
   const BindingsTo& bindings_of(QueueId queue) const;
   // Returns the binding with these fields, or null.
   const Binding* find_binding(const Bind& bind) const { return topology_.binding(bind); }
 
+  // A partitioned queue counts once.
   std::size_t queue_count() const { return topology_.queue_count(); }
   std::size_t queue_count(VhostId vhost) const { return topology_.queue_count(vhost); }
-  // Queues that the node owns.
+  // Queues and partitions that the node owns.
   std::size_t queues_of(NodeId node) const { return topology_.queue_count(node); }
   std::size_t exchange_count() const { return topology_.exchange_count(); }
   std::size_t binding_count() const { return topology_.binding_count(); }
@@ -184,6 +189,12 @@ class Catalog {
   void for_each_queue(VhostId vhost, Visit&& visit) const {
     topology_.for_each_queue(vhost, [&](const QueueRecord& queue) { visit(queue.definition); });
   }
+  // Visits hidden partitions too.
+  template <class Visit>
+  void for_each_queue_and_partition(VhostId vhost, Visit&& visit) const {
+    for_each_queue(vhost, visit);
+    topology_.for_each_hidden_partition(vhost, [&](const QueueRecord& queue) { visit(queue.definition); });
+  }
   // Calls visit(const Binding&), grouped by source.
   template <class Visit>
   void for_each_binding(VhostId vhost, Visit&& visit) const {
@@ -197,10 +208,11 @@ class Catalog {
   using Changes = std::vector<Change>;
 
   class Restorer;
-  class Assigner;          // assignment/assigner.hpp
-  class PolicyCommands;    // policies/policy_commands.hpp
-  class NodeCommands;      // nodes.hpp
-  class TopologyCommands;  // topology_commands.hpp
+  class Assigner;           // assignment/assigner.hpp
+  class PolicyCommands;     // policies/policy_commands.hpp
+  class PartitionCommands;  // assignment/partition_commands.hpp
+  class NodeCommands;       // nodes.hpp
+  class TopologyCommands;   // topology_commands.hpp
 
   // Only for reset(): records point to each other, and moving keeps their addresses.
   Catalog& operator=(Catalog&&) = default;

@@ -152,13 +152,18 @@ struct ReassignmentChanged {
   VhostId vhost;
 };
 
+// The Partitioning of partition 0 changed. Follows the creation of new partitions.
+struct PartitionsChanged {
+  QueueId queue;
+};
+
 using Change =
     std::variant<QueueCreated, QueueDeleted, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted,
                  VhostCreated, VhostDeleted, UserChanged, UserDeleted, PermissionSet, PermissionCleared, NodeAdded,
                  NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining, ClusterNameChanged, TopicPermissionSet,
                  TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
                  VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged,
-                 NodeLeaving>;
+                 NodeLeaving, PartitionsChanged>;
 
 // Changes in the order in which they happened. A command without effect has no changes.
 struct CatalogChanges {

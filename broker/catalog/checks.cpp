@@ -7,6 +7,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
+#include "broker/queue/settings.hpp"
 
 namespace warren::broker {
 namespace {
@@ -204,6 +205,18 @@ CheckError check_feature(const Catalog& catalog, const Feature& feature) {
                              outdated);
 }
 
+namespace {
+
+// Other commands about partitions need a partitioned queue.
+bool needs_partitions(const Command& command) {
+  if (const auto* declare = std::get_if<DeclareQueue>(&command))
+    return declare->queue.arguments.find(kPartitionsArgument) != nullptr || declare->queue.partitioning->count != 0;
+  if (const auto* set = std::get_if<SetPolicy>(&command)) return set->policy.definition.find(kPartitionsKey) != nullptr;
+  return std::holds_alternative<SetPartitions>(command);
+}
+
+}  // namespace
+
 // Has a line for each command, or value in a command, that a lower level does not have.
 CheckError check_feature(const Catalog& catalog, const Command& command) {
   const auto* declare = std::get_if<DeclareQueue>(&command);
@@ -214,6 +227,7 @@ CheckError check_feature(const Catalog& catalog, const Command& command) {
     return check_feature(catalog, kSlowPasswordHash);
   if (std::holds_alternative<ReassignMirrors>(command)) return check_feature(catalog, kChangesInParts);
   const auto* policy = std::get_if<SetPolicy>(&command);
+  if (needs_partitions(command)) return check_feature(catalog, kPartitionedQueues);
   if (policy != nullptr && !federation_key(policy->policy).empty()) return check_feature(catalog, kFederationPolicies);
   return {};
 }

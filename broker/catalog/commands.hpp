@@ -111,7 +111,7 @@ struct DeleteExchange {
   bool if_unused = false;
 };
 
-// The catalog ignores the queue's id and assigns one.
+// The catalog ignores the queue's id and assigns one. Partitioning::count, unless zero, overrides arguments and policy.
 struct DeclareQueue {
   QueueDefinition queue;
 };
@@ -230,12 +230,43 @@ struct SyncMirrors {
   bool on = false;
 };
 
-// Gives a part of the vhost's queues the mirrors that the policies want. No effect unless `from` is the vhost's
-// reassign_from. The proposer chooses the end, so that the result does not depend on the work that each node counts.
+// Gives a part of the vhost's queues the mirrors and partitions that the policies want. No effect unless `from` is the
+// vhost's reassign_from. The proposer chooses the end, so that the result does not depend on the work that each node
+// counts.
 struct ReassignMirrors {
   VhostId vhost;
   QueueId from;
   QueueId through;
+};
+
+// Changes the number of partitions of a queue, or partitions an ordinary one.
+struct SetPartitions {
+  QueueId queue;
+  PartitionNumber count = 0;
+};
+
+struct MoveSlots {
+  QueueId queue;
+  Slot first = 0;
+  Slot last = 0;
+  PartitionNumber to = 0;
+};
+
+// Proposed by the source of a hand-over when it has no more messages of the slots, and accepts none. No effect if
+// another epoch or process owns the source by now, because that one may have accepted some.
+struct EndHandOver {
+  static constexpr std::size_t kBusyMax = 64;
+
+  QueueRef source;
+  std::uint64_t incarnation = 0;
+  HandOverId hand_over = 0;
+  std::vector<Slot> busy = {};  // still have unacked messages, and stay in the hand-over
+};
+
+// Makes node to[i] the owner of partitions[i], once it has a copy of the messages. Skips moves that are impossible.
+struct MovePartitions {
+  std::vector<QueueId> partitions;
+  std::vector<NodeId> to;
 };
 
 using Command =
@@ -243,6 +274,7 @@ using Command =
                  DeclareQueue, DeleteQueue, DeleteExclusiveQueues, Bind, Unbind, ClearPermission, SetUserTags,
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
-                 SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors>;
+                 SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
+                 MoveSlots, EndHandOver, MovePartitions>;
 
 }  // namespace warren::broker

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@
 #include "base/secret.hpp"
 #include "broker/catalog/policies/policy.hpp"
 #include "broker/catalog/sparse.hpp"
+#include "broker/partitions/slot_map.hpp"
 
 namespace warren::broker {
 
@@ -45,6 +47,10 @@ struct NodeDefinition {
   // so clients of the remaining queues wait as they do before a failure is detected.
   NodeExit leaving = NodeExit::none;
 };
+
+inline bool takes_new_queues(const NodeDefinition& node) {
+  return node.running && !node.draining && node.kind != NodeKind::witness;
+}
 
 // None: no limit.
 struct VhostLimits {
@@ -147,6 +153,21 @@ struct EpochHistory {
   friend bool operator==(const EpochHistory&, const EpochHistory&) = default;
 };
 
+// A partitioned queue consists of ordinary queues with the same name, its partitions (decision 61). Partition 0 has the
+// bindings, and is the only one that a lookup by name finds.
+struct Partitioning {
+  QueueId first = {};  // partition 0; none: the queue is not partitioned
+  PartitionNumber number = 0;
+  NodeId destination = {};  // a mirror that becomes the owner once it is in sync; none: the partition stays
+
+  // The rest is set only in partition 0.
+  // The partitions in use. Those from this number on are retired: they get no slots, but keep their messages.
+  PartitionNumber count = 0;
+  PartitionNumber policy_count = 0;           // the last value of the policy key that took effect
+  std::vector<QueueId> partitions = {};       // by number; the list never gets shorter
+  std::shared_ptr<const SlotMap> slots = {};  // names only these
+};
+
 struct QueueDefinition {
   QueueRef ref;
   VhostId vhost;
@@ -163,7 +184,13 @@ struct QueueDefinition {
   std::vector<NodeId> in_sync = {};     // mirrors that have every confirmed message, in the order in which they joined
   std::uint64_t mirrors_version = 0;    // grows with every change of owner, mirrors or in_sync
   Sparse<EpochHistory> history = {};
+  Sparse<Partitioning> partitioning = {};
 
+  bool is_partition() const { return static_cast<bool>(partitioning->first); }
+  // Whether this is a partition that clients cannot name.
+  bool is_hidden() const { return partitioning->number != 0; }
+  // The id by which clients and operators know the queue.
+  QueueId whole_id() const { return is_partition() ? partitioning->first : ref.id; }
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
   // Returns whether the queue and its messages survive a restart of its node. An exclusive queue ends with its

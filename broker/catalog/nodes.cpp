@@ -7,6 +7,7 @@
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/assignment/partition_commands.hpp"
 
 namespace warren::broker {
 namespace {
@@ -52,6 +53,7 @@ NodeId next_member(NodeId last, const std::vector<std::unique_ptr<NodeDefinition
 }
 
 bool belongs_to(const QueueDefinition& queue, NodeId node) {
+  if (queue.is_partition()) return false;  // the other partitions continue
   return queue.owner == node || (queue.exclusive() && queue.exclusive_owner.node == node);
 }
 
@@ -83,6 +85,7 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
     catalog_.nodes_.erase(known);
     Assigner(catalog_, changes_).remove_node(lost.node.id, NodeExit::removal);
     remove_process_state(lost.node.id);
+    PartitionCommands(catalog_, changes_).replace_lost(lost.node.id);
     changes_.push_back(std::move(lost));
   }
   const NodeId id = catalog_.counters_.node = next_member(catalog_.counters_.node, catalog_.nodes_);
@@ -216,6 +219,7 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
   NodeRemoved removed{std::move(**found)};
   catalog_.nodes_.erase(found);
   Assigner(catalog_, changes_).remove_node(command.node, NodeExit::removal);
+  PartitionCommands(catalog_, changes_).replace_lost(command.node);
   catalog_.topology_.remove_queues([&](const QueueRecord& queue) { return belongs_to(queue.definition, command.node); },
                                    changes_);
   catalog_.topology_.delete_unused(changes_);

@@ -6,63 +6,12 @@
 #include "base/hash.hpp"
 #include "base/limits.hpp"
 #include "base/work_budget.hpp"
+#include "broker/catalog/binding_identity.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/exchange/types.hpp"
 
 namespace warren::broker {
 namespace {
-
-std::uint64_t hash_arguments(const amqp::Table& arguments);
-
-// Equal values have equal hashes. Different values hardly ever collide, so a client cannot easily create many bindings
-// with one hash.
-std::uint64_t hash_value(const amqp::Value& value) {
-  if (const std::string* text = value.text()) return hash_text(*text);
-  if (const auto number = amqp::as_integer(value)) return hash_number(static_cast<std::uint64_t>(*number));
-  if (const auto* table = value.get<amqp::Table>()) return hash_arguments(*table);
-  if (const auto* array = value.get<amqp::Array>()) {
-    std::uint64_t hash = array->size();
-    for (const amqp::Value& element : *array) hash = hash_number(hash ^ hash_value(element));
-    return hash;
-  }
-  if (const auto* number = value.get<double>()) return hash_text(amqp::print(*number + 0.0));  // -0.0 equals 0.0
-  if (const auto* number = value.get<float>()) return hash_text(amqp::print(*number + 0.0F));
-  return hash_text(amqp::print(value));
-}
-
-// Adds the hashes, so that the order of the arguments does not matter.
-std::uint64_t hash_arguments(const amqp::Table& arguments) {
-  std::uint64_t sum = 0;
-  for (const auto& [name, value] : arguments.entries) sum += hash_text(name, hash_value(value));
-  return sum;
-}
-
-std::uint64_t hash_binding(const BindingDefinition& binding) {
-  std::uint64_t ends = hash_number(binding.source.value);
-  // Queue and exchange ids overlap: the lowest bit distinguishes them.
-  ends = hash_number(ends ^ (binding.destination * 2 + (binding.kind == DestinationKind::exchange ? 1 : 0)));
-  return hash_text(binding.routing_key, ends) ^ hash_number(hash_arguments(binding.arguments));
-}
-
-std::vector<const std::pair<std::string, amqp::Value>*> sorted_entries(const amqp::Table& table) {
-  std::vector<const std::pair<std::string, amqp::Value>*> entries;
-  for (const auto& entry : table.entries) entries.push_back(&entry);
-  std::ranges::stable_sort(entries, {}, [](const auto* entry) -> std::string_view { return entry->first; });
-  return entries;
-}
-
-// Types matter: as in RabbitMQ, an argument of another integer width makes a different binding.
-bool same_arguments(const amqp::Table& a, const amqp::Table& b) {
-  if (a.size() != b.size()) return false;
-  if (a == b) return true;
-  return std::ranges::equal(sorted_entries(a), sorted_entries(b),
-                            [](const auto* left, const auto* right) { return *left == *right; });
-}
-
-bool same(const BindingDefinition& a, const BindingDefinition& b) {
-  return a.source == b.source && a.kind == b.kind && a.destination == b.destination && a.routing_key == b.routing_key &&
-         same_arguments(a.arguments, b.arguments);
-}
 
 std::uint64_t hash_session(const SessionRef& session) {
   return hash_number(session.id.value ^ hash_number((std::uint64_t{session.node.value} << 16) | session.shard));
@@ -90,6 +39,14 @@ auto choose(const Index& index, const Matches& matches, Identity identity, std::
 
 ExchangeId exchange_id(const Exchange& exchange) { return exchange.definition.id; }
 QueueId queue_id(const QueueRecord& queue) { return queue.definition.ref.id; }
+
+Topology::QueueFilter unless_hidden(const Topology::QueueFilter& matches) {
+  return [&matches](const QueueRecord& queue) { return !queue.definition.is_hidden() && matches(queue); };
+}
+
+std::size_t records_of(const QueueRecord& queue) {
+  return std::max<std::size_t>(1, queue.definition.partitioning->partitions.size());
+}
 
 }  // namespace
 
@@ -148,7 +105,7 @@ BindingDefinition Topology::Endpoints::define(const Bind& bind) const {
 
 Binding* Topology::binding(const BindingDefinition& definition) const {
   return bindings_.find(hash_binding(definition),
-                        [&](const Binding& held) { return same(held.definition, definition); });
+                        [&](const Binding& held) { return is_same_binding(held.definition, definition); });
 }
 
 Binding* Topology::binding(const Bind& bind) const {
@@ -231,7 +188,7 @@ void Topology::delete_unused(Changes& changes) {
 
 bool Topology::remove_part_of_vhost(VhostId vhost, Changes& changes) {
   const Names& names = *names_of(vhost);
-  std::size_t objects = names.queues.size();
+  std::size_t objects = names.queues.size() + names.hidden.size();
   names.exchanges.for_each([&](const Exchange& exchange) { objects += 1 + exchange.outgoing_count; });
   if (objects <= limits::kRemovedPerCommandMax) return false;
   std::size_t budget =
@@ -258,6 +215,7 @@ void Topology::remove_vhost(VhostId vhost, Changes& changes) {
   const std::vector<Exchange*> exchanges = choose(names->exchanges, all, exchange_id);
   for (Exchange* exchange : exchanges) exchange->type.reset();  // as in remove_all()
   for (QueueRecord* queue : choose(names->queues, all, queue_id)) remove(*queue, changes);
+  for (QueueRecord* orphan : choose(names->hidden, all, queue_id)) remove(*orphan, changes);
   remove_all(exchanges, changes);
   names_.erase(hash_number(vhost.value), *names);
 }
@@ -314,8 +272,15 @@ void Topology::insert(QueueDefinition definition, PolicyList::Match policy) {
   queue->policy = std::move(policy);
   if (queue->definition.exclusive()) add_exclusive(*queue);
   ++queue_counts_[queue->definition.owner];
-  add_names(queue->definition.vhost).queues.insert(hash_text(queue->definition.name), queue.get());
   const std::uint64_t hash = hash_number(queue->definition.ref.id.value);
+  Names& names = add_names(queue->definition.vhost);
+  if (queue->definition.is_hidden()) {
+    names.hidden.insert(hash, queue.get());
+    ++hidden_count_;
+  } else {
+    names.queues.insert(hash_text(queue->definition.name), queue.get());
+    if (queue->definition.is_partition()) mark_partitioned(queue->definition.ref.id);
+  }
   queues_.insert(hash, std::move(queue));
 }
 
@@ -329,20 +294,20 @@ NodeId Topology::set_owner(QueueRecord& queue, NodeId owner) {
 bool Topology::remove_within_budget(std::size_t& budget, QueueRecord& queue, Changes& changes) {
   for (; budget > 0 && !queue.incoming.empty(); --budget) remove(queue.incoming.front(), changes);
   if (budget == 0) return false;
-  --budget;
+  budget -= std::min(budget, records_of(queue));
   remove(queue, changes);
   return true;
 }
 
 void Topology::remove_queues(const QueueFilter& matches, Changes& changes) {
-  for (QueueRecord* queue : choose(queues_, matches, queue_id)) remove(*queue, changes);
+  for (QueueRecord* queue : choose(queues_, unless_hidden(matches), queue_id)) remove(*queue, changes);
 }
 
 bool Topology::exceeds_command(const QueueFilter& matches) const {
   std::size_t objects = 0;
   queues_.for_each([&](const QueueRecord& queue) {
-    if (objects > limits::kRemovedPerCommandMax || !matches(queue)) return;
-    ++objects;
+    if (objects > limits::kRemovedPerCommandMax || queue.definition.is_hidden() || !matches(queue)) return;
+    objects += records_of(queue);
     for (auto at = queue.incoming.begin(); at != queue.incoming.end() && objects <= limits::kRemovedPerCommandMax; ++at)
       ++objects;
   });
@@ -351,7 +316,7 @@ bool Topology::exceeds_command(const QueueFilter& matches) const {
 
 std::size_t Topology::remove_some_queues(const QueueFilter& matches, Changes& changes) {
   std::size_t budget = limits::kRemovedPerCommandMax;
-  for (QueueRecord* queue : oldest_queues(budget, matches))
+  for (QueueRecord* queue : oldest_queues(budget, unless_hidden(matches)))
     if (!remove_within_budget(budget, *queue, changes)) break;
   return budget;
 }
@@ -360,8 +325,17 @@ void Topology::remove(QueueRecord& queue, Changes& changes) {
   while (!queue.incoming.empty()) remove(queue.incoming.front(), changes);
   if (queue.definition.exclusive()) remove_exclusive(queue);
   if (const auto owned = queue_counts_.find(queue.definition.owner); --owned->second == 0) queue_counts_.erase(owned);
-  names_of(queue.definition.vhost)->queues.erase(hash_text(queue.definition.name), queue);
-  const auto last_hold = queues_.erase(hash_number(queue.definition.ref.id.value), queue);
+  const std::uint64_t hash = hash_number(queue.definition.ref.id.value);
+  if (queue.definition.is_hidden()) {
+    names_of(queue.definition.vhost)->hidden.erase(hash, queue);
+    --hidden_count_;
+  } else {
+    names_of(queue.definition.vhost)->queues.erase(hash_text(queue.definition.name), queue);
+    partitioned_.erase(queue.definition.ref.id);
+  }
+  const auto last_hold = queues_.erase(hash, queue);
+  for (const QueueId id : queue.definition.partitioning->partitions)
+    if (QueueRecord* partition = this->queue(id)) remove(*partition, changes);
   changes.push_back(QueueDeleted{std::move(queue.definition)});
 }
 

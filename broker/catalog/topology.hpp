@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -48,10 +49,13 @@ class Topology {
   QueueRecord* exclusive_queue(const SessionRef& session) const;
 
   std::size_t exchange_count() const { return exchanges_.size(); }
-  std::size_t queue_count() const { return queues_.size(); }
+  std::size_t record_count() const { return queues_.size(); }
+  // These two do not count hidden partitions.
+  std::size_t queue_count() const { return queues_.size() - hidden_count_; }
   std::size_t queue_count(VhostId vhost) const;
   std::size_t queue_count(NodeId owner) const;
   std::size_t binding_count() const { return bindings_.size(); }
+  const std::set<QueueId>& partitioned_queues() const { return partitioned_; }
   // Each function calls visit(record) for all, in unspecified order.
   template <class Visit>
   void for_each_queue(Visit&& visit) const {
@@ -60,6 +64,10 @@ class Topology {
   template <class Visit>
   void for_each_queue(VhostId vhost, Visit&& visit) const {
     if (const Names* names = names_of(vhost)) names->queues.for_each(visit);
+  }
+  template <class Visit>
+  void for_each_hidden_partition(VhostId vhost, Visit&& visit) const {
+    if (const Names* names = names_of(vhost)) names->hidden.for_each(visit);
   }
   template <class Visit>
   void for_each_exchange(VhostId vhost, Visit&& visit) const {
@@ -77,11 +85,14 @@ class Topology {
   void insert(QueueDefinition definition, PolicyList::Match policy = {});
   Binding& insert(const Endpoints& ends, BindingDefinition definition, std::uint64_t number);
 
+  // The queue has become partition 0.
+  void mark_partitioned(QueueId queue) { partitioned_.insert(queue); }
   // Returns the former owner.
   NodeId set_owner(QueueRecord& queue, NodeId owner);
 
   void remove(Binding& binding, Changes& changes);
   void remove(Exchange& exchange, Changes& changes);
+  // Hidden partitions are removed with partition 0. The functions with a filter never select one by itself.
   void remove(QueueRecord& queue, Changes& changes);
   // Removes at most `budget` bindings and queues, and reduces it. Returns whether the queue is deleted.
   bool remove_within_budget(std::size_t& budget, QueueRecord& queue, Changes& changes);
@@ -107,6 +118,7 @@ class Topology {
     VhostId vhost;
     HashIndex<Exchange*> exchanges;
     HashIndex<QueueRecord*> queues;
+    HashIndex<QueueRecord*> hidden;  // partitions, by identity
   };
   struct ExclusiveOwner {
     SessionRef session;
@@ -126,7 +138,9 @@ class Topology {
   HashIndex<std::unique_ptr<Binding>> bindings_;    // by all fields
   HashIndex<std::unique_ptr<ExclusiveOwner>> exclusive_owners_;
   std::map<NodeId, std::size_t> queue_counts_;  // queues per owner; no entry: zero
-  std::vector<Exchange*> unused_;               // auto-delete exchanges that have lost their last binding
+  std::set<QueueId> partitioned_;
+  std::size_t hidden_count_ = 0;
+  std::vector<Exchange*> unused_;  // auto-delete exchanges that have lost their last binding
 };
 
 }  // namespace warren::broker

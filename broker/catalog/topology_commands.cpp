@@ -6,6 +6,7 @@
 #include "base/limits.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/assignment/partition_commands.hpp"
 
 namespace warren::broker {
 namespace {
@@ -118,18 +119,25 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   QueueDefinition definition = command.queue;
   definition.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
   definition.history = {};
+  definition.partitioning = {};
   PolicyList::Match policy;
-  if (vhost->policies.sets_mirrors())
+  if (vhost->policies.sets_mirrors() || vhost->policies.sets_partitions())
     catalog_.policies_of(definition.vhost).update(policy, definition.name, definition.type);
   Assigner(catalog_, changes_).assign_new(definition, policy.policy.get());
   topology_.insert(std::move(definition), std::move(policy));
   changes_.push_back(QueueCreated{catalog_.counters_.queue});
+  if (!command.queue.arguments.empty() || command.queue.partitioning->count != 0 || vhost->policies.sets_partitions())
+    PartitionCommands(catalog_, changes_)
+        .on_declared(*topology_.queue(catalog_.counters_.queue), command.queue.partitioning->count);
   return {};
 }
 
 CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
   std::size_t budget = limits::kRemovedPerCommandMax;
-  if (QueueRecord* queue = topology_.queue(command.queue)) topology_.remove_within_budget(budget, *queue, changes_);
+  QueueRecord* queue = topology_.queue(command.queue);
+  if (queue != nullptr && queue->definition.is_hidden())
+    return precondition_failed("a partition is deleted only with its queue");
+  if (queue != nullptr) topology_.remove_within_budget(budget, *queue, changes_);
   topology_.delete_unused(changes_);
   return {};
 }

@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "broker/partitions/partitions.hpp"
+
 namespace warren::broker {
 namespace {
 
@@ -11,6 +13,8 @@ namespace {
 constexpr std::size_t kLinearSearchMax = 16;
 // An interrupted walk removes duplicate queues beyond this number.
 constexpr std::size_t kDuplicatesMax = 65536;
+// This many messages without a key go to the same partition, which then needs fewer writes and confirms.
+constexpr std::uint32_t kKeylessBatch = 16;
 
 }  // namespace
 
@@ -22,6 +26,33 @@ std::span<const QueueRef> Router::route(const Exchange& exchange, std::string_vi
 
 std::optional<std::span<const QueueRef>> Router::route(const Exchange& exchange, std::string_view routing_key,
                                                        const RoutingExtras& extras, Rng& rng, WorkBudget& work) {
+  const std::optional<std::span<const QueueRef>> queues = find_queues(exchange, routing_key, extras, rng, work);
+  return queues ? choose_partitions(*queues, routing_key, extras.properties) : queues;
+}
+
+std::span<const QueueRef> Router::choose_partitions(std::span<const QueueRef> queues, std::string_view routing_key,
+                                                    const amqp::PropertiesView* properties) {
+  has_partitions_ = false;
+  const std::set<QueueId>& partitioned = catalog_.partitioned_queues();
+  if (partitioned.empty()) [[likely]]
+    return queues;
+  std::optional<Slot> of_header;
+  for (std::size_t i = 0; i < queues.size(); ++i) {
+    if (!partitioned.contains(queues[i].id)) continue;
+    if (!std::exchange(has_partitions_, true)) {
+      partitions_.assign(queues.begin(), queues.end());
+      of_header = header_slot(properties);
+    }
+    const QueueDefinition& queue = *catalog_.queue(queues[i].id);
+    const std::optional<Slot> slot = message_slot(queue.name, routing_key, of_header);
+    const std::size_t turn = slot ? 0 : keyless_counts_[queue.ref.id.value % keyless_counts_.size()]++ / kKeylessBatch;
+    partitions_[i] = choose_partition(catalog_, queue, slot, turn).ref;
+  }
+  return has_partitions_ ? partitions_ : queues;
+}
+
+std::optional<std::span<const QueueRef>> Router::find_queues(const Exchange& exchange, std::string_view routing_key,
+                                                             const RoutingExtras& extras, Rng& rng, WorkBudget& work) {
   const bool one_key = extras.more_keys.empty();
   is_cacheable_ = one_key;
   if (exchange.is_default() && one_key) {
@@ -103,7 +134,7 @@ std::optional<std::span<const QueueRef>> Router::resume(RouteWalk& walk, Rng& rn
   // A replaced catalog has other exchange objects under the same ids.
   const std::uint64_t instance = catalog_.routes_version().instance;
   if (std::exchange(walk_.catalog_instance, instance) != instance) walk_.progress.restart();
-  if (this->continue_walk(rng, work)) return finish_walk();
+  if (this->continue_walk(rng, work)) return choose_partitions(finish_walk(), walk_.keys.front(), walk_.properties);
   if (walk_.queues.size() > walk_.distinct_queues * 2 + kDuplicatesMax) {
     sort_queues();
     walk_.distinct_queues = walk_.queues.size();

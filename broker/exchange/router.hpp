@@ -1,6 +1,7 @@
 // Finds the queues for a message by exchange and routing key (docs/conformance.md, 8.2).
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -56,8 +57,8 @@ class Router {
   explicit Router(const Catalog& catalog, NodeId here = {}) : catalog_(catalog), local_node_(here) {}
 
   // Returns the queues for a message that is published to the exchange, each once, in the order of their ids (oldest
-  // first). Valid until the next call or the next change of the catalog. A cached route allocates no memory. Requires:
-  // the exchange belongs to the catalog.
+  // first); for a partitioned queue, its partition. Valid until the next call or the next change of the catalog. A
+  // cached route allocates no memory. Requires: the exchange belongs to the catalog.
   std::span<const QueueRef> route(const Exchange& exchange, std::string_view routing_key, const RoutingExtras& extras,
                                   Rng& rng);
 
@@ -70,7 +71,7 @@ class Router {
   std::optional<std::span<const QueueRef>> resume(RouteWalk& walk, Rng& rng, WorkBudget& work);
 
   // Whether the last route depends only on exchange and routing key while the catalog is unchanged.
-  bool last_is_cacheable() const { return is_cacheable_; }
+  bool last_is_cacheable() const { return is_cacheable_ && !has_partitions_; }
 
   // The exchanges on the last route that store the message for later bindings; none if the route is cacheable. Valid
   // until the next call.
@@ -79,6 +80,11 @@ class Router {
   }
 
  private:
+  std::optional<std::span<const QueueRef>> find_queues(const Exchange& exchange, std::string_view routing_key,
+                                                       const RoutingExtras& extras, Rng& rng, WorkBudget& work);
+  // Replaces each partitioned queue by the partition of the message.
+  std::span<const QueueRef> choose_partitions(std::span<const QueueRef> queues, std::string_view routing_key,
+                                              const amqp::PropertiesView* properties);
   std::optional<std::span<const QueueRef>> find_cached(const Exchange& exchange, std::string_view routing_key);
   void begin_walk(const Exchange& start, std::string_view routing_key, const RoutingExtras& extras);
   // Returns false if the budget is spent before the end.
@@ -96,7 +102,11 @@ class Router {
   NodeId local_node_;
   RouteCache cache_;
   bool is_cacheable_ = false;
-  RouteWalk walk_;  // the current or last one
+  RouteWalk walk_;                    // the current or last one
+  bool has_partitions_ = false;       // the last route
+  std::vector<QueueRef> partitions_;  // that route, if so
+  // Messages without a key so far. Queues share the counters by their ids.
+  std::array<std::uint32_t, 64> keyless_counts_{};
 };
 
 }  // namespace warren::broker

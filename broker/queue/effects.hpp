@@ -13,6 +13,7 @@
 
 namespace warren::broker {
 
+struct CatalogProposal;
 class DroppedMessages;
 class DeferredConsumers;
 class WindowReserve;
@@ -68,6 +69,8 @@ struct QueueEffects {
   WindowReserve* window_reserve = nullptr;
   // The shard's. Null: no consumer is deferred.
   DeferredConsumers* deferred_consumers = nullptr;
+  // For the controller. Requires: not null for a partition.
+  std::vector<CatalogProposal>* proposals = nullptr;
 
   void count(MessageCounter counter, std::uint64_t number = 1) {
     if (counts != nullptr) counts->*counter += number;

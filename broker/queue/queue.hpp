@@ -20,6 +20,7 @@
 namespace warren::broker {
 
 struct QueueConsumer;
+class Partition;
 
 struct QueueStats {
   std::uint64_t ready = 0;
@@ -101,6 +102,8 @@ class Queue {
   virtual bool can_deliver() const = 0;
   // The consumer that receives, if the queue has a single active consumer; otherwise null.
   virtual const QueueConsumer* active_consumer() const = 0;
+  // Null: the queue is not a partition.
+  virtual const Partition* partition() const { return nullptr; }
 };
 
 }  // namespace warren::broker

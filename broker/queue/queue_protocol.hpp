@@ -5,9 +5,11 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "amqp/table.hpp"
+#include "base/hash.hpp"
 #include "base/ids.hpp"
 #include "base/limits.hpp"
 #include "broker/message.hpp"
@@ -136,8 +138,35 @@ struct Delete {
 // The controller rejected the deletion, so the queue continues.
 struct AbortDelete {};
 
-using QueueCommand =
-    std::variant<Enqueue, Consume, Cancel, Get, Ack, WindowUpdate, Pause, Inspect, Purge, Delete, AbortDelete>;
+// Identifies a consumer in all partitions of its queue. Zero: none.
+using ConsumerIdentity = std::uint64_t;
+
+inline ConsumerIdentity consumer_identity(const SessionRef& session, ChannelRef channel, std::string_view tag) {
+  const std::uint64_t place =
+      hash_number(session.id.value) ^ (std::uint64_t{session.node.value} << 32 | channel.generation);
+  return hash_text(tag, place) | 1;
+}
+
+// Makes the consumer the active one of a partition, if `expected` still is. The reply is ActiveConsumer.
+struct Claim {
+  SessionRef session;
+  ChannelRef channel;
+  ConsumerId consumer;
+  ConsumerIdentity expected = 0;
+  // Not zero: instead, the consumer confirms this ActiveConsumer::activation, and has returned what it will return.
+  std::uint32_t confirmed = 0;
+};
+
+// Follows the last publish that a shard has sent to this partition by a slot map older than `version`.
+struct RoutesFlushed {
+  NodeId node;
+  ShardIndex shard = 0;
+  ShardIndex shards = 0;  // of that node
+  std::uint64_t version = 0;
+};
+
+using QueueCommand = std::variant<Enqueue, Consume, Cancel, Get, Ack, WindowUpdate, Pause, Inspect, Purge, Delete,
+                                  AbortDelete, Claim, RoutesFlushed>;
 
 // A command for a queue on any node.
 struct AddressedCommand {
@@ -252,7 +281,18 @@ struct ConsumerCancelled {
   ConsumerId consumer;
 };
 
-using QueueEvent = std::variant<Delivery, PublishConfirmed, PublishRejected, ConsumeOk, ConsumeRefused, CancelOk,
-                                GetReply, InspectReply, PurgeReply, DeleteReply, PauseOk, ConsumerCancelled>;
+// A partition names its active consumer to a new consumer, and to all when it changes. All deliveries of the former one
+// precede this event.
+struct ActiveConsumer {
+  QueueRef queue;
+  ChannelRef channel;
+  ConsumerId consumer;
+  ConsumerIdentity active = 0;
+  std::uint32_t activation = 0;  // counts the changes of the active consumer
+};
+
+using QueueEvent =
+    std::variant<Delivery, PublishConfirmed, PublishRejected, ConsumeOk, ConsumeRefused, CancelOk, GetReply,
+                 InspectReply, PurgeReply, DeleteReply, PauseOk, ConsumerCancelled, ActiveConsumer>;
 
 }  // namespace warren::broker

@@ -3,13 +3,19 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/partitions/slot_map.hpp"
 
 namespace warren::broker {
 
 inline constexpr std::string_view kDeadLetterExchangeArgument = "x-dead-letter-exchange";
+inline constexpr std::string_view kPartitionsArgument = "x-partitions";
 inline constexpr std::string_view kMasterLocatorArgument = "x-queue-master-locator";
 
 // The reaction to a message that exceeds the queue's length limit.
@@ -19,6 +25,16 @@ enum class Overflow : std::uint8_t { drop_head, reject_publish, reject_publish_d
 struct DeadLetterTarget {
   std::string exchange;                         // "": the default exchange
   std::optional<std::string> routing_key = {};  // none: the keys of the message
+};
+
+// The place of a partition in its queue.
+struct PartitionRole {
+  std::string queue_name;
+  PartitionNumber number = 0;
+  std::shared_ptr<const SlotMap> slots;  // never null
+  std::uint64_t incarnation = 0;         // of the owner's process
+  std::vector<NodeId> nodes = {};        // that may have publishers
+  PartitionNumber count = 1;             // of the partitions in use
 };
 
 struct QueueSettings {
@@ -33,6 +49,7 @@ struct QueueSettings {
   bool single_active_consumer = false;
   bool auto_delete = false;  // from the declaration, not from arguments
   bool durable = false;      // durable and not exclusive: persistent messages survive a restart
+  std::shared_ptr<const PartitionRole> partition = {};  // null: the queue is not partitioned
 
   // The number of priority levels.
   std::size_t levels() const { return max_priority ? std::size_t{*max_priority} + 1 : 1; }

@@ -8,7 +8,8 @@
 
 namespace warren::broker::session {
 
-// Their queues have been sent the cancellations. Invariant: `tags` names exactly the elements of `consumers`.
+// Their queues have been sent the cancellations. Invariant: `tags` names the elements of `consumers`, except
+// subscriptions to hidden partitions.
 struct EndedConsumers {
   decltype(Channel::consumers) consumers;
   decltype(Channel::consumer_tags) tags;

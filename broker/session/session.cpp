@@ -8,6 +8,7 @@
 
 #include "amqp/frame_writer.hpp"
 #include "broker/session/channel/consumers.hpp"
+#include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/checks/client_limits.hpp"
 #include "broker/session/connection_log.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -51,6 +52,10 @@ bool must_retry_after(MethodContext& ctx, const NodeRestarted& change) {
 }
 bool must_retry_after(MethodContext& ctx, const MovesMissed& change) {
   reject_from_former_owners(ctx, change.moves);
+  return false;
+}
+bool must_retry_after(MethodContext& ctx, const PartitionsUpdated&) {
+  for (const auto& [tag, id] : ctx.channel.consumer_tags) follow_partitions(ctx, id);
   return false;
 }
 
@@ -253,6 +258,8 @@ void Session::deliver(QueueEvent& event, SessionContext& context) {
     on_pause_ok(ctx, *paused);
   } else if (const auto* lost = std::get_if<ConsumerCancelled>(&event)) {
     on_consumer_cancelled(ctx, *lost);
+  } else if (const auto* announced = std::get_if<ActiveConsumer>(&event)) {
+    on_active_consumer(ctx, *announced);
   } else if (is_awaited(*channel, event)) {
     channel->awaiting = ChannelWait::none;
     resume_channel(*channel, on_queue_reply(ctx, event), context);

@@ -87,7 +87,10 @@ struct MovesMissed {
 struct OwnersMoved {
   std::span<const OwnerChanged> moves;
 };
-using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, NodeRestarted, MovesMissed, OwnersMoved>;
+// Queues may have more partitions, or fewer in use.
+struct PartitionsUpdated {};
+using PeerChange =
+    std::variant<NodeLoss, NodeResolved, NodeStalled, NodeRestarted, MovesMissed, OwnersMoved, PartitionsUpdated>;
 
 struct SessionMessage {
   SessionRef to;

@@ -25,7 +25,7 @@ QueueList named_queue(std::string_view arguments, const Channel& channel, VhostI
   if (amqp::decode(arguments, method) != amqp::DecodeStatus::ok) return {};
   const std::string_view name = method.queue.empty() ? std::string_view(channel.last_queue) : method.queue;
   const QueueDefinition* queue = catalog.find_queue(vhost, name);
-  return queue == nullptr ? QueueList() : QueueList(&queue->ref, 1);
+  return queue == nullptr || queue->is_partition() ? QueueList() : QueueList(&queue->ref, 1);
 }
 
 // The shard that has all of these queues, if this node owns them.

@@ -66,6 +66,9 @@ struct UndeliverableCommandVisitor {
   void operator()(const WindowUpdate&) {}
   void operator()(const Pause&) {}
   void operator()(const AbortDelete&) {}
+  void operator()(const RoutesFlushed&) {}
+  // The consumer is cancelled or subscribed again.
+  void operator()(const Claim&) {}
 };
 
 }  // namespace

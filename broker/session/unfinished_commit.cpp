@@ -18,8 +18,8 @@ void continue_commit(UnfinishedCommit& commit, SessionContext& context) {
   constexpr std::uint64_t kQueueUnits = 5;
   RouteTargets targets;
   while (!commit.publishes.empty() && !context.work.spent()) {
-    const BufferedPublish publish = commit.publishes.pop_front();
-    resolve_targets(context.catalog, commit.publisher.node, publish.queues, targets);
+    BufferedPublish publish = commit.publishes.pop_front();
+    resolve_buffered(context.catalog, commit.publisher.node, *publish.message, publish.queues, targets);
     context.work.spend(BufferedPublish::kCommitUnits + targets.queues.size() * kQueueUnits);
     for (const QueueRef& queue : targets.queues)
       context.queue_commands.push_back({queue, Enqueue{publish.message, commit.publisher, commit.channel, 0}});

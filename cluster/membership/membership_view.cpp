@@ -77,7 +77,7 @@ std::vector<QueueName> MembershipView::durable_queues_of(NodeId node) const {
   std::vector<QueueName> queues;
   if (catalog_.queues_of(node) == 0) return queues;
   catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    catalog_.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
+    catalog_.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
       if (queue.owner == node && queue.survives_restart()) queues.push_back({vhost.name, queue.name});
     });
   });

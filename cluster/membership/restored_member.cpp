@@ -33,7 +33,7 @@ void hand_over(const broker::Catalog& catalog, const broker::QueueDefinition& qu
 RoleHandover hand_over_roles(const broker::Catalog& catalog, NodeId self) {
   RoleHandover handover;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
+    catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
       const bool is_trusted = queue.owner == self ? !queue.mirrors.empty() : warren::contains(queue.in_sync, self);
       if (!is_trusted) return;
       handover.is_complete = false;

@@ -15,8 +15,8 @@
 #include "manage/listings/columns.hpp"
 #include "manage/listings/parts.hpp"
 #include "manage/listings/policy_rows.hpp"
-#include "manage/listings/sorted_runs.hpp"
 #include "manage/protocol/names.hpp"
+#include "manage/service/sorted_runs.hpp"
 
 namespace warren::manage {
 namespace {
@@ -300,11 +300,13 @@ class Exporter final : public TextSource {
     JsonValue arguments = value_of(queue.arguments);
     // The importing cluster may have another default.
     arguments.as_object()["x-queue-type"] = broker::queue_type_name(queue.type);
-    add(JsonMap{{"name", queue.name},
-                {"durable", queue.durable},
-                {"auto_delete", queue.auto_delete},
-                {"arguments", std::move(arguments)}},
-        vhost);
+    JsonMap values{{"name", queue.name},
+                   {"durable", queue.durable},
+                   {"auto_delete", queue.auto_delete},
+                   {"arguments", std::move(arguments)}};
+    // The arguments stay as clients declare them. Slots are not exported: an empty queue starts with equal ranges.
+    if (queue.is_partition()) values["partitions"] = queue.partitioning->count;
+    add(std::move(values), vhost);
   }
 
   void write_exchange(const broker::ExchangeDefinition& exchange, const VhostDefinition& vhost) {

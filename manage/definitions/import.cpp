@@ -17,6 +17,7 @@
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "manage/definitions/line_index.hpp"
 #include "manage/definitions/object_reader.hpp"
@@ -311,6 +312,13 @@ class ImportReader::Reader {
     if (queue_exists(key) || !queues_.insert(std::move(key)).second) return;
     if (const auto checked = broker::check_arguments(queue.name, vhost, queue.arguments); !checked)
       object.fail(checked.error().text);
+    if (object.has("partitions")) {
+      const amqp::Value count(object.number("partitions", 0));
+      queue.partitioning.edit().count = broker::partition_count(&count);
+      if (queue.partitioning->count == 0) object.fail("a queue has 1 to 256 partitions");
+    }
+    if (object.has("partitions") || queue.arguments.find(broker::kPartitionsArgument) != nullptr)
+      fail_if(object, broker::check_partitionable(queue, vhost));
     add(ImportStage::queues, broker::DeclareQueue{std::move(queue)}, std::move(vhost));
   }
 

@@ -85,7 +85,8 @@ std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog) {
   std::map<NodeId, NodeQueues> all;
   catalog.for_each_node([&](const broker::NodeDefinition& node) { all[node.id]; });
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) { count_queue(catalog, queue, all); });
+    catalog.for_each_queue_and_partition(
+        vhost.id, [&](const broker::QueueDefinition& queue) { count_queue(catalog, queue, all); });
   });
   return all;
 }

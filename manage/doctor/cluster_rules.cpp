@@ -137,7 +137,7 @@ class ClusterRules {
   void examine_owners() {
     if (node_queues_.size() == catalog_.node_count()) return;
     catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-      catalog_.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
+      catalog_.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
         if (catalog_.node(queue.owner) != nullptr) return;
         problems_.add("queue_without_node", Severity::critical, [&] {
           return Problem{fmt::format("Queue '{}' in vhost '{}' is unavailable: its node has returned without its data.",

@@ -6,6 +6,7 @@
 
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "manage/doctor/rules.hpp"
@@ -49,16 +50,19 @@ class QueueRules {
         problems_(problems),
         stats_(examined.queue.stats()),
         policy_(catalog_.policy_of(queue_.ref.id)),
-        settings_(broker::settings_of(queue_, policy_ ? &policy_->settings : nullptr)) {}
+        settings_(broker::settings_of(queue_, policy_ ? &policy_->settings : nullptr)) {
+    if (queue_.is_partition()) broker::add_partition_settings(catalog_, queue_, settings_);
+  }
 
   void examine_mirrors() {
     const amqp::Value* mode = policy_ ? policy_->settings.find("ha-sync-mode") : nullptr;
-    const bool syncs = queue_.syncing || (mode != nullptr && *mode == amqp::Value("automatic"));
+    const bool syncs =
+        queue_.syncing || queue_.partitioning->destination || (mode != nullptr && *mode == amqp::Value("automatic"));
     if (queue_.in_sync.size() < queue_.mirrors.size() && !syncs && stats_.ready + stats_.unacked != 0)
       add("mirror_not_in_sync", Severity::warning, [&] {
         return Problem{
             fmt::format("has only {} of its {} mirrors in sync.", queue_.in_sync.size(), queue_.mirrors.size()),
-            {{"Copy the older messages to the mirrors. The queue keeps working.", {command("sync_queue")}}}};
+            {{"Copy the older messages to the mirrors. The queue keeps working.", {sync_command()}}}};
       });
     if (queue_.survives_restart() && stats_.ready != 0 && !broker::is_mirrored(policy_.get()) && has_second_node())
       add("queue_not_mirrored", Severity::notice, [&] {
@@ -145,13 +149,18 @@ class QueueRules {
     problems_.add(rule, severity, [&] { return with_subject(describe()); });
   }
   Problem with_subject(Problem problem) const {
-    problem.text = fmt::format("Queue '{}' in vhost '{}' {}", queue_.name, vhost(), problem.text);
+    problem.text = fmt::format("{} {}", subject_of(catalog_, queue_), problem.text);
     problem.vhost = vhost();
     return problem;
   }
 
   std::string_view vhost() const { return vhost_name(catalog_, queue_.vhost); }
   std::string command(std::string_view name) const { return ctl_command({name, "-p", vhost()}, {queue_.name}); }
+  std::string sync_command() const {
+    if (!queue_.is_partition()) return command("sync_queue");
+    return ctl_command({"sync_queue", "-p", vhost(), "--partition", std::to_string(queue_.partitioning->number)},
+                       {queue_.name});
+  }
   Remedy purge() const {
     return {
         "If the messages are not needed, remove them.", {command("purge_queue")}, "the ready messages of the queue"};
@@ -216,7 +225,7 @@ class QueueRules {
   ProblemList& problems_;
   const broker::QueueStats stats_;
   const broker::PolicyList::EffectivePolicyPtr policy_;
-  const broker::QueueSettings settings_;
+  broker::QueueSettings settings_;
 };
 
 }  // namespace
@@ -241,7 +250,8 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   rules.examine_mirrors();
   rules.examine_consumers();
   rules.examine_losses();
-  rules.examine_dead_letter_target();
+  if (!examined.definition.is_hidden()) rules.examine_dead_letter_target();
+  find_partition_problems(examined, problems);
 }
 
 }  // namespace warren::manage

@@ -16,6 +16,7 @@ struct ExaminedQueue {
   const broker::Queue& queue;
   const broker::QueueTraffic* traffic;  // null: there was no message
   broker::StatsInterval now;            // 0: no history is kept
+  WallSeconds now_s = 0;
 };
 
 // Why divergent messages are not being republished.
@@ -34,6 +35,8 @@ struct ExaminedReplay {
 void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems);
 // On the owner of the queue.
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
+// On the owner of each partition; find_queue_problems() calls it.
+void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On each shard.
 void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
 // These two run on each reachable node.
@@ -46,6 +49,8 @@ void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
 void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);
 void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);
 
+// "Queue 'q' in vhost '/'", or "Partition 3 of queue ...".
+std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
 // Returns the command that sets this policy.
 std::string set_policy_command(std::string_view vhost, const broker::PolicyDefinition& policy);
 // Returns a remedy that keeps the messages for an exchange, which may be missing, in a new queue.

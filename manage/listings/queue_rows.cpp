@@ -11,6 +11,7 @@
 #include "broker/queue/state/consumers.hpp"
 #include "manage/listings/count_cells.hpp"
 #include "manage/listings/erlang_cells.hpp"
+#include "manage/listings/partition_rows.hpp"
 #include "manage/listings/policy_rows.hpp"
 #include "manage/listings/session_rows.hpp"
 
@@ -151,6 +152,12 @@ JsonValue state(const QueueListing& listing) {
 broker::PolicyList::EffectivePolicyPtr effective_policy(const QueueListing& listing) {
   return listing.catalog.policy_of(listing.definition.ref.id);
 }
+// Null if the queue is not partitioned.
+JsonValue partitions(const QueueListing& listing) {
+  const broker::QueueDefinition* first = listing.catalog.queue(listing.definition.partitioning->first);
+  return first == nullptr ? JsonValue() : JsonValue(first->partitioning->count);
+}
+
 JsonValue nothing(const QueueListing&) { return ""; }
 
 const Column<QueueListing> kColumns[] = {
@@ -189,6 +196,9 @@ const Column<QueueListing> kColumns[] = {
     {"consumer_capacity", consumer_capacity},
     {"consumer_utilisation", consumer_capacity},
     {kActiveConsumer, active_consumer},
+    {kConsumerIdentity, active_identity},
+    {kPartitionWaits, partition_waits},
+    {"partitions", partitions},
     {"memory", count<&broker::QueueStats::footprint_bytes>},
     {"state", state},
     {"idle_since", [](const QueueListing& listing) { return idle_since(listing.use); }},
@@ -222,6 +232,7 @@ bool needs_stats(std::string_view column) {
                                                     "exclusive",
                                                     "arguments",
                                                     "node",
+                                                    "partitions",
                                                     "policy",
                                                     "operator_policy",
                                                     "effective_policy_definition",
@@ -246,10 +257,14 @@ bool matches_query(const ShardQuery& query, const QueueListing& listing) {
 }
 
 Row queue_row(const ShardQuery& query, const QueueListing& listing) {
-  return {query.only.empty()
-              ? fmt::format("{} {}", vhost_name(listing.catalog, listing.definition.vhost), listing.definition.name)
-              : std::to_string(listing.definition.ref.id.value),
+  const broker::QueueDefinition& queue = listing.definition;
+  Row row{query.only.empty() ? fmt::format("{} {}", vhost_name(listing.catalog, queue.vhost), queue.name)
+                             : std::to_string(queue.whole_id().value),
           select_columns(queue_columns(), query.columns, listing)};
+  if (listing.stats == nullptr || !queue.is_partition()) return row;
+  row.cells[kPartitionedQueue] = queue.whole_id().value;
+  row.cells[kPartitionNumber] = queue.partitioning->number;
+  return row;
 }
 
 }  // namespace warren::manage

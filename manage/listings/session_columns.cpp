@@ -5,6 +5,7 @@
 
 #include "broker/session/checks/consumer_timeout.hpp"
 #include "manage/listings/count_cells.hpp"
+#include "manage/listings/partition_rows.hpp"
 #include "manage/listings/session_rows.hpp"
 
 namespace warren::manage {
@@ -179,7 +180,7 @@ const Column<ChannelListing> kChannelRows[] = {
     {"vhost", vhost<ChannelListing>},
     {"transactional", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::transactional; }},
     {"confirm", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::confirming; }},
-    {"consumer_count", [](const ChannelListing& listing) { return listing.channel.consumers.size(); }},
+    {"consumer_count", [](const ChannelListing& listing) { return listing.channel.consumer_count(); }},
     {"messages_unacknowledged", [](const ChannelListing& listing) { return listing.channel.unacked.size(); }},
     {"messages_uncommitted", [](const ChannelListing& listing) { return uncommitted_publishes(listing.channel); }},
     {"acks_uncommitted", [](const ChannelListing& listing) { return uncommitted_acks(listing.channel); }},
@@ -207,6 +208,14 @@ bool has_single_active_consumer(const ConsumerListing& listing) {
   return on != nullptr && *on;
 }
 
+// Null if the queue is not partitioned.
+const broker::Shares* shares_of(const ConsumerListing& listing) {
+  const broker::ConsumerId first = listing.consumer.first;
+  return first ? &listing.channel.partitions->consumers.at(first).shares : nullptr;
+}
+
+bool is_standby(const ConsumerListing& listing) { return listing.consumer.first && shares_of(listing)->is_standby(); }
+
 const Column<ConsumerListing> kConsumerRows[] = {
     {"queue_name",
      [](const ConsumerListing& listing) {
@@ -218,11 +227,15 @@ const Column<ConsumerListing> kConsumerRows[] = {
     {"prefetch_count", [](const ConsumerListing& listing) { return listing.consumer.prefetch; }},
     {"active",
      [](const ConsumerListing& listing) {
-       return has_single_active_consumer(listing) ? JsonValue() : JsonValue(true);
+       return has_single_active_consumer(listing) ? JsonValue() : JsonValue(!is_standby(listing));
      }},
     {"activity_status",
      [](const ConsumerListing& listing) {
-       return has_single_active_consumer(listing) ? JsonValue() : JsonValue("up");
+       return has_single_active_consumer(listing) ? JsonValue() : JsonValue(is_standby(listing) ? "waiting" : "up");
+     }},
+    {kConsumerIdentity,
+     [](const ConsumerListing& listing) {
+       return listing.consumer.first ? JsonValue(std::to_string(shares_of(listing)->self())) : JsonValue();
      }},
     {kSingleActiveQueue,
      [](const ConsumerListing& listing) {

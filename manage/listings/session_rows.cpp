@@ -39,7 +39,8 @@ void SessionRows::find_items(const ShardQuery& query, const broker::session::Ses
   session.for_each_channel([&](const Channel& channel) {
     if (query.kind == QueryKind::channels) return unlisted_.push_back({channel.ref.number, {}});
     channel.consumers.for_each([&](broker::ConsumerId id, const ChannelConsumer& consumer) {
-      if (!query.queue || consumer.queue.id == query.queue) unlisted_.push_back({channel.ref.number, id});
+      if (consumer.partition == 0 && (!query.queue || consumer.queue.id == query.queue))
+        unlisted_.push_back({channel.ref.number, id});
     });
     WorkBudget::spend_from_all(1 + channel.consumers.size());
   });

@@ -43,7 +43,9 @@ LabelWriter& LabelWriter::add(std::string_view name, std::string_view value) {
 }
 
 void write_labels(const QueueListing& queue, std::string& out) {
-  LabelWriter(out).add("vhost", vhost_name(queue.catalog, queue.definition.vhost)).add("queue", queue.definition.name);
+  LabelWriter labels(out);
+  labels.add("vhost", vhost_name(queue.catalog, queue.definition.vhost)).add("queue", queue.definition.name);
+  if (queue.definition.is_partition()) labels.add("partition", std::to_string(queue.definition.partitioning->number));
 }
 
 // RabbitMQ calls the process of a connection `channel`.

@@ -124,12 +124,13 @@ double stat(const QueueListing& queue) {
 }
 double messages(const QueueListing& queue) { return static_cast<double>(queue.stats->ready + queue.stats->unacked); }
 
-constexpr MetricSource kOneQueue = source<QueueListing>([](const QueueListing&) { return 1; });
+constexpr MetricSource kOneQueue =
+    source<QueueListing>([](const QueueListing& one) { return one.definition.is_hidden() ? 0 : 1; });
 constexpr MetricSource kOneConnection = source<SessionListing>([](const SessionListing&) { return 1; });
 constexpr MetricSource kChannels =
     source<SessionListing>([](const SessionListing& one) { return one.session.channels(); });
 constexpr MetricSource kConsumers =
-    source<ChannelListing>([](const ChannelListing& one) { return one.channel.consumers.size(); });
+    source<ChannelListing>([](const ChannelListing& one) { return one.channel.consumer_count(); });
 
 constexpr Metric kMetrics[] = {
     {"", "connections", gauge, "Open connections", none, kOneConnection},

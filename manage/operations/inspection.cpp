@@ -5,11 +5,13 @@
 #include <optional>
 #include <utility>
 
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/messages/message_arguments.hpp"
+#include "manage/messages/partition_results.hpp"
 #include "manage/messages/route_explanation.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/protocol/url_encoding.hpp"
@@ -41,16 +43,30 @@ std::optional<AdminError> check_permission(const JsonMap& arguments, const Admin
       fmt::format("access to '{}' refused for user '{}'", name, context.user), kUnavailable, "access_refused", {}};
 }
 
-RequestStep owners_row(const Rows& rows, const JsonMap&, const AdminContext&) {
-  if (rows.empty())
-    return AdminResult(AdminError{"the owner of the queue did not respond; try again", kTemporary, "timed_out", {}});
-  const JsonMap& cells = rows.front().cells;
-  if (cells.contains(kQueryError))
-    return AdminResult(AdminError{text_in(cells, kQueryError), kUnavailable, "refused", {}});
-  return AdminResult(JsonValue(cells));
+RequestStep owners_row(Rows rows, const JsonMap&, const AdminContext&) { return owners_result(std::move(rows)); }
+
+RequestStep job_list(Rows rows, const JsonMap&, const AdminContext&) {
+  return rows_result(merge_jobs(std::move(rows)));
 }
 
-// Returns a query to the owner of the queue. The user needs the rights of a consumer.
+// The queue itself, the partition that the arguments name, or all partitions.
+Result<std::vector<QueueId>, AdminError> selected_partitions(const broker::QueueDefinition& queue,
+                                                             const JsonMap& arguments, const broker::Catalog& catalog) {
+  const std::optional<std::int64_t> number = integer_of(arguments, "partition");
+  std::vector<QueueId> selected;
+  bool is_down = false;
+  broker::for_each_partition(catalog, queue, [&](const broker::QueueDefinition& one) {
+    if (number && (!one.is_partition() || one.partitioning->number != *number)) return;
+    selected.push_back(one.ref.id);
+    is_down |= !catalog.node_reachable(one.owner);
+  });
+  if (selected.empty()) return invalid_argument(fmt::format("queue '{}' has no such partition", queue.name));
+  if (is_down)
+    return AdminError{fmt::format("the node of queue '{}' is down", queue.name), kTemporary, "node_down", {}};
+  return selected;
+}
+
+// Returns a query to the owner of the queue, or those of its partitions. The user needs the rights of a consumer.
 Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& arguments, const AdminContext& context) {
   const std::string_view name = text_of(arguments, "queue");
   if (auto error = unknown_vhost(arguments, context)) return *std::move(error);
@@ -61,26 +77,31 @@ Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& ar
     return AdminError{error->text, kUnavailable, "unsupported", {}};
   if (queue->exclusive() && !context.user.empty())
     return AdminError{fmt::format("queue '{}' is exclusive to its connection", name), kUnavailable, "refused", {}};
-  if (!context.catalog.node_reachable(queue->owner))
-    return AdminError{fmt::format("the node of queue '{}' is down", name), kTemporary, "node_down", {}};
+  Result<std::vector<QueueId>, AdminError> partitions = selected_partitions(*queue, arguments, context.catalog);
+  if (!partitions) return std::move(partitions.error());
   Result<MessageQuery, AdminError> messages = read_message_query(arguments, context.now_s);
   if (!messages) return std::move(messages.error());
   return ShardQueryStep{.query = {.kind = kind,
                                   .vhost = {},
                                   .columns = {},
                                   .queue = queue->ref.id,
-                                  .only = {queue->ref.id},
+                                  .only = *std::move(partitions),
                                   .messages = *std::move(messages)},
                         .next_step = owners_row};
 }
 
 RequestStep browse_queue(const JsonMap& arguments, const AdminContext& context) {
-  auto step = owner_query(QueryKind::browsing, arguments, context);
+  JsonMap plain = arguments;
+  const std::optional<std::size_t> from = take_partition_cursor(plain);
+  auto step = owner_query(QueryKind::browsing, plain, context);
   if (!step) return AdminResult(std::move(step.error()));
   std::uint64_t& count = step->query.messages.count;
   if (count > kBrowsedMax) return AdminResult(invalid_argument(fmt::format("'count' must be at most {}", kBrowsedMax)));
   if (count == 0) count = kBrowsedByDefault;
   step->query.timeout_ms = kBrowseTimeout_ms;
+  const bool is_partitioned = context.catalog.queue(step->query.queue)->is_partition();
+  if (is_partitioned) return browse_partitions(std::move(step->query), from.value_or(0), context.catalog);
+  if (from) return AdminResult(invalid_argument("'after' must be the cursor of a message"));
   return *std::move(step);
 }
 
@@ -108,6 +129,13 @@ RequestStep start_job(const JsonMap& arguments, const AdminContext& context) {
   step->query.messages.action = action;
   step->query.user = context.user;
   if (auto error = complete_job(step->query, arguments, context)) return AdminResult(*std::move(error));
+  const auto partitions = static_cast<std::uint32_t>(step->query.only.size());
+  if (partitions == 1) return *std::move(step);
+  MessageQuery& job = step->query.messages;
+  if (job.count != 0) return AdminResult(invalid_argument("the queue is partitioned: 'count' needs 'partition'"));
+  job.rate = job.rate == 0 ? 0 : std::max(1u, job.rate / partitions);
+  // Owners number their jobs by the millisecond.
+  job.shown_id = static_cast<std::uint64_t>(context.now_s) * 1000 + context.salt % 1000;
   return *std::move(step);
 }
 
@@ -119,7 +147,10 @@ RequestStep cancel_message_job(const JsonMap& arguments, const AdminContext& con
 RequestStep list_message_jobs(const JsonMap& arguments, const AdminContext& context) {
   if (auto error = unknown_vhost(arguments, context)) return AdminResult(*std::move(error));
   return ShardQueryStep{
-      {.kind = QueryKind::jobs, .vhost = vhost_in(arguments), .columns = {}, .name = text_in(arguments, "queue")}};
+      {.kind = QueryKind::jobs, .vhost = vhost_in(arguments), .columns = {}, .name = text_in(arguments, "queue")},
+      false,
+      false,
+      job_list};
 }
 
 RequestStep explain(const JsonMap& arguments, const AdminContext& context) {
@@ -150,12 +181,16 @@ constexpr Option kOlderThan{
     .name = "older_than", .value = "age", .meaning = "by x-death or timestamp; such as 90s, 15m, 2h or 7d"};
 constexpr Option kNewerThan{.name = "newer_than", .value = "age", .meaning = "the opposite of --older-than"};
 
+constexpr Option kInPartition{
+    .name = "partition", .value = "number", .meaning = "only this partition of the queue", .type = ValueType::integer};
+
 const std::initializer_list<Option> kJobOptions = {
     kHasHeaders,
     kHasKey,
     kHasText,
     kOlderThan,
     kNewerThan,
+    kInPartition,
     {.name = "count", .value = "number", .meaning = "at most this many messages", .type = ValueType::integer},
     {.name = "rate", .value = "number", .meaning = "at most this many messages per second", .type = ValueType::integer},
     {.name = "dry_run", .meaning = "only count the messages"},
@@ -170,6 +205,7 @@ const Operation kInspectionOperations[] = {
                  kHasText,
                  kOlderThan,
                  kNewerThan,
+                 kInPartition,
                  {.name = "count",
                   .value = "number",
                   .meaning = "at most this many messages (20)",

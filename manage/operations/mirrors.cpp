@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/partitions/partitions.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/columns.hpp"
@@ -28,7 +29,19 @@ AdminError failure(std::string sentence, std::string kind, int code = kUnavailab
 
 const QueueDefinition* queue_in(const JsonMap& arguments, const AdminContext& context) {
   const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
-  return vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(arguments, "queue"));
+  const QueueDefinition* queue =
+      vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(arguments, "queue"));
+  const std::optional<std::int64_t> number = integer_of(arguments, "partition");
+  if (queue == nullptr || !number) return queue;
+  const std::vector<QueueId>& partitions = queue->partitioning->partitions;
+  const auto at = static_cast<std::size_t>(*number);
+  return at < partitions.size() ? context.catalog.queue(partitions[at]) : nullptr;
+}
+
+// Each partition has mirrors of its own.
+std::optional<AdminError> check_partition_named(const JsonMap& arguments, const QueueDefinition& queue) {
+  if (!queue.is_partition() || arguments.contains("partition")) return std::nullopt;
+  return invalid_argument("the queue is partitioned: name one partition with --partition");
 }
 
 // Returns an error if the named queue does not exist or is not mirrored.
@@ -37,7 +50,7 @@ std::optional<AdminError> check_mirrored_queue(const JsonMap& arguments, const A
   const QueueDefinition* queue = queue_in(arguments, context);
   if (queue == nullptr) return failure("not_found", "not_found");
   if (!context.catalog.has_mirror_policy(queue->ref.id)) return failure("not_mirrored", "not_mirrored");
-  return std::nullopt;
+  return check_partition_named(arguments, *queue);
 }
 
 bool all_in_sync(const QueueDefinition& queue) { return queue.in_sync.size() == queue.mirrors.size(); }
@@ -112,6 +125,7 @@ RequestStep verify_queue(const JsonMap& arguments, const AdminContext& context) 
   if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
   const QueueDefinition* queue = queue_in(arguments, context);
   if (queue == nullptr) return AdminResult(failure("not_found", "not_found"));
+  if (auto error = check_partition_named(arguments, *queue)) return AdminResult(std::move(*error));
   if (!context.catalog.node_running(queue->owner))
     return AdminResult(
         failure(fmt::format("the node that owns {} is down", phrase(*queue, context.catalog)), "queue_down"));
@@ -146,7 +160,11 @@ RequestStep check_mirror_sync_critical(const JsonMap&, const AdminContext& conte
   CatalogScan scan{queues_in(context.catalog, {})};
   scan.on_queue = [here = self == nullptr ? NodeId() : self->id](CatalogScan& critical, const QueueDefinition& queue,
                                                                  const AdminContext& now) {
-    if (queue.owner != here || !queue.in_sync.empty() || !now.catalog.has_mirror_policy(queue.ref.id)) return;
+    bool is_critical = false;
+    broker::for_each_partition(now.catalog, queue, [&](const QueueDefinition& one) {
+      is_critical |= one.owner == here && one.in_sync.empty();
+    });
+    if (!is_critical || !now.catalog.has_mirror_policy(queue.ref.id)) return;
     constexpr std::uint64_t kCriticalRowUnits = 150;
     critical.work.spend(kCriticalRowUnits);
     critical.rows.push_back({queue.name,
@@ -221,17 +239,21 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
   return ShardQueryStep{std::move(query), false, false, on_transferred, arguments};
 }
 
+constexpr Option kPartition{
+    .name = "partition", .value = "number", .meaning = "of a partitioned queue", .type = ValueType::integer};
+
 const Operation kMirrorOperations[] = {
     {.name = "sync_queue",
      .meaning = "Synchronises the mirrors of a queue, and waits until all are in sync",
      .arguments = {{"queue"}},
-     .options = {{.name = "no_wait", .meaning = "do not wait until the mirrors are in sync"}},
+     .options = {{.name = "no_wait", .meaning = "do not wait until the mirrors are in sync"}, kPartition},
      .takes_vhost = true,
      .banner = "Synchronising queue '{queue}' in vhost '{vhost}' ...",
      .run = sync_queue},
     {.name = "cancel_sync_queue",
      .meaning = "Stops the synchronisation of a queue's mirrors",
      .arguments = {{"queue"}},
+     .options = {kPartition},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Stopping synchronising queue '{queue}' in vhost '{vhost}' ...",
@@ -239,6 +261,7 @@ const Operation kMirrorOperations[] = {
     {.name = "run_queue_action",
      .meaning = "Starts or stops the synchronisation of a queue's mirrors; action: sync or cancel_sync",
      .arguments = {{"queue"}, {"action"}},
+     .options = {kPartition},
      .takes_vhost = true,
      .is_command = false,
      .run = run_queue_action,
@@ -249,6 +272,7 @@ const Operation kMirrorOperations[] = {
     {.name = "sync_state",
      .meaning = "Shows how many mirrors a queue has, and how many are in sync",
      .arguments = {{"queue"}},
+     .options = {kPartition},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Asking for the mirrors of queue '{queue}' in vhost '{vhost}' ...",
@@ -260,7 +284,8 @@ const Operation kMirrorOperations[] = {
      .options = {{.name = "within",
                   .value = "seconds",
                   .meaning = "time limit; further messages are compared by position only (10)",
-                  .type = ValueType::integer}},
+                  .type = ValueType::integer},
+                 kPartition},
      .takes_vhost = true,
      .shape = ResultShape::report,
      .banner = "Comparing queue '{queue}' in vhost '{vhost}' with its mirrors ...",
@@ -281,6 +306,7 @@ const Operation kMirrorOperations[] = {
     {.name = "transfer_queue",
      .meaning = "Makes a node with an in-sync mirror the owner of a queue",
      .arguments = {{"queue"}, {"member"}},
+     .options = {kPartition},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Transferring queue '{queue}' in vhost '{vhost}' to node {member} ...",

@@ -1,12 +1,14 @@
 // Distributes the owners of mirrored queues evenly. Only nodes with an in-sync mirror become owners, so no message is
-// lost.
+// lost. Partitions need no mirror: they move with their messages, after the command has returned.
 #include <fmt/core.h>
 
 #include <map>
 #include <memory>
 #include <utility>
 
+#include "base/limits.hpp"
 #include "base/regex.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/columns.hpp"
@@ -33,6 +35,8 @@ struct Rebalancing {
   std::map<NodeId, std::string> node_names;
   Rows lengths;
   Balance plan;
+  broker::MovePartitions partition_moves;
+  JsonList partition_rows;  // of these moves
 
   bool takes_long() const { return queues.size() + lengths.size() > limits::kShortRowsMax; }
 };
@@ -110,18 +114,41 @@ AdminResult report(const std::map<QueueId, NodeId>& arrived, Rebalancing& state)
   JsonMap tables;
   if (!moved.empty()) tables["moved"] = std::move(moved);
   if (!left.empty()) tables["left"] = std::move(left);
+  if (!state.partition_rows.empty()) tables["partitions"] = std::move(state.partition_rows);
   tables["nodes"] = node_table(arrived, state);
   return JsonValue(std::move(tables));
 }
 
 RequestStep transfer_planned(const std::shared_ptr<Rebalancing>& state) {
   const auto finish = [state](const Rows& rows) {
-    return compute_result(state->takes_long(), [state, arrived = new_owners(rows)] { return report(arrived, *state); });
+    return and_then(
+        compute_result(state->takes_long(), [state, arrived = new_owners(rows)] { return report(arrived, *state); }),
+        [state](AdminResult tables) -> RequestStep {
+          if (state->partition_moves.to.empty()) return tables;
+          return propose(std::move(state->partition_moves), *std::move(tables));
+        });
   };
   if (state->plan.transfers.empty()) return finish({});
   ShardQueryStep step{{QueryKind::transfers, {}, {}, state->plan.transfers}};
   step.next_step = [finish](const Rows& rows, const JsonMap&, const AdminContext&) { return finish(rows); };
   return step;
+}
+
+// Moves beyond the limit of one command are left to the next rebalance.
+void plan_partitions(const broker::Catalog& catalog, const QueueDefinition& first, Rebalancing& state) {
+  broker::MovePartitions moves;
+  broker::plan_even_spread(catalog, first, moves);
+  for (std::size_t i = 0; i < moves.to.size(); ++i) {
+    const bool has_room = state.partition_moves.to.size() < warren::limits::kReassignedPerCommandMax;
+    state.partition_rows.emplace_back(
+        JsonMap{{kName, first.name},
+                {kVhost, vhost_name(catalog, first.vhost)},
+                {"partition", catalog.queue(moves.partitions[i])->partitioning->number},
+                {"moving to", has_room ? node_name(catalog, moves.to[i]) : "(run again)"}});
+    if (!has_room) return;
+    state.partition_moves.partitions.push_back(moves.partitions[i]);
+    state.partition_moves.to.push_back(moves.to[i]);
+  }
 }
 
 // Requires: the patterns are valid. An empty one matches every name.
@@ -134,9 +161,11 @@ RequestStep select_queues(Rows rows, const JsonMap& arguments, const AdminContex
   CatalogScan scan{queues_in(context.catalog, {})};
   scan.on_queue = [state, vhosts = pattern("vhost_pattern"), queues = pattern("queue_pattern")](
                       CatalogScan&, const QueueDefinition& queue, const AdminContext& now) {
-    if (!now.catalog.has_mirror_policy(queue.ref.id) || !now.catalog.node_running(queue.owner)) return;
+    const bool is_transferable = now.catalog.has_mirror_policy(queue.ref.id) && now.catalog.node_running(queue.owner);
+    if (!is_transferable && !queue.is_partition()) return;
     const std::string_view vhost = vhost_name(now.catalog, queue.vhost);
     if (!vhosts->matches(vhost) || !queues->matches(queue.name)) return;
+    if (queue.is_partition()) return plan_partitions(now.catalog, queue, *state);
     state->queues.push_back({queue.ref.id, queue.owner, queue.in_sync});
     state->names.try_emplace(queue.ref.id, vhost, queue.name);
   };
@@ -167,7 +196,7 @@ RequestStep post_upgrade(const JsonMap&, const AdminContext& context) {
 
 const Operation kRebalanceOperations[] = {
     {.name = "rebalance",
-     .meaning = "Distributes the owners of mirrored queues over the nodes; type: all or classic",
+     .meaning = "Distributes mirrored queues and partitions over the nodes; type: all or classic",
      .arguments = {{"type"}},
      .options = {{.name = "vhost_pattern", .value = "pattern", .meaning = "only queues of these virtual hosts (.*)"},
                  {.name = "queue_pattern", .value = "pattern", .meaning = "only queues of these names (.*)"}},

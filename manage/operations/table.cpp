@@ -16,10 +16,10 @@ std::span<const Operation> operations() {
     for (const std::span<const Operation> part :
          {cluster_operations(),    health_operations(),     node_check_operations(), user_operations(),
           vhost_operations(),      permission_operations(), limit_operations(),      policy_operations(),
-          definition_operations(), mirror_operations(),     rebalance_operations(),  listing_operations(),
-          client_operations(),     topology_operations(),   message_operations(),    inspection_operations(),
-          care_operations(),       process_operations(),    statistics_operations(), feature_operations(),
-          tool_operations()})
+          definition_operations(), mirror_operations(),     partition_operations(),  rebalance_operations(),
+          listing_operations(),    client_operations(),     topology_operations(),   message_operations(),
+          inspection_operations(), care_operations(),       process_operations(),    statistics_operations(),
+          feature_operations(),    tool_operations()})
       all.insert(all.end(), part.begin(), part.end());
     return all;
   }();

@@ -28,6 +28,7 @@ std::span<const Operation> limit_operations();
 std::span<const Operation> policy_operations();
 std::span<const Operation> definition_operations();
 std::span<const Operation> mirror_operations();
+std::span<const Operation> partition_operations();
 std::span<const Operation> rebalance_operations();
 std::span<const Operation> listing_operations();
 std::span<const Operation> client_operations();

@@ -85,7 +85,7 @@ RequestStep declare_queue(const JsonMap& arguments, const AdminContext& context)
   const std::string_view name = text_of(arguments, "owner");
   if (name.empty()) return step;
   const broker::NodeDefinition* owner = context.catalog.find_node(name);
-  if (owner == nullptr || !broker::session::takes_new_queues(*owner))
+  if (owner == nullptr || !broker::takes_new_queues(*owner))
     return AdminResult(invalid_argument(fmt::format("node {} is not a running member that takes new queues", name)));
   step.task.queue_owner = owner->id;
   return step;

@@ -7,7 +7,9 @@
 #include "amqp/reply_codes.hpp"
 #include "base/limits.hpp"
 #include "base/regex.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "broker/session/context.hpp"
+#include "manage/listings/partition_rows.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/service/catalog_scan.hpp"
@@ -120,6 +122,7 @@ RequestStep first_step(const Operation& operation, JsonMap arguments, const Admi
 RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context) {
   if (finished.query.only.empty() && finished.query.samples.exceed_limit(rows.size()))
     return AdminResult(too_many_samples());
+  merge_partitions(finished.query, context.catalog, !finished.local_only, rows);
   if (finished.include_down) return list_down_queues(finished.query, std::move(rows), context);
   if (!finished.next_step) return rows_result(std::move(rows));
   const auto held = std::make_shared<Rows>(std::move(rows));
@@ -197,10 +200,12 @@ AdminError too_many_samples() {
 RequestStep list_down_queues(const ShardQuery& query, Rows rows, const AdminContext& context) {
   CatalogScan scan{.queues = queues_in(context.catalog, query.vhost), .rows = std::move(rows)};
   scan.on_queue = [query](CatalogScan& self, const broker::QueueDefinition& queue, const AdminContext& now) {
-    const bool down = !now.catalog.node_running(queue.owner);
-    const bool unreachable = std::ranges::count(now.condition.unreachable, queue.owner) != 0;
-    const QueueListing listing{now.catalog, queue, nullptr, {}, !down};
-    if ((down || unreachable) && matches_query(query, listing)) self.rows.push_back(queue_row(query, listing));
+    bool has_row = false;
+    broker::for_each_partition(now.catalog, queue, [&](const broker::QueueDefinition& one) {
+      has_row |= now.catalog.node_running(one.owner) && std::ranges::count(now.condition.unreachable, one.owner) == 0;
+    });
+    const QueueListing listing{now.catalog, queue, nullptr, {}, now.catalog.node_running(queue.owner)};
+    if (!has_row && matches_query(query, listing)) self.rows.push_back(queue_row(query, listing));
   };
   return run_scan(std::move(scan), context);
 }

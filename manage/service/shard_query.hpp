@@ -93,6 +93,7 @@ struct MessageQuery {
   QueueId destination = {};
   std::uint32_t rate = 0;  // messages per second; 0: no limit
   bool is_dry_run = false;
+  std::uint64_t shown_id = 0;  // the id of the job to operators, which all partitions share; 0: its own
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -105,6 +106,7 @@ struct MessageQuery {
     visit.number(7, self.destination.value);
     visit.number(8, self.rate);
     visit.flag(9, self.is_dry_run);
+    visit.number(10, self.shown_id);
   }
 };
 
@@ -123,7 +125,8 @@ struct ShardQuery {
   std::string reason = {};       // for `closing`: sent to the clients
   // With samples, a counter is a list: its present value and the samples.
   SampleRanges samples = {};
-  // For `queues`: only these. Only their owners are queried, and the sort key of a row is the id of its queue.
+  // For `queues`: only these, with their partitions. Only their owners are queried, and the sort key of a row is the id
+  // of its queue.
   std::vector<QueueId> only = {};
   MessageQuery messages = {};
 

@@ -17,6 +17,7 @@ web_files = files(
   'pages/messages.js',
   'pages/nodes.js',
   'pages/overview.js',
+  'pages/partitions.js',
   'pages/policies.js',
   'pages/queues.js',
   'pages/routing.js',

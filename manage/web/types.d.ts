@@ -51,7 +51,11 @@ interface Declared extends Named {
 interface Exchange extends Declared { type: string }
 interface Queue extends Declared, Depth {
   node: string; state: string; consumers?: number; memory?: number; effective_policy_definition?: Table;
-  slave_nodes?: string[]; synchronised_slave_nodes?: string[]; consumer_details?: Consumer[];
+  slave_nodes?: string[]; synchronised_slave_nodes?: string[]; consumer_details?: Consumer[]; partitions?: number;
+}
+interface Partition {
+  partition: number; slots: string; slot_count: number; node: string; mirrors: string[]; synchronised_mirrors: string[];
+  state: string; messages?: number; publish_rate?: number; deliver_rate?: number; consumer?: string; waits_for: string;
 }
 interface Binding {
   source: string; destination: string; destination_type: "queue" | "exchange"; routing_key: string; arguments: Table;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/partitions/partitions.hpp"
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/node_cells.hpp"
 #include "server/admin/node_admin.hpp"
@@ -28,7 +29,9 @@ std::optional<manage::Rows> rows_in_response(const std::string& text) {
 std::set<NodeId> owners_of(const std::vector<QueueId>& queues, const broker::Catalog& catalog) {
   std::set<NodeId> owners;
   for (const QueueId id : queues)
-    if (const broker::QueueDefinition* queue = catalog.queue(id)) owners.insert(queue->owner);
+    if (const broker::QueueDefinition* queue = catalog.queue(id))
+      broker::for_each_partition(catalog, *queue,
+                                 [&](const broker::QueueDefinition& one) { owners.insert(one.owner); });
   return owners;
 }
 

@@ -103,7 +103,7 @@ Events single_event(std::string_view key, Table headers) { return {cluster::Even
 
 Events describe(const broker::QueueCreated& change, const Names& names) {
   const QueueDefinition* queue = names.queue(change.queue);
-  if (queue == nullptr) return {};
+  if (queue == nullptr || queue->is_hidden()) return {};
   return single_event("queue.created", {{{"name", std::string_view(queue->name)},
                                          {"vhost", names.vhost(queue->vhost)},
                                          {"durable", queue->durable},
@@ -114,6 +114,7 @@ Events describe(const broker::QueueCreated& change, const Names& names) {
 }
 
 Events describe(const broker::QueueDeleted& change, const Names& names) {
+  if (change.queue.is_hidden()) return {};
   return single_event("queue.deleted",
                       {{{"name", std::string_view(change.queue.name)}, {"vhost", names.vhost(change.queue.vhost)}}});
 }
@@ -296,6 +297,7 @@ Events describe(const broker::NodeDraining& change, const Names& names) {
                        names.node(change.node));
 }
 
+Events describe(const broker::PartitionsChanged&, const Names&) { return {}; }
 Events describe(const broker::ReassignmentChanged&, const Names&) { return {}; }
 Events describe(const broker::ClusterNameChanged&, const Names&) { return {}; }
 Events describe(const std::vector<MirrorEvent>& mirror_changes, const QueueDefinition& queue, const Names& names) {

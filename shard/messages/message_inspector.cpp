@@ -16,7 +16,7 @@ constexpr std::uint64_t kBrowsedMessageUnits = 300;
 // Even with six bytes for each one in JSON, a result fits into an RPC.
 constexpr std::size_t kBrowsedBytesMax = 1 << 20;
 constexpr std::size_t kJobsPerUserMax = 8;
-constexpr std::size_t kEndedJobsMax = 100;
+constexpr std::size_t kEndedJobsMax = broker::kPartitionsMax;
 
 manage::JsonMap query_error(std::string_view text) { return {{manage::kQueryError, text}}; }
 
@@ -51,13 +51,23 @@ void MessageInspector::start(const RunQuery& input, const broker::Catalog& catal
   using manage::QueryKind;
   const manage::ShardQuery& query = input.query;
   if (query.kind == QueryKind::jobs) return results_.push_back({input.query_id, job_rows(query, catalog)});
-  const broker::QueueDefinition* definition = catalog.queue(query.queue);
-  if (definition == nullptr || !queues.has(query.queue)) return results_.push_back({input.query_id, {}});
-  const broker::Queue& queue = queues.queue(query.queue);
-  if (query.kind == QueryKind::browsing) return start_browsing(input, queue, now);
-  manage::JsonMap cells = query.kind == QueryKind::job_start ? start_job(query, definition->name, queue, now)
-                                                             : cancel_job(query.queue, definition->name);
-  results_.push_back({input.query_id, {{{}, std::move(cells)}}});
+  if (query.kind == QueryKind::browsing && queues.has(query.queue))
+    return start_browsing(input, queues.queue(query.queue), now);
+  // The partitions of a queue start together or not at all.
+  const bool has_room = std::cmp_less(std::ranges::count(running_, query.user, &MessageJob::user), kJobsPerUserMax);
+  manage::Rows rows;
+  // A node of a version without partitions names only the queue.
+  for (const QueueId id : query.only.empty() ? std::vector{query.queue} : query.only) {
+    const broker::QueueDefinition* definition = catalog.queue(id);
+    if (query.kind == QueryKind::browsing || definition == nullptr || !queues.has(id)) continue;
+    if (query.kind == QueryKind::job_cancel)
+      rows.push_back({{}, cancel_job(id, definition->name)});
+    else if (has_room)
+      rows.push_back({{}, start_job(query, definition->name, queues.queue(id), now)});
+    else
+      rows.push_back({{}, query_error(fmt::format("this user has {} running jobs; try again later", kJobsPerUserMax))});
+  }
+  results_.push_back({input.query_id, std::move(rows)});
 }
 
 void MessageInspector::step(const JobContext& context) {
@@ -151,8 +161,6 @@ manage::JsonMap MessageInspector::start_job(const manage::ShardQuery& query, std
   const auto is_same_queue = is_job_of(queue.messages().ref().id);
   if (std::ranges::any_of(running_, is_same_queue))
     return query_error("the queue has a running job; cancel_message_job stops it");
-  if (std::cmp_greater_equal(std::ranges::count(running_, query.user, &MessageJob::user), kJobsPerUserMax))
-    return query_error(fmt::format("this user has {} running jobs; try again later", kJobsPerUserMax));
   ended_.remove_if(is_same_queue);
   return running_.emplace_back(next_id(now), queue, query.messages, query.user, now.instant_ms).cells(name);
 }
@@ -171,7 +179,7 @@ manage::Rows MessageInspector::job_rows(const manage::ShardQuery& query, const b
       const broker::QueueDefinition* queue = catalog.queue(job.queue().id);
       if (queue == nullptr || manage::vhost_name(catalog, queue->vhost) != query.vhost) continue;
       if (query.name.empty() || query.name == queue->name)
-        rows.push_back({fmt::format("{} {}", queue->name, job.id()), job.cells(queue->name)});
+        rows.push_back({fmt::format("{} {}", queue->name, job.shown_id()), job.cells(queue->name)});
     }
   return rows;
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
 #include "manage/protocol/url_encoding.hpp"
 
@@ -115,6 +116,9 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
   } else if (destination == nullptr) {
     error_ = "the destination was deleted";
   } else {
+    const std::optional<broker::Slot> slot =
+        destination->is_partition() ? broker::message_slot(destination->name, *found.message) : std::nullopt;
+    destination = &broker::choose_partition(catalog, *destination, slot, batch_.size());
     const bool redelivered = found.redelivered || removal.position < context.queues.copied_end(queue_.id);
     publisher_.publish(context.publisher, *destination, {std::move(found.message), redelivered, batch_.size()},
                        context.now.instant_ms, context.effects.queue_commands);
@@ -168,9 +172,9 @@ manage::JsonMap MessageJob::cells(std::string_view queue_name) const {
         fmt::format("; {} skipped, because they have expired or are no dead letters of an existing queue", skipped_);
   if (repeated_ != 0) text += fmt::format("; {} were also consumed or dropped here meanwhile", repeated_);
   if (!error_.empty()) text += fmt::format("; {}; the other messages stay in their queue", error_);
-  return {{"queue", queue_name}, {"id", id_},       {"action", action},    {"dry_run", query_.is_dry_run},
-          {"state", state()},    {"total", total_}, {"scanned", scanned_}, {"done", done_},
-          {"skipped", skipped_}, {"message", text}, {"user", user_}};
+  return {{"queue", queue_name}, {"id", shown_id()}, {"action", action},    {"dry_run", query_.is_dry_run},
+          {"state", state()},    {"total", total_},  {"scanned", scanned_}, {"done", done_},
+          {"skipped", skipped_}, {"message", text},  {"user", user_}};
 }
 
 }  // namespace warren::shard

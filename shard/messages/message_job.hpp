@@ -41,6 +41,7 @@ class MessageJob {
   Instant deadline() const;
 
   std::uint64_t id() const { return id_; }
+  std::uint64_t shown_id() const { return query_.shown_id == 0 ? id_ : query_.shown_id; }
   QueueRef queue() const { return queue_; }
   const std::string& user() const { return user_; }
   bool is_running() const { return scan_.has_value(); }

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <variant>
 
 #include "amqp/properties.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
 #include "broker/queue/state/dead_messages.hpp"
 
@@ -183,6 +185,7 @@ void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count, Insta
   if (queue != nullptr && queue->owner != self_.node && !catalog_.node_reachable(queue->owner)) return;
   const auto backlog = backlogs_.find(target);
   std::map<LetterId, bool>& waiting = backlog->second.deferred;
+  std::vector<std::tuple<QueueId, LetterId, bool>> moved;
   while (!waiting.empty() && (count != 0 || queue == nullptr)) {
     const auto [id, repeated] = *waiting.begin();
     waiting.erase(waiting.begin());
@@ -190,10 +193,17 @@ void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count, Insta
       finish(id, queue == nullptr, queue_commands);
       continue;
     }
+    // The slot may have moved to another partition.
+    const QueueDefinition& current = broker::current_partition(catalog_, *queue, *letters_.at(id).message);
+    if (&current != queue) {
+      moved.emplace_back(current.ref.id, id, repeated);
+      continue;
+    }
     send(id, *queue, repeated, now, queue_commands);
     --count;
   }
   if (queue == nullptr) backlogs_.erase(backlog);
+  for (const auto& [partition, id, repeated] : moved) defer(partition, id, repeated, now);
 }
 
 }  // namespace warren::shard

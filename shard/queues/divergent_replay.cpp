@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 
 namespace warren::shard {
@@ -50,6 +51,7 @@ broker::DeclareQueue declaration_like(const broker::QueueDefinition& former, Vho
   queue.owner = by.node;
   queue.declared_on = by.shard;
   queue.type = former.type;
+  if (former.partitioning->count != 0) queue.partitioning.edit().count = former.partitioning->count;
   return {std::move(queue)};
 }
 
@@ -107,6 +109,7 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
   const broker::QueueDefinition* queue =
       vhost == nullptr ? nullptr : catalog_.find_queue(vhost->id, held.queue.definition.name);
   if (queue == nullptr) return on_missing_target(replay, now, effects);
+  queue = &broker::partition_at(catalog_, *queue, held.queue.definition.partitioning->number);
   replay.target = queue->ref.id;
   if (const broker::NodeDefinition* owner = catalog_.node(queue->owner)) replay.result.owner = owner->name;
   if (!catalog_.node_reachable(queue->owner)) {

@@ -10,7 +10,7 @@ std::vector<QueueOwnership> ownership_of(const broker::Catalog& catalog) {
   std::vector<QueueOwnership> all;
   all.reserve(catalog.queue_count());
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    catalog.for_each_queue(
+    catalog.for_each_queue_and_partition(
         vhost.id, [&](const broker::QueueDefinition& queue) { all.push_back(queue_ownership(queue, catalog)); });
   });
   return all;

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 
@@ -67,10 +68,12 @@ void QueueHost::LocalQueue::load(broker::QueueContents contents, Epoch contested
   paged.messages.load(std::move(contents));
 }
 
-broker::QueueSettings QueueHost::settings_of(const broker::QueueDefinition& definition,
-                                             const broker::PolicyList::EffectivePolicyPtr& policy) const {
+broker::QueueSettings hosted_settings(const broker::Catalog& catalog, const StorageSettings& storage,
+                                      const broker::QueueDefinition& definition,
+                                      const broker::EffectivePolicy* policy) {
   broker::QueueSettings settings = broker::settings_of(definition, policy == nullptr ? nullptr : &policy->settings);
-  settings.durable &= storage_.enabled;
+  settings.durable &= storage.enabled;
+  if (definition.is_partition()) broker::add_partition_settings(catalog, definition, settings);
   return settings;
 }
 
@@ -79,7 +82,8 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
   // The policies of a tenant may be expensive to search, and a node starts all its queues in one step.
   const bool defers_policy = sweep_.work().spent() && !contents && definition.mirrors.empty();
   broker::PolicyList::EffectivePolicyPtr policy = defers_policy ? nullptr : catalog_.policy_of(definition.ref.id);
-  auto hosted = std::make_unique<LocalQueue>(definition, settings_of(definition, policy), now);
+  auto hosted =
+      std::make_unique<LocalQueue>(definition, hosted_settings(catalog_, storage_, definition, policy.get()), now);
   hosted->policy = std::move(policy);
   hosted->lacks_settings = defers_policy;
   hosted->seen_changes = sweep_.change_count();
@@ -114,7 +118,7 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
   const broker::QueueDefinition* definition = catalog_.queue(hosted.ref.id);
   if (definition == nullptr) return;
   WorkBudget::spend_from_all(QueueSweep::kChangeUnits);
-  const broker::QueueSettings settings = settings_of(*definition, policy);
+  const broker::QueueSettings settings = hosted_settings(catalog_, storage_, *definition, policy.get());
   hosted.policy = std::move(policy);
   // Messages that leave now already go to the new dead-letter exchange.
   hosted.set_dead_letter_target(settings.dead_letter);
@@ -165,7 +169,8 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
           .counts = &statistics_.begin_call(hosted.traffic.get()),
           .host_counts = &statistics_.host_counts(),
           .window_reserve = &window_reserve_,
-          .deferred_consumers = deferred_consumers_};
+          .deferred_consumers = deferred_consumers_,
+          .proposals = &effects.proposals};
 }
 
 bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {

@@ -59,6 +59,10 @@ struct HostEffects {
   mirror::TransferEffects of_transfers() const { return {queue_commands, requeued_commands, proposals}; }
 };
 
+// The settings of a queue or mirror on a node with this storage. `policy`: null if there is none.
+broker::QueueSettings hosted_settings(const broker::Catalog& catalog, const StorageSettings& storage,
+                                      const broker::QueueDefinition& definition, const broker::EffectivePolicy* policy);
+
 // Requires: all references outlive this.
 class QueueHost {
  public:
@@ -242,8 +246,6 @@ class QueueHost {
     const std::unique_ptr<LocalQueue>* found = queues_.find(id);
     return found == nullptr ? nullptr : found->get();
   }
-  broker::QueueSettings settings_of(const broker::QueueDefinition& definition,
-                                    const broker::PolicyList::EffectivePolicyPtr& policy) const;
   broker::QueueEffects queue_effects(LocalQueue& hosted, HostEffects effects);
   // While a sweep is in progress, this must precede every input of a queue.
   void bring_up_to_date(LocalQueue& hosted, const Now& now, HostEffects effects);

@@ -53,7 +53,8 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
     if (hosted != nullptr || (mirror == nullptr && (is_mirror || keeps_copy))) {
       broker::QueueContents contents =
           hosted == nullptr ? first_contents(catalog_, definition, self) : take_contents(*hosted, definition, effects);
-      mirrors_.add(definition, settings_of(definition, catalog_.policy_of(id)), std::move(contents));
+      mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
+                   std::move(contents));
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
       mirror->set_epoch(definition.ref);
     }
@@ -71,6 +72,8 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   hosted = find(id);
   if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
   update_replicator(*hosted, definition);
+  hosted->lacks_settings |= definition.is_partition();  // its role may have changed
+  if (definition.is_partition()) apply_policy(*hosted, now, effects);
   check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
 }

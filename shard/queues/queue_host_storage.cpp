@@ -24,7 +24,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
 HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
   const broker::QueueDefinition& definition = queue.definition;
   const QueueId id = definition.ref.id;
-  const broker::QueueSettings settings = settings_of(definition, nullptr);
+  const broker::QueueSettings settings = hosted_settings(catalog_, storage_, definition, nullptr);
   const broker::PagedMessages* paged = find_paged(id);
   const broker::PositionSet positions = paged == nullptr ? broker::PositionSet() : paged->messages.positions();
   broker::QueueContents divergent;

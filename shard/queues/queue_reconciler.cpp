@@ -54,7 +54,7 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
 std::vector<QueueId> QueueReconciler::defined_queues() const {
   std::vector<QueueId> defined;
   catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    catalog_.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
+    catalog_.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
       if (is_on_this_shard(queue)) defined.push_back(queue.ref.id);
     });
   });

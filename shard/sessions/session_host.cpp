@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/partitions/partitions.hpp"
+#include "shard/catalog_replica.hpp"
 #include "shard/sessions/close_reasons.hpp"
 #include "shard/sessions/session_moves.hpp"
 
@@ -170,6 +172,26 @@ void SessionHost::set_sender(SessionId id) {
     if (SessionEntry* at = find(sender_)) at->session.yield();
   sender_ = id;
   sender_commands_from_ = commands_.size();
+}
+
+void SessionHost::execute(const CloseSessions& action) {
+  close(action.reason, [&](const broker::session::SessionState& state) {
+    return (!action.vhost || state.vhost == action.vhost) && (action.user.empty() || state.user == action.user);
+  });
+}
+
+void SessionHost::execute(const UpdatePartitions& action) {
+  notify(broker::PartitionsUpdated{});
+  set_sender({});
+  const broker::Catalog& catalog = context_.catalog;
+  for (const QueueId id : action.queues) {
+    const broker::QueueDefinition* first = catalog.queue(id);
+    if (first == nullptr) continue;
+    const broker::SlotMap& slots = *first->partitioning->slots;
+    const broker::RoutesFlushed flushed{settings_.identity.self, settings_.shard, settings_.shards, slots.version};
+    for (const broker::PartitionNumber source : slots.sources())
+      turns_.send_last({broker::partition_at(catalog, *first, source).ref, flushed}, commands_);
+  }
 }
 
 void SessionHost::on_commands_taken() {

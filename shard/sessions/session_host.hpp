@@ -26,6 +26,9 @@
 
 namespace warren::shard {
 
+struct CloseSessions;
+struct UpdatePartitions;
+
 // Sessions append what they send to the pending messages. Requires: all references outlive this.
 class SessionHost {
  public:
@@ -78,6 +81,8 @@ class SessionHost {
   void notify(const broker::PeerChange& change) {
     for_each([&](Session& session, SessionContext& context) { session.on_peer_change(change, context); });
   }
+  void execute(const CloseSessions& action);
+  void execute(const UpdatePartitions& action);
   // Calls visit(session) for every session, without giving it anything to do.
   template <class Visit>
   void inspect(const Visit& visit) const {

@@ -70,8 +70,18 @@ bool Turns::release(SessionId session, std::vector<broker::AddressedCommand>& co
     work.spend(kColdUnits + cost_of(held->front().command));
     commands.push_back(held->pop_front());
   }
-  if (held->empty()) --sessions_with_commands_;
+  if (!held->empty()) return true;
+  --sessions_with_commands_;
+  if (awaited_.erase(session) != 0 && awaited_.empty())
+    std::ranges::move(std::exchange(last_commands_, {}), std::back_inserter(commands));
   return true;
+}
+
+void Turns::send_last(broker::AddressedCommand command, std::vector<broker::AddressedCommand>& commands) {
+  commands_.for_each([this](SessionId session, const Commands& held) {
+    if (!held.empty()) awaited_.insert(session);
+  });
+  (awaited_.empty() ? commands : last_commands_).push_back(std::move(command));
 }
 
 }  // namespace warren::shard

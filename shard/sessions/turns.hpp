@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -36,6 +37,8 @@ class Turns {
   bool take_surplus(SessionId session, std::vector<broker::AddressedCommand>& commands, std::size_t first);
   // Moves as many of the session's commands as one step can process. False: it has none here.
   bool release(SessionId session, std::vector<broker::AddressedCommand>& commands);
+  // Moves the command to `commands` after all that wait here now.
+  void send_last(broker::AddressedCommand command, std::vector<broker::AddressedCommand>& commands);
 
  private:
   using Commands = Ring<broker::AddressedCommand>;
@@ -47,6 +50,8 @@ class Turns {
   Ring<SessionId> sessions_;
   FlatMap<SessionId, Commands> commands_;  // commands of the sessions in sessions_
   std::size_t sessions_with_commands_ = 0;
+  std::vector<broker::AddressedCommand> last_commands_;
+  std::set<SessionId> awaited_;  // have commands that precede last_commands_
 };
 
 // The work that a command causes in its queue, in units of WorkBudget.

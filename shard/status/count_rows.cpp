@@ -24,7 +24,7 @@ void add_objects(manage::JsonMap& cells, const SessionHost& sessions) {
     if (!manage::is_listed(session.session_state())) return;
     ++connections;
     channels += session.channels();
-    session.for_each_channel([&](const broker::session::Channel& channel) { consumers += channel.consumers.size(); });
+    session.for_each_channel([&](const broker::session::Channel& channel) { consumers += channel.consumer_count(); });
   });
   cells["consumers"] = consumers;
   cells["connections"] = connections;
@@ -73,7 +73,7 @@ manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catal
   sessions.inspect([&](const broker::session::Session& session) {
     const broker::session::SessionState& state = session.session_state();
     if (state.client.internal || !state.vhost || !is_permitted(state.vhost)) return;
-    session.for_each_channel([&](const broker::session::Channel& channel) { consumers += channel.consumers.size(); });
+    session.for_each_channel([&](const broker::session::Channel& channel) { consumers += channel.consumer_count(); });
     if (state.user != query.user) return;
     ++connections;
     channels += session.channels();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/work_budget.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/listings/session_rows.hpp"
@@ -32,10 +33,10 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
 }
 
 void examine_queue(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, broker::StatsInterval now,
-                   manage::ProblemList& problems) {
+                   WallSeconds now_s, manage::ProblemList& problems) {
   const broker::QueueDefinition* queue = catalog.queue(id);
   if (queue != nullptr && queues.has(id))
-    manage::find_queue_problems({catalog, *queue, queues.queue(id), queues.traffic(id), now}, problems);
+    manage::find_queue_problems({catalog, *queue, queues.queue(id), queues.traffic(id), now, now_s}, problems);
 }
 
 void examine_replays(const QueueHost& queues, std::string_view node, manage::ProblemList& problems) {
@@ -81,15 +82,16 @@ void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, 
     return messages_.start(input, catalog, queues, now);
   if (query.kind <= manage::QueryKind::consumers || query.kind == manage::QueryKind::problems ||
       query.kind == manage::QueryKind::vhost_counts || query.kind == manage::QueryKind::exchange_counts)
-    return start_listing(input.query_id, std::move(query), catalog, queues, sessions);
+    return start_listing({.query_id = input.query_id, .query = std::move(query), .started_s = now.wall_s}, catalog,
+                         queues, sessions);
   results_.push_back({input.query_id, rows_of(query, catalog, queues, sessions, now)});
 }
 
 // ---- listings ----
 
-void ShardQueries::start_listing(std::uint64_t query_id, manage::ShardQuery query, const broker::Catalog& catalog,
-                                 const QueueHost& queues, const SessionHost& sessions) {
-  Listing& listing = listings_.emplace_back(Listing{query_id, std::move(query), {}, {}, {}});
+void ShardQueries::start_listing(Listing started, const broker::Catalog& catalog, const QueueHost& queues,
+                                 const SessionHost& sessions) {
+  Listing& listing = listings_.emplace_back(std::move(started));
   if (listing.query.kind == manage::QueryKind::vhost_counts) {
     catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
       if (listing.query.name.empty() || vhost.name == listing.query.name) listing.vhosts.push_back(vhost.id);
@@ -105,7 +107,9 @@ void ShardQueries::start_listing(std::uint64_t query_id, manage::ShardQuery quer
   } else if (listing.query.only.empty()) {
     queues.for_each([&](QueueId id) { listing.queues.push_back(id); });
   } else {
-    listing.queues = listing.query.only;
+    for (const QueueId id : listing.query.only)
+      if (const broker::QueueDefinition* queue = catalog.queue(id))
+        broker::for_each_partition(catalog, *queue, [&](const auto& one) { listing.queues.push_back(one.ref.id); });
   }
 }
 
@@ -116,7 +120,8 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
   if (query.only.empty() && query.samples.exceed_limit(listing.rows.size())) return false;
   if (!listing.queues.empty()) {
     if (query.kind == manage::QueryKind::problems)
-      examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.problems);
+      examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.started_s,
+                    listing.problems);
     else
       add_queue_row(query, catalog, listing.queues.back(), queues, listing.rows);
     listing.queues.pop_back();

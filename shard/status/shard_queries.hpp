@@ -44,17 +44,18 @@ class ShardQueries {
   struct Listing {
     std::uint64_t query_id;
     manage::ShardQuery query;
-    std::vector<QueueId> queues;
-    std::vector<SessionId> sessions;
-    manage::Rows rows;
+    std::vector<QueueId> queues = {};
+    std::vector<SessionId> sessions = {};
+    manage::Rows rows = {};
     manage::ProblemList problems = {};
     std::vector<VhostId> vhosts = {};
     std::vector<ExchangeId> exchanges = {};
     manage::SessionRows of_session = {};  // the last of `sessions`
+    WallSeconds started_s = 0;
   };
 
-  void start_listing(std::uint64_t query_id, manage::ShardQuery query, const broker::Catalog& catalog,
-                     const QueueHost& queues, const SessionHost& sessions);
+  void start_listing(Listing started, const broker::Catalog& catalog, const QueueHost& queues,
+                     const SessionHost& sessions);
   // Visits the next object. False: there is none.
   static bool visit_next(Listing& listing, const broker::Catalog& catalog, const QueueHost& queues,
                          const SessionHost& sessions, const WorkBudget& work);

@@ -97,6 +97,8 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
     case WireTag::inspect: return read_as<broker::Inspect>(reader, to, items);
     case WireTag::purge: return read_as<broker::Purge>(reader, to, items);
     case WireTag::delete_queue: return read_as<broker::Delete>(reader, to, items);
+    case WireTag::claim: return read_as<broker::Claim>(reader, to, items);
+    case WireTag::routes_flushed: return read_as<broker::RoutesFlushed>(reader, to, items);
     case WireTag::abort_delete: return read_as<broker::AbortDelete>(reader, to, items);
     default: return false;
   }
@@ -117,6 +119,7 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedEvent>& items) 
     case WireTag::inspect_reply: return read_as<broker::InspectReply>(reader, to, items);
     case WireTag::purge_reply: return read_as<broker::PurgeReply>(reader, to, items);
     case WireTag::delete_reply: return read_as<broker::DeleteReply>(reader, to, items);
+    case WireTag::active_consumer: return read_as<broker::ActiveConsumer>(reader, to, items);
     case WireTag::pause_ok: return read_as<broker::PauseOk>(reader, to, items);
     case WireTag::consumer_cancelled: return read_as<broker::ConsumerCancelled>(reader, to, items);
     default: return false;

@@ -26,6 +26,8 @@ enum class WireTag : std::uint8_t {
   delete_queue = 10,
   abort_delete = 11,
   enqueue_redelivered = 12,  // an enqueue of a message that a client may have seen
+  claim = 13,
+  routes_flushed = 14,
   delivery = 32,
   publish_confirmed = 33,
   publish_rejected = 34,
@@ -38,6 +40,7 @@ enum class WireTag : std::uint8_t {
   delete_reply = 41,
   pause_ok = 42,
   consumer_cancelled = 43,
+  active_consumer = 44,
   start_replication = 96,
   replication_batch = 97,
   mirror_positions = 98,
@@ -146,6 +149,23 @@ void message_fields(Of<broker::Delete> auto& item, auto& visit) {
   visit.flag(item.if_empty);
 }
 
+constexpr WireTag tag_of(const broker::Claim&) { return WireTag::claim; }
+void message_fields(Of<broker::Claim> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.number(item.expected);
+  visit.number(item.confirmed);
+}
+
+constexpr WireTag tag_of(const broker::RoutesFlushed&) { return WireTag::routes_flushed; }
+void message_fields(Of<broker::RoutesFlushed> auto& item, auto& visit) {
+  visit.number(item.node.value);
+  visit.number(item.shard);
+  visit.number(item.shards);
+  visit.number(item.version);
+}
+
 // ---- events ----
 
 constexpr WireTag tag_of(const broker::Delivery&) { return WireTag::delivery; }
@@ -238,6 +258,15 @@ void message_fields(Of<broker::PauseOk> auto& item, auto& visit) {
   visit.queue(item.queue);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
+}
+
+constexpr WireTag tag_of(const broker::ActiveConsumer&) { return WireTag::active_consumer; }
+void message_fields(Of<broker::ActiveConsumer> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.number(item.active);
+  visit.number(item.activation);
 }
 
 constexpr WireTag tag_of(const broker::ConsumerCancelled&) { return WireTag::consumer_cancelled; }

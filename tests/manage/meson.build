@@ -31,7 +31,7 @@ manage_tests = files(
   'listings/queue_rows_test.cpp',
   'listings/session_columns_test.cpp',
   'listings/session_rows_test.cpp',
-  'listings/sorted_runs_test.cpp',
+  'service/sorted_runs_test.cpp',
   'listings/verify_text_test.cpp',
   'local/run_directory_test.cpp',
   'messages/message_arguments_test.cpp',

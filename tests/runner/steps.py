@@ -16,7 +16,7 @@ UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster",
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
 # Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
-SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30}
+SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30}
 BROWSER = "chromium chromium-driver python3-selenium fonts-inter fonts-dejavu-core"
 
 
@@ -77,6 +77,7 @@ def continuous():
         build("build-tools", "release", "warren-perf logdump"),
         Step("build-asan", f"tools/build asan {SIMULATORS} fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
         live("clients", "tests/clients/run.py --no-install --only '^(?!pika$)'", clients),
+        scenarios("partitions", clients, operators),
         scenarios("operators", operators),
         scenarios("management", clients, operators),
         live("conformance-1-shard", "tests/conformance/run.py --shards 1"),

@@ -23,9 +23,11 @@ SIMULATORS = {
     "membership": "cluster-sim --mix membership",
     "mirrors": "cluster-sim --mix mirrors",
     "failovers": "cluster-sim --mix failovers",
+    "partitions": "cluster-sim --mix partitions",
 }
 # The simulator for each group of mutants, and how many seeds it may need.
 SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
+SEARCHES["partitions"] = "partitions"
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 

@@ -154,7 +154,7 @@ int CommandRun::sync_queue() {
   if (!started) return print_error(started.error());
   if (!*started) return print_error(started->error());
   JsonMap queue;
-  for (const char* name : {"queue", "vhost"})
+  for (const char* name : {"queue", "vhost", "partition"})
     if (const manage::JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
   while (!flag("no_wait")) {
     auto answer = client_.send_request({"sync_state", queue}, remaining_ms());

@@ -98,7 +98,9 @@ void Catalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId from) {
 
 NodeId Catalog::preferred_owner(QueueId id) const {
   const QueueRecord* queue = topology_.queue(id);
-  if (queue == nullptr || queue->definition.in_sync.empty() || !has_mirror_policy(*queue)) return {};
+  if (queue == nullptr || queue->definition.in_sync.empty()) return {};
+  if (const NodeId to = queue->definition.partitioning->destination; contains(queue->definition.in_sync, to)) return to;
+  if (!has_mirror_policy(*queue)) return {};
   const MirrorSpec spec = mirror_spec(*this, policy_of(*queue));
   const NodeId owner = queue->definition.owner;
   if (spec.mode != MirrorSpec::Mode::nodes || contains(spec.nodes, owner)) return {};
@@ -115,11 +117,19 @@ QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, 
     if (node->running && node->kind != NodeKind::witness && (is_assigned || takes_new_mirrors(*node)))
       running.push_back(node->id);
   }
-  return assign_queue(spec, current, preferred_order(queue.ref.id, std::move(running)));
+  const NodeId destination = queue.partitioning->destination;
+  const bool moves = contains(running, destination) && spec.mode != MirrorSpec::Mode::nodes;
+  QueueAssignment next = assign_queue(spec, current, preferred_order(queue.ref.id, std::move(running)));
+  if (!moves || destination == next.owner || contains(next.mirrors, destination)) return next;
+  next.mirrors.push_back(destination);
+  if (contains(current.in_sync, destination)) next.in_sync.push_back(destination);
+  return next;
 }
 
 void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   QueueDefinition& definition = queue.definition;
+  if (const NodeId to = definition.partitioning->destination; to && !contains(assignment.mirrors, to))
+    definition.partitioning.edit().destination = {};
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
   if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync) return;
   const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
@@ -148,7 +158,7 @@ Revision Catalog::Assigner::next_revision() const {
 template <class Wanted>
 std::vector<QueueRecord*> Catalog::Assigner::queues(const Wanted& wanted) const {
   const Topology& topology = catalog_.topology_;
-  return topology.oldest_queues(topology.queue_count(), wanted);
+  return topology.oldest_queues(topology.record_count(), wanted);
 }
 
 void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {

@@ -43,7 +43,7 @@ Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
   Assigner assigner(*this, applied.changes);
   assigner.apply(*queue, std::move(assignment));
   // The policy may not name the former owner.
-  if (has_mirror_policy(command.queue)) assigner.reassign(*queue);
+  if (has_mirror_policy(command.queue) || definition.is_partition()) assigner.reassign(*queue);
   return applied;
 }
 

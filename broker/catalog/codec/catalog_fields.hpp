@@ -28,6 +28,7 @@ class CatalogFieldWriter : public warren::NumberedWriter {
 
 class CatalogFieldReader : public warren::NumberedReader {
  public:
+  using warren::NumberedReader::fail;
   using warren::NumberedReader::NumberedReader;
 
   void table(FieldNumber field, amqp::Table& value) {

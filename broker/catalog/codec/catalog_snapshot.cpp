@@ -67,7 +67,8 @@ SnapshotBuilder::SnapshotBuilder(const Catalog& catalog) : catalog_(catalog) {
   catalog.for_each_user([this](const UserDefinition& user) { users_.push_back(user.name); });
   catalog.for_each_vhost([this](const VhostDefinition& vhost) {
     vhosts_.push_back(vhost.id);
-    catalog_.for_each_queue(vhost.id, [this](const QueueDefinition& queue) { queues_.push_back(queue.ref.id); });
+    catalog_.for_each_queue_and_partition(vhost.id,
+                                          [this](const QueueDefinition& queue) { queues_.push_back(queue.ref.id); });
     catalog_.for_each_exchange(vhost.id, [this](const Exchange& one) { exchanges_.push_back(one.definition.id); });
   });
 }

@@ -257,6 +257,31 @@ void fields(IsCommand<TransferOwner> auto& command, auto& visit) {
   visit.number(3, command.to.value);
 }
 
+void fields(IsCommand<SetPartitions> auto& command, auto& visit) {
+  visit.number(1, command.queue.value);
+  visit.number(2, command.count);
+}
+
+void fields(IsCommand<MoveSlots> auto& command, auto& visit) {
+  visit.number(1, command.queue.value);
+  visit.number(2, command.first);
+  visit.number(3, command.last);
+  visit.number(4, command.to);
+}
+
+void fields(IsCommand<EndHandOver> auto& command, auto& visit) {
+  visit.number(1, command.source.id.value);
+  visit.number(2, command.source.epoch.value);
+  visit.number(3, command.incarnation);
+  visit.number(4, command.hand_over);
+  visit.numbers(5, command.busy, EndHandOver::kBusyMax);
+}
+
+void fields(IsCommand<MovePartitions> auto& command, auto& visit) {
+  visit.numbers(1, command.partitions, limits::kReassignedPerCommandMax);
+  visit.numbers(2, command.to, limits::kReassignedPerCommandMax);
+}
+
 // ---- validation that does not need the catalog ----
 
 bool is_name(const std::string& text) { return text.size() <= limits::kShortStringBytesMax; }
@@ -269,6 +294,7 @@ bool is_valid(const DeclareQueue& command) { return is_name(command.queue.name);
 bool is_valid(const SetPolicy& command) { return !command.policy.name.empty(); }
 bool is_valid(const AddNode& command) { return command.kind != NodeKind::none && !command.name.empty(); }
 bool is_valid(const NodeUp& command) { return command.node && command.incarnation != 0; }
+bool is_valid(const MovePartitions& command) { return command.partitions.size() == command.to.size(); }
 // An empty owner would match every queue that is not exclusive.
 bool is_valid(const DeleteExclusiveQueues& command) { return static_cast<bool>(command.owner.id); }
 
@@ -308,6 +334,10 @@ constexpr CommandTag tag_of(const SetVhostMetadata&) { return CommandTag::set_vh
 constexpr CommandTag tag_of(const SetUserLimits&) { return CommandTag::set_user_limits; }
 constexpr CommandTag tag_of(const SetParameter&) { return CommandTag::set_parameter; }
 constexpr CommandTag tag_of(const ClearParameter&) { return CommandTag::clear_parameter; }
+constexpr CommandTag tag_of(const SetPartitions&) { return CommandTag::set_partitions; }
+constexpr CommandTag tag_of(const MoveSlots&) { return CommandTag::move_slots; }
+constexpr CommandTag tag_of(const EndHandOver&) { return CommandTag::end_hand_over; }
+constexpr CommandTag tag_of(const MovePartitions&) { return CommandTag::move_partitions; }
 
 template <class Kind>
 bool read(std::string_view record, Command& command) {

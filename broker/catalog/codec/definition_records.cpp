@@ -138,6 +138,33 @@ void history_fields(Sparse<EpochHistory>& history, CatalogFieldReader& visit) {
 }
 
 template <class Visitor>
+void fields(IsOne<Partitioning> auto& partitioning, Visitor& visit) {
+  visit.number(21, partitioning.first.value);
+  visit.number(22, partitioning.number);
+  visit.number(23, partitioning.destination.value);
+  visit.number(24, partitioning.count);
+  visit.number(25, partitioning.policy_count);
+  visit.numbers(26, partitioning.partitions, kPartitionsMax);
+}
+constexpr FieldNumber kSlotsField = 27;
+void partitioning_fields(const Sparse<Partitioning>& partitioning, CatalogFieldWriter& visit) {
+  fields(*partitioning, visit);
+  if (partitioning->slots != nullptr) visit.record(kSlotsField, *partitioning->slots);
+}
+void partitioning_fields(Sparse<Partitioning>& partitioning, CatalogFieldReader& visit) {
+  Partitioning read;
+  SlotMap slots;
+  fields(read, visit);
+  visit.record(kSlotsField, slots);
+  if (read.first && read.number == 0) {
+    const std::size_t all = read.partitions.size();
+    if (read.count == 0 || read.count > all || !slots.is_valid(all)) return visit.fail();
+    read.slots = std::make_shared<const SlotMap>(std::move(slots));
+  }
+  if (read.first || read.count != 0) partitioning.edit() = std::move(read);
+}
+
+template <class Visitor>
 void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(1, queue.vhost.value);
   visit.text(2, queue.name);
@@ -156,6 +183,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.flag(15, queue.syncing);
   type_field(16, queue.type, visit);
   history_fields(queue.history, visit);
+  partitioning_fields(queue.partitioning, visit);
 }
 
 void kind_field(FieldNumber field, const DestinationKind& kind, CatalogFieldWriter& visit) {

@@ -19,6 +19,7 @@ class Writer {
   }
   void operator()(const OwnerChanged& change) { (*this)(QueueCreated{change.queue}); }
   void operator()(const MirrorsChanged& change) { (*this)(QueueCreated{change.queue}); }
+  void operator()(const PartitionsChanged& change) { (*this)(QueueCreated{change.queue}); }
   void operator()(const QueueDeleted& change) { erase(queue_key(change.queue.ref.id)); }
   void operator()(const ExchangeCreated& change) {
     if (const Exchange* exchange = after_.exchange(change.exchange))
@@ -138,8 +139,8 @@ std::vector<DefinitionWrite> all_definition_writes(const Catalog& catalog) {
     catalog.for_each_exchange(vhost.id, [&](const Exchange& exchange) {
       writer.put(exchange_key(exchange.definition.id), encode(exchange.definition));
     });
-    catalog.for_each_queue(vhost.id,
-                           [&](const QueueDefinition& queue) { writer.put(queue_key(queue.ref.id), encode(queue)); });
+    catalog.for_each_queue_and_partition(
+        vhost.id, [&](const QueueDefinition& queue) { writer.put(queue_key(queue.ref.id), encode(queue)); });
     catalog.for_each_binding(
         vhost.id, [&](const Binding& binding) { writer.put(binding_key(binding.number), encode(binding.definition)); });
   });

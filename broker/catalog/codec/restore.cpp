@@ -107,7 +107,7 @@ class Catalog::Restorer {
     VhostRecord* vhost = catalog_.tenants_.vhost(queue.vhost);
     if (vhost == nullptr)
       return add_warning(warnings_, "recovery: queue " + in_quotes(queue.name) + missing_vhost_text(queue.vhost));
-    if (catalog_.topology_.queue(queue.vhost, queue.name) != nullptr)
+    if (!queue.is_hidden() && catalog_.topology_.queue(queue.vhost, queue.name) != nullptr)
       return add_warning(warnings_,
                          "recovery: queue " + in_quotes(queue.name) + " is stored twice; skipped the later one");
     restore_mirrors(queue);

@@ -58,6 +58,7 @@ constexpr bool applies_to_exchanges(ApplyTo apply_to) {
 
 inline constexpr std::string_view kAlternateExchangeKey = "alternate-exchange";
 inline constexpr std::string_view kMasterLocatorKey = "queue-master-locator";
+inline constexpr std::string_view kPartitionsKey = "partitions";
 inline constexpr std::string_view kConsumerTimeoutKey = "consumer-timeout";
 
 }  // namespace warren::broker

@@ -8,6 +8,7 @@
 #include "base/regex.hpp"
 #include "broker/catalog/policies/erlang_terms.hpp"
 #include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/partitions/slot_map.hpp"
 
 namespace warren::broker {
 namespace {
@@ -76,6 +77,7 @@ constexpr KeyRow kPolicyKeys[] = {
     {kMasterLocatorKey, master_locator, "invalid queue-master-locator value"},
     {"queue-leader-locator", leader_locator, "is not a valid queue leader locator value"},
     {kConsumerTimeoutKey, integer<0, limits::kExpiryMsMax>, "is not a valid consumer timeout"},
+    {kPartitionsKey, integer<1, kPartitionsMax>, "is not a valid number of partitions (1 to 256)"},
     {"max-age", max_age, "is not a valid max age"},
     {"stream-max-segment-size-bytes", integer<0, 3'000'000'000>, "is not a valid segment size"},
     {"stream-filter-size-bytes", integer<16, 255>, "is not a valid filter size"},
@@ -108,6 +110,8 @@ PolicyKeyError check_definition(const PolicyDefinition& policy) {
   if (PolicyKeyError error = check_mirror_keys(definition)) return error;
   if (std::ranges::count_if(kFederationKeys, [&](std::string_view key) { return definition.find(key) != nullptr; }) > 1)
     return "cannot specify federation-upstream, federation-upstream-set or federation-upstream-pattern together";
+  if (definition.find(kPartitionsKey) != nullptr && definition.find("expires") != nullptr)
+    return "a partitioned queue does not expire: cannot specify partitions and expires together";
   amqp::Table unknown;
   for (const auto& entry : definition.entries)
     if (!is_recognised(entry.first, policy.kind)) unknown.entries.push_back(entry);

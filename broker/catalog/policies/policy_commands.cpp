@@ -7,7 +7,9 @@
 #include "base/limits.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
+#include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
+#include "broker/partitions/partitions.hpp"
 
 namespace warren::broker {
 namespace {
@@ -29,6 +31,7 @@ template <class Modify>
 void Catalog::PolicyCommands::change_policies(VhostRecord& vhost, Change change, const Modify& modify) {
   const VhostId id = vhost.definition.id;
   const bool had_mirrors = vhost.policies.sets_mirrors();
+  const bool had_partitions = vhost.policies.sets_partitions();
   const bool had_alternates = vhost.policies.sets_alternates();
   // Nodes of the first feature level reassign at once, and only the queues whose effective policy changes.
   std::vector<std::pair<QueueRecord*, PolicyList::EffectivePolicyPtr>> former;
@@ -39,8 +42,10 @@ void Catalog::PolicyCommands::change_policies(VhostRecord& vhost, Change change,
   if (!modify()) return;
   changes_.push_back(std::move(change));
   catalog_.alternates_changed_ = had_alternates || vhost.policies.sets_alternates();
-  if (!had_mirrors && !vhost.policies.sets_mirrors()) return;
   Assigner assigner(catalog_, changes_);
+  if ((had_partitions || vhost.policies.sets_partitions()) && catalog_.queue_count(id) != 0)
+    assigner.reassign_later(vhost.definition, QueueId(1));
+  if (!had_mirrors && !vhost.policies.sets_mirrors()) return;
   for (const auto& [queue, before] : former) {
     const EffectivePolicy* policy = catalog_.policy_of(*queue);
     if (policy != before.get() && (is_mirrored(before.get()) || is_mirrored(policy))) assigner.reassign(*queue);
@@ -86,6 +91,7 @@ CheckError Catalog::PolicyCommands::execute(const ReassignMirrors& command) {
     }
     if (!queue->definition.mirrors.empty() || catalog_.has_mirror_policy(*queue))
       Assigner(catalog_, changes_).reassign(*queue);
+    PartitionCommands(catalog_, changes_).apply_policy(*queue);
   }
   changes_.push_back(ReassignmentChanged{vhost.id});
   return {};
@@ -99,6 +105,9 @@ std::optional<Command> Catalog::next_reassignment(const VhostDefinition* vhost) 
   for (const QueueRecord* queue : queues_to_reassign(topology_, *vhost)) {
     if (units >= kReassignmentUnits) break;
     if (is_mirrored(policy_of(*queue)) || !queue->definition.mirrors.empty()) units += kMirroredQueueUnits;
+    if (const EffectivePolicy* policy = policy_of(*queue); policy != nullptr && !queue->definition.is_hidden())
+      if (const std::int64_t count = partition_count(policy->settings.find(kPartitionsKey)))
+        units += std::int64_t{kSlots} + count * kMirroredQueueUnits;
     units += queue->policy.units;
     part.through = queue->definition.ref.id;
   }

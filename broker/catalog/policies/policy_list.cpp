@@ -68,6 +68,7 @@ bool PolicyList::set(PolicyDefinition policy) {
       order, [&](const StoredPolicy* other) { return before(slot->definition, other->definition); });
   order.insert(behind, slot.get());
   with_mirrors_ += count_of(kMirrorModeKey, slot->definition);
+  with_partitions_ += count_of(kPartitionsKey, slot->definition);
   with_alternate_ += count_of(kAlternateExchangeKey, slot->definition);
   ++version_;
   return true;
@@ -85,6 +86,7 @@ void PolicyList::drop_cached(const StoredPolicy& held) {
   std::erase(by_priority_[static_cast<std::size_t>(held.definition.kind)], &held);
   std::erase_if(effective_, [&](const auto& one) { return one.first.first == &held || one.first.second == &held; });
   with_mirrors_ -= count_of(kMirrorModeKey, held.definition);
+  with_partitions_ -= count_of(kPartitionsKey, held.definition);
   with_alternate_ -= count_of(kAlternateExchangeKey, held.definition);
   ++version_;
 }

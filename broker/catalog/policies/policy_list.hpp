@@ -45,8 +45,9 @@ class PolicyList {
   // Nodes of the first feature level do not limit the work for a name, and all members must assign the same mirrors.
   void limit_work(bool on) { version_ += std::exchange(limits_work_, on) != on ? 1 : 0; }
 
-  // Whether any policy has the key for mirrors, or for an alternate exchange.
+  // Whether any policy has the key for mirrors, for partitions, or for an alternate exchange.
   bool sets_mirrors() const { return with_mirrors_ != 0; }
+  bool sets_partitions() const { return with_partitions_ != 0; }
   bool sets_alternates() const { return with_alternate_ != 0; }
 
   bool empty() const { return policies_.empty(); }
@@ -71,9 +72,10 @@ class PolicyList {
   std::map<Key, std::unique_ptr<StoredPolicy>> policies_;
   std::vector<const StoredPolicy*> by_priority_[2];  // by kind; the first match is effective
   std::map<std::pair<const StoredPolicy*, const StoredPolicy*>, EffectivePolicyPtr> effective_;
-  std::uint64_t version_ = 1;       // grows with every change
-  std::size_t with_mirrors_ = 0;    // number of policies with that key
-  std::size_t with_alternate_ = 0;  // likewise
+  std::uint64_t version_ = 1;        // grows with every change
+  std::size_t with_mirrors_ = 0;     // number of policies with that key
+  std::size_t with_partitions_ = 0;  // likewise
+  std::size_t with_alternate_ = 0;   // likewise
   bool limits_work_ = true;
 };
 

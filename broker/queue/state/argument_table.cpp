@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "base/limits.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/queue_types.hpp"
 
 namespace warren::broker {
@@ -91,6 +92,12 @@ ArgumentError check_version(const Value& value, const Table& all) {
   return quote_name("unsupported queue version '" + std::to_string(number) + "'");
 }
 
+ArgumentError check_partitions(const Value& value, const Table&) {
+  if (ArgumentError error = check_integer(value)) return error;
+  if (partition_count(&value) != 0) return {};
+  return quote_name("a queue has 1 to " + std::to_string(kPartitionsMax) + " partitions");
+}
+
 ArgumentError check_single_active(const Value& value, const Table&) { return check_bool(value); }
 
 ArgumentError check_type(const Value& value, const Table&) { return check_queue_type_name(value); }
@@ -166,6 +173,7 @@ constexpr ArgumentSpec kRows[] = {
     {kQueueTypeArgument, check_type, no_effect},
     {kMasterLocatorArgument, check_master_locator, no_effect},
     {"x-queue-leader-locator", check_leader_locator, no_effect},
+    {kPartitionsArgument, check_partitions, no_effect},  // the catalog applies it
 };
 
 // Arguments that are valid only for quorum queues and streams.

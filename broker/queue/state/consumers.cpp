@@ -47,6 +47,7 @@ ConsumerSlot Consumers::add(const Consume& consume) {
   }
   QueueConsumer& consumer = entries_[index];
   consumer = QueueConsumer{consume.session, consume.channel, consume.consumer, make_slot(++last_serial_, index)};
+  consumer.identity = consumer_identity(consume.session, consume.channel, consume.tag);
   consumer.window_bytes = first_window_bytes();
   consumer.priority = consume.priority;
   // Deliveries without acks are never unacked, so the prefetch limit does not apply.
@@ -57,16 +58,22 @@ ConsumerSlot Consumers::add(const Consume& consume) {
   ++size_;
   ++group_of(consume.priority).members;
   if (consume.exclusive) exclusive_ = consumer.slot;
-  if (single_active_ && !active_) active_ = consumer.slot;
+  if (single_active_ && !active_ && !is_chosen_outside_) active_ = consumer.slot;
   make_eligible(consumer);
   return consumer.slot;
 }
 
 bool Consumers::erase(const Cancel& cancel) {
-  QueueConsumer* consumer = cancel.slot ? find(cancel.slot) : find_by_id(cancel);
-  if (consumer == nullptr || consumer->session != cancel.session) return false;
-  remove(*consumer);
-  return true;
+  const std::size_t before = size_;
+  if (cancel.slot) {
+    QueueConsumer* consumer = find(cancel.slot);
+    if (consumer != nullptr && consumer->session == cancel.session) remove(*consumer);
+  } else {
+    // A session subscribes again after each loss of the link, so several requests may have been on their way.
+    while (const QueueConsumer* named = find(cancel.session, cancel.channel, cancel.consumer))
+      remove(*find(named->slot));
+  }
+  return size_ < before;
 }
 
 bool Consumers::remove_node(NodeId node) {
@@ -84,7 +91,7 @@ void Consumers::remove(QueueConsumer& consumer) {
   --size_;
   leave_group(left);
   if (exclusive_ == left.slot) exclusive_ = {};
-  if (active_ == left.slot) elect_active();
+  if (active_ == left.slot) is_chosen_outside_ ? void(active_ = {}) : elect_active();
   if (size_ == 0) {
     entries_ = std::vector<QueueConsumer>();
     free_entries_ = std::vector<std::uint32_t>();
@@ -186,12 +193,32 @@ QueueConsumer* Consumers::find(ConsumerSlot slot) {
   return &entries_[index];
 }
 
-QueueConsumer* Consumers::find_by_id(const Cancel& cancel) {
-  for (QueueConsumer& consumer : entries_)
-    if (consumer.slot && consumer.id == cancel.consumer && consumer.channel == cancel.channel &&
-        consumer.session == cancel.session)
+const QueueConsumer* Consumers::find(const SessionRef& session, ChannelRef channel, ConsumerId id) const {
+  for (const QueueConsumer& consumer : entries_)
+    if (consumer.slot && consumer.id == id && consumer.channel == channel && consumer.session == session)
       return &consumer;
   return nullptr;
+}
+
+void Consumers::set_chosen_outside(bool on) {
+  if (std::exchange(is_chosen_outside_, on) == on) return;
+  single_active_ = on;
+  active_ = {};
+  clear_lines();
+  for (QueueConsumer& consumer : entries_)
+    if (consumer.slot) make_eligible(consumer);
+}
+
+void Consumers::activate(ConsumerSlot slot) {
+  clear_lines();
+  active_ = slot;
+  make_eligible(*find(slot));
+}
+
+void Consumers::clear_lines() {
+  for (PriorityGroup& group : groups_)
+    while (!group.line.empty())
+      if (QueueConsumer* consumer = find(group.line.pop_front())) consumer->is_in_line = false;
 }
 
 Consumers::PriorityGroup& Consumers::group_of(std::int32_t priority) {

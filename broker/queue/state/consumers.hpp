@@ -20,7 +20,8 @@ struct QueueConsumer {
   SessionRef session;
   ChannelRef channel;
   ConsumerId id;
-  ConsumerSlot slot;              // none: this entry is free
+  ConsumerSlot slot;  // none: this entry is free
+  ConsumerIdentity identity = 0;
   std::int64_t window_bytes = 0;  // includes the loan
   WindowReserve::Loan loan = {};
   std::int32_t priority = 0;
@@ -59,6 +60,14 @@ class Consumers {
   bool erase(const Cancel& cancel);
   // Removes all consumers of a node's sessions. Returns whether there were any.
   bool remove_node(NodeId node);
+
+  // Starts or ends the mode of a partition: only one consumer receives, and activate() alone chooses it. Requires: not
+  // single_active.
+  void set_chosen_outside(bool on);
+  // Requires: that mode, and the consumer exists.
+  void activate(ConsumerSlot slot);
+  // Null: there is no such consumer. Visits all.
+  const QueueConsumer* find(const SessionRef& session, ChannelRef channel, ConsumerId id) const;
 
   // Returns the consumer whose turn it is, or null. The pointer is valid until the next call. Consumers of
   // backlogged sessions are passed to `deferred`, if there is one, as those of `queue`.
@@ -107,7 +116,7 @@ class Consumers {
   };
 
   QueueConsumer* find(ConsumerSlot slot);
-  QueueConsumer* find_by_id(const Cancel& cancel);
+  void clear_lines();
   PriorityGroup& group_of(std::int32_t priority);
   // Appends the consumer to its line if it can receive.
   void make_eligible(QueueConsumer& consumer);
@@ -130,6 +139,7 @@ class Consumers {
   std::uint8_t run_ = 1;        // the length of a turn
   std::uint8_t in_run_ = 0;     // deliveries of the present turn
   bool single_active_;
+  bool is_chosen_outside_ = false;  // implies single_active_
 };
 
 }  // namespace warren::broker

@@ -1,5 +1,7 @@
 #include "broker/queue/state/queue_limits.hpp"
 
+#include <algorithm>
+
 namespace warren::broker {
 
 std::unique_ptr<QueueLimits> QueueLimits::make(const QueueSettings& settings, Instant now) {
@@ -14,6 +16,26 @@ QueueLimits::QueueLimits(const QueueSettings& settings, Instant now)
       overflow_(settings.overflow) {
   if (settings.max_length) max_length_ = static_cast<std::uint64_t>(*settings.max_length);
   if (settings.max_length_bytes) max_body_bytes_ = static_cast<std::uint64_t>(*settings.max_length_bytes);
+  const PartitionRole* role = settings.partition.get();
+  if (role == nullptr || role->number >= role->count || (max_length_ == kNoLimit && !limits_bytes())) return;
+  // The shares add up to the limit, unless that is below the number of partitions.
+  const auto share_of = [role](std::uint64_t limit) {
+    if (limit == 0 || limit == kNoLimit) return limit;
+    return std::max<std::uint64_t>(1, limit / role->count + (role->number < limit % role->count ? 1 : 0));
+  };
+  share_ = Share{share_of(max_length_), share_of(max_body_bytes_)};
+}
+
+void QueueLimits::continue_from(const QueueLimits& former) {
+  last_used_ = former.last_used_;
+  if (share_ && !former.share_) apply_share(former.max_length_, former.max_body_bytes_);
+}
+
+void QueueLimits::apply_share(std::size_t count, std::uint64_t body_bytes) {
+  if (count > share_->length || body_bytes > share_->body_bytes) return;
+  max_length_ = share_->length;
+  max_body_bytes_ = share_->body_bytes;
+  share_.reset();
 }
 
 }  // namespace warren::broker

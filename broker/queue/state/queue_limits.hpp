@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "base/time.hpp"
 #include "broker/message.hpp"
@@ -27,8 +28,14 @@ class QueueLimits {
   // Returns null if the settings have no limits, as in most queues.
   static std::unique_ptr<QueueLimits> make(const QueueSettings& settings, Instant now);
 
-  // Keeps the time of the last use when the limits change.
-  void keep_last_use(const QueueLimits& former) { last_used_ = former.last_used_; }
+  // Keeps the time of the last use when the limits change, and a share that was applied.
+  void continue_from(const QueueLimits& former);
+
+  // Whether the length limits are still those of the whole queue, and the partition has a share of them.
+  bool awaits_share() const { return share_.has_value(); }
+  // Applies the share if the messages fit into it. Otherwise it would drop some that were accepted within the limit.
+  void apply_share(std::size_t count, std::uint64_t body_bytes);
+  bool limits_bytes() const { return max_body_bytes_ != kNoLimit; }
 
   std::int64_t message_ttl_ms() const { return message_ttl_ms_; }
 
@@ -48,16 +55,23 @@ class QueueLimits {
   Instant expiry() const { return expires_ms_ == kUnlimited ? kNever : last_used_ + expires_ms_; }
 
  private:
+  static constexpr std::uint64_t kNoLimit = ~std::uint64_t{0};
+  struct Share {
+    std::uint64_t length = kNoLimit;
+    std::uint64_t body_bytes = kNoLimit;
+  };
+
   explicit QueueLimits(const QueueSettings& settings, Instant now);
 
   bool is_exceeded(std::size_t count, std::uint64_t body_bytes) const {
     return count > max_length_ || body_bytes > max_body_bytes_;
   }
 
-  std::uint64_t max_length_ = ~std::uint64_t{0};
-  std::uint64_t max_body_bytes_ = ~std::uint64_t{0};
+  std::uint64_t max_length_ = kNoLimit;
+  std::uint64_t max_body_bytes_ = kNoLimit;
   std::int64_t message_ttl_ms_ = kUnlimited;
   std::int64_t expires_ms_ = kUnlimited;
+  std::optional<Share> share_;
   Instant last_used_ = 0;
   Overflow overflow_ = Overflow::drop_head;
 };

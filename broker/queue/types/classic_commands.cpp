@@ -22,10 +22,12 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (closed_) return confirms_.accept(enqueue, false);
   if (held_during_delete_ != nullptr) return held_during_delete_->push_back(std::move(enqueue));
   if (enqueue.is_numbered() && !admit(enqueue, effects)) return;
+  if (partition_ != nullptr && !partition_->accepts(enqueue)) return nack(enqueue);
   std::int64_t ttl_ms = kUnlimited;
   bool is_dead_lettered = false;
   if (limits_ != nullptr) {
     ttl_ms = limits_->message_ttl_ms();
+    if (partition_ != nullptr) has_requeued_ |= partition_->prepare_limits(*limits_, *enqueue.message);
     discard_expired(now.instant_ms, effects);
     if (limits_->rejects(*enqueue.message, messages_.ready().size(), messages_.ready().body_bytes())) {
       // The dead-letter session repeats rejected publishes, and each time there would be another dead letter. So the
@@ -37,10 +39,11 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   }
   const Instant deadline = message_deadline(*enqueue.message, ttl_ms, now.instant_ms);
   if (consumers_ != nullptr) consumers_->begin_deliveries(now.instant_ms);
-  QueueConsumer* const consumer =
-      messages_.ready().empty() && !has_requeued_ && consumers_ != nullptr && !is_dead_lettered
-          ? consumers_->next(effects.deferred_consumers, messages_.ref().id)
-          : nullptr;
+  QueueConsumer* const consumer = messages_.ready().empty() && !has_requeued_ && consumers_ != nullptr &&
+                                          !is_dead_lettered &&
+                                          (partition_ == nullptr || partition_->is_open(*consumers_))
+                                      ? consumers_->next(effects.deferred_consumers, messages_.ref().id)
+                                      : nullptr;
   // A no-ack delivery is final, so the message needs neither the WAL nor a mirror.
   const bool is_recorded =
       (messages_.needs_wal(*enqueue.message) || messages_.is_mirrored()) && !(consumer != nullptr && consumer->no_ack);
@@ -79,6 +82,7 @@ bool ClassicQueue::admit(const Enqueue& enqueue, QueueEffects& effects) {
 
 void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effects) {
   if (!closed_ && consumers_ == nullptr) consumers_ = std::make_unique<Consumers>(single_active_, first_slot_serial_);
+  if (partition_ != nullptr) consumers_->set_chosen_outside(true);
   if (closed_ || !consumers_->can_add(consume.exclusive)) {
     effects.events.push_back(
         {consume.session, ConsumeRefused{messages_.ref(), consume.channel, consume.consumer, closed_}});
@@ -86,6 +90,11 @@ void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effe
   }
   const ConsumerSlot slot = consumers_->add(consume);
   effects.events.push_back({consume.session, ConsumeOk{messages_.ref(), consume.channel, consume.consumer, slot}});
+  if (partition_ != nullptr) {
+    partition_->elect(consumers_.get(), now);
+    partition_->announce_to(*consumers_->find(consume.session, consume.channel, consume.consumer), *consumers_,
+                            effects);
+  }
   deliver_ready(now, effects);
 }
 
@@ -106,10 +115,15 @@ void ClassicQueue::on_consumers_removed(const Now& now, QueueEffects& effects) {
 void ClassicQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
   touch(now.instant_ms);
   discard_expired(now.instant_ms, effects);
-  if (!messages_.ready().empty() && (!messages_.ready().available() || !pending_gets_.empty()))
+  if (is_next_paged_out() || (!messages_.ready().empty() && !pending_gets_.empty()))
     pending_gets_.push_back(get);
   else
     reply_to_get(get, effects);
+}
+
+bool ClassicQueue::is_next_paged_out() {
+  if (partition_ != nullptr) (void)partition_->park_waiting();
+  return !messages_.ready().empty() && !messages_.ready().available();
 }
 
 void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
@@ -118,22 +132,26 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
   reply.channel = get.channel;
   reply.no_ack = get.no_ack;
   reply.gone = closed_;
-  if (messages_.ready().empty()) {
+  const ConsumerChannel channel{get.session, get.channel};
+  if (messages_.ready().empty() ||
+      (partition_ != nullptr && !(partition_->may_serve(channel, {}) && partition_->park_waiting()))) {
     effects.count(&MessageCounts::get_empty);
+    reply.remaining = as_count(ready_count());
   } else {
+    if (partition_ != nullptr) partition_->on_delivered(channel, {});
     QueuedMessage queued = messages_.ready().pop();
     effects.count(get.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);
     if (queued.redelivered != 0) effects.count(&MessageCounts::redeliver);
     reply.position = queued.position;
     reply.redelivered = queued.redelivered;
-    reply.remaining = as_count(messages_.ready().size());
+    reply.remaining = as_count(ready_count());
     reply.message = queued.message;
     delivery_order_.on_delivered(messages_.level_of(queued), queued.position);
     if (get.no_ack) {
       messages_.remove(queued);
     } else {
       messages_.record_delivered(queued);
-      messages_.unacked().add({std::move(queued), {}, {get.session, get.channel}});
+      messages_.unacked().add({std::move(queued), {}, channel});
     }
   }
   effects.events.push_back({get.session, std::move(reply)});
@@ -186,12 +204,12 @@ void ClassicQueue::on(const Pause& pause, const Now& now, QueueEffects& effects)
 void ClassicQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects) {
   if (inspect.declared) touch(now.instant_ms);
   discard_expired(now.instant_ms, effects);
-  effects.events.push_back(
-      {inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(messages_.ready().size()),
-                                     as_count(consumers()), closed_}});
+  effects.events.push_back({inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(ready_count()),
+                                                          as_count(consumers()), closed_}});
 }
 
 void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {
+  if (partition_ != nullptr) (void)partition_->return_parked();
   discard_expired(now.instant_ms, effects);
   const std::uint32_t messages = as_count(messages_.ready().size());
   messages_.remove_ready(effects.dropped);
@@ -220,7 +238,16 @@ void ClassicQueue::on(const AbortDelete&, const Now& now, QueueEffects& effects)
   for (Enqueue& enqueue : *waiting) on(enqueue, now, effects);
 }
 
+void ClassicQueue::on(const Claim& claim, const Now& now, QueueEffects& effects) {
+  if (partition_ != nullptr) partition_->on(claim, consumers_.get(), now, effects);
+}
+
+void ClassicQueue::on(const RoutesFlushed& flushed, const Now&, QueueEffects&) {
+  if (partition_ != nullptr) partition_->on(flushed);
+}
+
 void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded) {
+  if (partition_ != nullptr) partition_->on_delivered({consumer.session, consumer.channel}, consumer.slot);
   effects.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
   if (queued.redelivered != 0) effects.count(&MessageCounts::redeliver);
   consumers_->on_delivered(consumer, *queued.message, effects.window_reserve, effects.replication != nullptr);
@@ -243,7 +270,8 @@ void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueE
 void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most) {
   if (has_requeued_ || consumers_ == nullptr) return;
   consumers_->begin_deliveries(now.instant_ms);
-  for (; most > 0 && messages_.ready().available(); --most) {
+  if (partition_ != nullptr && !partition_->may_serve(consumers_->active())) return;
+  for (; most > 0 && (partition_ == nullptr || partition_->park_waiting()) && messages_.ready().available(); --most) {
     QueueConsumer* consumer = consumers_->next(effects.deferred_consumers, messages_.ref().id);
     if (consumer == nullptr) return;
     QueuedMessage queued = messages_.ready().pop();
@@ -288,7 +316,7 @@ void ClassicQueue::reply_to_pending_gets(const Now& now, QueueEffects& effects) 
   std::size_t answered = 0;
   for (; answered < pending_gets_.size(); ++answered) {
     discard_expired(now.instant_ms, effects);
-    if (!messages_.ready().empty() && !messages_.ready().available()) break;
+    if (is_next_paged_out()) break;
     reply_to_get(pending_gets_[answered], effects);
   }
   pending_gets_.erase(pending_gets_.begin(), pending_gets_.begin() + static_cast<std::ptrdiff_t>(answered));

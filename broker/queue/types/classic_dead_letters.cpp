@@ -29,9 +29,13 @@ void ClassicQueue::reject(QueuedMessage queued, QueueEffects& effects) {
   discard(std::move(queued), DeathReason::rejected, effects);
 }
 
-void ClassicQueue::reject_publish(Enqueue& enqueue, QueueEffects& effects) {
+void ClassicQueue::nack(const Enqueue& enqueue) {
   confirms_.reject(enqueue);
   if (enqueue.is_numbered()) messages_.track_senders().on_rejected(enqueue);
+}
+
+void ClassicQueue::reject_publish(Enqueue& enqueue, QueueEffects& effects) {
+  nack(enqueue);
   if (!has_dead_letter_ || !limits_->dead_letters_rejected()) return;
   effects.count_dead(DeathReason::maxlen, DeadLetterStrategy::at_most_once);
   effects.dead_letters.push_back({std::move(enqueue.message), messages_.ref().id, DeathReason::maxlen});

@@ -37,6 +37,8 @@ class ClassicMessages final : public QueueMessages {
   // Messages whose dead letters are unconfirmed; null: none.
   DeadMessages* dead() { return dead_.get(); }
   Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
+  // The position of the next new message.
+  Position next_position() const { return next_position_; }
   bool is_durable() const { return durable_; }
   // Whether the message survives a restart.
   bool needs_wal(const Message& message) const { return durable_ && message.traits().persistent; }

@@ -46,7 +46,18 @@ ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const No
       auto_delete_(settings.auto_delete),
       single_active_(settings.single_active_consumer),
       has_dead_letter_(settings.dead_letter.has_value()),
-      confirms_dead_letters_(!settings.dead_letters_at_most_once) {}
+      confirms_dead_letters_(!settings.dead_letters_at_most_once) {
+  set_partition(settings.partition, now);
+}
+
+void ClassicQueue::set_partition(const std::shared_ptr<const PartitionRole>& role, const Now& now) {
+  if (partition_ != nullptr && (role == nullptr || role->slots != partition_->role().slots))
+    has_requeued_ |= partition_->return_parked();
+  if (role == nullptr) partition_.reset();
+  if (role != nullptr && partition_ == nullptr) partition_ = std::make_unique<Partition>(messages_, now);
+  if (role != nullptr) partition_->set_role(role, now);
+  if (consumers_ != nullptr) consumers_->set_chosen_outside(role != nullptr);
+}
 
 void ClassicQueue::step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) {
   for (AddressedCommand& addressed : commands)
@@ -54,7 +65,8 @@ void ClassicQueue::step(std::span<AddressedCommand> commands, const Now& now, Qu
 }
 
 void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
-  if (has_requeued_) {
+  if (partition_ != nullptr) partition_->elect(consumers_.get(), now);
+  if (has_requeued_ || partition_ != nullptr) {
     has_requeued_ = false;
     // Messages that expired while they were unacked must not be delivered again (docs/conformance.md, line 243).
     discard_expired(now.instant_ms, effects);
@@ -66,6 +78,7 @@ void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
   // These gets wait for a chunk. If messages were requeued or the queue is empty by now, they may need none.
   if (!pending_gets_.empty()) reply_to_pending_gets(now, effects);
   send_dead_letters(effects);
+  if (partition_ != nullptr) partition_->end_batch(consumers_.get(), now, effects);
   confirms_.flush(effects);
   messages_.flush(effects);
   messages_.set_consumed(consumers() != 0);
@@ -82,17 +95,19 @@ void ClassicQueue::tick(const Now& now, QueueEffects& effects) {
 void ClassicQueue::apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) {
   if (closed_) return;
   std::unique_ptr<QueueLimits> limits = QueueLimits::make(settings, now.instant_ms);
-  if (limits != nullptr && limits_ != nullptr) limits->keep_last_use(*limits_);
+  if (limits != nullptr && limits_ != nullptr) limits->continue_from(*limits_);
   limits_ = std::move(limits);
   has_dead_letter_ = settings.dead_letter.has_value();
   confirms_dead_letters_ = !settings.dead_letters_at_most_once;
+  set_partition(settings.partition, now);
   discard_expired(now.instant_ms, effects);
   enforce_length_limit(effects);
 }
 
 Instant ClassicQueue::next_deadline() const {
   const Instant head =
-      std::min(messages_.ready().next_deadline(), is_awaiting_consumers() ? await_consumers_until_ : kNever);
+      std::min({messages_.ready().next_deadline(), is_awaiting_consumers() ? await_consumers_until_ : kNever,
+                partition_ == nullptr ? kNever : partition_->deadline()});
   return limits_ == nullptr || consumers() > 0 ? head : std::min(head, limits_->expiry());
 }
 
@@ -125,6 +140,7 @@ void ClassicQueue::close(QueueEffects& effects) {
   if (const auto waiting = std::move(held_during_delete_); waiting != nullptr)
     for (Enqueue& enqueue : *waiting) confirms_.accept(enqueue, false);
   has_requeued_ = false;
+  partition_.reset();
   release_dead(effects);
   messages_.clear(effects);
   limits_.reset();
@@ -149,6 +165,7 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
       node, [&](UnackedMessage&& delivery) { finish_delivery(std::move(delivery), AckOutcome::requeued, effects); });
   const bool came_back = messages_.unacked().size() != held_before;
   if (came_back) {
+    if (partition_ != nullptr && !ended) partition_->await_former_consumer(now);
     has_requeued_ = true;
     enforce_length_limit(effects);
   }
@@ -174,6 +191,7 @@ QueueContents ClassicQueue::take_contents(std::vector<Enqueue>& waiting) {
                    std::make_move_iterator(held_during_delete_->end()));
   held_during_delete_.reset();
   closed_ = true;
+  set_partition(nullptr, {});
   return messages_.take_contents();
 }
 
@@ -226,9 +244,9 @@ MessageBreakdown ClassicQueue::breakdown() const {
 
 QueueStats ClassicQueue::stats() const {
   QueueStats stats;
-  stats.ready = messages_.ready().size();
+  stats.ready = depth().ready;
   stats.unconfirmed_dead = messages_.unconfirmed_dead();
-  stats.unacked = messages_.unacked().size() + stats.unconfirmed_dead;
+  stats.unacked = depth().unacked;
   stats.consumers = consumers();
   stats.ready_body_bytes = messages_.ready().body_bytes();
   stats.footprint_bytes = sizeof(ClassicQueue) + messages_.heap_bytes() + confirms_.heap_bytes() +

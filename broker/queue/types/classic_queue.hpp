@@ -8,6 +8,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "broker/partitions/partition.hpp"
 #include "broker/queue/confirms.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/queue/queue.hpp"
@@ -47,7 +48,7 @@ class ClassicQueue final : public Queue {
   std::size_t remove_ready(Level level, std::span<const Removal> removals, const Now& now,
                            QueueEffects& effects) override;
   QueueDepth depth() const override {
-    return {messages_.ready().size(), messages_.unacked().size() + messages_.unconfirmed_dead()};
+    return {ready_count(), messages_.unacked().size() - parked() + messages_.unconfirmed_dead()};
   }
   QueueStats stats() const override;
   const Message* next_message() const override {
@@ -58,6 +59,7 @@ class ClassicQueue final : public Queue {
   const QueueConsumer* active_consumer() const override {
     return consumers_ == nullptr ? nullptr : consumers_->active();
   }
+  const Partition* partition() const override { return partition_.get(); }
 
   bool closed() const { return closed_; }
 
@@ -73,7 +75,14 @@ class ClassicQueue final : public Queue {
   void on(const Purge& purge, const Now& now, QueueEffects& effects);
   void on(const Delete& del, const Now& now, QueueEffects& effects);
   void on(const AbortDelete& stay, const Now& now, QueueEffects& effects);
+  void on(const Claim& claim, const Now& now, QueueEffects& effects);
+  void on(const RoutesFlushed& flushed, const Now& now, QueueEffects& effects);
 
+  std::size_t parked() const { return partition_ == nullptr ? 0 : partition_->parked(); }
+  std::size_t ready_count() const { return messages_.ready().size() + parked(); }
+  void set_partition(const std::shared_ptr<const PartitionRole>& role, const Now& now);
+  // Whether a get must wait for a chunk.
+  bool is_next_paged_out();
   std::size_t consumers() const { return consumers_ == nullptr ? 0 : consumers_->size(); }
   // Returns whether a numbered publish is new. Answers all others.
   bool admit(const Enqueue& enqueue, QueueEffects& effects);
@@ -99,6 +108,7 @@ class ClassicQueue final : public Queue {
 
   void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects);
   void reject(QueuedMessage queued, QueueEffects& effects);
+  void nack(const Enqueue& enqueue);
   void reject_publish(Enqueue& enqueue, QueueEffects& effects);
   // Returns whether the message stays in the queue until its dead letter is confirmed.
   bool awaits_dead_letter_confirm(const QueuedMessage& queued, DeathReason reason);
@@ -112,6 +122,7 @@ class ClassicQueue final : public Queue {
   BatchConfirms confirms_;
   std::vector<Get> pending_gets_;           // the next message is paged out
   std::unique_ptr<QueueLimits> limits_;     // null: no limits
+  std::unique_ptr<Partition> partition_;    // null: an ordinary or closed queue
   Instant await_consumers_until_ = kNever;  // until then an auto-delete queue waits for consumers of awaited_node_
   NodeId awaited_node_;
   std::uint32_t first_slot_serial_;

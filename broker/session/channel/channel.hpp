@@ -17,6 +17,7 @@
 #include "base/ring.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/counts/history.hpp"
+#include "broker/partitions/shares.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/session/channel/content_reader.hpp"
 #include "broker/session/channel/publish.hpp"
@@ -49,6 +50,39 @@ struct ChannelConsumer {
   std::int32_t priority = 0;
   std::uint16_t prefetch = 0;
   amqp::Table arguments;
+  // Unless none, this is the subscription of a PartitionedConsumer to one partition, and that to partition 0 has this
+  // id.
+  ConsumerId first;
+  PartitionNumber partition = 0;
+  std::uint32_t unacked = 0;  // of such a subscription: deliveries that the client has
+  std::uint32_t held = 0;     // and those in PartitionedConsumer::held
+};
+
+// A client's consumer of a partitioned queue (partitioned_consumers.hpp).
+struct PartitionedConsumer {
+  std::vector<ConsumerId> subscriptions;  // by partition; each is in Channel::consumers
+  Shares shares;
+  std::uint16_t prefetch = 0;  // of all subscriptions together; 0: no limit
+  std::uint32_t unacked = 0;   // their sum
+  Ring<Delivery> held = {};    // beyond a prefetch limit; each partition keeps to the limit only by itself
+  bool is_cancelled = false;   // basic.cancel removes the subscriptions one by one, the last one first
+};
+
+// A method that asks the partitions of a queue one after the other (methods/partition_walk.hpp).
+struct PartitionWalk {
+  QueueId queue;                     // partition 0
+  std::vector<std::uint32_t> ready;  // of the partitions that have answered; for a purge, the removed messages
+  std::uint32_t consumers = 0;       // the most that one of them has
+  std::size_t asked = 0;             // the partition of the open request
+  QueueId asked_queue = {};          // its id
+  std::uint32_t withheld = 0;        // ready messages of partitions that have given none to basic.get
+};
+
+// Exists from the first use of a partitioned queue on.
+struct ChannelPartitions {
+  std::map<ConsumerId, PartitionedConsumer> consumers;  // by ChannelConsumer::first
+  std::optional<PartitionWalk> walk;                    // of the method in progress
+  std::size_t next_get = 0;                             // the partition that the next basic.get tries first
 };
 
 // The consumer of direct replies.
@@ -140,11 +174,18 @@ struct Channel {
   std::uint64_t delivery_tag = 0;           // the last one used
   SharedPrefetch shared_prefetch;
   std::string last_queue;                         // last declared queue, which an empty queue name stands for
+  std::unique_ptr<ChannelPartitions> partitions;  // null: none was used
   std::unique_ptr<ReplyConsumer> reply_consumer;  // null: none
 
   std::unique_ptr<Tracked<MessageCounts>> counts;  // null: no message yet
   StatsInterval opened_in = 0;
 
+  // As the client counts them.
+  std::size_t consumer_count() const { return consumer_tags.size(); }
+  ChannelPartitions& use_partitions() {
+    if (partitions == nullptr) partitions = std::make_unique<ChannelPartitions>();
+    return *partitions;
+  }
   bool has_reply_tag(std::string_view tag) const { return reply_consumer && reply_consumer->tag == tag; }
   bool has_reply_secret(std::uint64_t secret) const { return reply_consumer && reply_consumer->secret == secret; }
   // The consumer that the method in progress adds or cancels, and whose failure it handles.

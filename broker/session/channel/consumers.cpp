@@ -4,13 +4,16 @@
 #include <utility>
 #include <variant>
 
+#include "broker/session/channel/partitioned_consumers.hpp"
+#include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/handlers.hpp"
 
 namespace warren::broker::session {
 namespace {
 
-void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue) {
-  enter_shared_prefetch(ctx, consumer);
+void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue,
+                    bool is_available = true) {
+  consumer.first ? reset_subscription(ctx, consumer, is_available) : enter_shared_prefetch(ctx, consumer);
   consumer.queue = queue.ref;
   consumer.owner_node = queue.owner;
   consumer.slot = {};
@@ -36,7 +39,8 @@ Consume consume_request(const MethodContext& ctx, const ChannelConsumer& consume
 // The consumer, if it waits for this queue's reply.
 ChannelConsumer* find_waiting(Channel& channel, ConsumerId id, const QueueRef& queue) {
   ChannelConsumer* consumer = channel.consumers.find(id);
-  return consumer != nullptr && !consumer->slot && consumer->queue == queue ? consumer : nullptr;
+  const bool is_waiting = consumer != nullptr && !consumer->slot && !consumer->awaits_owner;
+  return is_waiting && consumer->queue == queue ? consumer : nullptr;
 }
 
 }  // namespace
@@ -55,16 +59,18 @@ void subscribe(MethodContext& ctx, ChannelConsumer consumer, const QueueDefiniti
 void resubscribe(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue) {
   reset_consumer(ctx, consumer, queue);
   ctx.send(queue.ref, consume_request(ctx, consumer));
+  if (consumer.first) reclaim_partition(ctx, consumer);
 }
 
 void suspend_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue) {
-  reset_consumer(ctx, consumer, queue);
+  reset_consumer(ctx, consumer, queue, false);
   consumer.awaits_owner = true;
 }
 
 void remove_consumer(MethodContext& ctx, ConsumerId id) {
   const ChannelConsumer* consumer = ctx.channel.consumers.find(id);
   if (consumer == nullptr) return;
+  if (consumer->first) return remove_subscription(ctx, id);
   leave_shared_prefetch(ctx, *consumer);
   ctx.channel.consumer_tags.erase(consumer->tag);
   ctx.channel.consumers.erase(id);
@@ -74,6 +80,8 @@ void remove_consumer(MethodContext& ctx, ConsumerId id) {
 void cancel_consumer(MethodContext& ctx, ConsumerId id) {
   const ChannelConsumer* consumer = ctx.channel.consumers.find(id);
   if (consumer == nullptr) return;
+  // The client's basic.cancel will reach it.
+  if (consumer->first && ctx.channel.partitions->consumers.at(consumer->first).is_cancelled) return;
   ctx.channel.cancelled_tags.push_back(consumer->tag);
   remove_consumer(ctx, id);
   ctx.mark_unflushed();
@@ -116,6 +124,7 @@ bool on_consume_ok(MethodContext& ctx, const ConsumeOk& accepted) {
   ChannelConsumer* consumer = find_waiting(ctx.channel, accepted.consumer, accepted.queue);
   if (consumer == nullptr) return false;
   consumer->slot = accepted.slot;
+  if (!consumer->first) follow_partitions(ctx, accepted.consumer);
   // The shared limit may have room by now.
   update_pauses(ctx);
   return true;
@@ -124,8 +133,16 @@ bool on_consume_ok(MethodContext& ctx, const ConsumeOk& accepted) {
 bool on_resubscribe_reply(MethodContext& ctx, const QueueEvent& event) {
   if (const auto* accepted = std::get_if<ConsumeOk>(&event)) return on_consume_ok(ctx, *accepted);
   const auto* refused = std::get_if<ConsumeRefused>(&event);
-  if (refused == nullptr || find_waiting(ctx.channel, refused->consumer, refused->queue) == nullptr) return false;
-  cancel_consumer(ctx, refused->consumer);
+  ChannelConsumer* consumer =
+      refused == nullptr ? nullptr : find_waiting(ctx.channel, refused->consumer, refused->queue);
+  if (consumer == nullptr) return false;
+  // This node answers in the same way for an owner that it cannot reach.
+  const QueueDefinition* partition =
+      consumer->first && refused->gone ? ctx.step.catalog.queue(refused->queue.id) : nullptr;
+  if (partition == nullptr || is_available(ctx.step.catalog, partition->owner, ctx.session.self.node))
+    cancel_consumer(ctx, refused->consumer);
+  else
+    suspend_consumer(ctx, *consumer, *partition);
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/session/channel/consumers.hpp"
+#include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/methods/handlers.hpp"
 
 namespace warren::broker::session {
@@ -70,13 +71,14 @@ bool accept_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delive
 void pause_auto_acked(MethodContext& ctx) {
   if (ctx.channel.shared_prefetch.auto_acked == 0 || !ctx.channel.shared_prefetch.is_full()) return;
   ctx.channel.consumers.for_each([&](ConsumerId, ChannelConsumer& consumer) {
-    if (consumer.no_ack && !consumer.paused && consumer.slot) pause_consumer(ctx, consumer);
+    if (consumer.no_ack && !consumer.paused && consumer.slot && !consumer.first) pause_consumer(ctx, consumer);
   });
 }
 
 void on_pause_ok(MethodContext& ctx, const PauseOk& paused) {
   ChannelConsumer* consumer = ctx.channel.consumers.find(paused.consumer);
   if (consumer == nullptr || !consumer->paused) return;
+  if (consumer->first) return on_subscription_paused(ctx, *consumer);
   consumer->pause_acked = true;
   return_refused(ctx, *consumer);
   const bool refused = !std::exchange(consumer->refused, {}).empty();
@@ -86,6 +88,8 @@ void on_pause_ok(MethodContext& ctx, const PauseOk& paused) {
 }
 
 void update_pauses(MethodContext& ctx) {
+  if (ctx.channel.partitions != nullptr) [[unlikely]]
+    release_held(ctx);
   SharedPrefetch& shared = ctx.channel.shared_prefetch;
   if (shared.is_full()) return;
   const bool one_by_one = shared.limit != 0;

@@ -18,10 +18,6 @@ constexpr bool is_locator(std::string_view text) {
   return text == kClientLocal || text == kMinMasters || text == kRandomNode;
 }
 
-inline bool takes_new_queues(const NodeDefinition& node) {
-  return node.running && !node.draining && node.kind != NodeKind::witness;
-}
-
 struct QueuePlacement {
   NodeId owner;
   ShardIndex declared_on = 0;

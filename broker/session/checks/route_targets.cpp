@@ -1,5 +1,7 @@
 #include "broker/session/checks/route_targets.hpp"
 
+#include "broker/partitions/partitions.hpp"
+
 namespace warren::broker::session {
 
 void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueRef> route, RouteTargets& targets) {
@@ -24,6 +26,15 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
     targets.are_numbered = false;
     if (owner != self && !contains(targets.remote_nodes, owner)) targets.remote_nodes.push_back(owner);
   }
+}
+
+void resolve_buffered(const Catalog& catalog, NodeId self, const Message& message, std::span<QueueRef> route,
+                      RouteTargets& targets) {
+  if (!catalog.partitioned_queues().empty())
+    for (QueueRef& ref : route)
+      if (const QueueDefinition* queue = catalog.queue(ref.id); queue != nullptr && queue->is_partition())
+        ref = current_partition(catalog, *queue, message).ref;
+  resolve_targets(catalog, self, route, targets);
 }
 
 }  // namespace warren::broker::session

@@ -28,5 +28,8 @@ inline bool has_numbered_publishes(const Catalog& catalog, const QueueDefinition
 
 // The result is valid for one revision of the catalog. A single node needs no lookups.
 void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueRef> route, RouteTargets& targets);
+// Does the same for a route that was found earlier, when the slots of partitioned queues may have been elsewhere.
+void resolve_buffered(const Catalog& catalog, NodeId self, const Message& message, std::span<QueueRef> route,
+                      RouteTargets& targets);
 
 }  // namespace warren::broker::session

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "broker/catalog/checks.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/names.hpp"
@@ -84,8 +85,20 @@ MethodError check_binding_access(MethodContext& ctx, const Bind& bind) {
 }
 
 MethodError check_owner_up(const MethodContext& ctx, const QueueDefinition& queue) {
-  if (is_available(ctx.step.catalog, queue.owner, ctx.session.self.node)) return {};
-  return owner_down_error(ctx, queue);
+  bool is_any_up = false;
+  for_each_partition(ctx.step.catalog, queue, [&](const QueueDefinition& partition) {
+    is_any_up |= is_available(ctx.step.catalog, partition.owner, ctx.session.self.node);
+  });
+  return is_any_up ? MethodError() : owner_down_error(ctx, queue);
+}
+
+MethodError check_all_owners_up(const MethodContext& ctx, const QueueDefinition& queue) {
+  MethodError failure;
+  for_each_partition(ctx.step.catalog, queue, [&](const QueueDefinition& partition) {
+    if (!failure && !is_available(ctx.step.catalog, partition.owner, ctx.session.self.node))
+      failure = owner_down_error(ctx, partition);
+  });
+  return failure;
 }
 
 ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& queue) {

@@ -27,6 +27,8 @@ MethodError check_binding_access(MethodContext& ctx, const Bind& bind);
 
 // Returns 404 if the queue's owner is down.
 MethodError check_owner_up(const MethodContext& ctx, const QueueDefinition& queue);
+// For a partitioned queue the check above needs one partition, and this one all.
+MethodError check_all_owners_up(const MethodContext& ctx, const QueueDefinition& queue);
 ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& queue);
 
 // Returns the queue if this session may delete it: it exists, its owner is up, and it is not exclusive to another

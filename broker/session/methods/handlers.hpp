@@ -63,6 +63,8 @@ MethodError on_reply_consumer_status(MethodContext& ctx, const ReplyConsumerStat
 // ---- other events ----
 
 void on_delivery(MethodContext& ctx, Delivery& delivery);
+// Sends a delivery that the prefetch limits allow.
+void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery);
 // A queue has confirmed or rejected these publishes. Their confirms are sent at the end of the step.
 void record_confirms(MethodContext& ctx, std::uint64_t first, std::uint64_t last, bool rejected);
 void on_pause_ok(MethodContext& ctx, const PauseOk& paused);

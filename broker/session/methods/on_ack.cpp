@@ -7,6 +7,8 @@
 
 #include "broker/session/methods/handlers.hpp"
 
+#include "broker/session/channel/partitioned_consumers.hpp"
+
 namespace warren::broker::session {
 namespace {
 
@@ -30,6 +32,8 @@ class AckRange {
   AckRange& operator=(const AckRange&) = delete;
 
   void add(const UnackedDelivery& entry) {
+    if (ctx_.channel.partitions != nullptr) [[unlikely]]
+      on_delivery_ended(ctx_, entry.consumer, outcome_ == AckOutcome::requeued);
     ++acked_;
     if (open_ && entry.queue == queue_ && entry.position > last_ && entry.position - last_ <= step_max_ &&
         entry.position - first_ < messages_max()) {
@@ -146,8 +150,8 @@ MethodError continue_ack(MethodContext& ctx) {
         pending.last_tag, [&](UnackedDelivery& entry) { ack_one(ctx, run, entry); }, [&work] { return work.spent(); });
   }
   ctx.channel.unacked.remove_acked();
-  update_pauses(ctx);
   if (!complete) ctx.await_turn(ChannelWait::ack_rest);
+  update_pauses(ctx);
   return {};
 }
 
@@ -187,10 +191,9 @@ MethodError on(MethodContext& ctx, const amqp::BasicReject& method) {
 }
 
 MethodError on(MethodContext& ctx, const amqp::BasicRecover& method) {
-  if (MethodError failure = recover(ctx, method.requeue)) return failure;
-  // The client gets recover-ok before the first redelivery, even if requeueing takes several steps.
-  ctx.reply(amqp::BasicRecoverOk{});
-  return {};
+  // The client gets recover-ok before the next delivery, even if requeueing takes several steps.
+  if (method.requeue) ctx.reply(amqp::BasicRecoverOk{});
+  return recover(ctx, method.requeue);
 }
 
 MethodError on(MethodContext& ctx, const amqp::BasicRecoverAsync& method) { return recover(ctx, method.requeue); }

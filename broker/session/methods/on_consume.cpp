@@ -10,10 +10,13 @@
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/channel/consumers.hpp"
+#include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
+#include "broker/session/methods/partition_walk.hpp"
 #include "broker/session/methods/tracing.hpp"
+#include "broker/session/methods/waiting_method.hpp"
 
 namespace warren::broker::session {
 namespace {
@@ -39,7 +42,7 @@ MethodError consume_direct_replies(MethodContext& ctx, const amqp::BasicConsume&
 MethodError check_new_consumer(MethodContext& ctx, const std::string& tag) {
   const Channel& channel = ctx.channel;
   const std::uint32_t most = ctx.step.settings.consumer_max_per_channel;
-  if (most != 0 && channel.consumers.size() >= most)
+  if (most != 0 && channel.consumer_count() >= most)
     return method_error(ReplyCode::not_allowed, fmt::format("reached maximum ({}) of consumers per channel", most));
   if (ctx.find_consumer(tag) != nullptr || channel.has_reply_tag(tag))
     return method_error(ReplyCode::not_allowed, "attempt to reuse consumer tag '" + tag + "'");
@@ -57,7 +60,18 @@ void open_consumer(MethodContext& ctx, const amqp::BasicConsume& method, const Q
   consumer.priority = parsed.priority;
   consumer.prefetch = ctx.channel.prefetch;
   consumer.arguments = method.arguments;
-  subscribe(ctx, std::move(consumer), queue);
+  if (!queue.is_partition()) return subscribe(ctx, std::move(consumer), queue);
+  subscribe_to_partitions(ctx, std::move(consumer), queue);
+  if (!method.nowait) ctx.reply(amqp::BasicConsumeOk{.consumer_tag = tag});
+}
+
+MethodError check_partitioned_consumer(const MethodContext& ctx, const amqp::BasicConsume& method,
+                                       const QueueDefinition& queue, const ConsumerArguments& parsed) {
+  if (!queue.is_partition() || (!method.exclusive && parsed.priority == 0)) return {};
+  return method_error(
+      ReplyCode::precondition_failed,
+      fmt::format("{} is partitioned: its consumers cannot {}", describe_queue(queue.name, ctx.session.vhost_name),
+                  method.exclusive ? "be exclusive" : "have x-priority"));
 }
 
 }  // namespace
@@ -74,6 +88,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   Result<ConsumerArguments, ClientError> arguments =
       check_consumer_arguments(**queue, ctx.session.vhost_name, method.arguments);
   if (!arguments) return arguments.error();
+  if (MethodError failure = check_partitioned_consumer(ctx, method, **queue, *arguments)) return failure;
   open_consumer(ctx, method, **queue, tag, *arguments);
   return {};
 }
@@ -101,7 +116,9 @@ MethodError on_consume_refused(MethodContext& ctx, const ConsumeRefused& refused
 
 MethodError on(MethodContext& ctx, const amqp::BasicCancel& method) {
   Channel& channel = ctx.channel;
-  if (const ChannelConsumer* consumer = ctx.find_consumer(method.consumer_tag)) {
+  const ChannelConsumer* consumer = ctx.find_consumer(method.consumer_tag);
+  if (consumer != nullptr && consumer->first) consumer = next_to_cancel(ctx, consumer->first);
+  if (consumer != nullptr) {
     ctx.request({consumer->queue, consumer->owner_node, consumer->id},
                 Cancel{ctx.session.self, channel.ref, consumer->id, consumer->slot});
     return {};
@@ -112,7 +129,10 @@ MethodError on(MethodContext& ctx, const amqp::BasicCancel& method) {
 }
 
 MethodError on_cancel_ok(MethodContext& ctx, const CancelOk& cancelled) {
+  const ChannelConsumer* consumer = ctx.channel.consumers.find(cancelled.consumer);
+  const bool is_subscription = consumer != nullptr && consumer->first;
   remove_consumer(ctx, cancelled.consumer);
+  if (is_subscription) return retry_method(ctx);
   if (ctx.channel.method_id == amqp::ChannelClose::id) {
     if (cancelled.gone) ctx.channel.pending_close->emptied_queues.push_back(cancelled.queue.id);
     return {};
@@ -147,6 +167,10 @@ MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
   if (!name) return name.error();
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);
   if (!queue) return queue.error();
+  if ((*queue)->is_partition()) {
+    GetReply none;
+    return get_from_partitions(ctx, **queue, method.no_ack) ? MethodError() : on_get_reply(ctx, none);
+  }
   ctx.request(**queue, Get{ctx.session.self, ctx.channel.ref, method.no_ack});
   return {};
 }

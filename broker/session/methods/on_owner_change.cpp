@@ -1,7 +1,9 @@
 // Handles lost nodes and owner changes in a channel.
 #include "broker/session/channel/consumers.hpp"
+#include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
+#include "broker/session/methods/partition_walk.hpp"
 #include "broker/session/methods/waiting_method.hpp"
 
 namespace warren::broker::session {
@@ -32,13 +34,30 @@ bool has_new_epoch(const MethodContext& ctx, const QueueRef& ref) {
   return queue != nullptr && queue->ref != ref;
 }
 
+// The other partitions keep the consumer busy, so it waits for this one however long its owner is away.
+void update_subscription(MethodContext& ctx, ChannelConsumer& subscription) {
+  const QueueDefinition* partition = ctx.step.catalog.queue(subscription.queue.id);
+  const ConsumerId id = subscription.id;
+  if (partition == nullptr || subscription.cancel_on_failover) cancel_consumer(ctx, id);
+  if (partition == nullptr || !ctx.channel.consumers.contains(id)) return;
+  if (is_available(ctx.step.catalog, partition->owner, ctx.session.self.node))
+    resubscribe(ctx, subscription, *partition);
+  else
+    suspend_consumer(ctx, subscription, *partition);
+}
+
 // Resubscribes, cancels or suspends consumers, except the one that the method in progress handles.
 template <class IsAffected>
 void update_consumers(MethodContext& ctx, const NodeLoss& lost, const IsAffected& is_affected) {
   const ConsumerId excluded = ctx.channel.pending_consumer();
   for (const ConsumerId id : consumers_where(ctx.channel, is_affected)) {
-    if (id == excluded) continue;
+    // A subscription may have been cancelled with another one of its consumer.
+    if (id == excluded || !ctx.channel.consumers.contains(id)) continue;
     ChannelConsumer& consumer = *ctx.channel.consumers.find(id);
+    if (consumer.first) {
+      update_subscription(ctx, consumer);
+      continue;
+    }
     const QueueDefinition* queue = find_available(ctx, consumer.queue.id, lost);
     const QueueDefinition* unreachable = find_unreachable(ctx, consumer.queue.id, lost);
     if ((queue == nullptr && unreachable == nullptr) || consumer.cancel_on_failover)
@@ -66,6 +85,7 @@ void detach_deliveries(MethodContext& ctx, const NodeLoss& lost) {
     }
     if (!last_lost) return;
     entry.queue_gone = true;
+    if (channel.partitions != nullptr) on_delivery_ended(ctx, entry.consumer, false);
     if (entry.consumer) --channel.shared_prefetch.used;
   });
   update_pauses(ctx);
@@ -152,6 +172,7 @@ MethodError retry_request(MethodContext& ctx, const NodeLoss& lost) {
   // A consumer to cancel is already gone.
   if (channel.method_id == amqp::BasicCancel::id || channel.method_id == amqp::ChannelClose::id)
     return complete_as_deleted(ctx);
+  if (is_walking(channel)) return retry_method(ctx);
   const PendingRequest request = channel.pending_request;
   if (const QueueDefinition* queue = find_available(ctx, request.queue.id, lost)) {
     ChannelConsumer* consumer = channel.consumers.find(request.consumer);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/catalog/checks.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/placement.hpp"
@@ -10,6 +11,7 @@
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
+#include "broker/session/methods/partition_walk.hpp"
 #include "broker/session/methods/waiting_method.hpp"
 
 namespace warren::broker::session {
@@ -26,6 +28,30 @@ void reply_declared(MethodContext& ctx, const amqp::QueueDeclare& method, std::s
   ctx.channel.last_queue = std::string(name);
   if (!method.nowait)
     ctx.reply(amqp::QueueDeclareOk{.queue = name, .message_count = ready, .consumer_count = consumers});
+}
+
+// Asks for the counts of queue.declare-ok.
+void inspect(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& queue) {
+  if (!queue.is_partition()) return ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, true});
+  if (const std::optional<PartitionTotals> totals = count_partitions(ctx, queue))
+    reply_declared(ctx, method, queue.name, totals->ready, totals->consumers);
+}
+
+ClientError refuse_deletion(const MethodContext& ctx, std::string_view name, std::string_view reason) {
+  return precondition_failed(describe_queue(name, ctx.session.vhost_name) + ' ' + std::string(reason));
+}
+
+// A publish that arrives after its partition was counted is dropped with the queue, as if it had come later.
+MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& method, const QueueDefinition& queue) {
+  if (method.if_unused || method.if_empty)
+    if (MethodError failure = check_all_owners_up(ctx, queue)) return failure;
+  const std::optional<PartitionTotals> totals = count_partitions(ctx, queue);
+  if (!totals) return {};
+  if (method.if_unused && totals->consumers != 0) return refuse_deletion(ctx, queue.name, "in use");
+  if (method.if_empty && totals->ready != 0) return refuse_deletion(ctx, queue.name, "not empty");
+  ctx.channel.deleted_message_count = totals->ready;
+  ctx.propose(DeleteQueue{queue.ref.id});
+  return {};
 }
 
 // Declaring the direct reply-to queue checks whether its consumer exists.
@@ -71,6 +97,8 @@ MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
   if (MethodError failure = check_dead_letter_permissions(ctx, wanted)) return failure;
   if (auto settings = check_arguments(wanted.name, session.vhost_name, wanted.arguments, wanted.type); !settings)
     return settings.error();
+  if (wanted.arguments.find(kPartitionsArgument) != nullptr)
+    if (MethodError failure = check_partitionable(wanted, session.vhost_name)) return failure;
   if (MethodError failure = check_queue_limit(ctx.step.catalog, wanted)) return failure;
   const QueuePlacement placement =
       place_queue(ctx.step.catalog, ctx.session.self, wanted, ctx.step.settings.queue_master_locator, ctx.step.rng);
@@ -105,7 +133,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
     if (MethodError failure = check_any_queue_permission(ctx, clean)) return failure;
     Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, clean);
     if (!queue) return queue.error();
-    ctx.request(**queue, Inspect{session.self, ctx.channel.ref, true});
+    inspect(ctx, method, **queue);
     return {};
   }
   Result<std::string, ClientError> name = name_to_declare(ctx, method);
@@ -128,7 +156,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   if (ctx.channel.catalog_reply == ProposalOutcome::changed)
     reply_declared(ctx, method, *name, 0, 0);
   else
-    ctx.request(*existing, Inspect{session.self, ctx.channel.ref, true});
+    inspect(ctx, method, *existing);
   return {};
 }
 
@@ -224,7 +252,10 @@ MethodError on(MethodContext& ctx, const amqp::QueuePurge& method) {
   if (MethodError failure = check_queue_permission(ctx, Permission::read, *name)) return failure;
   Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, *name);
   if (!queue) return queue.error();
-  ctx.request(**queue, Purge{ctx.session.self, ctx.channel.ref});
+  if (!(*queue)->is_partition()) return ctx.request(**queue, Purge{ctx.session.self, ctx.channel.ref}), MethodError();
+  if (MethodError failure = check_all_owners_up(ctx, **queue)) return failure;
+  const std::optional<PartitionTotals> totals = purge_partitions(ctx, **queue);
+  if (totals && !method.nowait) ctx.reply(amqp::QueuePurgeOk{.message_count = totals->ready});
   return {};
 }
 
@@ -253,6 +284,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDelete& method) {
   }
   Result<const QueueDefinition*, ClientError> queue = find_deletable_queue(ctx, *name);
   if (!queue) return queue.error();
+  if ((*queue)->is_partition()) return delete_partitioned(ctx, method, **queue);
   ctx.request(**queue, Delete{ctx.session.self, channel.ref, method.if_unused, method.if_empty});
   return {};
 }
@@ -261,11 +293,9 @@ MethodError on_delete_reply(MethodContext& ctx, const DeleteReply& answer) {
   amqp::QueueDelete method;
   amqp::decode(amqp::method_arguments(ctx.channel.method_payload), method);
   const std::string name = method.queue.empty() ? ctx.channel.last_queue : clean_name(method.queue);
-  const std::string phrase = describe_queue(name, ctx.session.vhost_name);
   switch (answer.status) {
-    case DeleteReply::DeleteStatus::in_use: return method_error(ReplyCode::precondition_failed, phrase + " in use");
-    case DeleteReply::DeleteStatus::not_empty:
-      return method_error(ReplyCode::precondition_failed, phrase + " not empty");
+    case DeleteReply::DeleteStatus::in_use: return refuse_deletion(ctx, name, "in use");
+    case DeleteReply::DeleteStatus::not_empty: return refuse_deletion(ctx, name, "not empty");
     case DeleteReply::DeleteStatus::accepted:
       ctx.channel.deleted_message_count = answer.ready;
       ctx.propose(DeleteQueue{answer.queue.id});

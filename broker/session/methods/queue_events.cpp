@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "amqp/frame_writer.hpp"
+#include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
 #include "broker/session/methods/tracing.hpp"
@@ -30,25 +31,30 @@ void on_delivery(MethodContext& ctx, Delivery& delivery) {
   }
   // A delivery of an older epoch. The queue delivers the message again in the new epoch.
   if (delivery.queue != consumer->queue) return;
-  if (!accept_delivery(ctx, *consumer, delivery)) return;
-  if (!consumer->no_ack)
+  if (consumer->first ? admit_delivery(ctx, *consumer, delivery) : accept_delivery(ctx, *consumer, delivery))
+    write_delivery(ctx, *consumer, delivery);
+}
+
+void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery) {
+  Channel& channel = ctx.channel;
+  if (!consumer.no_ack)
     channel.unacked.add({.tag = channel.delivery_tag + 1,
                          .queue = delivery.queue,
                          .position = delivery.position,
                          .delivered_ms = ctx.step.now.instant_ms,
-                         .consumer = consumer->id});
-  ctx.count(consumer->no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
+                         .consumer = consumer.id});
+  ctx.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
   if (delivery.redelivered) ctx.count(&MessageCounts::redeliver);
   const Message& message = *delivery.message;
-  amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, consumer->tag, ++channel.delivery_tag,
+  amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, consumer.tag, ++channel.delivery_tag,
                        delivery.redelivered, message.encoded_names(), message.properties(), message.body_bytes());
   write_body(ctx.session, channel.ref.number, delivery.message);
   if (is_traced(ctx)) [[unlikely]]
     trace_delivery(ctx, message, delivery.queue.id, delivery.redelivered);
-  consumer->unreported_bytes += delivery_window_bytes(message);
-  if (consumer->unreported_bytes < kWindowUpdateBytesMin || consumer->window_update_due) return;
-  consumer->window_update_due = true;
-  channel.due_consumers.push_back(consumer->id);
+  consumer.unreported_bytes += delivery_window_bytes(message);
+  if (consumer.unreported_bytes < kWindowUpdateBytesMin || consumer.window_update_due) return;
+  consumer.window_update_due = true;
+  channel.due_consumers.push_back(consumer.id);
   ctx.mark_unflushed();
 }
 
@@ -118,6 +124,7 @@ void abandon_channel(MethodContext& ctx) {
     if (consumer.slot) ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.slot});
     return_refused(ctx, consumer);
   });
+  if (channel.partitions != nullptr) abandon_partitions(ctx);
   // When the budget is spent, the commands are sent in turns, so that those of other clients do not wait behind them.
   constexpr std::uint64_t kCancelUnits = 1000;
   ctx.step.work.spend(kCancelUnits * channel.consumers.size());

@@ -8,6 +8,7 @@
 #include "amqp/codec.hpp"
 #include "amqp/wire/erlang_text.hpp"
 #include "broker/session/methods/handlers.hpp"
+#include "broker/session/methods/partition_walk.hpp"
 
 namespace warren::broker::session {
 namespace {
@@ -51,7 +52,9 @@ struct IsAwaited {
   bool by(amqp::MethodId method, const QueueRef& queue) const {
     return channel.method_id == method && channel.pending_request.queue == queue;
   }
-  bool operator()(const InspectReply& e) const { return by(amqp::QueueDeclare::id, e.queue); }
+  bool operator()(const InspectReply& e) const {
+    return by(is_walking(channel) ? channel.method_id : amqp::QueueDeclare::id, e.queue);
+  }
   bool operator()(const PurgeReply& e) const { return by(amqp::QueuePurge::id, e.queue); }
   bool operator()(const DeleteReply& e) const { return by(amqp::QueueDelete::id, e.queue); }
   bool operator()(const GetReply& e) const { return by(amqp::BasicGet::id, e.queue); }
@@ -77,6 +80,7 @@ MethodError start_method(MethodContext& ctx, std::string_view payload) {
   ctx.channel.method_id = amqp::method_id(payload);
   ctx.channel.catalog_reply = ProposalOutcome::none;
   ctx.channel.generated_name.clear();
+  if (ctx.channel.partitions != nullptr) ctx.channel.partitions->walk.reset();
   return run_handler(ctx, payload);
 }
 
@@ -101,6 +105,7 @@ bool is_awaited(const Channel& channel, const QueueEvent& event) {
 }
 
 MethodError on_queue_reply(MethodContext& ctx, QueueEvent& event) {
+  if (is_walking(ctx.channel) && add_to_walk(ctx.channel, event)) return retry_method(ctx);
   if (const auto* counted = std::get_if<InspectReply>(&event)) return on_inspect_reply(ctx, *counted);
   if (const auto* purged = std::get_if<PurgeReply>(&event)) return on_purge_reply(ctx, *purged);
   if (const auto* answer = std::get_if<DeleteReply>(&event)) return on_delete_reply(ctx, *answer);

@@ -41,7 +41,7 @@ bool has_queues_to_transfer(const ClusterView& view) {
   if (!view.has_registered() || !view.self()->running || view.catalog.queues_of(self) == 0) return false;
   bool any = false;
   view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    view.catalog.for_each_queue(
+    view.catalog.for_each_queue_and_partition(
         vhost.id, [&](const broker::QueueDefinition& queue) { any |= queue.owner == self && !queue.in_sync.empty(); });
   });
   return any;

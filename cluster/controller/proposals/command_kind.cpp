@@ -38,10 +38,9 @@ bool is_transient(const broker::Command& command, const broker::Catalog& catalog
 
 // Clean-up after an event and changes of mirrors need no disc node (ARCHITECTURE.md, Definitions).
 raft::EntryType entry_type_of(const broker::Command& command) {
+  using namespace broker;
   const bool topology =
-      std::holds_alternative<broker::DeleteExclusiveQueues>(command) ||
-      std::holds_alternative<broker::SetInSync>(command) || std::holds_alternative<broker::TransferOwner>(command) ||
-      std::holds_alternative<broker::SyncMirrors>(command) || std::holds_alternative<broker::ReassignMirrors>(command);
+      is_one_of<DeleteExclusiveQueues, SetInSync, TransferOwner, SyncMirrors, ReassignMirrors, EndHandOver>(command);
   return topology ? kTopology : kDefinitions;
 }
 

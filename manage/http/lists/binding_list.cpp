@@ -12,9 +12,9 @@
 #include "manage/http/responses.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/parts.hpp"
-#include "manage/listings/sorted_runs.hpp"
 #include "manage/protocol/url_encoding.hpp"
 #include "manage/service/catalog_scan.hpp"
+#include "manage/service/sorted_runs.hpp"
 #include "manage/service/text_source.hpp"
 
 namespace warren::manage {

@@ -22,7 +22,7 @@ inline const ColumnSpecs kQueueColumns = {
     "message_bytes_paged_out", "message_bytes_ram", "message_bytes_persistent",
     command_only("leader"), command_only("members"), command_only("online"),
     command_only("slave_pids"), command_only("synchronised_slave_pids"),
-    unless_null("slave_nodes"), unless_null("synchronised_slave_nodes"), "vhost", "node"};
+    unless_null("partitions"), unless_null("slave_nodes"), unless_null("synchronised_slave_nodes"), "vhost", "node"};
 
 inline const ColumnSpecs kBindingColumns = {
     {"source_name", "source"}, command_only("source_kind"),

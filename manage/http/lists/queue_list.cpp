@@ -9,6 +9,7 @@
 
 #include "manage/http/lists/list_columns.hpp"
 #include "manage/http/rates.hpp"
+#include "manage/listings/partition_rows.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/service/arguments.hpp"
 
@@ -149,6 +150,8 @@ QueueList::QueueList(ApiRequest request, std::optional<Page> page, NameFilter fi
       entries_(Order{parameter(request_.query, "sort_reverse") == "true"}) {}
 
 TextProgress QueueList::step(Rows rows, const AdminContext& context, std::string& text) {
+  merge_partitions({QueryKind::queues, {}, phase_ == Phase::awaiting_keys ? sort_columns_ : columns_}, context.catalog,
+                   true, rows);
   switch (phase_) {
     case Phase::collecting: return collect(context, text);
     case Phase::awaiting_keys: add_keys(rows, context); return TextContinues{};
@@ -217,7 +220,8 @@ std::uint64_t QueueList::variable_units(const broker::QueueDefinition& queue, co
   const auto policy = context.catalog.policy_of(queue.ref.id);
   const std::size_t bytes =
       amqp::encoded_size(queue.arguments) + (policy == nullptr ? 0 : amqp::encoded_size(policy->settings));
-  return 2 * bytes + (samples_ > 2 ? samples_ * kSampleUnits : 0);
+  const std::size_t hidden = std::max<std::size_t>(queue.partitioning->partitions.size(), 1) - 1;
+  return (hidden + 1) * (2 * bytes + (samples_ > 2 ? samples_ * kSampleUnits : 0)) + hidden * kWrittenRowUnits;
 }
 
 // Null: unknown, or not needed.

@@ -12,7 +12,7 @@
 #include "manage/http/lists/page.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/parts.hpp"
-#include "manage/listings/sorted_runs.hpp"
+#include "manage/service/sorted_runs.hpp"
 #include "manage/service/text_source.hpp"
 
 namespace warren::manage {

@@ -9,6 +9,7 @@ import { LocalTable, RemoteTable } from "../lib/table.js";
 import { address, badge, facts, features, folded, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
 import { CONSUMER_COLUMNS } from "./clients.js";
 import { MessageTools, publishForm } from "./messages.js";
+import { partitionsView } from "./partitions.js";
 import { bindForm, bindingColumns } from "./routing.js";
 
 /** @param {Queue} queue */
@@ -58,8 +59,7 @@ function detailsView(queue) {
   return section("Details", facts({
     "Virtual host": name(queue.vhost),
     State: [stateBadge(queue.state), features(queue)],
-    Owner: name(queue.node),
-    Mirrors: mirrorsOf(queue),
+    ...(queue.partitions ? { Partitions: count(queue.partitions) } : { Owner: name(queue.node), Mirrors: mirrorsOf(queue) }),
     Arguments: pairs(queue.arguments),
     "From policies": pairs(queue.effective_policy_definition),
   }));
@@ -73,12 +73,14 @@ export function queuePage(vhost, queueName) {
   const [consumerTable, bindingTable] = [new LocalTable(), new LocalTable()];
   /** @type {Queue} */ let queue;
   /** @type {Binding[]} */ let bindings;
+  /** @type {Partition[]} */ let partitions;
   return {
     title: `Queue ${queueName}`,
     async load() {
       // The job comes first: when it has ended, the counts must be final.
       await messages.load();
       [queue, bindings] = await Promise.all([get(target(), range.query("lengths", "msg_rates")), get(`${target()}/bindings`)]);
+      partitions = queue.partitions ? await get(`${target()}/partitions`) : [];
     },
     view: () => [
       tiles({
@@ -89,6 +91,7 @@ export function queuePage(vhost, queueName) {
         Deliver: rate(queue.message_stats?.deliver_get_details),
         Memory: bytes(queue.memory),
       }),
+      partitions.length > 0 && partitionsView(partitions),
       messages.view(),
       range.view(),
       messageCharts(queue, queue.message_stats),

@@ -74,6 +74,8 @@ constexpr Requirement kRequirements[] = {
     {"", "/api/policies/{vhost}/{name}", RequiredTag::policymaker},
     {"", "/api/operator-policies/{vhost}/{name}", RequiredTag::administrator},
     {"", "/api/queues/{vhost}/{queue}/actions", RequiredTag::administrator},
+    {"PUT", "/api/queues/{vhost}/{queue}/partitions", RequiredTag::policymaker},
+    {"", "/api/queues/{vhost}/{queue}/slots", RequiredTag::policymaker},
     {"", "/api/definitions", RequiredTag::administrator},
     {"", "/api/all-configuration", RequiredTag::administrator},
     {"", "/api/parameters", RequiredTag::policymaker},

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "manage/listings/partition_rows.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/service/shard_query.hpp"
 #include "tests/manage/listings/surroundings.hpp"
@@ -12,7 +13,8 @@ namespace warren::manage::testing {
 
 TEST_CASE("every offered column of queues has a value") {
   std::vector<std::string_view> names = names_of(queue_columns());
-  std::erase(names, kActiveConsumer);  // only joins consumers with their queues
+  // These only join consumers and partitions with their queues.
+  for (const std::string_view name : {kActiveConsumer, kConsumerIdentity, kPartitionWaits}) std::erase(names, name);
   CHECK(std::ranges::is_permutation(names, names_of(find_operation("list_queues")->columns)));
 }
 

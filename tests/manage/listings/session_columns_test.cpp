@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "manage/listings/partition_rows.hpp"
 #include "manage/listings/session_rows.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/service/shard_query.hpp"
@@ -23,7 +24,8 @@ TEST_CASE("every offered column of connections, channels and consumers has a val
   CHECK(names_of(connection_columns()) == command_columns(*find_operation("list_connections")));
   CHECK(names_of(channel_columns()) == command_columns(*find_operation("list_channels")));
   std::vector<std::string_view> names = names_of(consumer_columns());
-  std::erase(names, kSingleActiveQueue);  // only joins consumers with their queues
+  // These only join consumers with their queues.
+  for (const std::string_view name : {kSingleActiveQueue, kConsumerIdentity}) std::erase(names, name);
   CHECK(std::ranges::is_permutation(names, command_columns(*find_operation("list_consumers"))));
 }
 

@@ -122,7 +122,9 @@ inline ShardBatch sample_batch() {
                                               Inspect{kSession, kChannel, true},
                                               Purge{kSession, kChannel},
                                               AbortDelete{},
-                                              Delete{kSession, kChannel, true, true}};
+                                              Delete{kSession, kChannel, true, true},
+                                              Claim{kSession, kChannel, consumer, ~0ull, 3},
+                                              RoutesFlushed{NodeId(7), 3, 4, 1ull << 40}};
   for (const QueueCommand& command : commands) batch.queue_commands.push_back({kQueue, command});
   const std::vector<QueueEvent> events = {Delivery{sample_message("there"), kQueue, 12, kChannel, consumer, true},
                                           PublishConfirmed{kChannel, 3, 9},
@@ -136,7 +138,8 @@ inline ShardBatch sample_batch() {
                                           PurgeReply{kQueue, kChannel, 7, true},
                                           DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8},
                                           PauseOk{kQueue, kChannel, consumer},
-                                          ConsumerCancelled{kQueue, kChannel, consumer}};
+                                          ConsumerCancelled{kQueue, kChannel, consumer},
+                                          ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3}};
   for (const QueueEvent& event : events) batch.session_events.push_back({kSession, event});
   batch.session_messages.push_back({kSession, DirectReply{kChannel, ~0ull, sample_message("reply")}});
   batch.session_messages.push_back({kSession, ReplyConsumerCheck{kChannel, 123, kSession, {1, 2}}});

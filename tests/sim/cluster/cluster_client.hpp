@@ -13,32 +13,24 @@
 #include "base/rng.hpp"
 #include "tests/sim/client/wire.hpp"
 #include "tests/sim/cluster/cluster_checks.hpp"
+#include "tests/sim/cluster/connection.hpp"
 #include "tests/sim/cluster/mirrors/mirror_checks.hpp"
 
 namespace warren::sim::multi_node {
 
-class ClusterClient : WireListener {
+class ClusterClient final : public Connection, WireListener {
  public:
   // `mirrors`: null in the mix without mirrored queues.
   ClusterClient(SimContext& sim, ClusterChecks& checks, MirrorChecks* mirrors, std::uint32_t number, std::uint64_t seed)
       : sim_(sim), checks_(checks), mirrors_(mirrors), number_(number), rng_(seed) {}
 
-  // ---- connection, driven by the world ----
+  void connect(MemberIndex at, SessionId session) override;
+  void on_disconnect() override;
+  void on_bytes(std::string_view bytes, const Member& server, const broker::Catalog& catalog,
+                Micros disc_seen_at) override;
+  std::string take_output() override;
+  void act(const Member& server) override;
 
-  bool connected() const { return static_cast<bool>(session_); }
-  SessionId session() const { return session_; }
-  MemberIndex at() const { return at_; }
-  void connect(MemberIndex at, SessionId session);
-  void on_disconnect();
-  // Receives data from its node. `catalog`: of its session's shard. `disc_seen_at`: see ClusterChecks::on_committed().
-  void on_bytes(std::string_view bytes, const Member& server, const broker::Catalog& catalog, Micros disc_seen_at);
-  // Returns the data to send.
-  std::string take_output();
-
-  // ---- work ----
-
-  // Does something at random, unless it waits for a reply.
-  void act(const Member& server);
   // From now on it only drains these queues.
   void drain(std::vector<std::size_t> queues);
   // Does nothing if the client waits for a reply.
@@ -98,8 +90,6 @@ class ClusterClient : WireListener {
   Rng rng_;
   std::optional<Wire> wire_;
   State state_ = State::disconnected;
-  SessionId session_;
-  MemberIndex at_ = 0;
   std::uint32_t declared_ = 0;
   std::optional<std::size_t> requested_queue_;  // the queue of the open request
   bool declaring_ = false;

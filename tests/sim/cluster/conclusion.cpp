@@ -30,6 +30,7 @@ void World::check_end() {
   run_until(sim_.now + kDetectionDelay + timeouts_.detection_delay());
   if (mix_ == Mix::membership && !reunite()) return;
   if (!converge_or_recover()) return;
+  if (mix_ == Mix::partitions) return check_partitions_at_end();
   mirrors_.allow_nacks();
   if (mix_ != Mix::membership && rng_.one_in(3) && !restart_in_order()) return;
   std::string why;

@@ -23,7 +23,7 @@ std::vector<broker::Command> definitions() {
 
 }  // namespace
 
-World::World(std::uint64_t seed, Mix mix, bool with_story)
+World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
     : rng_(seed),
       trigger_rng_(~seed),
       mirror_rng_(~seed),
@@ -36,7 +36,8 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
       checks_(sim_),
       network_(rng_.next()),
       mirrors_(sim_, checks_, members_),
-      restarts_(sim_) {
+      restarts_(sim_),
+      keys_(sim_, checks_.counts) {
   sim_.now = kSecond;
   generation_ = rng_.next() | 1;
   network_.set_delays(1 + random(rng_.one_in(4) ? 150 * kMilli : 20 * kMilli),
@@ -53,12 +54,28 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
   if (mix_ == Mix::mirrors) plan_mirror_faults();
   if (mix == Mix::failovers) scenario_ = Scenario::failovers;
   const bool two = scenario_ == Scenario::split;
-  const std::size_t nodes = two ? 2 : mix == Mix::failovers ? 3 + rng_.below(4) : 2 + rng_.below(6);
+  const bool is_for_counting = nodes != 0;
+  if (!is_for_counting) nodes = two ? 2 : mix >= Mix::failovers ? 3 + rng_.below(4) : 2 + rng_.below(6);
+  create_members(nodes);
+  if (is_for_counting) return;
+  if (mix == Mix::partitions) {
+    plan_partitions();
+    return;
+  }
+  mix == Mix::failovers ? plan_failovers() : choose_settings();
+  const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
+  for (std::uint32_t number = clients; number > 0; --number)
+    clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,
+                                                       number, rng_.next()));
+  for (const auto& client : clients_) connections_.push_back(client.get());
+}
+
+void World::create_members(std::size_t nodes) {
   for (MemberIndex index = 0; index < nodes; ++index) {
     auto member = std::make_unique<Member>();
     member->index = index;
     member->identity.name = fmt::format("n{}", index + 1);
-    member->identity.kind = index == 0 || two ? broker::NodeKind::disc : random_kind(rng_);
+    member->identity.kind = index == 0 || scenario_ == Scenario::split ? broker::NodeKind::disc : random_kind(rng_);
     member->identity.host = "h";
     if (mix_ == Mix::membership) {
       member->identity.name += fmt::format("@h{}", index + 1);  // an address of its own
@@ -70,11 +87,6 @@ World::World(std::uint64_t seed, Mix mix, bool with_story)
     members_.push_back(std::move(member));
   }
   processes_of_.resize(nodes);
-  mix == Mix::failovers ? plan_failovers() : choose_settings();
-  const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
-  for (std::uint32_t number = clients; number > 0; --number)
-    clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,
-                                                       number, rng_.next()));
 }
 
 void World::form_cluster() {
@@ -82,7 +94,7 @@ void World::form_cluster() {
   schedule(0, 0, CheckTimeouts{});
   schedule(random(2 * kSecond), 0, Fault{});
   schedule(random(200 * kMilli), 0, OperatorTurn{});
-  for (std::size_t client = 0; client < clients_.size(); ++client) schedule(random(kSecond), 0, ClientTurn{client});
+  for (std::size_t client = 0; client < connections_.size(); ++client) schedule(random(kSecond), 0, ClientTurn{client});
 }
 
 // The first node bootstraps the cluster. Most other nodes join before the workload begins.
@@ -95,12 +107,14 @@ void World::form_by_operator() {
   start(founder);
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
-    if (member->member || (scenario_ != Scenario::split && scenario_ != Scenario::failovers && rng_.one_in(5)))
-      continue;
+    const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers ||
+                           (mix_ == Mix::partitions && member->index < 3);
+    if (member->member || (!is_needed && rng_.one_in(5))) continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
             {.joiner = member->index});
     run_until(sim_.now + random(kSecond));
   }
+  if (mix_ == Mix::partitions) declare_partitioned_queue(founder);
   if (mix_ == Mix::mirrors) {
     set_mirror_policy(founder, "^m");
     run_until(sim_.now + 200 * kMilli);
@@ -125,7 +139,7 @@ void World::start(Member& member) {
   settings.memory_high_watermark_bytes = kWatermarkBytes;
   // In every third process clients take turns after a few frames. With mirrored queues such a process is also always
   // busy.
-  member.busy = mix_ == Mix::mirrors && processes_ % 3 == 0;
+  member.busy = (mix_ == Mix::mirrors || mix_ == Mix::partitions) && processes_ % 3 == 0;
   if (processes_ % 3 == 0) settings.step_units = member.busy ? 40 : 500;
   // In every second process a few deliveries fill the window to another node.
   if (processes_ % 2 == 0) settings.bulk_window_bytes = 256;
@@ -164,7 +178,7 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
   const bool power = kind == CrashKind::power;
   ++checks_.counts[power ? "nodes lost power" : "nodes were killed"];
   sim_.log("{} {}", member.identity.name, power ? "loses power" : "is killed");
-  for (const auto& client : clients_)
+  for (Connection* client : connections_)
     if (client->connected() && client->at() == member.index) client->on_disconnect();
   for (auto request = pending_requests_.lower_bound({member.index, 0});
        request != pending_requests_.end() && request->first.first == member.index;) {
@@ -221,6 +235,7 @@ void World::on_event(Member&, Fault&) {
 }
 
 void World::one_fault(Member& member) {
+  if (mix_ == Mix::partitions) return partition_fault(member);
   if (scenario_ == Scenario::failovers) return;
   if (scenario_ == Scenario::split) return split_in_two();
   if (scenario_ == Scenario::restarts) return restart_some_nodes();

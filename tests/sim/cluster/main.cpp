@@ -1,5 +1,5 @@
-// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership] [--story]: simulates one cluster per
-// seed. Exits with 1 if a check fails.
+// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions] [--story]: simulates one
+// cluster per seed. Exits with 1 if a check fails. With --count-messages NODES it counts the messages between nodes.
 #include <fmt/core.h>
 
 #include <cstdlib>
@@ -16,6 +16,7 @@ namespace {
 struct Options {
   std::uint64_t first = 1;
   std::uint64_t seeds = 1;
+  std::size_t nodes = 0;  // unless zero, messages are counted
   bool story = false;
   warren::sim::multi_node::Mix mix = warren::sim::multi_node::Mix::definitions;
 };
@@ -34,15 +35,20 @@ std::optional<Options> read_options(int count, char** arguments) {
       options.seeds = std::strtoull(value, nullptr, 10);
     else if (argument == "--seed")
       options.first = std::strtoull(value, nullptr, 10);
+    else if (argument == "--count-messages")
+      options.nodes = std::strtoull(value, nullptr, 10);
     else if (argument == "--mix" && std::string_view(value) == "mirrors")
       options.mix = warren::sim::multi_node::Mix::mirrors;
     else if (argument == "--mix" && std::string_view(value) == "membership")
       options.mix = warren::sim::multi_node::Mix::membership;
     else if (argument == "--mix" && std::string_view(value) == "failovers")
       options.mix = warren::sim::multi_node::Mix::failovers;
+    else if (argument == "--mix" && std::string_view(value) == "partitions")
+      options.mix = warren::sim::multi_node::Mix::partitions;
     else if (argument != "--mutant" || !warren::enable_mutant(value))
       return std::nullopt;
   }
+  if (options.nodes != 0 && (options.nodes < 3 || options.nodes > warren::limits::kNodesMax)) return std::nullopt;
   return options;
 }
 
@@ -53,15 +59,18 @@ int main(int count, char** arguments) {
   constexpr int kFailedMax = 10;
   const std::optional<Options> options = read_options(count, arguments);
   if (!options) {
-    fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership] [--story]\n");
+    fmt::print(
+        "usage: cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions] [--story]\n");
+    fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
     return 64;
   }
-  const auto [first, seeds, story, mix] = *options;
+  const auto [first, seeds, nodes, story, mix] = *options;
   std::map<std::string, long> counts;
   int failed = 0;
   for (std::uint64_t seed = first; seed < first + seeds && failed < kFailedMax; ++seed) {
-    const warren::sim::multi_node::Outcome outcome = warren::sim::multi_node::World(seed, mix, story).run();
+    warren::sim::multi_node::World world(seed, mix, story, nodes);
+    const warren::sim::multi_node::Outcome outcome = nodes == 0 ? world.run() : world.count_messages();
     for (const auto& [name, times] : outcome.counts) counts[name] += times;
     if (story) fmt::print("{}", outcome.story);
     if ((seed - first + 1) % kProgressEach == 0) fmt::print("{} seeds\n", seed - first + 1), std::fflush(stdout);

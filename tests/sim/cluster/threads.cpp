@@ -84,7 +84,7 @@ void World::open_session(Member& server, std::size_t client) {
   const auto index = static_cast<ShardIndex>(thread_rng_.below(server.shards));
   const SessionId session(std::uint64_t{index} << kSessionShift | ++server.sessions_given);
   server.session_shards[session] = index;
-  clients_[client]->connect(server.index, session);
+  connections_[client]->connect(server.index, session);
   feed(server, index, shard::ClientConnected{session, {fmt::format("client {}", client), true, "127.0.0.1"}});
 }
 
@@ -94,14 +94,14 @@ void World::adopt_session(Member& server, shard::MoveSession move) {
   if (client_of(server, move.session) == nullptr) feed(server, move.to, shard::ClientDisconnected{move.session});
 }
 
-ClusterClient* World::client_of(const Member& server, SessionId session) {
-  for (const auto& client : clients_)
-    if (client->connected() && client->at() == server.index && client->session() == session) return client.get();
+Connection* World::client_of(const Member& server, SessionId session) {
+  for (Connection* client : connections_)
+    if (client->connected() && client->at() == server.index && client->session() == session) return client;
   return nullptr;
 }
 
 // The socket of a session that moves is not read.
-void World::send_client_output(ClusterClient& client) {
+void World::send_client_output(Connection& client) {
   Member& server = *members_[client.at()];
   const auto at = server.session_shards.find(client.session());
   if (at == server.session_shards.end()) return;
@@ -110,7 +110,7 @@ void World::send_client_output(ClusterClient& client) {
 }
 
 // A session that moves learns of it on its new shard.
-void World::disconnect(ClusterClient& client) {
+void World::disconnect(Connection& client) {
   Member& server = *members_[client.at()];
   const SessionId session = client.session();
   client.on_disconnect();

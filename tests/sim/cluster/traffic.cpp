@@ -30,6 +30,7 @@ void World::send_control(Member& from, NodeId to, std::string bytes) {
   Member* receiver = found == members_.end() ? nullptr : found->get();
   if (receiver == nullptr || !are_peers(from, *receiver) || !network_.reaches(from.index, receiver->index)) return;
   if (network_.drops_message()) return;
+  ++messages_sent_;
   on_message_sent(from, *receiver, bytes);
   const Micros at = network_.arrival(from.index, receiver->index, sim_.now);
   schedule(at - sim_.now, receiver->index,
@@ -55,6 +56,7 @@ void World::send_batch(Member& from, shard::SendToPeer& post) {
     if (member->identity.self != post.node || !knows(from, *member)) continue;
     std::string bytes;
     shard::encode(post.batch, bytes);
+    ++messages_sent_;
     network_.stream(from.index, member->index).frames.push_back({post.to, std::move(bytes)});
     return schedule_batch(from, member->index, network_.batch_delay(from.index, member->index));
   }
@@ -73,7 +75,8 @@ void World::on_event(Member& member, BatchDue& event) {
   if (!from.up() || stream.frames.empty()) return;
   const bool open = member.up() && are_peers(from, member) && network_.linked(event.from, member.index);
   // A node must process the reset of a stream before any batch of the next one.
-  const bool reset_pending = mix_ == Mix::mirrors && pending_resets_.contains({member.index, event.from});
+  const bool reset_pending =
+      (mix_ == Mix::mirrors || mix_ == Mix::partitions) && pending_resets_.contains({member.index, event.from});
   if (!open || reset_pending) return schedule_batch(from, member.index, kConnectAgain);
   resume_streams(from, member);
   if (stream.frames.empty()) return;

@@ -11,6 +11,7 @@ void World::on_event(Member&, OperatorTurn&) {
   schedule(10 * kMilli + random(200 * kMilli), 0, OperatorTurn{});
   Member* at = any_up();
   if (at == nullptr || at->frozen(sim_.now)) return;
+  if (mix_ == Mix::partitions) return change_partitions(*at);
   if (mix_ == Mix::mirrors && !rng_.one_in(4)) return mirror_work(*at);
   if (mix_ == Mix::membership && rng_.one_in(3)) return change_membership();
   switch (rng_.below(8)) {
@@ -190,7 +191,7 @@ void World::left(NodeId node) {
 
 void World::on_event(Member&, ClientTurn& event) {
   schedule(5 * kMilli + random(faults_off_ ? 10 * kMilli : 60 * kMilli), 0, event);
-  ClusterClient& client = *clients_[event.client];
+  Connection& client = *connections_[event.client];
   if (!client.connected()) {
     Member& server = any();
     if (!server.up() || server.frozen(sim_.now) || !server.serving || server.identity.kind == broker::NodeKind::witness)

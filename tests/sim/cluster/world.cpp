@@ -29,7 +29,8 @@ Outcome World::run() {
   form_cluster();
   run_until(sim_.now + 3 * kSecond + random(6 * kSecond) + 3 * timeouts_.detection_delay());
   run_until(quiet_until_);  // a triggered fault runs its course
-  const bool has_healthy_network = scenario_ == Scenario::restarts || scenario_ == Scenario::failovers;
+  const bool has_healthy_network =
+      scenario_ == Scenario::restarts || scenario_ == Scenario::failovers || mix_ == Mix::partitions;
   if (!sim_.failed() && mirror_rng_.one_in(6) && !has_healthy_network) isolate_one_node();
   if (!sim_.failed()) heal_with_restarts();
   if (!sim_.failed()) check_end();
@@ -168,11 +169,11 @@ void World::deliver_to_clients(Member& member, ShardIndex index, shard::ShardEff
     std::string bytes;
     append_output(bytes, write.output);
     thread.inputs.push_back(shard::ClientBytesSent{write.session, write.output.size(), std::move(write.output)});
-    if (ClusterClient* client = client_of(member, write.session))
+    if (Connection* client = client_of(member, write.session))
       client->on_bytes(bytes, member, thread.shard->catalog(), disc_seen_at_);
   }
   for (const shard::CloseSocket& close : effects.closes) {
-    if (ClusterClient* client = client_of(member, close.session)) client->on_disconnect();
+    if (Connection* client = client_of(member, close.session)) client->on_disconnect();
     thread.inputs.push_back(shard::ClientDisconnected{close.session});
   }
 }

@@ -22,24 +22,19 @@
 #include "tests/sim/cluster/mirrors/restart_check.hpp"
 #include "tests/sim/cluster/mirrors/scenario.hpp"
 #include "tests/sim/cluster/network.hpp"
+#include "tests/sim/cluster/outcome.hpp"
+#include "tests/sim/cluster/partitions/key_client.hpp"
 
 namespace warren::sim::multi_node {
 
-// The main subject of the workload.
-// `failovers` is `mirrors` with the scenario of that name.
-enum class Mix : std::uint8_t { definitions, mirrors, membership, failovers };
-
-struct Outcome {
-  std::vector<Violation> violations;
-  std::string story;
-  std::map<std::string, long> counts;
-};
-
 class World {
  public:
-  World(std::uint64_t seed, Mix mix, bool with_story);
+  // `nodes`: zero, except for count_messages().
+  World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes = 0);
   // Equal seeds give equal outcomes, byte for byte.
   Outcome run();
+  // Instead of run(): counts the messages between the nodes of a healthy cluster (message_counts.cpp).
+  Outcome count_messages();
 
  private:
   struct Control {
@@ -160,9 +155,9 @@ class World {
   }
   void open_session(Member& server, std::size_t client);
   void adopt_session(Member& server, shard::MoveSession move);
-  ClusterClient* client_of(const Member& server, SessionId session);
-  void send_client_output(ClusterClient& client);
-  void disconnect(ClusterClient& client);
+  Connection* client_of(const Member& server, SessionId session);
+  void send_client_output(Connection& client);
+  void disconnect(Connection& client);
 
   // traffic.cpp: messages between nodes
   void send_control(Member& from, NodeId to, std::string bytes);
@@ -174,6 +169,7 @@ class World {
   bool knows(const Member& a, const Member& b) const;
 
   // faults.cpp
+  void create_members(std::size_t nodes);
   void form_cluster();
   void form_by_operator();
   void start(Member& member);
@@ -304,6 +300,14 @@ class World {
   void kill_owner(const Trigger& trigger);
   bool is_fully_mirrored() const;
 
+  // partitions/partition_work.cpp
+  void plan_partitions();
+  void declare_partitioned_queue(Member& at);
+  void change_partitions(Member& at);
+  void partition_fault(Member& member);
+  void check_partitions_at_end();
+  std::string unsettled_partitions();
+
   // conclusion.cpp
   void check_end();
   void heal();
@@ -351,10 +355,14 @@ class World {
   MirrorChecks mirrors_;
   RestartCheck restarts_;
   std::vector<std::unique_ptr<ClusterClient>> clients_;
+  KeyChecks keys_;
+  std::vector<std::unique_ptr<KeyClient>> key_clients_;
+  std::vector<Connection*> connections_;  // clients_ or key_clients_
   std::multimap<Micros, ScheduledEvent> schedule_;
   std::map<std::pair<MemberIndex, cluster::AdminRequestId>, OperatorRequest> pending_requests_;
   cluster::AdminRequestId requests_ = 0;
   std::uint64_t processes_ = 0;
+  long messages_sent_ = 0;                 // between nodes: control messages and batches
   std::vector<NodeProcess> processes_of_;  // by member; empty ones except in the mix of membership changes
   std::uint64_t last_process_ = 0;
   std::vector<std::string> seeds_;

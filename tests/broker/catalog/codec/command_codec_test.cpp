@@ -62,6 +62,18 @@ std::vector<Golden> golden_mirror_commands() {
   };
 }
 
+std::vector<Golden> golden_partition_commands() {
+  return {
+      {SetPartitions{QueueId(7), 3}, "290100000008000000000000000702000000020003"},
+      {MoveSlots{QueueId(7), 1, 2, 3}, "2a01000000080000000000000007020000000200010300000002000204000000020003"},
+      {EndHandOver{{QueueId(7), Epoch(2)}, 5, 6, {1, 2}},
+       "2b0100000008000000000000000702000000080000000000000002"
+       "0300000008000000000000000504000000080000000000000006"
+       "050000000400010002"},
+      {MovePartitions{{QueueId(7)}, {NodeId(3)}}, "2c01000000080000000000000007020000000400000003"},
+  };
+}
+
 // Commands for nodes.
 std::vector<Golden> golden_node_commands() {
   return {
@@ -101,6 +113,7 @@ std::vector<Golden> golden_parameter_commands() {
 std::vector<Golden> golden_commands() {
   std::vector<Golden> all = golden_mirror_commands();
   for (Golden& one : golden_parameter_commands()) all.push_back(std::move(one));
+  for (Golden& one : golden_partition_commands()) all.push_back(std::move(one));
   const std::initializer_list<Golden> others{
       {AddVhost{"v"}, "01010000000176"},
       {DeleteVhost{"v"}, "02010000000176"},

@@ -88,7 +88,10 @@ class QueueModel {
   void on(const Inspect& inspect);
   void on(const Purge& purge);
   void on(const Delete& del);
-  void on(const AbortDelete&) {}  // changes nothing
+  // These change nothing in an ordinary queue.
+  void on(const AbortDelete&) {}
+  void on(const Claim&) {}
+  void on(const RoutesFlushed&) {}
 
   void start_check(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
   std::string finish_check();

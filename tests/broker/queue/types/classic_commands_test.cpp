@@ -28,6 +28,15 @@ TEST_CASE("ConsumeOk precedes the first delivery") {
   CHECK(f.events[1].to == kConsumerSession);
 }
 
+TEST_CASE("a cancel that does not know its slot removes the consumer however often it has subscribed") {
+  QueueFixture f;
+  f.consume(1);
+  f.consume(2);
+  f.consume(1);
+  f.cancel(1, {});
+  CHECK(f.queue.stats().consumers == 1);
+}
+
 TEST_CASE("8.5/212 two consumers take turns") {
   QueueFixture f;
   f.consume(1);

@@ -3,7 +3,8 @@
 import os
 import pathlib
 
-from advice import repair, with_messages
+import nodes
+from advice import KEPT, repair, with_messages
 from inspecting import PAGED, backlog
 from load import Consumer, History, Publisher
 from mirrored import declared, drained, queue_nodes
@@ -62,6 +63,20 @@ def upgrade_and_downgrade_under_load(cluster):
     slowest = max(publisher.slowest for publisher in publishers)
     print(f"{history.summary()}; longest pause {pause:.2f} s, slowest confirm {slowest:.2f} s")
     assert max(pause, slowest) < 1.0 * PATIENCE
+
+
+def partitions_wait_for_all_members(cluster):
+    """partitioned queues are refused until all members have them, and then an old queue can be partitioned"""
+    a, b, c = with_messages(previous_cluster(cluster))
+    for node in (a, b):
+        replace(node, None, "kept")
+    refusal = f"the feature 'partitioned_queues' needs the support of all members; upgrade or remove {c.name}"
+    a.channel().expect_refusal("queue.declare", 406, refusal, queue="q", arguments={"x-partitions": 2})
+    for words in (("set_partitions", "kept", "3"), ("set_policy", "p", "^q$", '{"partitions": 2}')):
+        assert "partitioned_queues" in a.run_ctl(nodes.programs, words, 60).stderr
+    replace(c, None, "kept")
+    wait_for(lambda: a.ctl_code("set_partitions", "kept", "3") == 0, what="the feature is active")
+    same((len(b.rows("list_partitions", "kept")), drained(c, "kept")), (3, KEPT))
 
 
 def unfinished_upgrade(cluster):

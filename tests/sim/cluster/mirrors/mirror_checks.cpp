@@ -206,7 +206,7 @@ void MirrorChecks::allow_loss_of_transient(std::size_t entity) {
 
 void MirrorChecks::allow_loss_of_all(std::size_t entity) {
   for (Publish& publish : checks_.publishes())
-    if (publish.queue == entity) publish.may_be_lost = true;
+    publish.may_be_lost |= publish.queue == entity || checks_.entities()[publish.queue].dead_letters == entity;
 }
 
 // ---- messages ----

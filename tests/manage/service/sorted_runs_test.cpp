@@ -1,4 +1,4 @@
-#include "manage/listings/sorted_runs.hpp"
+#include "manage/service/sorted_runs.hpp"
 
 #include <doctest/doctest.h>
 

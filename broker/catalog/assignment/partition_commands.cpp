@@ -1,0 +1,185 @@
+#include "broker/catalog/assignment/partition_commands.hpp"
+
+#include <fmt/core.h>
+
+#include <memory>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include "broker/catalog/assignment/assigner.hpp"
+#include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/partitions/partitions.hpp"
+
+namespace warren::broker {
+namespace {
+
+ClientError queue_deleted() { return {amqp::ReplyCode::not_found, "the queue no longer exists"}; }
+
+std::size_t partitions_on(const Catalog& catalog, const QueueDefinition& first, NodeId node) {
+  std::size_t count = 0;
+  for_each_partition(catalog, first, [&](const QueueDefinition& one) { count += one.owner == node ? 1 : 0; });
+  return count;
+}
+
+}  // namespace
+
+// ---- the number of partitions ----
+
+CheckError Catalog::PartitionCommands::execute(const SetPartitions& command) {
+  QueueRecord* queue = topology_.queue(command.queue);
+  if (queue == nullptr || queue->definition.is_hidden()) return queue_deleted();
+  if (command.count == 0 || command.count > kPartitionsMax)
+    return precondition_failed(fmt::format("a queue has 1 to {} partitions", kPartitionsMax));
+  if (CheckError error = check_partitionable(queue->definition, catalog_.vhost(queue->definition.vhost)->name))
+    return error;
+  resize(*queue, command.count, false);
+  return {};
+}
+
+void Catalog::PartitionCommands::on_declared(QueueRecord& queue, std::size_t count) {
+  if (catalog_.feature_level() < kPartitionedQueues.level) return;
+  const PartitionNumber of_policy = count_of_policy(queue);
+  if (count == 0) count = partition_count(queue.definition.arguments.find(kPartitionsArgument));
+  if (count == 0) count = of_policy;
+  if (count == 0 || count > kPartitionsMax || check_partitionable(queue.definition, {})) return;
+  resize(queue, count, true);
+  queue.definition.partitioning.edit().policy_count = of_policy;
+}
+
+PartitionNumber Catalog::PartitionCommands::count_of_policy(const QueueRecord& queue) const {
+  const QueueDefinition& definition = queue.definition;
+  if (!catalog_.policies_of(definition.vhost).sets_partitions()) return 0;
+  const EffectivePolicy* policy = catalog_.policy_of(queue);
+  if (policy == nullptr || definition.arguments.find(kPartitionsArgument) != nullptr) return 0;
+  return check_partitionable(definition, {}) ? 0 : partition_count(policy->settings.find(kPartitionsKey));
+}
+
+void Catalog::PartitionCommands::apply_policy(QueueRecord& queue) {
+  if (queue.definition.is_hidden()) return;
+  const PartitionNumber count = count_of_policy(queue);
+  if (count == queue.definition.partitioning->policy_count) return;
+  if (count != 0) resize(queue, count, false);
+  queue.definition.partitioning.edit().policy_count = count;
+  changes_.push_back(PartitionsChanged{queue.definition.ref.id});
+}
+
+void Catalog::PartitionCommands::resize(QueueRecord& queue, std::size_t count, bool is_empty) {
+  Partitioning& state = queue.definition.partitioning.edit();
+  if (state.count == count) return;
+  if (!state.first) {
+    state.first = queue.definition.ref.id;
+    state.partitions = {state.first};
+    state.slots = std::make_shared<const SlotMap>(SlotMap::even(is_empty ? count : 1));
+    topology_.mark_partitioned(state.first);
+  }
+  state.count = static_cast<PartitionNumber>(count);
+  while (state.partitions.size() < count) add_partition(queue);
+  if (!is_empty) state.slots = std::make_shared<const SlotMap>(state.slots->resized(count));
+  changes_.push_back(PartitionsChanged{state.first});
+}
+
+void Catalog::PartitionCommands::add_partition(QueueRecord& first) {
+  const QueueDefinition& model = first.definition;
+  std::vector<QueueId>& partitions = first.definition.partitioning.edit().partitions;
+  QueueDefinition added;
+  added.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
+  added.vhost = model.vhost;
+  added.name = model.name;
+  added.durable = model.durable;
+  added.arguments = model.arguments;
+  added.type = model.type;
+  added.owner = choose_owner(model);
+  if (!added.owner) added.owner = model.owner;
+  added.declared_on = static_cast<ShardIndex>(model.declared_on + partitions_on(catalog_, model, added.owner));
+  added.partitioning.edit() = {.first = model.ref.id, .number = static_cast<PartitionNumber>(partitions.size())};
+  Assigner(catalog_, changes_).assign_new(added, catalog_.policy_of(first));
+  partitions.push_back(added.ref.id);
+  topology_.insert(std::move(added), first.policy);
+  changes_.push_back(QueueCreated{partitions.back()});
+}
+
+// ---- slots ----
+
+void Catalog::PartitionCommands::set_slots(QueueRecord& first, SlotMap slots) {
+  if (slots == *first.definition.partitioning->slots) return;
+  first.definition.partitioning.edit().slots = std::make_shared<const SlotMap>(std::move(slots));
+  changes_.push_back(PartitionsChanged{first.definition.ref.id});
+}
+
+CheckError Catalog::PartitionCommands::execute(const MoveSlots& command) {
+  QueueRecord* queue = topology_.queue(command.queue);
+  if (queue == nullptr || queue->definition.partitioning->slots == nullptr) return queue_deleted();
+  const Partitioning& state = *queue->definition.partitioning;
+  if (command.first > command.last || command.last >= kSlots)
+    return precondition_failed(fmt::format("slots are numbered from 0 to {}", kSlots - 1));
+  if (command.to >= state.count)
+    return precondition_failed(fmt::format("the queue has the partitions 0 to {}", state.count - 1));
+  SlotMap slots = state.slots->moved(command.first, command.last, command.to);
+  if (slots.ranges.size() > std::max(SlotMap::kRangesMax, state.slots->ranges.size()))
+    return precondition_failed(fmt::format("a queue has at most {} ranges of slots", SlotMap::kRangesMax));
+  set_slots(*queue, std::move(slots));
+  return {};
+}
+
+CheckError Catalog::PartitionCommands::execute(const EndHandOver& command) {
+  const QueueDefinition* source = catalog_.queue(command.source.id);
+  if (source == nullptr || source->ref != command.source) return {};
+  const NodeDefinition* owner = catalog_.node(source->owner);
+  QueueRecord* first = topology_.queue(source->partitioning->first);
+  if (first == nullptr || owner == nullptr || owner->incarnation != command.incarnation) return {};
+  const SlotMap& slots = *first->definition.partitioning->slots;
+  set_slots(*first, slots.ended(source->partitioning->number, command.hand_over, command.busy));
+  return {};
+}
+
+// ---- owners ----
+
+NodeId Catalog::PartitionCommands::choose_owner(const QueueDefinition& first) const {
+  std::vector<std::size_t> owned(catalog_.nodes_.size());
+  for_each_partition(catalog_, first, [&](const QueueDefinition& one) {
+    for (std::size_t i = 0; i < owned.size(); ++i) owned[i] += catalog_.nodes_[i]->id == one.owner ? 1 : 0;
+  });
+  std::optional<std::tuple<bool, bool, std::size_t, std::size_t, NodeId>> best;
+  for (std::size_t i = 0; i < owned.size(); ++i) {
+    const NodeDefinition& node = *catalog_.nodes_[i];
+    if (node.kind == NodeKind::witness || node.incarnation == 0) continue;
+    const std::tuple rank(!node.running, node.draining, owned[i], catalog_.queues_of(node.id), node.id);
+    if (!best || rank < *best) best = rank;
+  }
+  return best ? std::get<NodeId>(*best) : NodeId();
+}
+
+CheckError Catalog::PartitionCommands::execute(const MovePartitions& command) {
+  for (std::size_t i = 0; i < command.partitions.size(); ++i) {
+    QueueRecord* queue = topology_.queue(command.partitions[i]);
+    const NodeDefinition* node = catalog_.node(command.to[i]);
+    if (queue == nullptr || node == nullptr || !can_move(catalog_, queue->definition) || !takes_new_queues(*node))
+      continue;
+    QueueDefinition& definition = queue->definition;
+    if (definition.owner == node->id || definition.partitioning->destination == node->id) continue;
+    definition.partitioning.edit().destination = node->id;
+    changes_.push_back(MirrorsChanged{definition.ref.id, definition.mirrors, definition.in_sync, definition.syncing});
+    const std::size_t before = changes_.size();
+    Assigner(catalog_, changes_).reassign(*queue);
+    if (changes_.size() > before) changes_.erase(changes_.begin() + static_cast<std::ptrdiff_t>(before - 1));
+  }
+  return {};
+}
+
+void Catalog::PartitionCommands::replace_lost(NodeId node) {
+  if (topology_.partitioned_queues().empty()) return;
+  const auto is_lost = [node](const QueueRecord& one) {
+    return one.definition.is_partition() && one.definition.owner == node;
+  };
+  for (QueueRecord* queue : topology_.oldest_queues(topology_.record_count(), is_lost)) {
+    const QueueDefinition* first = catalog_.queue(queue->definition.partitioning->first);
+    const NodeId owner = first == nullptr ? NodeId() : choose_owner(*first);
+    if (!owner) continue;
+    Assigner assigner(catalog_, changes_);
+    assigner.apply(*queue, {owner});
+    assigner.reassign(*queue);
+  }
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,42 @@
+// Commands that partition queues, move their slots, and place their partitions.
+#pragma once
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/checks.hpp"
+
+namespace warren::broker {
+
+// Lives for one command. An error changes nothing.
+class Catalog::PartitionCommands {
+ public:
+  PartitionCommands(Catalog& catalog, Changes& changes)
+      : catalog_(catalog), topology_(catalog.topology_), changes_(changes) {}
+
+  CheckError execute(const SetPartitions& command);
+  CheckError execute(const MoveSlots& command);
+  CheckError execute(const EndHandOver& command);
+  CheckError execute(const MovePartitions& command);
+
+  // Gives a new queue `count` partitions; if that is zero, those of its argument or policy, if any.
+  void on_declared(QueueRecord& queue, std::size_t count);
+  // Applies the policy key if its value has changed, unless the queue has the argument or cannot be partitioned.
+  void apply_policy(QueueRecord& queue);
+  // The node has left the cluster with the only copy of some partitions. They continue empty on other nodes.
+  void replace_lost(NodeId node);
+
+ private:
+  // Zero: the policy has no effect on the queue.
+  PartitionNumber count_of_policy(const QueueRecord& queue) const;
+  // `is_empty`: the queue has never had a message, so that no hand-over is needed.
+  void resize(QueueRecord& queue, std::size_t count, bool is_empty);
+  void add_partition(QueueRecord& first);
+  // The node for another partition: one of those with the fewest of this queue. None: no node can own one.
+  NodeId choose_owner(const QueueDefinition& first) const;
+  void set_slots(QueueRecord& first, SlotMap slots);
+
+  Catalog& catalog_;
+  Topology& topology_;
+  Changes& changes_;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,14 @@
+// A binding is identified by all of its fields. The order of its arguments does not matter.
+#pragma once
+
+#include <cstdint>
+
+#include "broker/catalog/definitions.hpp"
+
+namespace warren::broker {
+
+bool is_same_binding(const BindingDefinition& a, const BindingDefinition& b);
+// Equal for the same binding.
+std::uint64_t hash_binding(const BindingDefinition& binding);
+
+}  // namespace warren::broker

@@ -1,0 +1,121 @@
+#include "broker/partitions/hand_overs.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "base/mutants.hpp"
+
+namespace warren::broker {
+namespace {
+
+constexpr Instant kExamineEach_ms = 2;
+constexpr std::size_t kUnackedPerMs = 1000;  // lengthen that interval
+// Consumers usually ack within this time, and one command ends the whole hand-over.
+constexpr Instant kPartialEndAfter_ms = 200;
+// The controller does not answer a queue.
+constexpr Instant kProposeAgain_ms = 1000;
+
+// A message that is paged out may be any.
+bool has_ready_below(const ReadyMessages& ready, Position fence) {
+  for (std::size_t number = 0; number < ready.level_count(); ++number) {
+    const PriorityLevel& level = ready.level(static_cast<Level>(number));
+    if (!level.empty() && (!level.available() || level.head().position < fence)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+void HandOvers::set_role(const PartitionRole& role, const Now& now) {
+  role_ = &role;
+  std::set<HandOverId> ids;
+  for (const SlotRange& range : role.slots->ranges)
+    if (range.is_leaving(role.number)) ids.insert(range.hand_over);
+  std::erase_if(open_, [&](const HandOver& one) { return ids.erase(one.id) == 0; });
+  for (const HandOverId id : ids) open_.push_back({id, now.wall_s, now.instant_ms + kFlushTimeout_ms});
+  if (open_.empty()) flushed_.clear();
+}
+
+void HandOvers::on(const RoutesFlushed& flushed) {
+  if (!open_.empty()) flushed_[{flushed.node, flushed.shard}] = flushed;
+}
+
+bool HandOvers::is_flushed(HandOverId id) const {
+  return std::ranges::all_of(role_->nodes, [&](NodeId node) {
+    std::size_t shards = 0;
+    for (auto at = flushed_.lower_bound({node, 0}); at != flushed_.end() && at->first.first == node; ++at)
+      if (at->second.version >= id && ++shards >= at->second.shards) return true;
+    return false;
+  });
+}
+
+bool HandOvers::accepts(const SlotRange& range) const {
+  if (range.partition == role_->number || mutant("accept_old_slot_map")) return true;
+  const auto found = std::ranges::find(open_, range.hand_over, &HandOver::id);
+  return range.is_leaving(role_->number) && found != open_.end() && found->fence == 0;
+}
+
+bool HandOvers::needs(const ReadyMessages& ready, HandOverId than) const {
+  return std::ranges::any_of(open_, [&](const HandOver& one) {
+    return one.id <= than && one.fence != 0 && has_ready_below(ready, one.fence);
+  });
+}
+
+std::vector<EndHandOver> HandOvers::step(const ClassicMessages& messages, const Now& now) {
+  std::vector<EndHandOver> commands;
+  deadline_ = kNever;
+  const bool is_due = now.instant_ms >= examine_at_;
+  for (HandOver& one : open_) {
+    if (one.fence == 0 && (now.instant_ms >= one.flush_until || is_flushed(one.id))) {
+      one.fence = messages.next_position();
+      one.wait = Wait::backlog;
+    }
+    if (one.fence == 0 || !is_due) {
+      deadline_ = std::min(deadline_, one.fence == 0 ? one.flush_until : examine_at_);
+      continue;
+    }
+    if (std::optional<EndHandOver> command = examine(one, messages, now.instant_ms)) commands.push_back(*command);
+    if (one.propose_at > now.instant_ms) deadline_ = std::min(deadline_, one.propose_at);
+  }
+  return commands;
+}
+
+std::optional<EndHandOver> HandOvers::examine(HandOver& hand_over, const ClassicMessages& messages, Instant now) {
+  if (has_ready_below(messages.ready(), hand_over.fence)) {
+    hand_over.wait = Wait::backlog;
+    return std::nullopt;
+  }
+  examine_at_ = now + kExamineEach_ms + static_cast<Instant>(messages.unacked().size() / kUnackedPerMs);
+  if (hand_over.propose_at == kNever) hand_over.propose_at = now + kPartialEndAfter_ms;
+  std::optional<std::vector<Slot>> busy = busy_slots(hand_over, messages.unacked());
+  const bool is_complete = busy && busy->empty();
+  hand_over.wait = is_complete ? Wait::commit : Wait::acks;
+  if (!busy) return std::nullopt;
+  const bool is_first_complete = is_complete && !hand_over.has_proposed_end;
+  if (!is_first_complete && now < hand_over.propose_at) return std::nullopt;
+  std::size_t slots = 0;
+  for (const SlotRange& range : role_->slots->ranges)
+    if (range.is_leaving(role_->number) && range.hand_over == hand_over.id) slots += range.size();
+  if (busy->size() == slots) return std::nullopt;
+  hand_over.has_proposed_end = is_complete;
+  hand_over.propose_at = now + kProposeAgain_ms;
+  return EndHandOver{messages.ref(), role_->incarnation, hand_over.id, *std::move(busy)};
+}
+
+std::optional<std::vector<Slot>> HandOvers::busy_slots(const HandOver& hand_over,
+                                                       const UnackedMessages& unacked) const {
+  std::vector<Slot> busy;
+  bool is_known = true;
+  unacked.for_each([&](const UnackedMessage& one) {
+    if (!is_known || one.queued.position >= hand_over.fence || one.channel == kParkingChannel) return;
+    if (!one.queued.message) return void(is_known = false);
+    const std::optional<Slot> slot = message_slot(role_->queue_name, *one.queued.message);
+    if (!slot || std::ranges::count(busy, *slot) != 0 || mutant("release_fence_early")) return;
+    const SlotRange& range = role_->slots->range_of(*slot);
+    if (range.is_leaving(role_->number) && range.hand_over == hand_over.id) busy.push_back(*slot);
+    is_known = busy.size() <= EndHandOver::kBusyMax;
+  });
+  return is_known ? std::optional(std::move(busy)) : std::nullopt;
+}
+
+}  // namespace warren::broker

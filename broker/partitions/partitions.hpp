@@ -1,0 +1,48 @@
+// Questions about a partitioned queue that the catalog answers.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/checks.hpp"
+#include "broker/queue/settings.hpp"
+
+namespace warren::broker {
+
+// The number in x-partitions or in the policy key. Zero: the value is null or invalid.
+PartitionNumber partition_count(const amqp::Value* value);
+
+// Returns why the queue cannot have partitions.
+CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost);
+
+// Calls visit(const QueueDefinition&) by number, also for retired partitions. For an ordinary queue or a hidden
+// partition it visits only that.
+template <class Visit>
+void for_each_partition(const Catalog& catalog, const QueueDefinition& first, Visit&& visit) {
+  if (first.partitioning->partitions.empty()) return visit(first);
+  for (const QueueId id : first.partitioning->partitions)
+    if (const QueueDefinition* partition = catalog.queue(id)) visit(*partition);
+}
+
+// Returns the partition with this number, or `first` if there is none.
+const QueueDefinition& partition_at(const Catalog& catalog, const QueueDefinition& first, std::size_t number);
+
+// Returns the partition for a message with this slot, or `queue` if that is not partitioned. A message without a slot
+// goes to the first partition from number `turn` on whose owner is reachable.
+const QueueDefinition& choose_partition(const Catalog& catalog, const QueueDefinition& queue, std::optional<Slot> slot,
+                                        std::size_t turn);
+// Returns the partition for a message that was routed earlier. `queue` may be any partition; a message without a key
+// stays with it.
+const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefinition& queue, const Message& message);
+
+// Adds the role of a partition to its settings.
+void add_partition_settings(const Catalog& catalog, const QueueDefinition& partition, QueueSettings& settings);
+
+// Whether MovePartitions can give it another owner: its node runs, and no policy names its nodes.
+bool can_move(const Catalog& catalog, const QueueDefinition& partition);
+// Appends the moves after which the numbers of the queue's partitions on any two nodes differ by one at most.
+void plan_even_spread(const Catalog& catalog, const QueueDefinition& first, MovePartitions& moves);
+
+}  // namespace warren::broker

@@ -1,0 +1,81 @@
+// Assigns the slots of a partitioned queue to its partitions, and records the hand-overs between them (decision 61).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "broker/partitions/slots.hpp"
+
+namespace warren::broker {
+
+// Below kPartitionsMax.
+using PartitionNumber = std::uint16_t;
+inline constexpr std::size_t kPartitionsMax = 256;
+
+// The version of the map in which a hand-over began. Zero: none.
+using HandOverId = std::uint64_t;
+
+// Neighbouring slots with the same state.
+struct SlotRange {
+  Slot first = 0;
+  Slot last = 0;
+  PartitionNumber partition = 0;  // gets the new messages
+  // During a hand-over `source` has older messages, and `partition` delivers none of these slots.
+  HandOverId hand_over = 0;
+  PartitionNumber source = 0;  // zero without a hand-over
+  PartitionNumber wanted = 0;  // differs from `partition` only during a hand-over; then another one follows
+
+  std::size_t size() const { return last - first + 1u; }
+  bool is_leaving(PartitionNumber from) const { return hand_over != 0 && source == from; }
+  bool is_arriving(PartitionNumber at) const { return hand_over != 0 && partition == at; }
+  friend bool operator==(const SlotRange&, const SlotRange&) = default;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.first);
+    visit.number(2, self.last);
+    visit.number(3, self.partition);
+    visit.number(4, self.hand_over);
+    visit.number(5, self.source);
+    visit.number(6, self.wanted);
+  }
+};
+
+// A value: every change returns another map. A slot has one hand-over at a time.
+struct SlotMap {
+  // Commands refuse to split a map further. Hand-overs that end in parts add to this, up to a range per slot.
+  static constexpr std::size_t kRangesMax = 2048;
+
+  std::vector<SlotRange> ranges;  // ascending; together they are all slots
+  HandOverId version = 0;         // grows whenever hand-overs begin
+
+  // Equal ranges for that many partitions.
+  static SlotMap even(std::size_t partitions);
+
+  // Whether the ranges are all slots, and name only partitions below this number.
+  bool is_valid(std::size_t partitions) const;
+  const SlotRange& range_of(Slot slot) const;
+  // The number of slots whose new messages the partition gets.
+  std::size_t slots_of(PartitionNumber partition) const;
+  // The partitions that hand slots over, ascending.
+  std::vector<PartitionNumber> sources() const;
+
+  // Requires: first <= last < kSlots.
+  SlotMap moved(Slot first, Slot last, PartitionNumber to) const;
+  // Gives equal shares to that many partitions, and moves as few slots as possible.
+  SlotMap resized(std::size_t partitions) const;
+  // Ends the hand-over from the source, except for the slots in `busy`.
+  SlotMap ended(PartitionNumber source, HandOverId hand_over, std::span<const Slot> busy) const;
+
+  friend bool operator==(const SlotMap&, const SlotMap&) = default;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.records(1, self.ranges, kSlots);
+    visit.number(2, self.version);
+  }
+};
+
+}  // namespace warren::broker

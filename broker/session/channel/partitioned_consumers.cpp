@@ -1,0 +1,276 @@
+#include "broker/session/channel/partitioned_consumers.hpp"
+
+#include <utility>
+
+#include "broker/session/channel/consumers.hpp"
+#include "broker/session/checks/route_targets.hpp"
+#include "broker/session/methods/handlers.hpp"
+
+namespace warren::broker::session {
+namespace {
+
+constexpr std::uint64_t kSubscriptionUnits = 100;
+
+PartitionedConsumer& consumer_of(const MethodContext& ctx, const ChannelConsumer& subscription) {
+  return ctx.channel.partitions->consumers.at(subscription.first);
+}
+
+// ---- held deliveries ----
+
+bool has_room(const Channel& channel, const PartitionedConsumer& consumer) {
+  return (consumer.prefetch == 0 || consumer.unacked < consumer.prefetch) && !channel.shared_prefetch.is_full();
+}
+
+void count_unacked(Channel& channel, PartitionedConsumer& consumer, ChannelConsumer& subscription) {
+  ++channel.shared_prefetch.used;
+  ++consumer.unacked;
+  ++subscription.unacked;
+}
+
+void refuse(ChannelConsumer& subscription, const Delivery& delivery) {
+  subscription.refused.push_back(delivery.position);
+  subscription.refused_bytes += delivery_window_bytes(*delivery.message);
+}
+
+void refuse_held(PartitionedConsumer& consumer, ChannelConsumer& subscription) {
+  if (std::exchange(subscription.held, 0) == 0) return;
+  for (std::size_t left = consumer.held.size(); left > 0; --left) {
+    Delivery delivery = consumer.held.pop_front();
+    if (delivery.consumer == subscription.id)
+      refuse(subscription, delivery);
+    else
+      consumer.held.push_back(std::move(delivery));
+  }
+}
+
+// Returns their window bytes.
+std::int64_t return_held(MethodContext& ctx, ChannelConsumer& subscription) {
+  refuse_held(consumer_of(ctx, subscription), subscription);
+  return_refused(ctx, subscription);
+  subscription.refused.clear();
+  return std::exchange(subscription.refused_bytes, 0);
+}
+
+void return_held_and_window(MethodContext& ctx, ChannelConsumer& subscription) {
+  if (const std::int64_t bytes = return_held(ctx, subscription))
+    ctx.send(subscription.queue, WindowUpdate{subscription.slot, bytes});
+}
+
+// ---- subscriptions ----
+
+void send_claim(MethodContext& ctx, const ChannelConsumer& subscription, ConsumerIdentity expected) {
+  ctx.send(subscription.queue, Claim{ctx.session.self, ctx.channel.ref, subscription.id, expected});
+}
+
+void claim_share(MethodContext& ctx, PartitionedConsumer& consumer) {
+  if (consumer.is_cancelled) return;
+  if (const std::optional<Shares::Wanted> wanted = consumer.shares.next_claim())
+    send_claim(ctx, *ctx.channel.consumers.find(consumer.subscriptions[wanted->partition]), wanted->active);
+}
+
+void start_subscription(MethodContext& ctx, ChannelConsumer& subscription, const QueueDefinition& partition) {
+  ctx.step.work.spend(kSubscriptionUnits);
+  if (is_available(ctx.step.catalog, partition.owner, ctx.session.self.node))
+    resubscribe(ctx, subscription, partition);
+  else
+    suspend_consumer(ctx, subscription, partition);
+}
+
+PartitionedConsumer& add_consumer(MethodContext& ctx, ChannelConsumer& first) {
+  first.first = first.id;
+  PartitionedConsumer consumer{{first.id}, Shares(consumer_identity(ctx.session.self, ctx.channel.ref, first.tag))};
+  consumer.prefetch = first.prefetch;
+  consumer.shares.resize(1, 1);
+  return ctx.channel.use_partitions().consumers.emplace(first.id, std::move(consumer)).first->second;
+}
+
+// The queue has become partition 0. Requires: it has accepted the consumer.
+void convert_consumer(MethodContext& ctx, ChannelConsumer& consumer) {
+  leave_shared_prefetch(ctx, consumer);
+  consumer.refused.clear();
+  if (std::exchange(consumer.paused, false)) {
+    ctx.send(consumer.queue, WindowUpdate{consumer.slot, std::exchange(consumer.refused_bytes, 0)});
+    ctx.send(consumer.queue, Pause{consumer.slot, false});
+  }
+  ctx.channel.unacked.for_each_unacked([&](const UnackedDelivery& entry) {
+    consumer.unacked += entry.consumer == consumer.id && !entry.queue_gone ? 1 : 0;
+  });
+  add_consumer(ctx, consumer).unacked = consumer.unacked;
+}
+
+ChannelConsumer subscription_like(const ChannelConsumer& first, ConsumerId id, std::size_t partition) {
+  ChannelConsumer subscription;
+  subscription.id = id;
+  subscription.tag = first.tag;
+  subscription.no_ack = first.no_ack;
+  subscription.cancel_on_failover = first.cancel_on_failover;
+  subscription.prefetch = first.prefetch;
+  subscription.first = first.id;
+  subscription.partition = static_cast<PartitionNumber>(partition);
+  return subscription;
+}
+
+void add_subscriptions(MethodContext& ctx, PartitionedConsumer& consumer, const Partitioning& state) {
+  FlatMap<ConsumerId, ChannelConsumer>& all = ctx.channel.consumers;
+  std::vector<ConsumerId>& subscriptions = consumer.subscriptions;
+  while (subscriptions.size() < state.partitions.size()) {
+    const QueueDefinition* partition = ctx.step.catalog.queue(state.partitions[subscriptions.size()]);
+    if (partition == nullptr) break;
+    const ConsumerId id(++ctx.session.consumers_opened);
+    all.insert(id, subscription_like(*all.find(subscriptions.front()), id, subscriptions.size()));
+    subscriptions.push_back(id);
+    consumer.shares.resize(subscriptions.size(), subscriptions.size());
+    start_subscription(ctx, *all.find(id), *partition);
+  }
+  consumer.shares.resize(subscriptions.size(), std::min<std::size_t>(subscriptions.size(), state.count));
+  claim_share(ctx, consumer);
+}
+
+// Removes the last subscription, and with that to partition 0 the consumer. Returns whether one is left.
+bool pop_subscription(MethodContext& ctx, ConsumerId first) {
+  Channel& channel = ctx.channel;
+  PartitionedConsumer& consumer = channel.partitions->consumers.at(first);
+  ChannelConsumer& last = *channel.consumers.find(consumer.subscriptions.back());
+  (void)return_held(ctx, last);
+  consumer.subscriptions.pop_back();
+  const bool is_any_left = !consumer.subscriptions.empty();
+  if (!is_any_left) {
+    channel.consumer_tags.erase(last.tag);
+    channel.partitions->consumers.erase(first);
+  }
+  channel.consumers.erase(ConsumerId(last.id));
+  return is_any_left;
+}
+
+}  // namespace
+
+void subscribe_to_partitions(MethodContext& ctx, ChannelConsumer consumer, const QueueDefinition& first) {
+  Channel& channel = ctx.channel;
+  const ConsumerId id = consumer.id;
+  PartitionedConsumer& added = add_consumer(ctx, consumer);
+  // Otherwise each partition would send a whole window, only to be held.
+  if (consumer.prefetch == 0) consumer.prefetch = channel.shared_prefetch.limit;
+  channel.consumer_tags.emplace(consumer.tag, id);
+  channel.consumers.insert(id, std::move(consumer));
+  start_subscription(ctx, *channel.consumers.find(id), first);
+  add_subscriptions(ctx, added, *first.partitioning);
+}
+
+void follow_partitions(MethodContext& ctx, ConsumerId id) {
+  const Channel& channel = ctx.channel;
+  ChannelConsumer& first = *ctx.channel.consumers.find(id);
+  const QueueDefinition* queue = ctx.step.catalog.queue(first.queue.id);
+  if (queue == nullptr || queue->partitioning->slots == nullptr) return;
+  if (!first.first) {
+    if (!first.slot || channel.pending_consumer() == id) return;
+    convert_consumer(ctx, first);
+  }
+  if (PartitionedConsumer& consumer = consumer_of(ctx, first); !consumer.is_cancelled)
+    add_subscriptions(ctx, consumer, *queue->partitioning);
+}
+
+const ChannelConsumer* next_to_cancel(MethodContext& ctx, ConsumerId first) {
+  PartitionedConsumer& consumer = ctx.channel.partitions->consumers.at(first);
+  consumer.is_cancelled = true;
+  do {
+    const ChannelConsumer* last = ctx.channel.consumers.find(consumer.subscriptions.back());
+    if (!last->awaits_owner) return last;
+  } while (pop_subscription(ctx, first));
+  return nullptr;
+}
+
+void remove_subscription(MethodContext& ctx, ConsumerId id) {
+  const Channel& channel = ctx.channel;
+  const ConsumerId first = channel.consumers.find(id)->first;
+  const PartitionedConsumer& consumer = channel.partitions->consumers.at(first);
+  if (consumer.is_cancelled && id == consumer.subscriptions.back()) return (void)pop_subscription(ctx, first);
+  do {
+    const ChannelConsumer& last = *channel.consumers.find(consumer.subscriptions.back());
+    if (!last.awaits_owner) ctx.send(last.queue, Cancel{ctx.session.self, channel.ref, last.id, last.slot});
+  } while (pop_subscription(ctx, first));
+}
+
+void reset_subscription(MethodContext& ctx, ChannelConsumer& subscription, bool is_available) {
+  (void)return_held(ctx, subscription);
+  subscription.paused = false;
+  PartitionedConsumer& consumer = consumer_of(ctx, subscription);
+  consumer.shares.reset(subscription.partition, is_available);
+  if (!is_available) claim_share(ctx, consumer);
+}
+
+void reclaim_partition(MethodContext& ctx, const ChannelConsumer& subscription) {
+  if (subscription.unacked != 0) send_claim(ctx, subscription, 0);
+}
+
+void abandon_partitions(MethodContext& ctx) {
+  const std::unique_ptr<ChannelPartitions> partitions = std::move(ctx.channel.partitions);
+  for (auto& [first, consumer] : partitions->consumers)
+    while (!consumer.held.empty()) {
+      const Delivery held = consumer.held.pop_back();
+      ctx.send(held.queue,
+               Ack{ctx.session.self, ctx.channel.ref, held.position, held.position, AckOutcome::undelivered});
+    }
+}
+
+// ---- deliveries ----
+
+bool admit_delivery(MethodContext& ctx, ChannelConsumer& subscription, Delivery& delivery) {
+  if (subscription.no_ack) return true;
+  if (subscription.paused) return refuse(subscription, delivery), false;
+  PartitionedConsumer& consumer = consumer_of(ctx, subscription);
+  if (consumer.held.empty() && has_room(ctx.channel, consumer)) {
+    count_unacked(ctx.channel, consumer, subscription);
+    return true;
+  }
+  ++subscription.held;
+  consumer.held.push_back(std::move(delivery));
+  return false;
+}
+
+void on_delivery_ended(MethodContext& ctx, ConsumerId id, bool is_requeued) {
+  ChannelConsumer* subscription = ctx.channel.consumers.find(id);
+  if (subscription == nullptr || !subscription->first) return;
+  PartitionedConsumer& consumer = consumer_of(ctx, *subscription);
+  --consumer.unacked;
+  --subscription->unacked;
+  if (!is_requeued || subscription->held == 0) return;
+  // The message must come again before the held ones. They return when no other delivery is on its way.
+  refuse_held(consumer, *subscription);
+  subscription->paused = true;
+  ctx.send(subscription->queue, Pause{subscription->slot, true});
+}
+
+void on_subscription_paused(MethodContext& ctx, ChannelConsumer& subscription) {
+  return_held_and_window(ctx, subscription);
+  subscription.paused = false;
+  ctx.send(subscription.queue, Pause{subscription.slot, false});
+}
+
+void release_held(MethodContext& ctx) {
+  // A requeue in several steps has not found all partitions that it affects yet.
+  if (ctx.channel.awaiting == ChannelWait::ack_rest) return;
+  for (auto& [first, consumer] : ctx.channel.partitions->consumers)
+    while (!consumer.held.empty() && has_room(ctx.channel, consumer)) {
+      const Delivery delivery = consumer.held.pop_front();
+      ChannelConsumer& subscription = *ctx.channel.consumers.find(delivery.consumer);
+      --subscription.held;
+      count_unacked(ctx.channel, consumer, subscription);
+      write_delivery(ctx, subscription, delivery);
+    }
+}
+
+void on_active_consumer(MethodContext& ctx, const ActiveConsumer& announced) {
+  ChannelConsumer* subscription = ctx.channel.consumers.find(announced.consumer);
+  if (subscription == nullptr || !subscription->first || subscription->queue != announced.queue) return;
+  if (subscription->awaits_owner) return;
+  PartitionedConsumer& consumer = consumer_of(ctx, *subscription);
+  // The next consumer waits for these messages, and this client may never make room for them.
+  if (announced.active != consumer.shares.self() && !subscription->paused) return_held_and_window(ctx, *subscription);
+  // Otherwise the partition would wait for the acks of this consumer.
+  if (announced.active == consumer.shares.self() && subscription->unacked != 0)
+    ctx.send(subscription->queue, Claim{ctx.session.self, ctx.channel.ref, subscription->id, 0, announced.activation});
+  consumer.shares.on_announced(subscription->partition, announced.active);
+  claim_share(ctx, consumer);
+}
+
+}  // namespace warren::broker::session

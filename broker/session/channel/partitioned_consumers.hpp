@@ -1,0 +1,37 @@
+// Turns one consumer of a partitioned queue into a subscription to each partition (decision 61).
+//
+// Subscriptions are ordinary elements of Channel::consumers, so they follow failovers like any consumer. Unlike others
+// they wait for an owner that is down, and take no turns in the channel's shared prefetch: deliveries beyond a limit
+// are held here until there is room.
+#pragma once
+
+#include "broker/session/channel/method_context.hpp"
+
+namespace warren::broker::session {
+
+// Adds the consumer and subscribes it. The channel does not wait. Requires: `first` is partition 0.
+void subscribe_to_partitions(MethodContext& ctx, ChannelConsumer consumer, const QueueDefinition& first);
+// Subscribes the consumer to the partitions that its queue has got since. Does nothing for an ordinary queue.
+void follow_partitions(MethodContext& ctx, ConsumerId id);
+
+// Returns the subscription for basic.cancel to cancel next; null: none is left, and the consumer is removed.
+const ChannelConsumer* next_to_cancel(MethodContext& ctx, ConsumerId first);
+// Removes the subscription after its CancelOk, or else with all others of its consumer.
+void remove_subscription(MethodContext& ctx, ConsumerId id);
+// Must be called before the subscription is sent again, or waits for its owner.
+void reset_subscription(MethodContext& ctx, ChannelConsumer& subscription, bool is_available);
+// Claims the partition if the client still has its messages. Must follow the request to consume.
+void reclaim_partition(MethodContext& ctx, const ChannelConsumer& subscription);
+// Returns all held deliveries to their queues. Requires: the subscriptions are cancelled.
+void abandon_partitions(MethodContext& ctx);
+
+// Counts a delivery, or takes it and returns false.
+bool admit_delivery(MethodContext& ctx, ChannelConsumer& subscription, Delivery& delivery);
+// Must be called before the queue gets the outcome of a delivery to any consumer. Requires: the channel has partitions.
+void on_delivery_ended(MethodContext& ctx, ConsumerId id, bool is_requeued);
+// Sends held deliveries while the limits allow it. Requires: the channel has partitions.
+void release_held(MethodContext& ctx);
+void on_subscription_paused(MethodContext& ctx, ChannelConsumer& subscription);
+void on_active_consumer(MethodContext& ctx, const ActiveConsumer& announced);
+
+}  // namespace warren::broker::session

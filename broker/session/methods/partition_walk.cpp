@@ -1,0 +1,78 @@
+#include "broker/session/methods/partition_walk.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <numeric>
+#include <variant>
+
+#include "broker/session/checks/route_targets.hpp"
+
+namespace warren::broker::session {
+namespace {
+
+std::uint32_t sum_of(const std::vector<std::uint32_t>& counts) {
+  const std::uint64_t sum = std::accumulate(counts.begin(), counts.end(), std::uint64_t{0});
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(sum, std::numeric_limits<std::uint32_t>::max()));
+}
+
+// Returns false if the partition cannot answer.
+bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, const QueueCommand& request) {
+  const QueueDefinition* partition = ctx.step.catalog.queue(first.partitioning->partitions[number]);
+  if (partition == nullptr || !is_available(ctx.step.catalog, partition->owner, ctx.session.self.node)) return false;
+  ctx.channel.partitions->walk->asked = number;
+  ctx.channel.partitions->walk->asked_queue = partition->ref.id;
+  ctx.request(*partition, request);
+  return true;
+}
+
+std::optional<PartitionTotals> ask_all(MethodContext& ctx, const QueueDefinition& first, const QueueCommand& request) {
+  std::optional<PartitionWalk>& walk = ctx.channel.use_partitions().walk;
+  // The name may belong to another queue by now.
+  if (!walk || walk->queue != first.ref.id) walk = PartitionWalk{first.ref.id, {}};
+  for (; walk->ready.size() < first.partitioning->partitions.size(); walk->ready.push_back(0))
+    if (ask(ctx, first, walk->ready.size(), request)) return std::nullopt;
+  return PartitionTotals{sum_of(walk->ready), walk->consumers};
+}
+
+}  // namespace
+
+std::optional<PartitionTotals> count_partitions(MethodContext& ctx, const QueueDefinition& first) {
+  return ask_all(ctx, first, Inspect{ctx.session.self, ctx.channel.ref, false});
+}
+
+std::optional<PartitionTotals> purge_partitions(MethodContext& ctx, const QueueDefinition& first) {
+  return ask_all(ctx, first, Purge{ctx.session.self, ctx.channel.ref});
+}
+
+bool get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack) {
+  if (!count_partitions(ctx, first)) return true;
+  const ChannelPartitions& state = *ctx.channel.partitions;
+  const std::size_t count = first.partitioning->partitions.size();
+  for (std::size_t tried = 0; tried < count; ++tried) {
+    const std::size_t number = (state.next_get + tried) % count;
+    if (state.walk->ready[number] != 0 && ask(ctx, first, number, Get{ctx.session.self, ctx.channel.ref, no_ack}))
+      return true;
+  }
+  return false;
+}
+
+bool add_to_walk(Channel& channel, QueueEvent& reply) {
+  PartitionWalk& walk = *channel.partitions->walk;
+  if (const auto* counted = std::get_if<InspectReply>(&reply)) {
+    walk.ready.push_back(counted->ready);
+    walk.consumers = std::max(walk.consumers, counted->consumers);
+  } else if (const auto* purged = std::get_if<PurgeReply>(&reply)) {
+    walk.ready.push_back(purged->messages);
+  } else if (auto* got = std::get_if<GetReply>(&reply)) {
+    if (walk.asked < walk.ready.size()) walk.ready[walk.asked] = got->message ? got->remaining : 0;
+    if (!got->message) return walk.withheld += got->remaining, true;
+    got->remaining = sum_of(walk.ready) + walk.withheld;
+    channel.partitions->next_get = walk.asked + 1;
+    return false;
+  } else {
+    return false;
+  }
+  return true;
+}
+
+}  // namespace warren::broker::session

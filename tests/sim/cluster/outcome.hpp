@@ -1,0 +1,23 @@
+// The input and the result of a run.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tests/sim/sim_context.hpp"
+
+namespace warren::sim::multi_node {
+
+// The main subject of the workload.
+// `failovers` is `mirrors` with the scenario of that name.
+enum class Mix : std::uint8_t { definitions, mirrors, membership, failovers, partitions };
+
+struct Outcome {
+  std::vector<Violation> violations;
+  std::string story;
+  std::map<std::string, long> counts;
+};
+
+}  // namespace warren::sim::multi_node
