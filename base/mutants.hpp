@@ -110,6 +110,8 @@ inline constexpr auto kMutants = std::to_array<MutantDefinition>({
     {"partitions", "release_fence_early", "a hand-over ends while its source has unacked messages of the slots"},
     {"partitions", "accept_old_slot_map", "a partition accepts messages of slots that it has handed over"},
     {"partitions", "share_partition", "a partition delivers to a consumer while another one has unacked messages"},
+    {"registry", "ignore_expected_md5", "a compare-and-set of a configuration value always wins"},
+    {"registry", "keep_old_beats", "the leader expires instances whose beats it could not have received"},
 });
 
 // The index of a mutant. A name that is not in the list does not compile.

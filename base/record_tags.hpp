@@ -73,6 +73,31 @@ enum class RaftStateTag : std::uint8_t {
   generation = 67,
   definitions_seq = 68,  // number of the last definition write that the store contains
   divergent_queue = 69,  // a queue with messages of a discarded generation (shard/storage/divergent_queue)
+  registry = 70,         // a record of the registry (registry/store/journal)
+};
+
+// Types of the registry's records: the first byte of a value in the store, and of a record in a snapshot.
+enum class RegistryRecordTag : std::uint8_t {
+  counters = 1,
+  registration = 2,
+  instance_override = 3,
+  service_settings = 4,
+  value = 5,
+  history_entry = 6,
+};
+
+// Types of the registry's commands: the first byte.
+enum class RegistryCommandTag : std::uint8_t {
+  register_instances = 1,
+  deregister = 2,
+  set_health = 3,
+  end_connection = 4,
+  set_override = 5,
+  forget_override = 6,
+  set_service = 7,
+  delete_service = 8,
+  set_value = 9,
+  remove_value = 10,
 };
 
 // Types of control messages between controllers: the first byte.
@@ -89,6 +114,7 @@ enum class ControlTag : std::uint8_t {
   partition_status = 9,
   follow_winner = 10,
   sign_of_life = 11,
+  registry_beats = 12,
 };
 
 // Types of RPC requests and responses between nodes: the first byte.

@@ -23,4 +23,13 @@ inline std::size_t utf8_sequence_bytes(std::string_view text) {
   return longer_than_needed || beyond ? 0 : bytes;
 }
 
+inline bool is_utf8(std::string_view text) {
+  while (!text.empty()) {
+    const std::size_t bytes = utf8_sequence_bytes(text);
+    if (bytes == 0) return false;
+    text.remove_prefix(bytes);
+  }
+  return true;
+}
+
 }  // namespace warren

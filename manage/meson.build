@@ -105,8 +105,8 @@ manage_sources = files(
   'messages/partition_results.cpp',
   'messages/route_explanation.cpp',
 )
-manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, manage_protocol_dep, manage_http_dep, web_dep])
-manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
 
 # Only the build and the tests need the generated texts.
 manage_reference_dep = declare_dependency(dependencies: manage_dep, link_with: static_library('manage-reference',

@@ -78,6 +78,7 @@ server_control_sources = files(
   'metrics/metrics_site.cpp',
   'named_files.cpp',
   'server.cpp',
+  'server_sites.cpp',
   'service_manager.cpp',
   'settings/assignments.cpp',
   'settings/cluster_settings.cpp',
@@ -94,6 +95,7 @@ server_control_sources = files(
   'settings/rows/http_rows.cpp',
   'settings/rows/listener_rows.cpp',
   'settings/rows/log_rows.cpp',
+  'settings/rows/registry_rows.cpp',
   'settings/rows/resource_rows.cpp',
   'settings/rows/rows.cpp',
   'settings/rows/tls_rows.cpp',
@@ -103,9 +105,17 @@ server_control_sources = files(
   'settings/source.cpp',
   'settings/values.cpp',
 )
-server_needs = [shard_dep, manage_dep, manage_socket_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
+server_registry_sources = files(
+  'registry/grpc_connection.cpp',
+  'registry/nacos_http_connection.cpp',
+  'registry/probe.cpp',
+  'registry/registry_server.cpp',
+)
+server_needs = [shard_dep, nacos_dep, manage_dep, manage_socket_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
 server_lib = static_library('server', server_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs)
 server_control_lib = static_library('server-control', server_control_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs,
   override_options: lightly_optimised)
-server_dep = declare_dependency(link_with: [server_lib, server_control_lib], dependencies: server_needs)
+server_registry_lib = static_library('server-registry', server_registry_sources, dependencies: server_needs,
+  override_options: lightly_optimised)
+server_dep = declare_dependency(link_with: [server_lib, server_control_lib, server_registry_lib], dependencies: server_needs)
 server_main = files('main.cpp')

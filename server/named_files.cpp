@@ -33,7 +33,8 @@ std::string check_cluster_tls(const TlsFiles& files) {
 std::vector<std::string> check_named_files(const Settings& settings) {
   std::vector<std::string> errors{
       check_listener_tls(settings.amqp, "ssl_options"), check_listener_tls(settings.management, "management.ssl"),
-      check_listener_tls(settings.prometheus, "prometheus.ssl"), check_cluster_tls(settings.cluster.tls)};
+      check_listener_tls(settings.prometheus, "prometheus.ssl"),
+      check_listener_tls(settings.registry_listeners.http, "registry.ssl"), check_cluster_tls(settings.cluster.tls)};
   if (!settings.definitions_file.empty()) errors.push_back(error_text_of(first_definitions(settings, 1)));
   std::erase(errors, "");
   return errors;

@@ -81,8 +81,10 @@ Server::Server(Settings settings, ReadSettings read_settings)
                      [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; });
   shard::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
+  settings_.registry.token_key = entry.secret().reveal();
   make_shards(std::move(recovered), shards);
   open_peers(entry.peer_settings(identity_.incarnation));
+  open_registry();
   entry.publish_address();
   open_admin_interfaces(std::move(startup));
 }
@@ -130,6 +132,8 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.memory_high_watermark_bytes = limits.memory_high_watermark_bytes;
   of_shard.disk_free_limit_bytes = limits.disk_free_limit_bytes;
   of_shard.identity = identity_;
+  of_shard.registry = settings_.registry;
+  of_shard.registry.is_on &= identity_.kind != broker::NodeKind::witness;
   of_shard.keeps_history = settings_.keeps_history;
   of_shard.controller.detector = {settings_.cluster.heartbeat_ms, settings_.cluster.down_after_ms};
   of_shard.controller.ended_after_ms = settings_.cluster.ended_after_s * 1000;
@@ -210,58 +214,16 @@ void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup) {
   open_http();
 }
 
-void Server::open_http() {
-  http_server_ = std::make_unique<HttpServer>(http_context_);
-  HttpSite site;
-  site.settings = settings_.management;
-  site.node_host = settings_.name.substr(settings_.name.find('@') + 1);
-  site.on_login = gateway_->http_login_handler();
-  site.on_request = gateway_->http_request_handler();
-  site.starts_on_loopback = !site.settings.listeners.empty() && !site.settings.has_address && !has_remote_user();
-  if (site.starts_on_loopback) {
-    log("admin: HTTP API: listens on loopback only, until a user may log in from another host");
-    peer_driver_->watch_catalog([this] {
-      if (!has_remote_user()) return false;
-      http_server_->leave_loopback([this] { asio::post(context_, [this] { publish_listeners(); }); });
-      return true;
-    });
-  }
-  for (std::string& error : http_server_->add(std::move(site), "management.ssl"))
-    log(fault_line(LastingFault::listener_failed, std::move(error)));
-  open_metrics();
-  http_server_->start();
-}
-
-bool Server::has_remote_user() const {
-  bool found = false;
-  admin_->catalog().for_each_user(
-      [&](const broker::UserDefinition& user) { found |= !settings_.session.loopback_users.contains(user.name); });
-  return found;
-}
-
-void Server::open_metrics() {
-  std::vector<ScrapedShard> shards;
-  for (const std::unique_ptr<ShardThread>& thread : threads_) shards.push_back({thread->context(), thread->shard()});
-  metrics_ = std::make_unique<MetricsScraper>(
-      std::move(shards), [this] { return process_status(); }, settings_.session.cluster_name);
-  HttpSite site = metrics_site(
-      settings_.prometheus, settings_.metrics,
-      [this](manage::ScrapeRequest request, SamplesHandler done) {
-        metrics_->collect(std::move(request), std::move(done));
-      },
-      gateway_->http_login_handler());
-  for (std::string& error : http_server_->add(std::move(site), "prometheus.ssl"))
-    log(fault_line(LastingFault::listener_failed, std::move(error)));
-}
-
 // ---- status ----
 
 void Server::publish_listeners() {
-  threads_.front()->post_input(shard::SetListeners{open_listeners(settings_, *amqp_listeners_, *http_server_)});
+  threads_.front()->post_input(
+      shard::SetListeners{open_listeners(settings_, *amqp_listeners_, *http_server_, registry_.get())});
 }
 
 const TlsServer* Server::tls_of(const manage::Listener& listener) const {
   if (listener.protocol == "clustering") return cluster_tls_.get();
+  if (listener.protocol.ends_with(registry::kListenerSuffix)) return registry_->tls_at(listener.port);
   return listener.protocol == "amqp/ssl" ? amqp_listeners_->tls() : http_server_->tls_at(listener.port);
 }
 
@@ -280,7 +242,8 @@ manage::ProcessStatus Server::process_status() const {
   resources_->describe(status);
   gateway_->describe(status);
   http_server_->describe(status);
-  for (const cluster::ListenerInfo& listener : open_listeners(settings_, *amqp_listeners_, *http_server_))
+  for (const cluster::ListenerInfo& listener :
+       open_listeners(settings_, *amqp_listeners_, *http_server_, registry_.get()))
     status.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   status.connection_limit = settings_.session.connection_max;
   status.has_suspended_listeners = amqp_listeners_->is_suspended();
@@ -300,10 +263,12 @@ Server::StopReason Server::run() {
   const std::chrono::microseconds poll_time(threads_.size() < cores() ? settings_.poll_time_us : 0);
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->start(poll_time, [this] { on_thread_ended(); });
   resources_->start();
+  if (registry_) registry_->start();
   publish_listeners();
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) signals_.add(signal);
   await_signal();
   context_.run();
+  if (registry_) registry_->join();
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->join();
   // Finishes the work of the disk threads while the objects that wait for it exist.
   disk_.reset();
@@ -318,6 +283,7 @@ void Server::set_serving(bool on) {
   is_serving_ = on;
   if (on) disk_->finish_restore();
   if (on && file_import_ != FileImportState::done) return import_files();
+  if (registry_) registry_->set_serving(on);
   // A witness votes, but serves no clients.
   if (identity_.kind != broker::NodeKind::witness) on ? amqp_listeners_->open() : amqp_listeners_->close();
   if (on && identity_.kind == broker::NodeKind::witness) notify_service_manager("READY=1");
@@ -353,6 +319,7 @@ void Server::reload() {
   notify_service_manager("RELOADING=1");
   amqp_listeners_->reload_certificates();
   http_server_->reload_certificates();
+  if (registry_) registry_->reload_certificates();
   if (cluster_tls_) cluster_tls_->reload();
   if (const auto settings = read_settings_(); !settings) {
     log({fmt::format("configuration not reloaded: {}", settings.error()), LogLevel::error});
@@ -375,6 +342,8 @@ void Server::stop() {
   amqp_listeners_->close();
   resources_->stop();
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->shut_down();
+  // After the shards, so that the instances of its clients get the grace period.
+  if (registry_) registry_->set_serving(false);
   shutdown_timer_.expires_after(kShutdownTimeout);
   shutdown_timer_.async_wait([this](error_code error) {
     if (error) return;

@@ -23,6 +23,7 @@
 #include "server/metrics/metrics_scraper.hpp"
 #include "server/metrics/metrics_site.hpp"
 #include "server/peers/peer_driver.hpp"
+#include "server/registry/registry_server.hpp"
 #include "server/resources/resource_monitor.hpp"
 #include "server/settings/settings.hpp"
 #include "server/shard_thread.hpp"
@@ -63,11 +64,15 @@ class Server {
   // Clients may connect once the node has the catalog.
   void set_serving(bool on);
   void import_files();
+
+  // the sites beside AMQP: server_sites.cpp
   void open_http();
   // Whether a user may log in from another host.
   bool has_remote_user() const;
   const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics();
+  void open_registry();
+
   // Passes the open listeners to the controller, which sends them to the other nodes.
   void publish_listeners();
   manage::ProcessStatus process_status() const;
@@ -89,7 +94,8 @@ class Server {
   boost::asio::io_context http_context_{1};
   boost::asio::signal_set signals_{context_};
   boost::asio::steady_timer shutdown_timer_{context_};
-  std::shared_ptr<TlsServer> cluster_tls_;  // null: connections between nodes are in plain text
+  std::shared_ptr<TlsServer> cluster_tls_;    // null: connections between nodes are in plain text
+  std::unique_ptr<RegistryServer> registry_;  // null: it is off. Outlives all that may hold its handlers
   std::vector<std::unique_ptr<ShardThread>> threads_;
   std::unique_ptr<AmqpListeners> amqp_listeners_;
   std::unique_ptr<ProcessCommands> process_commands_;

@@ -292,6 +292,10 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
   CatalogActions actions;
   cluster::Controller& controller = host.controller();
   cluster::LogCommand& logged = item.command;
+  if (!logged.registry_batch.empty()) {
+    host.apply_registry_batch(item, now);
+    return actions;
+  }
   broker::Command command;
   if (!broker::decode(logged.command, command)) {
     host.halt("the committed command", item.log_id.index);

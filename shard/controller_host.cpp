@@ -3,12 +3,22 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 
 #include "base/mutants.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 
 namespace warren::shard {
+namespace {
+
+std::vector<broker::DefinitionWrite> all_writes(const broker::Catalog& catalog, const registry::Store& store) {
+  std::vector<broker::DefinitionWrite> writes = broker::all_definition_writes(catalog);
+  std::ranges::move(store.all_writes(), std::back_inserter(writes));
+  return writes;
+}
+
+}  // namespace
 
 void ControllerHost::start(const cluster::RaftStateRecords& records, std::uint64_t seed, Instant now, LogLines& log) {
   std::vector<std::string> warnings;
@@ -17,7 +27,8 @@ void ControllerHost::start(const cluster::RaftStateRecords& records, std::uint64
   const bool is_new = !stored.applied && !stored.generation && settings_.identity.bootstraps;
   if (stored.applied) applied_ = stored.applied->log_id;
   last_stored_index_ = applied_.index + stored.entries.size();
-  cluster::ControllerSnapshot snapshot{{}, broker::catalog_snapshot(catalog_)};
+  registry_.restore(records);
+  cluster::ControllerSnapshot snapshot{{}, broker::catalog_snapshot(catalog_), {}, registry_.store().snapshot()};
   if (stored.applied) {
     snapshot.applied_proposals = stored.applied->applied_proposals;
     snapshot.removed_nodes = stored.applied->removed_nodes;
@@ -44,7 +55,8 @@ cluster::ControllerEffects ControllerHost::take_effects(Instant now) {
   if (effects.new_generation) erase_raft_state(*effects.new_generation);
   for (const raft::Persist& one : effects.raft_writes) persist(one, now);
   for (auto& message : effects.control_messages) control_messages_.push_back(std::move(message));
-  for (cluster::AdminReply& reply : effects.admin_replies) admin_replies_.push_back(std::move(reply));
+  for (cluster::AdminReply& reply : effects.admin_replies)
+    if (!registry_.on_admin_reply(reply)) admin_replies_.push_back(std::move(reply));
   peers_changed_ |= effects.peers_changed;
   return effects;
 }
@@ -98,9 +110,10 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
   if (snapshot.last.index <= applied_.index) return;
   cluster::ControllerSnapshot content;
   broker::CatalogImage image;
-  if (snapshot.bytes && !read_snapshot(snapshot, content, image)) return;
+  registry::Store store;
+  if (snapshot.bytes && !read_snapshot(snapshot, content, image, store)) return;
   if (snapshot.bytes) store_divergent(image);
-  if (snapshot.bytes) write_all_definitions(image, snapshot.last.index);
+  if (snapshot.bytes) write_all_definitions(image, store, snapshot.last.index);
   wal_tracker_.write_definition(cluster::applied_write(
       {snapshot.last, snapshot.configuration, content.applied_proposals, content.removed_nodes}));
 }
@@ -126,6 +139,22 @@ void ControllerHost::write_applied(const broker::DefinitionWrite& write) {
   applies_transient_ ? wal_tracker_.write_transient_definition(write) : wal_tracker_.write_definition(write);
 }
 
+void ControllerHost::apply_registry_batch(const cluster::CommittedCommand& item, Instant now) {
+  registry::Batch batch;
+  std::vector<registry::Command> commands;
+  if (!registry::decode(item.command.registry_batch, batch, commands))
+    return halt("the committed change of the registry", item.log_id.index);
+  advance_applied(item.log_id, item.command.transient);
+  if (!controller_->begin_apply(item, now)) return;
+  write_registry(registry_.apply(item.command, batch, std::move(commands)));
+  controller_->on_applied(item, true, std::nullopt, now);
+}
+
+void ControllerHost::write_registry(const RegistryHost::Writes& writes) {
+  if (!settings_.storage.enabled || !keeps_definitions()) return;
+  for (const broker::DefinitionWrite& write : writes) write_applied(write);
+}
+
 void ControllerHost::on_batch_applied(Instant now) {
   // The node was downgraded while it was down. It may have misread later entries of this batch, so none is stored.
   if (const FeatureLevel own = settings_.identity.feature_level; catalog_.feature_level() > own) {
@@ -138,8 +167,9 @@ void ControllerHost::on_batch_applied(Instant now) {
 }
 
 bool ControllerHost::read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content,
-                                   broker::CatalogImage& image) {
-  if (!snapshot.bytes || !decode(*snapshot.bytes, content) || !image.read_snapshot(content.catalog))
+                                   broker::CatalogImage& image, registry::Store& store) {
+  if (!snapshot.bytes || !decode(*snapshot.bytes, content) || !image.read_snapshot(content.catalog) ||
+      !store.read_snapshot(content.registry))
     halt("the snapshot", snapshot.last.index);
   else if (const std::optional<std::string> record = image.find_undecodable())
     halt(*record + " in the snapshot", snapshot.last.index);
@@ -167,8 +197,8 @@ void ControllerHost::on_snapshot_applied(const raft::Snapshot& snapshot, cluster
 raft::SnapshotBytes ControllerHost::snapshot() const {
   const auto proposals = mutant("omit_proposals_from_snapshot") ? std::vector<cluster::AppliedProposals>{}
                                                                 : controller_->applied_proposals();
-  return std::make_shared<const std::string>(
-      encode(cluster::ControllerSnapshot{proposals, broker::catalog_snapshot(catalog_), controller_->removed_nodes()}));
+  return std::make_shared<const std::string>(encode(cluster::ControllerSnapshot{
+      proposals, broker::catalog_snapshot(catalog_), controller_->removed_nodes(), registry_.store().snapshot()}));
 }
 
 bool ControllerHost::new_member_needs_snapshot() const {
@@ -202,6 +232,7 @@ void ControllerHost::continue_snapshot(Instant now) {
     slow.builder.read_some(work);
     slow.index = applied_.index;
     slow.content = {controller_->applied_proposals(), {}, controller_->removed_nodes()};
+    if (slow.builder.has_read_all()) slow.content.registry = registry_.store().snapshot();
   } else if (slow.builder.write_some(work)) {
     slow.content.catalog = slow.builder.take();
     finish_snapshot(slow.index, std::make_shared<const std::string>(encode(slow.content)), now);
@@ -228,7 +259,7 @@ void ControllerHost::on_generation_started() {
   has_become_disc_node_ = true;
   write(manifest_->erase());
   manifest_.reset();
-  write(broker::all_definition_writes(catalog_));
+  write(all_writes(catalog_, registry_.store()));
 }
 
 std::vector<broker::DefinitionWrite> ControllerHost::select_writes(std::vector<broker::DefinitionWrite> writes) {
@@ -252,6 +283,7 @@ void ControllerHost::write_unlogged_changes(const broker::CatalogChanges& applie
 }
 
 void ControllerHost::write_changes(const broker::CatalogChanges& applied) {
+  write_registry(registry_.on_catalog_changed(applied));
   if (slow_snapshot_) slow_snapshot_->builder.on_applied(applied);
   if (!stores_definitions()) return;
   std::vector<broker::DefinitionWrite> writes;
@@ -266,13 +298,14 @@ void ControllerHost::write_manifest() {
 
 // Replaces the definitions of a disc node. If a second snapshot comes before the first one is applied, the disk has the
 // definitions of the first.
-void ControllerHost::write_all_definitions(const broker::CatalogImage& image, raft::Index index) {
-  if (!pending_snapshot_) pending_snapshot_ = broker::all_definition_writes(catalog_);
+void ControllerHost::write_all_definitions(const broker::CatalogImage& image, const registry::Store& store,
+                                           raft::Index index) {
+  if (!pending_snapshot_) pending_snapshot_ = all_writes(catalog_, registry_.store());
   for (const broker::DefinitionWrite& stored : *pending_snapshot_)
     wal_tracker_.write_definition({stored.key, {}, true});
   broker::Catalog next_catalog;
   (void)image.restore(next_catalog);
-  pending_snapshot_ = broker::all_definition_writes(next_catalog);
+  pending_snapshot_ = all_writes(next_catalog, store);
   pending_snapshot_index_ = index;
   write(*pending_snapshot_);
 }
@@ -312,6 +345,7 @@ void ControllerHost::collect_effects(Instant now, ShardEffects& effects) {
     if (!membership_service_->on_admin_reply(reply)) effects.admin_replies.push_back(std::move(reply));
   membership_service_->check_leaving(controller_->status().configuration, now);
   for (cluster::RpcReply& reply : membership_service_->take_replies()) effects.rpc_replies.push_back(std::move(reply));
+  registry_.collect_effects(effects);
   if (std::exchange(peers_changed_, false)) effects.peers = controller_->peers();
 }
 

@@ -16,6 +16,7 @@
 #include "cluster/controller/controller.hpp"
 #include "cluster/membership/membership_service.hpp"
 #include "shard/held_replies.hpp"
+#include "shard/registry_host.hpp"
 #include "shard/shard_io.hpp"
 #include "shard/shard_settings.hpp"
 #include "shard/storage/queue_manifest.hpp"
@@ -28,7 +29,11 @@ namespace warren::shard {
 class ControllerHost {
  public:
   ControllerHost(const ShardSettings& settings, const broker::Catalog& catalog, WalTracker& wal_tracker)
-      : settings_(settings), catalog_(catalog), wal_tracker_(wal_tracker), replies_(settings.shards) {}
+      : settings_(settings),
+        catalog_(catalog),
+        wal_tracker_(wal_tracker),
+        replies_(settings.shards),
+        registry_(settings, catalog) {}
 
   // Starts the controller from its stored state. Must be called once, before the functions below.
   void start(const cluster::RaftStateRecords& records, std::uint64_t seed, Instant now, LogLines& log);
@@ -36,10 +41,15 @@ class ControllerHost {
   const cluster::Controller& controller() const { return *controller_; }
   bool is_started() const { return controller_.has_value(); }
   HeldReplies& replies() { return replies_; }
+  RegistryHost& registry() { return registry_; }
+  const RegistryHost& registry() const { return registry_; }
 
   // ---- inputs of the shard that are for the controller ----
 
-  void on(const ControlReceived& input, Instant now) { controller_->on_control(input.from, input.bytes, now); }
+  void on(const ControlReceived& input, Instant now) {
+    if (!registry_.on_control(input.bytes, now)) controller_->on_control(input.from, input.bytes, now);
+  }
+  void on(RegistryInputs& input, Instant) { registry_.on(input); }
   void on(const PeerEnded& input, Instant now) { controller_->on_process_ended(input.node, input.incarnation, now); }
   void on(const PeerConnected& input, Instant now) {
     controller_->on_process_connected(input.node, input.incarnation, now);
@@ -67,12 +77,14 @@ class ControllerHost {
     advance_applied(item.log_id);
     controller_->on_noop(item);
   }
+  void apply_registry_batch(const cluster::CommittedCommand& item, Instant now);
   // Stores the definitions that a command has changed.
   void write_changes(const broker::CatalogChanges& applied);
   // Stores those of a command without a log entry. Nothing waits for their sync.
   void write_unlogged_changes(const broker::CatalogChanges& applied);
   // Decodes a snapshot. If this version cannot, halts and returns false.
-  bool read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content, broker::CatalogImage& image);
+  bool read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content, broker::CatalogImage& image,
+                     registry::Store& store);
   // The catalog was replaced with this snapshot.
   void on_snapshot_applied(const raft::Snapshot& snapshot, cluster::ControllerSnapshot content, Instant now);
   // This version cannot decode `what`, which the cluster has committed at that index. The node must stop: its catalog
@@ -143,10 +155,11 @@ class ControllerHost {
   void store_divergent(const broker::CatalogImage& next);
   void persist_applied(raft::LogId id);
   void write_applied(const broker::DefinitionWrite& write);
-  void write_all_definitions(const broker::CatalogImage& image, raft::Index index);
+  void write_all_definitions(const broker::CatalogImage& image, const registry::Store& store, raft::Index index);
   // Returns those of a disc node's writes that this node makes.
   std::vector<broker::DefinitionWrite> select_writes(std::vector<broker::DefinitionWrite> writes);
   void write(std::vector<broker::DefinitionWrite> writes);
+  void write_registry(const RegistryHost::Writes& writes);
   void write_manifest();
 
   const ShardSettings& settings_;
@@ -172,6 +185,7 @@ class ControllerHost {
   bool nodes_changed_ = false;
   std::string fatal_error_;
   HeldReplies replies_;
+  RegistryHost registry_;
   std::vector<std::pair<NodeId, std::string>> control_messages_;
   std::vector<cluster::AdminReply> admin_replies_;
 };

@@ -28,6 +28,7 @@ shard_sources = files(
   'queues/resender.cpp',
   'queues/transfer_requests.cpp',
   'queues/verify_requests.cpp',
+  'registry_host.cpp',
   'sessions/connection_totals.cpp',
   'sessions/session_host.cpp',
   'sessions/session_moves.cpp',

@@ -91,7 +91,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   do {
     while ((replica_.queues_run() &&
             publishers_.publish_node_events(settings_.identity.name, now_, shard_sender_.full())) ||
-           route_all() || apply_controller_effects()) {}
+           route_all() || apply_controller_effects() || run_registry()) {}
   } while (sessions_.end_steps());
   collect_effects(effects);
 }
@@ -107,6 +107,7 @@ void Shard::on(Tick&) {
   // First, while the controller has no committed items.
   if (controller_ && controller_->is_taking_snapshot() && !must_halt()) controller_->continue_snapshot(now_.instant_ms);
   if (controller_) controller_->controller().tick(now_.instant_ms);
+  if (controller_) controller_->registry().tick(now_.instant_ms);
   apply_peer_status();
   if (now_.instant_ms >= reconciler_.change_deadline()) reconciler_.end_generation_change(host_effects());
   if (now_.instant_ms >= reconciler_.kept_deadline()) reconciler_.drop_kept_copies(now_, host_effects());
@@ -243,7 +244,8 @@ Instant Shard::deadline() const {
                            reconciler_.kept_deadline(), order_barriers_.deadline(),
                            queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
                            queries_.deadline(now), sessions_.deadline(), resender_.deadline()});
-  if (controller_) next = std::min(next, controller_->controller().deadline());
+  if (controller_)
+    next = std::min({next, controller_->controller().deadline(), std::max(now, controller_->registry().deadline())});
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));
   return next;

@@ -56,6 +56,8 @@ class Shard {
   const cluster::Controller* controller() const {
     return controller_ && controller_->is_started() ? &controller_->controller() : nullptr;
   }
+  // Null except on the controller shard.
+  const RegistryHost* registry() const { return controller_ ? &controller_->registry() : nullptr; }
   bool serving() const { return state_.announced_serving.value_or(false); }
   // Whether messages of a discarded generation still have to be sent to their queues' owners.
   bool is_replaying() const { return reconciler_.is_changing_generation() || !reconciler_.replay().idle(); }
@@ -128,6 +130,7 @@ class Shard {
   // ---- the catalog (shard_catalog.cpp) ----
 
   bool apply_controller_effects();
+  bool run_registry();
   void apply_committed(std::vector<cluster::CommittedItem> items);
   bool must_halt() const { return controller_ && !controller_->fatal_error().empty(); }
   void apply(const cluster::CommittedNoop& item) { controller_->on_noop(item); }

@@ -60,6 +60,15 @@ bool Shard::apply_controller_effects() {
   return true;
 }
 
+bool Shard::run_registry() {
+  if (!controller_ || !controller_->registry().is_due() || must_halt()) return false;
+  const bool may_publish = replica_.queues_run() && !shard_sender_.full();
+  controller_->registry().step({now_, serving() && replica_.is_serving() && !state_.stopping, blocking_alarms() != 0,
+                                may_publish ? &publishers_.events() : nullptr},
+                               controller_->controller());
+  return true;
+}
+
 // Applies these items, and further ones while the work of a step lasts.
 void Shard::apply_committed(std::vector<cluster::CommittedItem> items) {
   WorkBudget work;
@@ -80,7 +89,9 @@ void Shard::apply_committed(std::vector<cluster::CommittedItem> items) {
 void Shard::apply(const cluster::CommittedSnapshot& item) {
   cluster::ControllerSnapshot content;
   auto image = std::make_shared<broker::CatalogImage>();
-  if (!controller_->read_snapshot(item.snapshot, content, *image)) return;
+  registry::Store store;
+  if (!controller_->read_snapshot(item.snapshot, content, *image, store)) return;
+  controller_->registry().replace(std::move(store));
   std::vector<DivergentQueue> own;
   for (DivergentQueue& queue : controller_->take_divergent(*image))
     if (const auto to = static_cast<ShardIndex>(queue.definition.declared_on % settings_.shards); to == settings_.shard)

@@ -19,6 +19,7 @@
 #include "cluster/controller/status/node_status.hpp"
 #include "cluster/membership/membership_service.hpp"
 #include "manage/service/shard_query.hpp"
+#include "registry/requests.hpp"
 #include "shard/shard_batch.hpp"
 #include "shard/storage/store_jobs.hpp"
 #include "shard/storage/wal_tracker.hpp"
@@ -186,12 +187,17 @@ struct RunQuery {
   manage::ShardQuery query;
 };
 
+// From clients of the registry and from operators. The shard responds with ShardEffects::registry_outputs.
+struct RegistryInputs {
+  std::vector<registry::Input> inputs;
+};
+
 // StoreJobDone and ChunkReply respond to effects of this step or an earlier one (storage/store_jobs.hpp).
-using ShardInput =
-    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, PasswordChecked,
-                 SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth,
-                 StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected,
-                 RpcReceived, AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery>;
+using ShardInput = std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected,
+                                PasswordChecked, SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable,
+                                WalSegmentStarted, WalHealth, StoreJobDone, ChunkReply, ControlReceived,
+                                PeerBatchReceived, PeerReset, PeerEnded, PeerConnected, RpcReceived, AdminProposal,
+                                SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery, RegistryInputs>;
 
 // ---- effects ----
 
@@ -261,6 +267,7 @@ struct ShardEffects {
   std::vector<cluster::AdminReply> admin_replies;
   std::vector<cluster::RpcReply> rpc_replies;
   std::vector<QueryResult> query_results;
+  std::vector<registry::Output> registry_outputs;
   std::optional<bool> serving;         // accept clients or not; from the controller shard
   std::optional<bool> refuse_clients;  // send RefuseClients to all other shards; from the controller shard
   LogLines log;
@@ -275,6 +282,7 @@ struct ShardEffects {
     admin_replies.clear();
     rpc_replies.clear();
     query_results.clear();
+    registry_outputs.clear();
     serving.reset();
     refuse_clients.reset();
     wal_writes.clear();

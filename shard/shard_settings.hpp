@@ -15,6 +15,7 @@
 #include "broker/session/context.hpp"
 #include "cluster/controller/identity.hpp"
 #include "cluster/controller/raft_state.hpp"
+#include "registry/settings.hpp"
 #include "shard/storage/divergent_queue.hpp"
 #include "shard/storage/shared_bodies.hpp"
 #include "shard/storage/storage_settings.hpp"
@@ -30,6 +31,7 @@ struct ShardSettings {
 
   cluster::NodeIdentity identity;
   cluster::ControllerSettings controller;
+  registry::Settings registry;
   ShardIndex shard = 0;
   ShardIndex shards = 1;            // of this node
   bool has_shard_affinity = false;  // sessions move to their queues; the driver must carry out MoveSession

@@ -51,4 +51,5 @@ build_programs() {
 
 FIRST_BUILD_CPU_MINUTES=8
 BUILD_PACKAGES=(g++ meson ninja-build pkg-config libboost1.81-dev libboost-json1.81-dev libfmt-dev
-  doctest-dev libssl-dev liblmdb-dev libpcre2-dev zlib1g-dev libcli11-dev ccache esbuild node-mithril libjs-chart.js)
+  doctest-dev libssl-dev liblmdb-dev libpcre2-dev zlib1g-dev libcli11-dev libnghttp2-dev libprotozero-dev
+  ccache esbuild node-mithril libjs-chart.js)

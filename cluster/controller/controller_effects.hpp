@@ -43,7 +43,13 @@ struct AdminRequest {
   std::string user;
   broker::Command command;
 };
-// Its result.
+// Changes of the registry, which the controller does not read.
+struct RegistryRequest {
+  AdminRequestId id = 0;
+  bool is_definition = false;  // needs a disc node
+  std::string batch;
+};
+// The result of either request.
 struct AdminReply {
   AdminRequestId request_id = 0;
   std::optional<broker::ClientError> error;

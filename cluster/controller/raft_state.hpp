@@ -144,12 +144,14 @@ struct ControllerSnapshot {
   std::vector<AppliedProposals> applied_proposals;
   std::string catalog;  // broker::catalog_snapshot
   std::vector<NodeInfo> removed_nodes = {};
+  std::string registry = {};  // registry::Store::snapshot
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.records(1, self.applied_proposals, limits::kMembersMax * 2);
     visit.text(2, self.catalog);
     visit.records(3, self.removed_nodes, RemovedNodes::kMax);
+    visit.text(4, self.registry);
   }
 };
 std::string encode(const ControllerSnapshot& snapshot);

@@ -83,11 +83,14 @@ HttpRequestHandler AdminGateway::on_own_thread(HttpMethod method) {
   };
 }
 
+void AdminGateway::check_password(const HttpCaller& caller, std::function<void(HttpAuth)> done) {
+  logins_.check(caller, admin_.catalog(), read_clocks().instant_ms, std::move(done));
+}
+
 void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
-  logins_.check(caller, admin_.catalog(), read_clocks().instant_ms,
-                [this, user = caller.credentials.user, request, answer](HttpAuth login) {
-                  answer({login == HttpAuth::authenticated ? authorize(user, *request) : login});
-                });
+  check_password(caller, [this, user = caller.credentials.user, request, answer](HttpAuth login) {
+    answer({login == HttpAuth::authenticated ? authorize(user, *request) : login});
+  });
 }
 
 HttpAuth AdminGateway::authorize(const std::string& user, manage::ApiRequest& request) const {

@@ -32,6 +32,8 @@ class AdminGateway {
   // For HttpSite::on_login and HttpSite::on_request. The handlers are callable from any thread.
   HttpRequestHandler http_login_handler() { return on_own_thread(&AdminGateway::log_in); }
   HttpRequestHandler http_request_handler() { return on_own_thread(&AdminGateway::run_http); }
+  // Checks only the password, with the same throttle. Calls `done` once, on the NodeAdmin's thread.
+  void check_password(const HttpCaller& caller, std::function<void(HttpAuth)> done);
   // Sets the counters of logins and password hashes in the status. Callable from any thread.
   void describe(manage::ProcessStatus& status) const;
 

@@ -1,6 +1,7 @@
 // Describes the sockets on which the node listens at present.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "cluster/controller/status/node_status.hpp"
@@ -9,10 +10,15 @@ namespace warren::server {
 
 class AmqpListeners;
 class HttpServer;
+class RegistryServer;
 struct Settings;
 
-// Callable from any thread. Requires: the cluster port is open, and the HTTP server has all its sites.
+// An IPv6 address gets brackets.
+std::string interface_of(const std::string& address);
+
+// `registry`: null: it is off. Callable from any thread. Requires: the cluster port is open, and the HTTP server has
+// all its sites.
 std::vector<cluster::ListenerInfo> open_listeners(const Settings& settings, const AmqpListeners& amqp,
-                                                  const HttpServer& http);
+                                                  const HttpServer& http, const RegistryServer* registry);
 
 }  // namespace warren::server

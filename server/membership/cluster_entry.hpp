@@ -26,6 +26,7 @@ class ClusterEntry {
   cluster::NodeIdentity find_identity(bool is_new, StartupSocket& startup);
   // Frees the port: the caller will listen on it.
   PeerSettings peer_settings(std::uint64_t incarnation);
+  const Secret& secret() const { return secret_.text; }
   // Publishes the address for other nodes of this machine.
   void publish_address() const;
 

@@ -85,6 +85,8 @@ void PeerDriver::apply_controller_effects(shard::ShardEffects& effects) {
   if (std::exchange(watched_revision_, revision) != revision && catalog_watcher_ && catalog_watcher_())
     catalog_watcher_ = nullptr;
   if (!effects.admin_replies.empty()) admin_->on_replies(effects.admin_replies);
+  if (!effects.registry_outputs.empty() && deliver_to_registry_)
+    deliver_to_registry_(std::exchange(effects.registry_outputs, {}));
   if (effects.refuse_clients)
     for (std::size_t shard = 1; shard < threads_.size(); ++shard)
       threads_[shard]->post_input(shard::RefuseClients{*effects.refuse_clients});

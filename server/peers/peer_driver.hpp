@@ -28,6 +28,10 @@ class PeerDriver {
   void apply_effects(ShardIndex from, shard::ShardEffects& effects);
   // Called before any thread starts. `serving` is called on the first shard's thread, with whether clients may connect.
   void set_admin(NodeAdmin& admin, std::function<void(bool)> serving);
+  // Called before any thread starts. `deliver` is called on the first shard's thread.
+  void set_registry(std::function<void(std::vector<registry::Output>)> deliver) {
+    deliver_to_registry_ = std::move(deliver);
+  }
   // Calls `watcher` after each change of the catalog, before operators get their replies, until it returns true.
   void watch_catalog(std::function<bool()> watcher) { catalog_watcher_ = std::move(watcher); }
   Peers& peers() { return peers_; }
@@ -40,6 +44,7 @@ class PeerDriver {
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
   NodeAdmin* admin_ = nullptr;
   std::function<void(bool)> on_serving_changed_;
+  std::function<void(std::vector<registry::Output>)> deliver_to_registry_;  // null: the registry is off
   std::function<bool()> catalog_watcher_;
   std::uint64_t watched_revision_ = 0;
   const std::chrono::milliseconds heartbeat_;

@@ -55,6 +55,13 @@ struct HttpListenerSettings {
   std::string rabbitmqadmin_file;              // is served as /cli/rabbitmqadmin; empty: none
 };
 
+// The keys registry.* for its clients.
+struct RegistryListenerSettings {
+  HttpListenerSettings http;  // only listeners and TLS; without a listener the registry is off
+  std::size_t connections_max = 20'000;
+  std::int64_t idle_timeout_ms = 20'000;
+};
+
 // Other keys of prometheus.*.
 struct MetricsSettings {
   std::string path = "/metrics";

@@ -74,6 +74,7 @@ void report_unused(Settings& settings) {
   report_unused_tls(settings.amqp, "ssl_options", "listeners.ssl", settings.notices);
   report_unused_tls(settings.management, "management.ssl", "management.ssl.port", settings.notices);
   report_unused_tls(settings.prometheus, "prometheus.ssl", "prometheus.ssl.port", settings.notices);
+  report_unused_tls(settings.registry_listeners.http, "registry.ssl", "registry.ssl.port", settings.notices);
   const cluster::PartitionHandling& partition = settings.cluster.partition;
   if (!partition.preferred.empty() && partition.mode != cluster::PartitionMode::pause_if_all_down)
     settings.notices.emplace_back(
@@ -89,6 +90,12 @@ std::string complete(Settings& settings) {
     return "AMQP clients cannot connect: listeners.tcp = none needs listeners.ssl";
   complete_http_listeners(settings.management, settings.amqp_port, kManagementPort);
   complete_http_listeners(settings.prometheus, settings.amqp_port, kPrometheusPort);
+  if (std::erase_if(settings.registry_listeners.http.listeners,
+                    [](const ListenerSettings& one) { return one.port == 0; }))
+    settings.notices.emplace_back("a listen address of the registry has no effect without its port");
+  settings.registry.is_on = !settings.registry_listeners.http.listeners.empty();
+  if (!settings.registry.is_on && (settings.registry.has_probes || !settings.registry.anonymous_user.empty()))
+    settings.notices.emplace_back("the settings of the registry have no effect without registry.tcp.port");
   complete_log(settings.log, settings.name, settings.data_dir);
   if (settings.cluster.down_after_ms < 2 * settings.cluster.heartbeat_ms)
     return "cluster_down_after must be at least twice cluster_heartbeat_interval, or running nodes count as down";

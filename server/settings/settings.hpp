@@ -11,6 +11,7 @@
 #include "broker/catalog/definitions.hpp"
 #include "broker/session/context.hpp"
 #include "cluster/controller/proposals/definition_limits.hpp"
+#include "registry/settings.hpp"
 #include "server/settings/cluster_settings.hpp"
 #include "server/settings/config_file.hpp"
 #include "server/settings/listener_settings.hpp"
@@ -47,6 +48,8 @@ struct Settings {
   HttpListenerSettings management;
   HttpListenerSettings prometheus;
   MetricsSettings metrics;
+  RegistryListenerSettings registry_listeners;
+  registry::Settings registry;
   bool keeps_history = true;  // of counters, for rates in the HTTP API
   LogSettings log;
   ClusterSettings cluster;

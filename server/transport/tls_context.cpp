@@ -127,6 +127,15 @@ std::string set_verification(SSL_CTX* context, const TlsSettings& settings, cons
   return files.announce_authorities(settings.ca_file);
 }
 
+// For ALPN (RFC 7301).
+int select_http2(SSL*, const unsigned char** chosen, unsigned char* chosen_size, const unsigned char* offered,
+                 unsigned offered_size, void*) {
+  static constexpr unsigned char kProtocols[] = {2, 'h', '2'};
+  const int found = SSL_select_next_proto(const_cast<unsigned char**>(chosen), chosen_size, kProtocols,
+                                          sizeof kProtocols, offered, offered_size);
+  return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
+}
+
 }  // namespace
 
 std::string take_tls_reason() {
@@ -162,6 +171,7 @@ TlsContext::ReadResult TlsContext::read(const TlsSettings& settings, const std::
   // The Java client in NIO mode fails on a ticket of TLS 1.3.
   SSL_CTX_set_num_tickets(raw, settings.sends_session_tickets ? 1 : 0);
   SSL_CTX_set_dh_auto(raw, 1);
+  if (settings.offers_http2) SSL_CTX_set_alpn_select_cb(raw, select_http2, nullptr);
   const FileLoader loader(raw, section);
   std::string error = set_protocol(raw, settings, section);
   if (error.empty()) error = loader.load_certificate(settings.certificate_file);

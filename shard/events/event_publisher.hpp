@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string_view>
+#include <utility>
 
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
@@ -21,6 +22,11 @@ class EventPublisher {
   void emit(const broker::CatalogChanges& applied, std::string_view user, const Now& now);
   // `self` is the name of the node that noticed the event.
   void emit(const cluster::NodeEvent& node_event, std::string_view self, const Now& now);
+  bool has_subscribers() const { return subscribed_exchange() != nullptr; }
+  // Requires: has_subscribers().
+  void emit(cluster::EventMessage event, std::string_view user, const Now& now) {
+    publish(*subscribed_exchange(), std::move(event), user, now);
+  }
 
  private:
   const broker::Exchange* subscribed_exchange() const;

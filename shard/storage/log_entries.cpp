@@ -6,21 +6,33 @@
 #include "broker/catalog/codec/command_codec.hpp"
 #include "cluster/controller/disc_rule.hpp"
 #include "cluster/controller/log_command.hpp"
+#include "registry/store/store.hpp"
 
 namespace warren::shard {
+namespace {
+
+bool is_decodable(const cluster::LogCommand& logged) {
+  broker::Command command;
+  if (logged.registry_batch.empty()) return broker::decode(logged.command, command);
+  registry::Batch batch;
+  std::vector<registry::Command> commands;
+  return registry::decode(logged.registry_batch, batch, commands);
+}
+
+}  // namespace
 
 std::optional<std::string> find_undecodable(const cluster::RaftStateRecords& records) {
   std::vector<std::string> warnings;
   (void)cluster::read_raft_state(records, warnings);
   if (!warnings.empty()) return "the Raft state";
   for (const auto& [key, value] : records) {
+    if (registry::Store::has_key(key) && !registry::Store().restore(value)) return "a record of the registry";
     if (!cluster::is_entry_key(key)) continue;
     raft::Entry entry;
     if (!raft::decode(value, entry)) return "a Raft log entry";
     if (entry.type != cluster::kDefinitions && entry.type != cluster::kTopology) continue;
     cluster::LogCommand logged;
-    broker::Command command;
-    if (!decode(entry.command, logged) || !broker::decode(logged.command, command))
+    if (!decode(entry.command, logged) || !is_decodable(logged))
       return "Raft log entry " + std::to_string(entry.id.index);
   }
   return std::nullopt;

@@ -18,6 +18,8 @@ MAY_INCLUDE = {
     "manage/http": {"manage", "broker", "base"},
     "manage/operations": {"manage", "broker", "cluster", "amqp", "base"},
     "manage/reference": {"manage", "base"},
+    "registry/nacos": {"registry", "manage/protocol", "base"},
+    "registry": {"registry", "broker", "base"},
     "base": {"base"},
     "amqp": {"amqp", "base"},
     "mirror": {"mirror", "broker", "amqp", "base"},
@@ -26,13 +28,13 @@ MAY_INCLUDE = {
     "persist": {"persist", "base"},
     "broker": {"broker", "amqp", "base"},
     "shard": {"shard", "manage/protocol", "manage/client", "manage/service", "manage/listings", "manage/metrics", "manage/doctor"}
-    | {"broker", "mirror", "cluster", "persist", "amqp", "base"},
-    "server": {"server", "shard", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"},
+    | {"broker", "mirror", "registry", "cluster", "persist", "amqp", "base"},
+    "server": {"server", "registry", "shard", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"},
     "tools/logdump": {"tools/logdump", "shard/storage", "broker", "persist", "amqp", "base"},
     "tools": {"tools", "persist", "manage", "amqp", "base"},
 }
 IO_MODULES = {"persist/disk", "persist/store", "manage/http", "manage/local", "server", "tools", "tools/logdump"}
-FOLDERS = ["amqp", "base", "broker", "cluster", "manage", "mirror", "persist", "server", "shard", "tools"]
+FOLDERS = ["amqp", "base", "broker", "cluster", "manage", "mirror", "persist", "registry", "server", "shard", "tools"]
 
 # Headers of the standard library that do I/O, read a clock or block.
 IO_HEADERS = set(
@@ -42,6 +44,8 @@ IO_HEADERS = set(
 # Libraries that a module without I/O may use beside the standard library, fmt and Boost.Intrusive.
 PURE_LIBRARIES = {"base/base64": "openssl/", "base/password": "openssl/", "base/regex": "pcre2.h", "manage/protocol/json": "boost/json/"}
 PURE_LIBRARIES["broker/partitions/slots"] = "boost/crc.hpp"
+PURE_LIBRARIES |= {"registry/model": "openssl/", "registry/node/access": "openssl/"}
+PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}
 
 
 def module_of(path):

@@ -128,6 +128,27 @@ void Proposals::step(AdminRequest request, const ClusterView& view, Instant now,
   send(view, now, effects);
 }
 
+void Proposals::step(RegistryRequest request, const ClusterView& view, Instant now, StepEffects& effects) {
+  LocalProposal proposal;
+  proposal.type = request.is_definition ? kDefinitions : kTopology;
+  std::optional<ClientError> why =
+      view.is_rejoining ? rejoining_error() : lasting_rejection_reason(proposal.type, view, now);
+  if (why) return effects.output.admin_replies.push_back({request.id, std::move(why), false});
+  proposal.seq = pending_.last_seq() + 1;
+  proposal.created_at = now;
+  proposal.admin_request = request.id;
+  proposal.log_command = encode(LogCommand{view.identity.self,
+                                           view.identity.incarnation,
+                                           proposal.seq,
+                                           !request.is_definition,
+                                           {},
+                                           {},
+                                           pending_.lowest_pending(),
+                                           std::move(request.batch)});
+  pending_.add(std::move(proposal));
+  send(view, now, effects);
+}
+
 std::optional<ClientError> Proposals::rejection_reason(raft::EntryType type, const ClusterView& view) const {
   if (type == kDefinitions && !view.is_disc_alive) return no_disc_error();
   if (!view.is_majority_reachable())

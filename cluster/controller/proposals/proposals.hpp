@@ -43,6 +43,7 @@ class Proposals {
  public:
   void step(broker::CatalogProposal proposal, const ClusterView& view, Instant now, StepEffects& effects);
   void step(AdminRequest request, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(RegistryRequest request, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const SendProposals& input, const ClusterView& view, Instant now, StepEffects& effects);
   // Fails pending requests that cannot be committed at present, instead of letting them wait.
   void step(const ReachabilityChanged& input, const ClusterView& view, Instant now, StepEffects& effects);

@@ -36,7 +36,12 @@ void MemberLog::truncate_after(Index index) {
 void MemberLog::compact(Index index, SnapshotBytes bytes, Index trailing) {
   snapshot_ = {{*entries_.term_at(index), index}, configurations_.at(index), std::move(bytes)};
   snapshot_unsaved_ = true;
-  const Index base = index > trailing ? index - trailing : 0;
+  applied_bytes_ = 0;
+  counted_up_to_ = 0;
+  constexpr std::size_t kTrailingBytesMax = 4 << 20;
+  Index base = index;
+  for (std::size_t bytes = 0; base > entries_.base().index && index - base < trailing; --base)
+    if ((bytes += entries_.at(base).command.size()) > kTrailingBytesMax) break;
   if (base <= entries_.base().index) return;
   entries_.compact_to(base);
   configurations_.compact_to(base);
@@ -47,12 +52,18 @@ bool MemberLog::request_snapshot(Index applied, Index every_entries) {
   constexpr std::size_t kBytesPerInterval = 1 << 20;
   const Index interval =
       every_entries * (entries_.bytes() > limits::kLogBytesMax / 4 ? 1 : 1 + snapshot_.size() / kBytesPerInterval);
-  if (snapshot_requested_ || applied < snapshot_.last.index + interval) return false;
+  constexpr std::size_t kLongLogBytes = 16 << 20;
+  for (counted_up_to_ = std::max(counted_up_to_, snapshot_.last.index); counted_up_to_ < applied;)
+    applied_bytes_ += entries_.at(++counted_up_to_).command.size();
+  const bool is_long = applied_bytes_ > std::min(kLongLogBytes + snapshot_.size(), limits::kLogBytesMax / 4);
+  if (snapshot_requested_ || (!is_long && applied < snapshot_.last.index + interval)) return false;
   return snapshot_requested_ = true;
 }
 
 void MemberLog::install(Snapshot snapshot) {
   snapshot_requested_ = false;
+  applied_bytes_ = 0;
+  counted_up_to_ = 0;
   snapshot_ = std::move(snapshot);
   snapshot_unsaved_ = true;
   unsaved_from_ = 0;  // the stored entries may conflict with the snapshot

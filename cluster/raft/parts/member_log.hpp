@@ -24,7 +24,8 @@ class MemberLog {
   // A configuration is in force from here on (thesis, 4.1). Requires: it is valid, and the entry follows the last one.
   void append(Entry entry);
   void truncate_after(Index index);
-  // Replaces the snapshot, and all entries but the `trailing` ones before it. Requires: the log has the entry `index`.
+  // Replaces the snapshot, and all entries but the `trailing` ones before it, or fewer long ones. Requires: the log has
+  // the entry `index`.
   void compact(Index index, SnapshotBytes bytes, Index trailing);
   // Whether the state machine should take a snapshot. True once, until the request ends.
   bool request_snapshot(Index applied, Index every_entries);
@@ -47,6 +48,8 @@ class MemberLog {
   std::optional<Index> unsaved_from_;
   bool snapshot_unsaved_ = false;
   bool snapshot_requested_ = false;
+  Index counted_up_to_ = 0;
+  std::size_t applied_bytes_ = 0;  // of the commands between the snapshot and `counted_up_to_`
 };
 
 }  // namespace warren::raft

@@ -15,6 +15,8 @@ std::vector<SettingGroup> setting_groups() {
           {"prometheus.", rows::prometheus_listeners()},
           {"prometheus.ssl.", rows::prometheus_tls(), false},
           {"", rows::http_common()},
+          {"registry.", rows::registry_common()},
+          {"registry.ssl.", rows::registry_tls(), false},
           {"log.", rows::logs()},
           {"", rows::unused()}};
 }

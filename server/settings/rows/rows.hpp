@@ -20,14 +20,15 @@ constexpr SettingRow rejected(std::string_view name, std::string_view reason) {
   return {name, {}, reason, nullptr, SettingRow::Use::rejected};
 }
 
-std::span<const SettingRow> listeners();    // AMQP
-std::span<const SettingRow> sessions();     // limits and timeouts of clients
-std::span<const SettingRow> accounts();     // authentication, and the first user
-std::span<const SettingRow> resources();    // memory, disk
-std::span<const SettingRow> clustering();   // forming a cluster, partitions, mirrors
-std::span<const SettingRow> logs();         // log.*
-std::span<const SettingRow> http_common();  // management.* and prometheus.* apart from the listeners
-std::span<const SettingRow> unused();       // harmless or missing features
+std::span<const SettingRow> listeners();        // AMQP
+std::span<const SettingRow> sessions();         // limits and timeouts of clients
+std::span<const SettingRow> accounts();         // authentication, and the first user
+std::span<const SettingRow> resources();        // memory, disk
+std::span<const SettingRow> clustering();       // forming a cluster, partitions, mirrors
+std::span<const SettingRow> logs();             // log.*
+std::span<const SettingRow> http_common();      // management.* and prometheus.* apart from the listeners
+std::span<const SettingRow> registry_common();  // registry.*
+std::span<const SettingRow> unused();           // harmless or missing features
 
 // One listener for HTTP, and one for HTTPS.
 std::span<const SettingRow> management_listeners();
@@ -37,5 +38,6 @@ std::span<const SettingRow> prometheus_listeners();
 std::span<const SettingRow> amqp_tls();
 std::span<const SettingRow> management_tls();
 std::span<const SettingRow> prometheus_tls();
+std::span<const SettingRow> registry_tls();
 
 }  // namespace warren::server::rows

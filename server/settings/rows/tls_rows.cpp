@@ -8,6 +8,7 @@ namespace {
 TlsSettings& tls_of_amqp(Settings& settings) { return settings.amqp.tls; }
 TlsSettings& tls_of_management(Settings& settings) { return settings.management.tls; }
 TlsSettings& tls_of_prometheus(Settings& settings) { return settings.prometheus.tls; }
+TlsSettings& tls_of_registry(Settings& settings) { return settings.registry_listeners.http.tls; }
 
 bool add_item(const SettingValue& value, std::vector<std::string>& list) {
   if (value.first) list.clear();
@@ -78,5 +79,6 @@ constexpr SettingRow kTlsRows[] = {
 std::span<const SettingRow> amqp_tls() { return kTlsRows<tls_of_amqp>; }
 std::span<const SettingRow> management_tls() { return kTlsRows<tls_of_management>; }
 std::span<const SettingRow> prometheus_tls() { return kTlsRows<tls_of_prometheus>; }
+std::span<const SettingRow> registry_tls() { return kTlsRows<tls_of_registry>; }
 
 }  // namespace warren::server::rows

@@ -1,0 +1,190 @@
+#include "registry/nacos/documents.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace warren::registry::nacos {
+namespace {
+
+constexpr std::string_view kPublic = "public";
+constexpr std::size_t kJsonValuesMax = 100'000;
+// HTTP clients ask again after this time.
+constexpr int kCache_ms = 2000;
+
+// An upper bound.
+std::size_t count_values(std::string_view json) {
+  std::size_t values = 1;
+  bool is_in_text = false;
+  for (std::size_t at = 0; at < json.size(); ++at) {
+    const char c = json[at];
+    if (c == '\\') ++at;
+    if (c == '"') is_in_text = !is_in_text;
+    if (!is_in_text && (c == ',' || c == '[' || c == '{')) ++values;
+  }
+  return values;
+}
+
+bool is_false(const JsonMap& fields, std::string_view name) {
+  const JsonValue* value = fields.if_contains(name);
+  return value != nullptr && *value == false;
+}
+
+bool is_in(std::string_view clusters, std::string_view cluster) {
+  for (std::size_t comma = clusters.find(','); comma != clusters.npos; comma = clusters.find(',')) {
+    if (clusters.substr(0, comma) == cluster) return true;
+    clusters.remove_prefix(comma + 1);
+  }
+  return clusters == cluster;
+}
+
+std::string hosts_json(const InstanceList& list, const std::vector<const Instance*>& listed, bool all_are_healthy) {
+  const std::string service = grouped_name(list.service);
+  std::string json;
+  for (const Instance* instance : listed) {
+    if (!json.empty()) json += ',';
+    manage::write_json(JsonMap{{"instanceId", instance_id(list.service, instance->address)},
+                               {"ip", instance->address.host},
+                               {"port", instance->address.port},
+                               {"weight", instance->weight.value()},
+                               {"healthy", all_are_healthy || !instance->is_unhealthy},
+                               {"enabled", true},
+                               {"ephemeral", !list.is_persistent},
+                               {"clusterName", instance->address.cluster},
+                               {"serviceName", service},
+                               {"metadata", metadata_json(instance->metadata)}},
+                       json);
+  }
+  return json;
+}
+
+}  // namespace
+
+std::string_view Text::from(std::size_t offset) const {
+  if (offset < head.size()) return std::string_view(head).substr(offset);
+  offset -= head.size();
+  return offset < middle().size() ? middle().substr(offset) : std::string_view(tail).substr(offset - middle().size());
+}
+
+// ---- names ----
+
+Name make_name(std::string_view name_space, std::string_view group, std::string_view name) {
+  return {std::string(name_space.empty() || name_space == kPublic ? "/" : name_space),
+          std::string(group.empty() ? kDefaultGroup : group), std::string(name)};
+}
+
+Name service_name(std::string_view name_space, std::string_view group, std::string_view name) {
+  const std::size_t at = name.find("@@");
+  return at == name.npos ? make_name(name_space, group, name)
+                         : make_name(name_space, name.substr(0, at), name.substr(at + 2));
+}
+
+std::string_view namespace_of(std::string_view vhost) { return vhost == "/" ? std::string_view() : vhost; }
+
+std::string grouped_name(const Name& service) { return service.group + "@@" + service.name; }
+
+std::string instance_id(const Name& service, const Address& address) {
+  return fmt::format("{}#{}#{}#{}@@{}", address.host, address.port, address.cluster, service.group, service.name);
+}
+
+PageRange page_range(std::int64_t number, std::int64_t size) {
+  const auto within = [](std::int64_t value, std::int64_t least) {
+    return static_cast<std::size_t>(std::clamp<std::int64_t>(value, least, std::numeric_limits<std::int32_t>::max()));
+  };
+  return {(within(number, 1) - 1) * within(size, 0), within(size, 0)};
+}
+
+void Spellings::add(std::string_view name_space) {
+  has_empty_ |= name_space.empty();
+  has_public_ |= name_space == kPublic;
+}
+
+std::vector<std::string_view> Spellings::of(const Name& value) const {
+  if (value.vhost != "/" || (!has_empty_ && !has_public_)) return {value.vhost};
+  if (has_empty_ && has_public_) return {std::string_view(), kPublic};
+  return {has_public_ ? kPublic : std::string_view()};
+}
+
+// ---- reading ----
+
+Result<JsonMap, Error> read_object(std::string_view text) {
+  if (text.size() > kJsonValuesMax && count_values(text) > kJsonValuesMax)
+    return invalid(fmt::format("the JSON has more than {} values", kJsonValuesMax));
+  Result<JsonValue, std::string> value = manage::read_json(text);
+  if (!value) return invalid("invalid JSON: " + value.error());
+  if (!value->is_object()) return invalid("the JSON must be an object");
+  return std::move(value->get_object());
+}
+
+Result<Metadata, Error> read_metadata(const JsonMap& labels) {
+  if (labels.size() > kMetadataBytesMax) return invalid("the metadata has too many keys");
+  Metadata metadata;
+  for (const auto& [key, value] : labels)
+    if (!value.is_null())
+      metadata.push_back({key, value.is_string() ? std::string(value.get_string()) : manage::to_json(value)});
+  return metadata;
+}
+
+Result<Instance, Error> read_instance(const JsonMap& fields) {
+  const std::int64_t port = manage::integer_of(fields, "port").value_or(-1);
+  if (port < 0 || port > std::numeric_limits<std::uint16_t>::max()) return invalid("the port must be from 0 to 65535");
+  Result<Metadata, Error> metadata = read_metadata(manage::map_of(fields, "metadata"));
+  if (!metadata) return metadata.error();
+  std::string_view cluster = manage::text_of(fields, "clusterName");
+  if (cluster.empty()) cluster = manage::text_of(fields, "cluster");
+  const JsonValue* weight = fields.if_contains("weight");
+  if (weight != nullptr && !weight->is_null() && !weight->is_number()) return invalid("the weight must be a number");
+  return Instance{{std::string(manage::text_of(fields, "ip")), static_cast<std::uint16_t>(port),
+                   std::string(cluster.empty() ? kDefaultCluster : cluster)},
+                  Real::of(weight != nullptr && weight->is_number() ? weight->to_number<double>() : 1),
+                  is_false(fields, "enabled"),
+                  is_false(fields, "healthy"),
+                  *std::move(metadata)};
+}
+
+// ---- writing ----
+
+JsonMap metadata_json(const Metadata& metadata) {
+  JsonMap labels;
+  for (const Label& label : metadata) labels[label.key] = label.value;
+  return labels;
+}
+
+Text service_info(const InstanceList& list, const ListFormat& format) {
+  std::vector<const Instance*> listed;
+  std::size_t enabled = 0;
+  std::size_t healthy = 0;
+  for (const std::shared_ptr<const Instance>& instance : list.instances) {
+    if (instance->is_disabled) continue;
+    ++enabled;
+    if (format.is_healthy_only && instance->is_unhealthy) continue;
+    if (!format.clusters.empty() && !is_in(format.clusters, instance->address.cluster)) continue;
+    listed.push_back(instance.get());
+    healthy += instance->is_unhealthy ? 0 : 1;
+  }
+  const bool is_protected = list.settings && !listed.empty() && !format.is_healthy_only &&
+                            static_cast<double>(healthy) / static_cast<double>(listed.size()) <=
+                                list.settings->protect_threshold.value();
+  const bool is_whole = listed.size() == enabled;
+  Text text{manage::to_json(JsonMap{{"name", format.has_grouped_name ? grouped_name(list.service) : list.service.name},
+                                    {"groupName", list.service.group},
+                                    {"clusters", format.clusters},
+                                    {"cacheMillis", kCache_ms},
+                                    {"lastRefTime", list.time_ms},
+                                    {"checksum", ""},
+                                    {"allIPs", false},
+                                    {"reachProtectionThreshold", is_protected},
+                                    {"valid", true}}),
+            is_whole ? list.cached_json : nullptr, "]}"};
+  text.head.back() = ',';
+  text.head += R"("hosts":[)";
+  if (text.shared) return text;
+  std::string hosts = hosts_json(list, listed, is_protected);
+  if (is_whole) text.shared = list.cached_json = std::make_shared<const std::string>(std::move(hosts));
+  if (!is_whole) text.head += hosts;
+  return text;
+}
+
+}  // namespace warren::registry::nacos

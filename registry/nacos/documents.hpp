@@ -1,0 +1,75 @@
+// The JSON of Nacos that both protocols use.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/result.hpp"
+#include "manage/protocol/json.hpp"
+#include "registry/requests.hpp"
+
+namespace warren::registry::nacos {
+
+using manage::JsonList;
+using manage::JsonMap;
+using manage::JsonValue;
+
+// Of a gRPC message and of the body of an HTTP request, as in Nacos.
+inline constexpr std::size_t kMessageBytesMax = 10 << 20;
+
+// Output whose long middle part many clients share.
+struct Text {
+  std::string head = {};
+  std::shared_ptr<const std::string> shared = {};
+  std::string tail = {};
+
+  std::string_view middle() const { return shared ? *shared : std::string_view(); }
+  std::size_t size() const { return head.size() + middle().size() + tail.size(); }
+  // The longest contiguous bytes from this offset on. Requires: offset <= size().
+  std::string_view from(std::size_t offset) const;
+};
+
+inline Error invalid(std::string text) { return {Status::invalid, std::move(text)}; }
+
+// The default namespace, "" or "public", is the vhost "/". An empty group is the default group.
+Name make_name(std::string_view name_space, std::string_view group, std::string_view name);
+// The same for a service, whose name may be "GROUP@@NAME".
+Name service_name(std::string_view name_space, std::string_view group, std::string_view name);
+std::string_view namespace_of(std::string_view vhost);
+std::string grouped_name(const Name& service);
+// `number`: from 1. Smaller numbers count as 1, and a negative size as 0.
+PageRange page_range(std::int64_t number, std::int64_t size);
+
+// The spellings of the default namespace with which a client has listened. It hears of a change in each.
+class Spellings {
+ public:
+  void add(std::string_view name_space);
+  std::vector<std::string_view> of(const Name& value) const;
+
+ private:
+  bool has_empty_ = false;
+  bool has_public_ = false;
+};
+
+// Refuses more values than a valid request has, because each takes many times the memory of its text.
+Result<JsonMap, Error> read_object(std::string_view text);
+// Absent fields have their defaults. A beat calls the cluster "cluster".
+Result<Instance, Error> read_instance(const JsonMap& fields);
+Result<Metadata, Error> read_metadata(const JsonMap& labels);
+JsonMap metadata_json(const Metadata& metadata);
+std::string instance_id(const Name& service, const Address& address);
+
+// Which instances a client wants, and how.
+struct ListFormat {
+  bool has_grouped_name = false;
+  std::string clusters = {};  // separated by commas; empty: all
+  bool is_healthy_only = false;
+};
+inline constexpr std::size_t kClustersBytesMax = 1024;
+
+// The ServiceInfo of Nacos. Requires: called on one thread only.
+Text service_info(const InstanceList& list, const ListFormat& format);
+
+}  // namespace warren::registry::nacos

@@ -1,0 +1,163 @@
+#include "registry/nacos/grpc_session.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace warren::registry::nacos {
+namespace {
+
+constexpr std::size_t kUnsentBytesMax = 128 << 10;
+// Values of errorCode.
+constexpr int kUnregistered = 301, kUnknownRequest = 302, kInvalidJson = 502;
+
+}  // namespace
+
+// ---- input ----
+
+void GrpcSession::receive(std::string_view bytes, Instant now, std::vector<Input>& inputs) {
+  for (const GrpcStreams::Message& message : streams_.receive(bytes, now)) {
+    const std::optional<Payload> payload = read_payload(message.content());
+    if (payload && is_set_up_) {
+      heard_at_ = now;
+      asked_at_ = kNever;
+    }
+    if (!payload)
+      streams_.refuse(message.stream, "the message is not valid protobuf");
+    else if (message.stream == streams_.push_stream())
+      on_stream_message(*payload);
+    else if (on_request(message, *payload, inputs))
+      continue;
+    streams_.release(message.bytes.size());
+  }
+}
+
+// Acknowledgements of pushes only show that the client lives.
+void GrpcSession::on_stream_message(const Payload& payload) {
+  if (payload.type != "ConnectionSetupRequest" || std::exchange(is_set_up_, true)) return;
+  const Result<JsonMap, Error> request = read_object(payload.json);
+  if (!request || !shared_.is_serving) return end();
+  if (const JsonValue* abilities = request->if_contains("abilityTable"); abilities != nullptr && !abilities->is_null())
+    push("SetupAckRequest", fields_of({{"abilityTable", JsonMap{{"supportPersistentInstanceByGrpc", true}}}}));
+}
+
+bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload& payload, std::vector<Input>& inputs) {
+  const auto respond = [&](Text response) { return streams_.send(message.stream, std::move(response)), false; };
+  if (!shared_.is_serving || is_ending_)
+    return respond(error_response({}, {Status::unavailable, "this node does not serve clients at present"}));
+  if (payload.type == "ServerCheckRequest")
+    return respond(success_response(
+        "ServerCheckResponse",
+        fields_of({{"connectionId", fmt::format("{}_{}", client_, address_)}, {"supportAbilityNegotiation", true}})));
+  if (!is_set_up_) return respond(error_response("ErrorResponse", kUnregistered, "Connection is unregistered."));
+  if (payload.type == "HealthCheckRequest") return respond(success_response("HealthCheckResponse", {}));
+  const Result<JsonMap, Error> request = read_object(payload.json);
+  if (!request) return respond(error_response("ErrorResponse", kInvalidJson, request.error().text));
+  std::optional<GrpcCall> read = read_grpc_call(payload.type, *request, spellings_);
+  if (!read) return respond(error_response("ErrorResponse", kUnknownRequest, "this type of request is not supported"));
+  if (!read->call) return respond(error_response(read->response_type, read->call.error()));
+  const auto* subscription = std::get_if<Subscribe>(&*read->call);
+  if (subscription != nullptr && subscription->on && !read->clusters.empty() && filters_ >= kFiltersMax)
+    return respond(error_response(read->response_type, invalid("too many subscriptions name clusters")));
+  Call call = subscription == nullptr                            ? std::exchange(*read->call, CheckLogin{})
+              : subscription->on || change_filter(*subscription, read->clusters) ? *read->call
+                                                                 : Call(GetInstances{subscription->service});
+  const std::string_view token =
+      payload.token.empty() ? manage::text_of(manage::map_of(*request, "headers"), "accessToken") : payload.token;
+  inputs.emplace_back(Request{client_, ++last_request_, {std::string(token)}, address_, std::move(call)});
+  pending_.emplace(last_request_, Pending{message.stream, message.bytes.size(), *std::move(read)});
+  return true;
+}
+
+bool GrpcSession::change_filter(const Subscribe& call, const std::string& clusters) {
+  const std::pair key(call.service, clusters);
+  const bool has_changed = call.on ? subscriptions_.insert(key).second : subscriptions_.erase(key) != 0;
+  if (has_changed && !clusters.empty()) call.on ? ++filters_ : --filters_;
+  if (!call.on) changed_lists_.erase(key);
+  const auto other = subscriptions_.lower_bound({call.service, {}});
+  return other == subscriptions_.end() || other->first != call.service;
+}
+
+// ---- from the registry ----
+
+void GrpcSession::on(Response response) {
+  Pending& pending = pending_.at(response.id);
+  if (response.outcome || response.outcome.error().status == Status::not_found) share_.on_login();
+  const auto* subscription = std::get_if<Subscribe>(&*pending.call.call);
+  if (subscription != nullptr && (response.outcome || !subscription->on)) change_filter(*subscription, pending.call.clusters);
+  pending.outcome = std::move(response.outcome);
+  answered_.push_back(response.id);
+}
+
+void GrpcSession::on_changed(const ListPtr& list) {
+  for (auto at = subscriptions_.lower_bound({list->service, {}}); at != subscriptions_.end() && at->first == list->service; ++at)
+    changed_lists_[*at] = list;
+}
+
+// ---- time ----
+
+bool GrpcSession::tick(Instant now) {
+  const Instant timeout_ms = shared_.idle_timeout_ms;
+  if (now - streams_.stalled_since() > timeout_ms || now - asked_at_ > timeout_ms / 4) return false;
+  if (now - heard_at_ < timeout_ms || asked_at_ != kNever) return true;
+  asked_at_ = now;
+  push("ClientDetectionRequest", {});
+  return is_set_up_;
+}
+
+void GrpcSession::end() {
+  if (!std::exchange(is_ending_, true)) push("ConnectResetRequest", {});
+}
+
+// ---- output ----
+
+void GrpcSession::push(std::string_view type, Text fields) {
+  fields.head.insert(0, fmt::format(R"({{"headers":{{}},"requestId":"{}")", ++last_push_));
+  fields.tail += '}';
+  streams_.send(streams_.push_stream(), write_payload(type, std::move(fields)));
+}
+
+bool GrpcSession::send_response() {
+  if (answered_.empty() || streams_.unsent_bytes() > kUnsentBytesMax) return false;
+  const auto [stream, bytes, call, outcome] = std::move(pending_.extract(answered_.front()).mapped());
+  answered_.pop_front();
+  streams_.release(bytes);
+  if (!streams_.is_open(stream)) return true;
+  streams_.send(stream, !*outcome ? error_response(call.response_type, outcome->error())
+                                  : success_response(call.response_type,
+                                                     call.write ? call.write(**outcome, shared_.values) : Text()));
+  return true;
+}
+
+bool GrpcSession::send_push() {
+  if (is_ending_ || streams_.has_unsent(streams_.push_stream())) return false;
+  const bool has_any = !changed_values_.empty() || !changed_lists_.empty();
+  if (!changed_values_.empty()) {
+    const Name value = std::move(changed_values_.extract(changed_values_.begin()).value());
+    for (const std::string_view tenant : spellings_.of(value)) {
+      JsonMap fields{{"dataId", value.name}, {"group", value.group}};
+      if (!tenant.empty()) fields["tenant"] = tenant;
+      push("ConfigChangeNotifyRequest", fields_of(fields));
+    }
+  }
+  if (!changed_lists_.empty()) {
+    const auto next = changed_lists_.upper_bound(last_pushed_);
+    const auto changed = changed_lists_.extract(next == changed_lists_.end() ? changed_lists_.begin() : next);
+    last_pushed_ = changed.key();
+    push("NotifySubscriberRequest", service_info_field(*changed.mapped(), {false, last_pushed_.second}));
+  }
+  return has_any;
+}
+
+void GrpcSession::write(std::string& out, std::size_t bytes, Instant now) {
+  streams_.write(out, bytes, now);
+  for (bool has_sent = true; has_sent && out.size() < bytes; streams_.write(out, bytes, now)) {
+    has_sent = send_response();
+    has_sent |= send_push();
+  }
+  if (!is_ending_ || out.size() >= bytes) return;
+  streams_.close();
+  streams_.write(out, bytes, now);
+}
+
+}  // namespace warren::registry::nacos

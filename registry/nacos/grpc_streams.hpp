@@ -1,0 +1,96 @@
+// The server's side of one gRPC connection with the two methods of Nacos: bytes in, messages out, and back
+// (gRPC over HTTP/2, RFC 9113).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "registry/nacos/documents.hpp"
+#include "registry/nacos/input_budget.hpp"
+
+struct nghttp2_session;
+
+namespace warren::registry::nacos {
+
+// Invalid input of a call ends that call with a status of gRPC; other invalid input ends the connection.
+class GrpcStreams {
+ public:
+  static constexpr std::uint32_t kStreamsMax = 256;
+  // A flag for compression, and the length.
+  static constexpr std::size_t kPrefixBytes = 5;
+  using StreamId = std::int32_t;
+  struct Message {
+    StreamId stream = 0;
+    std::string bytes;  // with their prefix; they stay in the InputShare until release()
+
+    std::string_view content() const { return std::string_view(bytes).substr(kPrefixBytes); }
+  };
+
+  // Requires: the share outlives this.
+  explicit GrpcStreams(InputShare& share);
+  ~GrpcStreams();
+
+  // Returns the complete messages.
+  std::vector<Message> receive(std::string_view bytes, Instant now);
+  void release(std::size_t bytes) { (void)share_.resize(share_.size() - bytes); }
+  // The bidirectional stream; zero: none was opened.
+  StreamId push_stream() const { return push_stream_; }
+  bool is_open(StreamId id) const { return streams_.contains(id); }
+
+  // Ends a unary call with its response, or adds a push. Ignores closed streams.
+  void send(StreamId id, Text message);
+  // Ends a unary call without one.
+  void refuse(StreamId id, std::string_view why);
+  bool has_unsent(StreamId id) const { return is_open(id) && !streams_.at(id).output.empty(); }
+  std::size_t unsent_bytes() const { return unsent_bytes_; }
+  // The same, without what other clients share.
+  std::size_t own_unsent_bytes() const { return own_unsent_bytes_; }
+  // Appends frames until there are no more for now, or `out` has about this size.
+  void write(std::string& out, std::size_t bytes, Instant now);
+  // Since when a request has been incomplete, or output has not moved; kNever: there is none.
+  Instant stalled_since() const;
+
+  // Sends GOAWAY.
+  void close();
+  // The connection must be closed when its output is written.
+  bool has_ended() const;
+
+ private:
+  struct Callbacks;
+  enum class Kind : std::uint8_t { unknown, unary, push, answered };
+  struct Stream {
+    Kind kind = Kind::unknown;
+    Instant waits_since = 0;
+    std::string input = {};
+    std::vector<Text> output = {};  // only the push stream has several
+    std::size_t sent = 0;           // of the first
+  };
+
+  void on_headers(StreamId id, Stream& stream);
+  void on_data(StreamId id, Stream& stream, std::string_view bytes);
+  void on_end_of_input(StreamId id, Stream& stream);
+  void on_closed(StreamId id);
+  // Returns the number of bytes that it has copied.
+  std::size_t read_output(Stream& stream, char* to, std::size_t bytes);
+  void start_response(StreamId id);
+  void fail(StreamId id, Stream& stream, int status, std::string_view why);
+
+  InputShare& share_;
+  std::map<StreamId, Stream> streams_;
+  StreamId push_stream_ = 0;
+  std::vector<Message> received_;
+  std::size_t unsent_bytes_ = 0;
+  std::size_t own_unsent_bytes_ = 0;
+  int continuations_ = 0;  // frames in a row
+  bool has_failed_ = false;
+  Instant now_ = 0;
+  Instant output_moved_at_ = 0;
+  std::unique_ptr<nghttp2_session, void (*)(nghttp2_session*)> session_;
+};
+
+}  // namespace warren::registry::nacos

@@ -1,0 +1,55 @@
+// Tokens and permissions of the registry's clients.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+
+#include "broker/session/checks/permissions.hpp"
+#include "registry/requests.hpp"
+#include "registry/settings.hpp"
+
+namespace warren::registry {
+
+enum class Subject : std::uint8_t { service, config };
+using broker::session::Permission;
+
+// A token names its user and its end. It is signed with the settings' key and the user's password hash, so it holds on
+// every node and across restarts, and ends with a change of the password. Requires: the settings outlive this.
+class Access {
+ public:
+  static constexpr WallSeconds kTokenLifetime_s = 18'000;
+
+  explicit Access(const Settings& settings) : settings_(settings) {}
+
+  // Returns the user; empty: an operator.
+  Result<std::string, Error> authenticate(const Credentials& credentials, const View& view);
+  // Requires: the user exists.
+  Token issue(const std::string& user, const View& view) const;
+  // Matches "service:GROUP:NAME" or "config:GROUP:NAME" against the user's permission in the vhost.
+  bool may(const std::string& user, Permission permission, Subject subject, const Name& name,
+           const broker::Catalog& catalog);
+  // The same, with the reason of a refusal.
+  MaybeError check(const std::string& user, Permission permission, Subject subject, const Name& name,
+                   const broker::Catalog& catalog);
+
+ private:
+  struct Verified {
+    std::string user;
+    std::string password_hash;
+    WallSeconds end_s = 0;
+  };
+
+  std::string sign(const Verified& content) const;
+  // Null: the token is not valid.
+  const Verified* verify(const std::string& token, const broker::Catalog& catalog);
+
+  const Settings& settings_;
+  // Both are caches of a limited size.
+  std::unordered_map<std::string, Verified> tokens_;
+  std::map<std::pair<VhostId, std::string>, broker::session::UserPermissions> permissions_;
+};
+
+}  // namespace warren::registry

@@ -1,0 +1,25 @@
+// The calls that search the store.
+#pragma once
+
+#include <string>
+
+#include "registry/node/access.hpp"
+#include "registry/store/store.hpp"
+
+namespace warren::registry {
+
+// Lives for one request.
+struct Queries {
+  const Store& store;
+  Access& access;
+  const View& view;
+  const std::string& user;
+
+  Outcome operator()(const GetValue& call) const;
+  Outcome operator()(const GetHistory& call) const;
+  Outcome operator()(const SearchValues& call) const;
+  Outcome operator()(const ListServices& call) const;
+  Outcome operator()(const ListNamespaces& call) const;
+};
+
+}  // namespace warren::registry

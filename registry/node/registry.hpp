@@ -1,0 +1,94 @@
+// One node's registry as a state machine: it answers requests from its copy of the store, proposes changes, and pushes
+// them to its clients. It runs on every node, also where no client can reach it.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "registry/node/access.hpp"
+#include "registry/node/expiry.hpp"
+#include "registry/node/inbox.hpp"
+#include "registry/node/outbox.hpp"
+#include "registry/node/probes.hpp"
+#include "registry/node/watchers.hpp"
+
+namespace warren::registry {
+
+// For the controller, whose result goes to Registry::on_completed().
+struct Proposal {
+  std::uint64_t number = 0;
+  bool is_definition = false;
+  std::string entry;
+};
+
+struct Effects {
+  std::vector<Output> outputs;
+  std::vector<Proposal> proposals;
+  std::vector<RecordId> beats;  // for the leader
+};
+
+class Registry {
+ public:
+  // Requires: the store outlives this. The caller changes it, and reports that below.
+  Registry(Settings settings, const Store& store) : settings_(std::move(settings)), store_(store) {}
+
+  // take_effects() handles it, in its turn.
+  void add(Input input);
+  // From another node.
+  void on_beats(std::span<const RecordId> beats, Instant now) { expiry_.on_beats(beats, now); }
+
+  // ---- the store ----
+
+  void on_changed(const Changes& changes);
+  // A batch of this process was applied.
+  void on_applied(std::uint64_t number, const std::vector<MaybeError>& results);
+  void on_completed(std::uint64_t number, const MaybeError& failure);
+  // The leader took this process for lost, and removes the registrations of its clients.
+  void evict_all();
+  // A snapshot has replaced the store.
+  void on_replaced(const Store& former, const Connection& process);
+
+  // Does what is due, within the work of a step. Must be called after the calls above, and at the deadline.
+  Effects take_effects(const View& view);
+  Instant deadline() const;
+
+  const Settings& settings() const { return settings_; }
+  std::size_t subscriptions() const { return subscribers_.size(); }
+  std::size_t listeners() const { return listeners_.size(); }
+
+ private:
+  class Handler;
+
+  void on(Request& request, const View& view);
+  void on(const ClientGone& gone, const View& view);
+  void on(const ProbeResult& result, const View& view);
+  // If the outbox is full, the next check makes the command again.
+  void propose_own(const Command& command) { (void)ephemeral_.add(command, std::nullopt); }
+  ListPtr list(const Name& service, const View& view);
+  bool needs_checks() const;
+  void check(const View& view);
+  void end_closed_connections(const View& view);
+  void push_changes(const View& view);
+
+  const Settings settings_;
+  const Store& store_;
+  Access access_{settings_};
+  Inbox inbox_;
+  Outbox ephemeral_;
+  Outbox definitions_;
+  std::uint64_t last_batch_ = 0;
+  Watchers subscribers_;
+  Watchers listeners_;
+  std::set<ClientId> registrants_;  // the open connections that have asked for a registration
+  Instant keep_closed_until_ = 0;   // this node has closed its connections itself, so their clients need time
+  BeatReports reports_;
+  Expiry expiry_;
+  Probes probes_;
+  Instant check_at_ = 0;
+  ListPtr broker_list_;  // null until it is asked for
+  Effects effects_;
+};
+
+}  // namespace warren::registry

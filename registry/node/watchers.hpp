@@ -1,0 +1,61 @@
+// The clients of this node that subscribe to services, or those that listen to values.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "registry/model.hpp"
+
+namespace warren::registry {
+
+class Watchers {
+ public:
+  static constexpr std::size_t kPerClientMax = 10'000;
+  static constexpr std::size_t kTotalMax = 500'000;
+  // The user of each client.
+  using Clients = std::map<ClientId, std::string>;
+
+  // An error changes nothing.
+  MaybeError add(const Name& name, ClientId client, const std::string& user);
+  void remove(const Name& name, ClientId client);
+  void remove(ClientId client);
+  bool has(const Name& name) const { return by_name_.contains(name); }
+  std::size_t size() const { return size_; }
+
+  // Changes of a name are gathered until take_due() returns it.
+  void on_changed(const Name& name);
+  void on_all_changed();
+  // Calls push(name, clients) for each changed name whose pause is over. It returns the length of the next pause in ms.
+  template <class Push>
+  void take_due(Instant now, Push&& push);
+  Instant deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
+
+ private:
+  struct Watched {
+    Clients clients;
+    Instant pause_until = 0;
+  };
+
+  std::map<Name, Watched> by_name_;
+  std::map<ClientId, std::set<const Name*>> by_client_;  // keys of by_name_
+  std::set<std::pair<Instant, Name>> due_;               // by the end of their pause
+  std::size_t size_ = 0;
+};
+
+template <class Push>
+void Watchers::take_due(Instant now, Push&& push) {
+  constexpr std::size_t kClientsPerStepMax = 5000;
+  for (std::size_t clients = 0; deadline() <= now && clients < kClientsPerStepMax;) {
+    const auto found = by_name_.find(due_.extract(due_.begin()).value().second);
+    if (found == by_name_.end()) continue;
+    const Instant pause_ms = push(found->first, found->second.clients);
+    found->second.pause_until = now + pause_ms;
+    clients += 10 + found->second.clients.size();
+  }
+}
+
+}  // namespace warren::registry

@@ -1,0 +1,63 @@
+#include "registry/store/journal.hpp"
+
+#include <fmt/core.h>
+
+#include "base/bytes.hpp"
+
+namespace warren::registry {
+namespace {
+
+constexpr std::uint64_t kRecordBytes = 80;
+constexpr std::uint64_t kLabelBytes = 15;
+
+std::uint64_t size_of_name(const Name& name) {
+  return kRecordBytes + name.vhost.size() + name.group.size() + name.name.size();
+}
+
+std::uint64_t size_of_metadata(const Metadata& metadata) {
+  std::uint64_t bytes = 0;
+  for (const Label& label : metadata) bytes += kLabelBytes + label.key.size() + label.value.size();
+  return bytes;
+}
+
+std::uint64_t size_of_instance(const Instance& instance) {
+  const Address& address = instance.address;
+  return kRecordBytes + address.host.size() + address.cluster.size() + size_of_metadata(instance.metadata);
+}
+
+}  // namespace
+
+std::string record_key(RecordId id) {
+  std::string key(1 + sizeof id, static_cast<char>(RaftStateTag::registry));
+  store_big(key.data() + 1, id);
+  return key;
+}
+
+std::uint64_t size_of(const Registration& registration) {
+  std::uint64_t bytes = size_of_name(registration.service);
+  for (const Instance& instance : registration.instances) bytes += size_of_instance(instance);
+  return bytes;
+}
+
+std::uint64_t size_of(const Override& values) { return size_of_name(values.service) + size_of_instance(values.instance); }
+
+std::uint64_t size_of(const ServiceSettings& settings) {
+  return size_of_name(settings.service) + size_of_metadata(settings.metadata);
+}
+
+std::uint64_t size_of(const Value& value) {
+  return size_of_name(value.name) + kRecordBytes + value.content.size() + value.application.size();
+}
+
+std::uint64_t size_of(const HistoryEntry& entry) { return kRecordBytes + size_of(entry.value); }
+
+MaybeError Journal::check_room(std::uint64_t added_bytes, std::uint64_t freed_bytes) const {
+  if (added_bytes <= freed_bytes || bytes + added_bytes - freed_bytes <= limits.bytes) return {};
+  return limit_error("registry.size_max", limits.bytes);
+}
+
+Error limit_error(std::string_view setting, std::uint64_t limit) {
+  return {Status::full, fmt::format("the registry is full: {} is {}", setting, limit)};
+}
+
+}  // namespace warren::registry

@@ -1,0 +1,84 @@
+// Gives records their ids, counts their size, and collects what commands have changed.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/records.hpp"
+#include "broker/catalog/codec/definition_writes.hpp"
+#include "registry/commands.hpp"
+
+namespace warren::registry {
+
+// A change for the event exchange.
+struct Event {
+  std::string_view key;  // "config.set"
+  Name name;
+  std::optional<Address> address = {};  // of an instance
+  std::string user = {};                // of a value; empty: an operator or the broker
+};
+
+struct Changes {
+  std::vector<broker::DefinitionWrite> writes;
+  std::set<Name> services;  // their lists may have changed
+  std::set<Name> values;    // their content has
+  std::vector<Event> events;
+};
+
+// The record with id zero.
+struct Counters {
+  static constexpr RegistryRecordTag kTag = RegistryRecordTag::counters;
+  RecordId last_id = 0;
+  WallMillis time_ms = 0;  // of the last batch; grows with each, whatever the clocks say
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.last_id);
+    visit.number(2, self.time_ms);
+  }
+};
+
+// The key of a record in the catalog's table.
+std::string record_key(RecordId id);
+
+// The tag, followed by the fields.
+template <class Record>
+std::string encode_record(const Record& record) {
+  std::string bytes(1, static_cast<char>(Record::kTag));
+  NumberedWriter writer(bytes);
+  visit_fields(record, writer);
+  return bytes;
+}
+
+// These approximate the size in a snapshot.
+std::uint64_t size_of(const Registration& registration);
+std::uint64_t size_of(const Override& values);
+std::uint64_t size_of(const ServiceSettings& settings);
+std::uint64_t size_of(const Value& value);
+std::uint64_t size_of(const HistoryEntry& entry);
+
+struct Journal {
+  Counters counters;
+  Limits limits;            // of the batch that is applied
+  std::uint64_t bytes = 0;  // of all records but the history
+  Changes changes;
+
+  // Gives a new record its id, and stores it.
+  template <class Record>
+  void write(Record& record) {
+    if (record.id == 0) record.id = ++counters.last_id;
+    changes.writes.push_back({record_key(record.id), encode_record(record), false});
+  }
+  void erase(RecordId id) { changes.writes.push_back({record_key(id), {}, true}); }
+  // A change that does not grow the store is always allowed.
+  MaybeError check_room(std::uint64_t added_bytes, std::uint64_t freed_bytes) const;
+};
+
+// For the limit with this name in the settings.
+Error limit_error(std::string_view setting, std::uint64_t limit);
+
+}  // namespace warren::registry

@@ -1,0 +1,298 @@
+#include "registry/store/services.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "base/work_budget.hpp"
+
+namespace warren::registry {
+namespace {
+
+Registrant registrant_of(const Registration& registration) {
+  if (registration.lifetime == Lifetime::connection) return {registration.connection, {}};
+  return {{}, registration.instances.front().address};
+}
+
+Error unknown_service(const Name& service) {
+  return {Status::invalid, fmt::format("service {}@@{} does not exist", service.group, service.name)};
+}
+
+std::shared_ptr<const Instance> overridden_instance(const Instance& registered, const Instance& values) {
+  auto instance = std::make_shared<Instance>(registered);
+  instance->weight = values.weight;
+  instance->is_disabled = values.is_disabled;
+  for (const Label& label : values.metadata) set_label(instance->metadata, label.key, label.value);
+  return instance;
+}
+
+// Of several registrations of an address the latest counts.
+std::vector<std::shared_ptr<const Instance>> listed_instances(const Service& service) {
+  constexpr std::uint64_t kInstanceUnits = 50;
+  std::vector<std::pair<const Instance*, const RegistrationPtr*>> all;
+  for (const auto& [registrant, registration] : service.registrations)
+    for (const Instance& instance : registration->instances) all.emplace_back(&instance, &registration);
+  WorkBudget::spend_from_all(kInstanceUnits * all.size());
+  std::ranges::stable_sort(all, [](const auto& one, const auto& other) {
+    const auto order = one.first->address <=> other.first->address;
+    return order != 0 ? order < 0 : (*one.second)->id > (*other.second)->id;
+  });
+  std::vector<std::shared_ptr<const Instance>> listed;
+  for (const auto& [instance, registration] : all) {
+    if (!listed.empty() && listed.back()->address == instance->address) continue;
+    if (const auto values = service.overrides.find(instance->address); values != service.overrides.end())
+      listed.push_back(overridden_instance(*instance, values->second.instance));
+    else
+      listed.emplace_back(*registration, instance);
+  }
+  return listed;
+}
+
+}  // namespace
+
+ServiceKind Service::kind() const {
+  if (registrations.empty()) return settings ? settings->kind : ServiceKind::any;
+  const bool is_persistent = registrations.begin()->second->lifetime == Lifetime::persistent;
+  return is_persistent ? ServiceKind::persistent : ServiceKind::ephemeral;
+}
+
+// ---- registrations ----
+
+MaybeError Services::apply(Register command, Journal& journal) {
+  Registration& added = command.registration;
+  RegistrationPtr former;
+  if (const auto service = services_.find(added.service); service != services_.end()) {
+    const bool is_persistent = added.lifetime == Lifetime::persistent;
+    if (service->second.kind() == (is_persistent ? ServiceKind::ephemeral : ServiceKind::persistent))
+      return Error{Status::invalid, fmt::format("service {}@@{} takes only {} instances", added.service.group,
+                                                added.service.name, is_persistent ? "ephemeral" : "persistent")};
+    const auto& registrations = service->second.registrations;
+    if (const auto found = registrations.find(registrant_of(added)); found != registrations.end())
+      former = found->second;
+  }
+  const std::size_t replaced = former ? former->instances.size() : 0;
+  if (added.instances.size() > replaced && instance_count_ + added.instances.size() - replaced > journal.limits.instances)
+    return limit_error("registry.instances_max", journal.limits.instances);
+  if (MaybeError error = journal.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  std::set<Address> addresses;
+  for (const Instance& instance : added.instances) {
+    journal.changes.events.push_back({"instance.registered", added.service, instance.address});
+    if (former) addresses.insert(instance.address);
+  }
+  for (std::size_t i = 0; i < replaced; ++i)
+    if (const Address& address = former->instances[i].address; !addresses.contains(address))
+      journal.changes.events.push_back({"instance.deregistered", added.service, address});
+  if (former) remove(former, journal);
+  added.id = 0;
+  journal.write(added);
+  insert(std::move(added), journal);
+  return {};
+}
+
+MaybeError Services::apply(const Deregister& command, Journal& journal) {
+  const auto service = services_.find(command.service);
+  if (service == services_.end()) return {};
+  const auto& registrations = service->second.registrations;
+  const auto found = registrations.find(command.lifetime == Lifetime::connection ? Registrant(command.connection, {})
+                                                                                 : Registrant({}, command.address));
+  if (found != registrations.end() && found->second->lifetime == command.lifetime) deregister(found->second, journal);
+  return {};
+}
+
+MaybeError Services::apply(const SetHealth& command, Journal& journal) {
+  const auto& index = beating_.contains(command.registration) ? beating_ : persistent_;
+  const auto found = index.find(command.registration);
+  if (found == index.end()) return {};
+  if (command.health == Health::expired) return deregister(found->second, journal), MaybeError();
+  Registration changed = *found->second;
+  Instance& instance = changed.instances.front();
+  const bool is_unhealthy = command.health == Health::unhealthy;
+  if (std::exchange(instance.is_unhealthy, is_unhealthy) == is_unhealthy) return {};
+  journal.changes.events.push_back(
+      {is_unhealthy ? "instance.unhealthy" : "instance.healthy", changed.service, instance.address});
+  remove(found->second, journal);
+  journal.write(changed);
+  insert(std::move(changed), journal);
+  return {};
+}
+
+MaybeError Services::apply(const EndConnection& command, Journal& journal) {
+  const Connection& ended = command.connection;
+  for (std::size_t removed = 0; removed < EndConnection::kRemovedMax;) {
+    const auto next = connected_.lower_bound({ended, 0});
+    if (next == connected_.end()) break;
+    const Connection& of = next->first.first;
+    if (ended != Connection{of.node, of.incarnation, ended.client == 0 ? 0 : of.client}) break;
+    removed += next->second->instances.size();
+    deregister(next->second, journal);
+  }
+  return {};
+}
+
+void Services::insert(Registration registration, Journal& journal) {
+  const auto added = std::make_shared<const Registration>(std::move(registration));
+  services_[added->service].registrations.emplace(registrant_of(*added), added);
+  if (added->lifetime == Lifetime::connection)
+    connected_.emplace(std::pair(added->connection, added->id), added);
+  else
+    (added->lifetime == Lifetime::beats ? beating_ : persistent_).emplace(added->id, added);
+  instance_count_ += added->instances.size();
+  journal.bytes += size_of(*added);
+  on_changed(added->service, journal);
+}
+
+void Services::deregister(const RegistrationPtr& registration, Journal& journal) {
+  for (const Instance& instance : registration->instances)
+    journal.changes.events.push_back({"instance.deregistered", registration->service, instance.address});
+  remove(registration, journal);
+}
+
+void Services::remove(RegistrationPtr registration, Journal& journal) {
+  services_.at(registration->service).registrations.erase(registrant_of(*registration));
+  connected_.erase({registration->connection, registration->id});
+  beating_.erase(registration->id);
+  persistent_.erase(registration->id);
+  instance_count_ -= registration->instances.size();
+  journal.bytes -= size_of(*registration);
+  journal.erase(registration->id);
+  on_changed(registration->service, journal);
+}
+
+void Services::on_changed(const Name& name, Journal& journal) {
+  journal.changes.services.insert(name);
+  const auto service = services_.find(name);
+  service->second.list.reset();
+  if (!service->second.overrides.empty()) return (void)overridden_.insert(name);
+  overridden_.erase(name);
+  if (!service->second.exists()) services_.erase(service);
+}
+
+// ---- overrides ----
+
+MaybeError Services::apply(SetOverride command, Journal& journal) {
+  Override& added = command.values;
+  const auto service = services_.find(added.service);
+  if (service == services_.end() || !service->second.exists()) return unknown_service(added.service);
+  const auto former = service->second.overrides.find(added.instance.address);
+  const bool replaces = former != service->second.overrides.end();
+  if (replaces) {
+    Metadata merged = former->second.instance.metadata;
+    for (const Label& label : added.instance.metadata) set_label(merged, label.key, label.value);
+    added.instance.metadata = std::move(merged);
+    if (MaybeError error = check(added.instance)) return error;
+  }
+  if (MaybeError error = journal.check_room(size_of(added), replaces ? size_of(former->second) : 0)) return error;
+  if (replaces) remove_override(added.service, added.instance.address, journal);
+  journal.changes.events.push_back({"instance.overridden", added.service, added.instance.address});
+  added.id = 0;
+  journal.write(added);
+  insert(std::move(added), journal);
+  return {};
+}
+
+MaybeError Services::apply(const ForgetOverride& command, Journal& journal) {
+  const auto service = services_.find(command.service);
+  if (service != services_.end() && service->second.overrides.contains(command.address) &&
+      !is_registered(command.service, command.address))
+    remove_override(command.service, command.address, journal);
+  return {};
+}
+
+void Services::insert(Override values, Journal& journal) {
+  const Name name = values.service;
+  journal.bytes += size_of(values);
+  const Address address = values.instance.address;
+  services_[name].overrides.emplace(address, std::move(values));
+  on_changed(name, journal);
+}
+
+void Services::remove_override(const Name& service, const Address& address, Journal& journal) {
+  const auto removed = services_.at(service).overrides.extract(address);
+  journal.bytes -= size_of(removed.mapped());
+  journal.erase(removed.mapped().id);
+  on_changed(removed.mapped().service, journal);
+}
+
+// ---- settings ----
+
+MaybeError Services::apply(SetService command, Journal& journal) {
+  ServiceSettings& added = command.settings;
+  const auto found = services_.find(added.service);
+  Service* service = found != services_.end() && found->second.exists() ? &found->second : nullptr;
+  if (service == nullptr && command.expect == Expect::present) return unknown_service(added.service);
+  if (service != nullptr && command.expect == Expect::absent)
+    return Error{Status::invalid, fmt::format("service {}@@{} exists", added.service.group, added.service.name)};
+  const ServiceSettings* former = service != nullptr && service->settings ? &*service->settings : nullptr;
+  if (MaybeError error = journal.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  added.id = former ? former->id : 0;
+  if (former != nullptr) {
+    if (added.kind == ServiceKind::any) added.kind = former->kind;
+    journal.bytes -= size_of(*former);
+  }
+  journal.changes.events.push_back({"service.set", added.service});
+  journal.write(added);
+  insert(std::move(added), journal);
+  return {};
+}
+
+MaybeError Services::apply(const DeleteService& command, Journal& journal) {
+  const auto found = services_.find(command.service);
+  if (found == services_.end() || !found->second.exists()) return unknown_service(command.service);
+  if (!found->second.registrations.empty()) return Error{Status::invalid, "the service has instances"};
+  journal.changes.events.push_back({"service.deleted", command.service});
+  journal.bytes -= size_of(*found->second.settings);
+  journal.erase(found->second.settings->id);
+  found->second.settings.reset();
+  on_changed(command.service, journal);
+  return {};
+}
+
+void Services::insert(ServiceSettings settings, Journal& journal) {
+  const Name name = settings.service;
+  journal.bytes += size_of(settings);
+  services_[name].settings = std::move(settings);
+  on_changed(name, journal);
+}
+
+void Services::drop_vhost(const std::string& vhost, Journal& journal) {
+  for (auto at = services_.lower_bound({vhost, {}, {}}); at != services_.end() && at->first.vhost == vhost;
+       at = services_.lower_bound({vhost, {}, {}})) {
+    const Service& service = at->second;
+    if (!service.registrations.empty())
+      remove(service.registrations.begin()->second, journal);
+    else if (!service.overrides.empty())
+      remove_override(at->first, service.overrides.begin()->first, journal);
+    else
+      (void)apply(DeleteService{at->first}, journal);
+  }
+}
+
+// ---- queries ----
+
+ListPtr Services::list(const Name& name, WallMillis time_ms) const {
+  const auto found = services_.find(name);
+  if (found == services_.end()) return std::make_shared<const InstanceList>(InstanceList{.service = name, .time_ms = time_ms});
+  const Service& service = found->second;
+  if (service.list == nullptr)
+    service.list = std::make_shared<const InstanceList>(InstanceList{name, listed_instances(service),
+                                                                     service.kind() == ServiceKind::persistent,
+                                                                     service.exists(), service.settings, time_ms});
+  return service.list;
+}
+
+const Registration* Services::find(const Name& service, const Address& address) const {
+  const auto found = services_.find(service);
+  if (found == services_.end()) return nullptr;
+  const auto registration = found->second.registrations.find({{}, address});
+  return registration == found->second.registrations.end() ? nullptr : registration->second.get();
+}
+
+bool Services::is_registered(const Name& service, const Address& address) const {
+  const auto found = services_.find(service);
+  return found != services_.end() && std::ranges::any_of(found->second.registrations, [&](const auto& one) {
+           return std::ranges::count(one.second->instances, address, &Instance::address) != 0;
+         });
+}
+
+}  // namespace warren::registry

@@ -1,0 +1,81 @@
+// The services with their registrations, overrides and settings.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "registry/store/journal.hpp"
+
+namespace warren::registry {
+
+// The connection of a registration, or else its address.
+using Registrant = std::pair<Connection, Address>;
+
+// Exists while any of its parts does.
+struct Service {
+  std::optional<ServiceSettings> settings;
+  std::map<Registrant, RegistrationPtr> registrations;  // all are persistent, or none is
+  std::map<Address, Override> overrides;
+  mutable ListPtr list;  // null: not built since the last change
+
+  bool exists() const { return settings || !registrations.empty(); }
+  ServiceKind kind() const;
+};
+
+class Services {
+ public:
+  // ---- commands; an error changes nothing ----
+
+  MaybeError apply(Register command, Journal& journal);
+  MaybeError apply(const Deregister& command, Journal& journal);
+  MaybeError apply(const SetHealth& command, Journal& journal);
+  MaybeError apply(const EndConnection& command, Journal& journal);
+  MaybeError apply(SetOverride command, Journal& journal);
+  MaybeError apply(const ForgetOverride& command, Journal& journal);
+  MaybeError apply(SetService command, Journal& journal);
+  MaybeError apply(const DeleteService& command, Journal& journal);
+  void drop_vhost(const std::string& vhost, Journal& journal);
+
+  // ---- stored records; none may replace another ----
+
+  void insert(Registration registration, Journal& journal);
+  void insert(Override values, Journal& journal);
+  void insert(ServiceSettings settings, Journal& journal);
+
+  // ---- queries ----
+
+  const std::map<Name, Service>& all() const { return services_; }
+  // Never null. `time_ms`: of the store.
+  ListPtr list(const Name& service, WallMillis time_ms) const;
+  // The registration of this address that belongs to no connection, or null.
+  const Registration* find(const Name& service, const Address& address) const;
+  bool is_registered(const Name& service, const Address& address) const;
+  // The registrations with beats, or the persistent ones.
+  const std::map<RecordId, RegistrationPtr>& of_addresses(Lifetime lifetime) const {
+    return lifetime == Lifetime::beats ? beating_ : persistent_;
+  }
+  const std::map<std::pair<Connection, RecordId>, RegistrationPtr>& of_connections() const { return connected_; }
+  // The services that have overrides.
+  const std::set<Name>& overridden() const { return overridden_; }
+  std::uint64_t instance_count() const { return instance_count_; }
+
+ private:
+  void remove(RegistrationPtr registration, Journal& journal);
+  void deregister(const RegistrationPtr& registration, Journal& journal);
+  void remove_override(const Name& service, const Address& address, Journal& journal);
+  // Must follow every change of the service.
+  void on_changed(const Name& service, Journal& journal);
+
+  std::map<Name, Service> services_;
+  // Each registration is in one of these.
+  std::map<std::pair<Connection, RecordId>, RegistrationPtr> connected_;
+  std::map<RecordId, RegistrationPtr> beating_;
+  std::map<RecordId, RegistrationPtr> persistent_;
+  std::set<Name> overridden_;
+  std::uint64_t instance_count_ = 0;  // in all registrations
+};
+
+}  // namespace warren::registry

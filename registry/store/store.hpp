@@ -1,0 +1,49 @@
+// The replicated state of the registry: a second state machine on the controller's log (decision 62).
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+#include "registry/store/services.hpp"
+#include "registry/store/values.hpp"
+
+namespace warren::registry {
+
+// The same entries on the same catalog give the same state and results on every node.
+class Store {
+ public:
+  // Returns the result of each command. take_changes() must follow.
+  std::vector<MaybeError> apply(const Batch& batch, std::vector<Command> commands, const broker::Catalog& catalog);
+  // The vhost was deleted. take_changes() must follow.
+  void drop_vhost(const std::string& vhost);
+  Changes take_changes() { return std::exchange(journal_.changes, {}); }
+
+  // Whether the key of a record in the catalog's table is one of the registry.
+  static bool has_key(std::string_view key) { return key.starts_with(static_cast<char>(RaftStateTag::registry)); }
+  // Adds a stored record. False: this version does not understand it.
+  bool restore(std::string_view record);
+  // Requires: the store is empty. False: as above.
+  bool read_snapshot(std::string_view snapshot);
+  // Empty if nothing was ever applied.
+  std::string snapshot() const;
+  std::vector<broker::DefinitionWrite> all_writes() const;
+
+  const Services& services() const { return services_; }
+  const Values& values() const { return values_; }
+  ListPtr list(const Name& service) const { return services_.list(service, journal_.counters.time_ms + 1); }
+  // Of all records but the history.
+  std::uint64_t bytes() const { return journal_.bytes; }
+
+ private:
+  // Calls visit(id, record).
+  template <class Visit>
+  void for_each_record(Visit&& visit) const;
+
+  Journal journal_;
+  Services services_;
+  Values values_;
+};
+
+}  // namespace warren::registry

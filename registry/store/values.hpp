@@ -1,0 +1,45 @@
+// The configuration values and their history.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "registry/store/journal.hpp"
+
+namespace warren::registry {
+
+class Values {
+ public:
+  // An error changes nothing.
+  MaybeError apply(SetValue command, Journal& journal);
+  MaybeError apply(const RemoveValue& command, Journal& journal);
+  void drop_vhost(const std::string& vhost, Journal& journal);
+
+  // Stored records; none may replace another.
+  void insert(Value value, Journal& journal);
+  void insert(HistoryEntry entry, Journal& journal);
+
+  const std::map<Name, ValuePtr>& all() const { return values_; }
+  // Null: there is none.
+  ValuePtr find(const Name& name) const;
+  // Of all values, the oldest first.
+  const std::map<RecordId, HistoryPtr>& history() const { return history_; }
+  // Null: the value has no history.
+  const std::map<RecordId, HistoryPtr>* history_of(const Name& name) const;
+  std::uint64_t history_bytes() const { return history_bytes_; }
+
+ private:
+  void remove(ValuePtr value, Journal& journal);
+  // Removes the oldest entries beyond the limits.
+  void add_history(HistoryEntry entry, Journal& journal);
+  void remove_history(HistoryPtr entry, Journal& journal);
+
+  std::map<Name, ValuePtr> values_;
+  std::map<RecordId, HistoryPtr> history_;
+  std::map<Name, std::map<RecordId, HistoryPtr>> history_by_name_;  // the same entries; no list is empty
+  std::uint64_t history_bytes_ = 0;
+};
+
+}  // namespace warren::registry

@@ -1,0 +1,15 @@
+// Tries whether a persistent instance accepts a TCP connection.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <functional>
+
+#include "registry/model.hpp"
+
+namespace warren::server {
+
+// Calls `done` once, within two seconds, on the context's thread.
+void start_probe(boost::asio::io_context& context, const registry::Address& address,
+                 std::function<void(bool is_reachable)> done);
+
+}  // namespace warren::server

@@ -1,0 +1,55 @@
+// A connection of the registry's clients, and what it needs from its server.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "registry/nacos/grpc_session.hpp"
+#include "server/http/http_auth.hpp"
+#include "server/settings/listener_settings.hpp"
+
+namespace warren::server {
+
+// The result of a password check. With `authenticated`, an empty user is the anonymous one.
+struct RegistryLogin {
+  HttpAuth result = HttpAuth::unknown;
+  std::string user = {};
+};
+// Callable from any thread; calls the handler once, on any thread.
+using CheckRegistryLogin = std::function<void(HttpCaller, std::function<void(RegistryLogin)>)>;
+
+// All of it lives on the thread of the RegistryServer.
+struct RegistryContext {
+  HttpListenerSettings http;
+  std::string node_host;  // in the name of this node
+  CheckRegistryLogin check_login;
+  std::function<void(registry::Input)> submit = nullptr;
+  std::function<void(registry::ClientId)> on_closed = nullptr;
+  // A connection holds this many more, or fewer, bytes of output.
+  std::function<void(std::ptrdiff_t)> on_output_held = nullptr;
+  registry::nacos::SharedState shared = {};
+};
+
+// No function closes the connection within the call, except close(). Requires: the context outlives it.
+class RegistryClient {
+ public:
+  virtual ~RegistryClient() = default;
+
+  virtual void start() = 0;
+  virtual void on(registry::Response response) = 0;
+  virtual void on_changed(const registry::ListPtr& list) = 0;
+  virtual void on_changed(const registry::Name& value) = 0;
+  // Called about once a second. Returns false if the connection must be closed.
+  virtual bool tick(Instant now) = 0;
+  // Sends the client to another node.
+  virtual void end() = 0;
+  // Calls RegistryContext::on_closed, the first time.
+  virtual void close() = 0;
+  virtual bool has_login() const = 0;
+  virtual std::size_t held_output_bytes() const = 0;
+};
+
+}  // namespace warren::server

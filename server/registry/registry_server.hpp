@@ -1,0 +1,90 @@
+// The registry's ports and clients, on a thread of their own: their protocols delay no AMQP client.
+#pragma once
+
+#include <atomic>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <functional>
+#include <list>
+#include <memory>
+#include <set>
+#include <string>
+#include <thread>
+#include <unordered_map>
+#include <vector>
+
+#include "cluster/controller/status/node_status.hpp"
+#include "server/descriptor_limit.hpp"
+#include "server/registry/registry_client.hpp"
+#include "server/transport/tls_server.hpp"
+
+namespace warren::server {
+
+// Public functions are callable from any thread.
+class RegistryServer {
+ public:
+  // The port of gRPC is that of HTTP plus this.
+  static constexpr std::uint16_t kGrpcOffset = 1000;
+  // Passes inputs on to the node's registry, in order.
+  using Submit = std::function<void(std::vector<registry::Input>)>;
+
+  // Opens the ports, or throws std::runtime_error with a message for the operator.
+  RegistryServer(const RegistryListenerSettings& settings, std::string node_host, Submit submit,
+                 CheckRegistryLogin check_login);
+  ~RegistryServer();
+
+  void start();
+  // Ends the thread. No callback is called afterwards.
+  void join();
+  void deliver(std::vector<registry::Output> outputs);
+  // While it is off, clients are sent to other nodes.
+  void set_serving(bool on);
+  void reload_certificates();
+  std::vector<cluster::ListenerInfo> listeners() const;
+  // The certificates of the listener on this port; null: it has none.
+  const TlsServer* tls_at(std::uint16_t port) const;
+  std::size_t connection_count() const { return connection_count_; }
+
+ private:
+  struct Listener {
+    ListenerSettings where;
+    bool is_grpc = false;
+    boost::asio::ip::tcp::acceptor acceptor;
+    std::shared_ptr<TlsServer> tls = nullptr;
+    bool is_paused = false;  // after an error, until the next tick
+  };
+
+  void open(ListenerSettings where, bool is_grpc);
+  void accept(Listener& listener);
+  void add_client(const Listener& listener, boost::asio::ip::tcp::socket socket);
+  void submit(registry::Input input);
+  void on_closed(registry::ClientId id);
+  void on_output_held(std::ptrdiff_t bytes);
+  void tick();
+  // Null: it has gone.
+  RegistryClient* find(registry::ClientId id) const;
+  void on(registry::Response& response);
+  void on(const registry::ListPush& push);
+  void on(const registry::ValuePush& push);
+  void on(const registry::Evict& evict);
+  void on(const registry::Probe& probe);
+
+  const std::size_t connections_max_;
+  const Submit submit_;
+  RegistryContext shared_;  // before the context, whose handlers own connections
+  boost::asio::io_context context_{1};
+  boost::asio::steady_timer timer_{context_};
+  std::list<Listener> listeners_;
+  DescriptorLimit descriptors_;
+  std::unordered_map<registry::ClientId, std::shared_ptr<RegistryClient>> clients_;
+  std::set<registry::ClientId> strangers_;  // clients that had not logged in when they were last looked at
+  std::atomic<std::size_t> connection_count_ = 0;
+  registry::ClientId last_client_ = 0;
+  std::vector<registry::Input> inputs_;  // of this turn of the thread
+  std::size_t held_output_bytes_ = 0;    // of all clients
+  Instant ticked_at_ = 0;
+  std::thread thread_;
+};
+
+}  // namespace warren::server

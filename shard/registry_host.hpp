@@ -1,0 +1,76 @@
+// Runs the registry on the controller shard: gives it the log and the state of the cluster, and carries its proposals.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/controller/controller.hpp"
+#include "registry/node/registry.hpp"
+#include "shard/events/event_publisher.hpp"
+#include "shard/shard_io.hpp"
+#include "shard/shard_settings.hpp"
+
+namespace warren::shard {
+
+// Requires: the constructor's arguments outlive this.
+class RegistryHost {
+ public:
+  using Writes = std::vector<broker::DefinitionWrite>;
+
+  // What the shard knows.
+  struct Conditions {
+    Now now;
+    bool is_serving = false;
+    bool has_alarm = false;
+    EventPublisher* events = nullptr;  // null: events are left out, because clients' publishes go first
+  };
+
+  RegistryHost(const ShardSettings& settings, const broker::Catalog& catalog)
+      : identity_(settings.identity), catalog_(catalog), registry_(settings.registry, store_) {}
+
+  const registry::Store& store() const { return store_; }
+  const registry::Registry& registry() const { return registry_; }
+
+  // Requires: recovery has found no undecodable record.
+  void restore(const cluster::RaftStateRecords& records);
+
+  // ---- inputs; the last two return whether it is for the registry ----
+
+  void on(RegistryInputs& inputs);
+  bool on_control(std::string_view bytes, Instant now);
+  bool on_admin_reply(const cluster::AdminReply& reply);
+
+  // ---- committed items; they return the changes for the disk ----
+
+  // `commands`: those of the batch.
+  Writes apply(const cluster::LogCommand& logged, const registry::Batch& batch,
+               std::vector<registry::Command> commands);
+  Writes on_catalog_changed(const broker::CatalogChanges& applied);
+  void replace(registry::Store next);
+
+  // ---- the end of a step ----
+
+  Instant deadline() const { return deadline_; }
+  void tick(Instant now) { is_due_ |= now >= deadline_; }
+  // Whether step() must follow. Other inputs of the shard do not pay for the registry's work.
+  bool is_due() const { return is_due_; }
+  void step(const Conditions& conditions, cluster::Controller& controller);
+  void collect_effects(ShardEffects& effects);
+
+ private:
+  registry::Connection process() const { return {identity_.self, identity_.incarnation}; }
+  Writes take_changes(bool are_own);
+
+  const cluster::NodeIdentity& identity_;
+  const broker::Catalog& catalog_;
+  registry::Store store_;
+  registry::Registry registry_;
+  Instant deadline_ = kNever;
+  bool is_due_ = true;
+  std::vector<registry::Event> events_;  // of this node's batches
+  std::vector<registry::Output> outputs_;
+  std::vector<std::pair<NodeId, std::string>> control_messages_;
+};
+
+}  // namespace warren::shard
