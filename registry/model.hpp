@@ -1,4 +1,4 @@
-// What the registry stores (docs/registry.md). These are also its records on disk and in snapshots.
+// The objects of the registry (docs/registry.md). They are also its records on disk and in snapshots.
 #pragma once
 
 #include <bit>
@@ -44,7 +44,7 @@ struct Error {
 };
 using MaybeError = std::optional<Error>;
 
-// Of a service or a value.
+// Identifies a service or a value.
 struct Name {
   std::string vhost;
   std::string group;
@@ -127,7 +127,7 @@ struct BeatTimes {
 // None: the metadata has times that are invalid.
 std::optional<BeatTimes> beat_times(const Metadata& metadata);
 
-// What ends a registration, apart from a deregistration.
+// How long a registration lasts unless it is deregistered.
 enum class Lifetime : std::uint8_t { connection, beats, persistent };
 
 struct Connection {

@@ -1,4 +1,4 @@
-// What protocols and operators ask of a node's registry, and what it sends them.
+// The inputs of a node's registry, from protocols and operators, and its outputs.
 #pragma once
 
 #include <cstddef>

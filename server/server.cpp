@@ -65,7 +65,7 @@ Server::Server(Settings settings, ReadSettings read_settings)
       started_ms_(read_clocks().instant_ms),
       run_dir_(manage::make_run_directory(
           manage::run_directories([](const char* name) -> const char* { return std::getenv(name); }))),
-      file_import_(settings_.definitions_file.empty() ? FileImportState::done : FileImportState::pending),
+      start_{settings_.definitions_file.empty() ? FileImportState::done : FileImportState::pending},
       cluster_tls_(read_tls(context_, settings_.cluster.tls)) {
   const ShardIndex shards = settings_.shards != 0 ? settings_.shards : default_shards();
   auto startup = std::make_unique<StartupSocket>(settings_, run_dir_);
@@ -84,7 +84,8 @@ Server::Server(Settings settings, ReadSettings read_settings)
   settings_.registry.token_key = entry.secret().reveal();
   make_shards(std::move(recovered), shards);
   open_peers(entry.peer_settings(identity_.incarnation));
-  open_registry();
+  make_registry();
+  if (const std::string why = registry_ ? registry_->open() : ""; !why.empty()) throw std::runtime_error(why);
   entry.publish_address();
   open_admin_interfaces(std::move(startup));
 }
@@ -250,7 +251,7 @@ manage::ProcessStatus Server::process_status() const {
   status.target_cluster_size = settings_.cluster.target_size;
   for (const manage::Listener& listener : status.listeners)
     if (const TlsServer* tls = tls_of(listener)) status.certificates.push_back(tls->expiries(listener));
-  if (file_import_ != FileImportState::done) status.waits_for = "the import of " + settings_.definitions_file;
+  if (start_.file_import != FileImportState::done) status.waits_for = "the import of " + settings_.definitions_file;
   status.setting_notices = settings_.notices;
   status.time_s = std::time(nullptr);
   return status;
@@ -280,9 +281,9 @@ Server::StopReason Server::run() {
 
 void Server::set_serving(bool on) {
   if (stop_.has_begun) return;
-  is_serving_ = on;
+  start_.is_serving = on;
   if (on) disk_->finish_restore();
-  if (on && file_import_ != FileImportState::done) return import_files();
+  if (on && start_.file_import != FileImportState::done) return import_files();
   if (registry_) registry_->set_serving(on);
   // A witness votes, but serves no clients.
   if (identity_.kind != broker::NodeKind::witness) on ? amqp_listeners_->open() : amqp_listeners_->close();
@@ -293,12 +294,12 @@ void Server::set_serving(bool on) {
 
 // Clients expect the definitions of the files from their first connection on.
 void Server::import_files() {
-  if (file_import_.exchange(FileImportState::running) == FileImportState::running) return;
+  if (start_.file_import.exchange(FileImportState::running) == FileImportState::running) return;
   asio::post(threads_.front()->context(), [this] {
     import_definitions_files(settings_, admin_->catalog(), *gateway_, [this] {
       asio::post(context_, [this] {
-        file_import_ = FileImportState::done;
-        set_serving(is_serving_);
+        start_.file_import = FileImportState::done;
+        set_serving(start_.is_serving);
       });
     });
   });

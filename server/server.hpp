@@ -49,6 +49,10 @@ class Server {
 
  private:
   enum class FileImportState : std::uint8_t { pending, running, done };
+  struct Start {
+    std::atomic<FileImportState> file_import;  // of load_definitions
+    bool is_serving = false;                   // clients wait only for that import
+  };
   struct Stop {
     bool has_begun = false;
     StopReason reason = StopReason::stopped;
@@ -71,7 +75,7 @@ class Server {
   bool has_remote_user() const;
   const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics();
-  void open_registry();
+  void make_registry();
 
   // Passes the open listeners to the controller, which sends them to the other nodes.
   void publish_listeners();
@@ -88,8 +92,7 @@ class Server {
   const std::string run_dir_;
   cluster::NodeIdentity identity_;
   Stop stop_;
-  bool is_serving_ = false;
-  std::atomic<FileImportState> file_import_;  // of load_definitions
+  Start start_;
   boost::asio::io_context context_{1};
   boost::asio::io_context http_context_{1};
   boost::asio::signal_set signals_{context_};

@@ -53,7 +53,7 @@ void Server::open_metrics() {
     log(fault_line(LastingFault::listener_failed, std::move(error)));
 }
 
-void Server::open_registry() {
+void Server::make_registry() {
   if (!settings_.registry.is_on || identity_.kind == broker::NodeKind::witness) return;
   const auto submit = [this](std::vector<registry::Input> inputs) {
     threads_.front()->post_input(shard::RegistryInputs{std::move(inputs)});

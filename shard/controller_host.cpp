@@ -39,7 +39,6 @@ void ControllerHost::start(const cluster::RaftStateRecords& records, std::uint64
                       now);
   controller_->report_epochs(wal_tracker_.highest_epoch());
   membership_service_.emplace(settings_.identity, catalog_);
-  peers_changed_ = true;
 }
 
 void ControllerHost::on(const RpcReceived& request, Instant now) {
@@ -50,6 +49,17 @@ void ControllerHost::on(const RpcReceived& request, Instant now) {
     controller_->on_members(std::move(members), now);
 }
 
+void ControllerHost::tick(Instant now) {
+  // First, while the controller has no committed items.
+  if (slow_snapshot_ && fatal_error_.empty()) continue_snapshot(now);
+  controller_->tick(now);
+  registry_.tick(now);
+}
+
+Instant ControllerHost::deadline(Instant now) const {
+  return slow_snapshot_ ? now : std::min(controller_->deadline(), std::max(now, registry_.deadline()));
+}
+
 cluster::ControllerEffects ControllerHost::take_effects(Instant now) {
   cluster::ControllerEffects effects = controller_->take_effects();
   if (effects.new_generation) erase_raft_state(*effects.new_generation);
@@ -57,7 +67,7 @@ cluster::ControllerEffects ControllerHost::take_effects(Instant now) {
   for (auto& message : effects.control_messages) control_messages_.push_back(std::move(message));
   for (cluster::AdminReply& reply : effects.admin_replies)
     if (!registry_.on_admin_reply(reply)) admin_replies_.push_back(std::move(reply));
-  peers_changed_ |= effects.peers_changed;
+  announced_.has_peers &= !effects.peers_changed;
   return effects;
 }
 
@@ -346,7 +356,15 @@ void ControllerHost::collect_effects(Instant now, ShardEffects& effects) {
   membership_service_->check_leaving(controller_->status().configuration, now);
   for (cluster::RpcReply& reply : membership_service_->take_replies()) effects.rpc_replies.push_back(std::move(reply));
   registry_.collect_effects(effects);
-  if (std::exchange(peers_changed_, false)) effects.peers = controller_->peers();
+  if (!std::exchange(announced_.has_peers, true)) effects.peers = controller_->peers();
+}
+
+void ControllerHost::announce(bool serves, bool refuses, ShardEffects& effects) {
+  if (std::exchange(announced_.refuses, refuses) != refuses) effects.refuse_clients = refuses;
+  // Clients are accepted when every shard has the current catalog and the other nodes know that this one is up.
+  const bool is_known =
+      replies_.applied_everywhere() == catalog_.revision() && (!serves || controller_->is_announced());
+  if (announced_.serves != serves && is_known) effects.serving = announced_.serves = serves;
 }
 
 }  // namespace warren::shard

@@ -62,6 +62,10 @@ class ControllerHost {
   void on(const SetListeners& input, Instant) { controller_->set_listeners(input.listeners); }
   void on(const ForceRecovery&, Instant now) { controller_->force_recovery(now); }
 
+  // Requires: all committed items are applied.
+  void tick(Instant now);
+  Instant deadline(Instant now) const;
+
   // ---- effects ----
 
   // Takes the controller's effects, and writes its log to the WAL.
@@ -110,9 +114,6 @@ class ControllerHost {
   // Gives Raft a snapshot if it wants one, or if a new node needs changes that the log lacks. Requires: all committed
   // items are applied.
   void take_due_snapshot(Instant now);
-  // The snapshot of a large catalog takes several steps. The same requirement holds for them.
-  bool is_taking_snapshot() const { return slow_snapshot_.has_value(); }
-  void continue_snapshot(Instant now);
 
   // ---- divergent messages ----
 
@@ -125,6 +126,9 @@ class ControllerHost {
   // ---- the end of a step ----
 
   void collect_effects(Instant now, ShardEffects& effects);
+  // Tells the driver when the node begins or ends to serve clients, or to refuse them.
+  void announce(bool serves, bool refuses, ShardEffects& effects);
+  bool has_announced_serving() const { return announced_.serves.value_or(false); }
   // Replaces all effects of the step. As in a crash, nothing is written or sent: it might acknowledge what this node
   // does not understand.
   void report_fatal_error(ShardEffects& effects) const { effects.fatal_error = fatal_error_; }
@@ -134,6 +138,12 @@ class ControllerHost {
   struct PendingPersist {
     std::uint64_t sequence = 0;
     WriteNumber write = 0;
+  };
+
+  struct Announced {
+    std::optional<bool> serves;
+    bool refuses = false;
+    bool has_peers = false;  // the driver has the present list of them
   };
 
   struct SlowSnapshot {
@@ -148,6 +158,8 @@ class ControllerHost {
   // which has the queues of the messages on the disk.
   bool stores_definitions() const { return settings_.storage.enabled && (keeps_definitions() || catalog_ready_); }
   bool new_member_needs_snapshot() const;
+  // The snapshot of a large catalog takes several steps.
+  void continue_snapshot(Instant now);
   void finish_snapshot(raft::Index index, raft::SnapshotBytes bytes, Instant now);
   void erase_raft_state(const cluster::LogGeneration& generation);
   void persist(const raft::Persist& persist, Instant now);
@@ -181,9 +193,9 @@ class ControllerHost {
   bool has_become_disc_node_ = false;
   bool catalog_ready_ = false;
   bool applies_transient_ = false;  // the last command of this batch is transient
-  bool peers_changed_ = false;
   bool nodes_changed_ = false;
   std::string fatal_error_;
+  Announced announced_;
   HeldReplies replies_;
   RegistryHost registry_;
   std::vector<std::pair<NodeId, std::string>> control_messages_;

@@ -18,7 +18,7 @@ class RegistryHost {
  public:
   using Writes = std::vector<broker::DefinitionWrite>;
 
-  // What the shard knows.
+  // The state of the shard.
   struct Conditions {
     Now now;
     bool is_serving = false;

@@ -74,7 +74,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
     controller_->controller().on_stall(now.instant_ms);
   now_ = now;
   shard_sender_.begin_step(now.instant_ms);
-  queues_.begin_step(sessions_.begin_step(state_.stopping || replica_.refuses_clients()));
+  queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()));
   wal_tracker_.ensure_buffer();
   wal_tracker_.allow_direct_writes(catalog().feature_level() >= kDirectWrites.level && own_alarms() == 0);
   if (controller_ && !controller_->is_started())
@@ -104,10 +104,7 @@ void Shard::on(ControlReceived& input) {
 }
 
 void Shard::on(Tick&) {
-  // First, while the controller has no committed items.
-  if (controller_ && controller_->is_taking_snapshot() && !must_halt()) controller_->continue_snapshot(now_.instant_ms);
-  if (controller_) controller_->controller().tick(now_.instant_ms);
-  if (controller_) controller_->registry().tick(now_.instant_ms);
+  if (controller_) controller_->tick(now_.instant_ms);
   apply_peer_status();
   if (now_.instant_ms >= reconciler_.change_deadline()) reconciler_.end_generation_change(host_effects());
   if (now_.instant_ms >= reconciler_.kept_deadline()) reconciler_.drop_kept_copies(now_, host_effects());
@@ -149,7 +146,7 @@ void Shard::on(ResourceUsage& input) {
 }
 
 void Shard::on(Shutdown&) {
-  state_.stopping = true;
+  is_stopping_ = true;
   queues_.transfer_all(now_, host_effects());
   if (controller_) controller_->controller().shut_down(now_.instant_ms);
   sessions_.close_all(kShutdownReason);
@@ -204,7 +201,8 @@ void Shard::collect_effects(ShardEffects& effects) {
   collect_storage_effects(effects);
   shard_sender_.flush(catalog().revision(), pending_.held_batches.catalog_number(), effects);
   queries_.collect_results(catalog(), queues_, sessions_, effects.query_results);
-  if (controller_) collect_controller_effects(effects);
+  if (controller_) controller_->collect_effects(now_.instant_ms, effects);
+  if (controller_) controller_->announce(replica_.is_serving(), replica_.refuses_clients(), effects);
   for (LogLine& line : std::exchange(pending_.log, {})) effects.log.push_back(std::move(line));
   effects.wake_at_ms = deadline();
 }
@@ -223,29 +221,14 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
   effects.free_before_segment = wal_tracker_.take_released();
 }
 
-void Shard::collect_controller_effects(ShardEffects& effects) {
-  controller_->collect_effects(now_.instant_ms, effects);
-  const bool refuses = replica_.refuses_clients();
-  if (std::exchange(state_.announced_refusal, refuses) != refuses) effects.refuse_clients = refuses;
-  // Clients are accepted when every shard has the current catalog and the other nodes know that this one is up.
-  const bool serving = replica_.is_serving();
-  const bool known = controller_->replies().applied_everywhere() == catalog().revision() &&
-                     (!serving || controller_->controller().is_announced());
-  if (state_.announced_serving == serving || !known) return;
-  state_.announced_serving = serving;
-  effects.serving = serving;
-}
-
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
-  if (controller_ && controller_->is_taking_snapshot()) return now;
   Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
                            reconciler_.kept_deadline(), order_barriers_.deadline(),
                            queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
                            queries_.deadline(now), sessions_.deadline(), resender_.deadline()});
-  if (controller_)
-    next = std::min({next, controller_->controller().deadline(), std::max(now, controller_->registry().deadline())});
+  if (controller_) next = std::min(next, controller_->deadline(now));
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));
   return next;

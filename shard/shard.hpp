@@ -58,7 +58,7 @@ class Shard {
   }
   // Null except on the controller shard.
   const RegistryHost* registry() const { return controller_ ? &controller_->registry() : nullptr; }
-  bool serving() const { return state_.announced_serving.value_or(false); }
+  bool serving() const { return controller_ && controller_->has_announced_serving(); }
   // Whether messages of a discarded generation still have to be sent to their queues' owners.
   bool is_replaying() const { return reconciler_.is_changing_generation() || !reconciler_.replay().idle(); }
   // Other nodes that do not process what this shard sends them.
@@ -69,12 +69,6 @@ class Shard {
   std::uint8_t blocking_alarms() const { return flow_.alarms().blocking(); }
 
  private:
-  struct State {
-    bool stopping = false;
-    std::optional<bool> announced_serving;
-    bool announced_refusal = false;
-  };
-
   // ---- inputs (shard.cpp) ----
 
   void on(BatchReceived& input);
@@ -124,7 +118,6 @@ class Shard {
   void share_connections();
   void collect_effects(ShardEffects& effects);
   void collect_storage_effects(ShardEffects& effects);
-  void collect_controller_effects(ShardEffects& effects);
   Instant deadline() const;
 
   // ---- the catalog (shard_catalog.cpp) ----
@@ -182,7 +175,7 @@ class Shard {
   broker::Router router_;
   Rng rng_;
   Now now_;
-  State state_;
+  bool is_stopping_ = false;
   PendingMessages pending_;
   CommandDelivery delivery_;
   ShardSender shard_sender_;

@@ -63,7 +63,7 @@ bool Shard::apply_controller_effects() {
 bool Shard::run_registry() {
   if (!controller_ || !controller_->registry().is_due() || must_halt()) return false;
   const bool may_publish = replica_.queues_run() && !shard_sender_.full();
-  controller_->registry().step({now_, serving() && replica_.is_serving() && !state_.stopping, blocking_alarms() != 0,
+  controller_->registry().step({now_, serving() && replica_.is_serving() && !is_stopping_, blocking_alarms() != 0,
                                 may_publish ? &publishers_.events() : nullptr},
                                controller_->controller());
   return true;

@@ -16,7 +16,7 @@ using manage::JsonList;
 using manage::JsonMap;
 using manage::JsonValue;
 
-// Of a gRPC message and of the body of an HTTP request, as in Nacos.
+// Limits a gRPC message and the body of an HTTP request, as in Nacos.
 inline constexpr std::size_t kMessageBytesMax = 10 << 20;
 
 // Output whose long middle part many clients share.
@@ -35,14 +35,14 @@ inline Error invalid(std::string text) { return {Status::invalid, std::move(text
 
 // The default namespace, "" or "public", is the vhost "/". An empty group is the default group.
 Name make_name(std::string_view name_space, std::string_view group, std::string_view name);
-// The same for a service, whose name may be "GROUP@@NAME".
+// Like make_name(), for a service, whose name may be "GROUP@@NAME".
 Name service_name(std::string_view name_space, std::string_view group, std::string_view name);
 std::string_view namespace_of(std::string_view vhost);
 std::string grouped_name(const Name& service);
 // `number`: from 1. Smaller numbers count as 1, and a negative size as 0.
 PageRange page_range(std::int64_t number, std::int64_t size);
 
-// The spellings of the default namespace with which a client has listened. It hears of a change in each.
+// The spellings of the default namespace with which a client has listened. A change is pushed in each.
 class Spellings {
  public:
   void add(std::string_view name_space);

@@ -19,7 +19,7 @@ void GrpcSession::receive(std::string_view bytes, Instant now, std::vector<Input
   for (const GrpcStreams::Message& message : streams_.receive(bytes, now)) {
     const std::optional<Payload> payload = read_payload(message.content());
     if (payload && is_set_up_) {
-      heard_at_ = now;
+      received_at_ = now;
       asked_at_ = kNever;
     }
     if (!payload)
@@ -99,7 +99,7 @@ void GrpcSession::on_changed(const ListPtr& list) {
 bool GrpcSession::tick(Instant now) {
   const Instant timeout_ms = shared_.idle_timeout_ms;
   if (now - streams_.stalled_since() > timeout_ms || now - asked_at_ > timeout_ms / 4) return false;
-  if (now - heard_at_ < timeout_ms || asked_at_ != kNever) return true;
+  if (now - received_at_ < timeout_ms || asked_at_ != kNever) return true;
   asked_at_ = now;
   push("ClientDetectionRequest", {});
   return is_set_up_;

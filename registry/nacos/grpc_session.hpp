@@ -18,7 +18,7 @@
 
 namespace warren::registry::nacos {
 
-// What the connections of a node share.
+// Shared by the connections of a node.
 struct SharedState {
   InputBudget budget = {};
   ValueCache values = {};
@@ -34,7 +34,7 @@ class GrpcSession {
 
   // Requires: `shared` outlives this.
   GrpcSession(ClientId client, std::string address, SharedState& shared, Instant now)
-      : client_(client), address_(std::move(address)), shared_(shared), share_(shared.budget), heard_at_(now) {}
+      : client_(client), address_(std::move(address)), shared_(shared), share_(shared.budget), received_at_(now) {}
 
   // Whether receive() may be called. Only a client that resets its calls has more of them pending than streams.
   bool wants_input() const { return pending_.size() <= GrpcStreams::kStreamsMax; }
@@ -89,7 +89,7 @@ class GrpcSession {
   std::set<Name> changed_values_;
   std::pair<Name, std::string> last_pushed_;  // subscriptions take turns
   std::uint64_t last_push_ = 0;
-  Instant heard_at_;
+  Instant received_at_;
   Instant asked_at_ = kNever;  // whether the client lives
   bool is_set_up_ = false;
   bool is_ending_ = false;

@@ -48,7 +48,7 @@ class GrpcStreams {
   void refuse(StreamId id, std::string_view why);
   bool has_unsent(StreamId id) const { return is_open(id) && !streams_.at(id).output.empty(); }
   std::size_t unsent_bytes() const { return unsent_bytes_; }
-  // The same, without what other clients share.
+  // Leaves out the parts that other clients share.
   std::size_t own_unsent_bytes() const { return own_unsent_bytes_; }
   // Appends frames until there are no more for now, or `out` has about this size.
   void write(std::string& out, std::size_t bytes, Instant now);

@@ -21,6 +21,9 @@ HttpReply reply_true(const Answer&) { return json_reply(true); }
 
 // ---- instances ----
 
+// The codes in the reply to a beat.
+constexpr int kKnown = 10200, kUnknown = 20404;
+
 Name read_service(Form& form) {
   return service_name(form.text("namespaceId"), form.text("groupName"), form.required("serviceName"));
 }
@@ -79,7 +82,6 @@ HttpCall list_instances(Form& form) {
 }
 
 HttpCall beat(Form& form) {
-  constexpr int kKnown = 10200, kUnknown = 20404;
   Beat call{read_service(form), {}, !form.text("beat").empty()};
   if (call.may_register) {
     const Result<JsonMap, Error> fields = read_object(form.text("beat"));

@@ -31,7 +31,7 @@ class Access {
   // Matches "service:GROUP:NAME" or "config:GROUP:NAME" against the user's permission in the vhost.
   bool may(const std::string& user, Permission permission, Subject subject, const Name& name,
            const broker::Catalog& catalog);
-  // The same, with the reason of a refusal.
+  // Also checks the name, and returns the reason of a refusal.
   MaybeError check(const std::string& user, Permission permission, Subject subject, const Name& name,
                    const broker::Catalog& catalog);
 

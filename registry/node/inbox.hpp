@@ -11,7 +11,7 @@
 
 namespace warren::registry {
 
-// Clients take turns, so many long requests of one do not hold up the others. The inputs of a client keep their order.
+// Clients take turns, so that the long requests of one do not delay another. The inputs of a client keep their order.
 class Inbox {
  public:
   static constexpr std::size_t kRequestsMax = 20'000;

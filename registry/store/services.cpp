@@ -27,7 +27,7 @@ std::shared_ptr<const Instance> overridden_instance(const Instance& registered, 
   return instance;
 }
 
-// Of several registrations of an address the latest counts.
+// If an address has several registrations, the latest counts.
 std::vector<std::shared_ptr<const Instance>> listed_instances(const Service& service) {
   constexpr std::uint64_t kInstanceUnits = 50;
   std::vector<std::pair<const Instance*, const RegistrationPtr*>> all;

@@ -11,7 +11,7 @@
 
 namespace warren::registry {
 
-// The same entries on the same catalog give the same state and results on every node.
+// Equal entries on equal catalogs give equal states and results on every node.
 class Store {
  public:
   // Returns the result of each command. take_changes() must follow.
@@ -33,7 +33,7 @@ class Store {
   const Services& services() const { return services_; }
   const Values& values() const { return values_; }
   ListPtr list(const Name& service) const { return services_.list(service, journal_.counters.time_ms + 1); }
-  // Of all records but the history.
+  // The size of all records but the history.
   std::uint64_t bytes() const { return journal_.bytes; }
 
  private:

@@ -24,7 +24,7 @@ class Values {
   const std::map<Name, ValuePtr>& all() const { return values_; }
   // Null: there is none.
   ValuePtr find(const Name& name) const;
-  // Of all values, the oldest first.
+  // The entries of all values, the oldest first.
   const std::map<RecordId, HistoryPtr>& history() const { return history_; }
   // Null: the value has no history.
   const std::map<RecordId, HistoryPtr>* history_of(const Name& name) const;

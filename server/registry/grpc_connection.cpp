@@ -8,7 +8,7 @@
 namespace warren::server {
 namespace {
 
-// Of one turn. Other connections come between.
+// Limits of one turn. Other connections come between.
 constexpr std::size_t kGrpcReadBytes = 32 << 10;
 constexpr std::size_t kGrpcWriteBytes = 64 << 10;
 

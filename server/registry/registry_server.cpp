@@ -4,7 +4,6 @@
 #include <pthread.h>
 
 #include <algorithm>
-#include <stdexcept>
 #include <utility>
 
 #include "registry/settings.hpp"
@@ -42,21 +41,26 @@ RegistryServer::RegistryServer(const RegistryListenerSettings& settings, std::st
   shared_.on_closed = [this](registry::ClientId id) { on_closed(id); };
   shared_.on_output_held = [this](std::ptrdiff_t bytes) { on_output_held(bytes); };
   shared_.shared.idle_timeout_ms = settings.idle_timeout_ms;
-  for (const ListenerSettings& where : settings.http.listeners) {
-    open(where, false);
-    open({where.address, static_cast<std::uint16_t>(where.port + kGrpcOffset), where.tls}, true);
-  }
 }
 
 RegistryServer::~RegistryServer() { join(); }
 
-void RegistryServer::open(ListenerSettings where, bool is_grpc) {
+std::string RegistryServer::open() {
+  for (const ListenerSettings& where : shared_.http.listeners) {
+    std::string why = open(where, false);
+    if (why.empty()) why = open({where.address, static_cast<std::uint16_t>(where.port + kGrpcOffset), where.tls}, true);
+    if (!why.empty()) return why;
+  }
+  return {};
+}
+
+std::string RegistryServer::open(ListenerSettings where, bool is_grpc) {
   Listener& listener = listeners_.emplace_back(Listener{where, is_grpc, tcp::acceptor(context_)});
   if (where.tls) {
     TlsSettings settings = shared_.http.tls;
     settings.offers_http2 = is_grpc;
     auto opened = TlsServer::open(context_, settings, "registry.ssl");
-    if (!opened) throw std::runtime_error(opened.error());
+    if (!opened) return opened.error();
     listener.tls = *std::move(opened);
   }
   std::string why = bind_acceptor(listener.acceptor, {.address = where.address, .port = where.port});
@@ -64,9 +68,10 @@ void RegistryServer::open(ListenerSettings where, bool is_grpc) {
   if (why.empty()) listener.acceptor.listen(asio::socket_base::max_listen_connections, error);
   if (error) why = error.message();
   if (!why.empty())
-    throw std::runtime_error(fmt::format("cannot open port {} of {} for the registry's {}: {}", where.port,
-                                         where.address, is_grpc ? "gRPC (the port of HTTP + 1000)" : "HTTP", why));
+    return fmt::format("cannot open port {} of {} for the registry's {}: {}", where.port, where.address,
+                       is_grpc ? "gRPC (the port of HTTP + 1000)" : "HTTP", why);
   accept(listener);
+  return {};
 }
 
 void RegistryServer::start() {

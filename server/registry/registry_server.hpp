@@ -29,11 +29,12 @@ class RegistryServer {
   // Passes inputs on to the node's registry, in order.
   using Submit = std::function<void(std::vector<registry::Input>)>;
 
-  // Opens the ports, or throws std::runtime_error with a message for the operator.
   RegistryServer(const RegistryListenerSettings& settings, std::string node_host, Submit submit,
                  CheckRegistryLogin check_login);
   ~RegistryServer();
 
+  // Opens the ports. Returns a message for the operator if that fails; empty: they are open. Must come first.
+  std::string open();
   void start();
   // Ends the thread. No callback is called afterwards.
   void join();
@@ -55,7 +56,7 @@ class RegistryServer {
     bool is_paused = false;  // after an error, until the next tick
   };
 
-  void open(ListenerSettings where, bool is_grpc);
+  std::string open(ListenerSettings where, bool is_grpc);
   void accept(Listener& listener);
   void add_client(const Listener& listener, boost::asio::ip::tcp::socket socket);
   void submit(registry::Input input);

@@ -17,7 +17,7 @@ THROWING = re.compile(r"\b(throw|try|catch)\b")
 IO_PLACES = ("server/", "tools/", "persist/disk/", "persist/store/", "manage/http/", "tests/bench/", "tests/tools/", "tests/server/")
 
 # Event keys in the code and in the documentation.
-EVENT_SOURCES, EVENT_LIST = ("shard/events/", "cluster/controller/status/"), "docs/events.md"
+EVENT_SOURCES, EVENT_LIST = ("shard/events/", "cluster/controller/status/", "registry/store/services", "registry/store/values"), "docs/events.md"
 EVENT_KEY = re.compile(r'"([a-z]+(?:\.[a-z]+)+)"')
 EVENT_LISTED = re.compile(r"^\| (`[^|]*)\|", re.MULTILINE)
 

@@ -33,6 +33,17 @@ TEST_CASE("a recovered log has nothing to persist") {
   CHECK(log.configurations().current() == members(3));
 }
 
+TEST_CASE("a few long entries need a snapshot too, and do not stay behind it") {
+  MemberLog log = sample();
+  for (Index index = 6; index <= 11; ++index) log.append({{2, index}, EntryType::command, std::string(3 << 20, 'c')});
+  CHECK_FALSE(log.request_snapshot(10, 1000));
+  CHECK(log.request_snapshot(11, 1000));
+  log.end_snapshot_request();
+  log.compact(11, nullptr, 1000);
+  CHECK(log.entries().base().index == 10);
+  CHECK_FALSE(log.request_snapshot(11, 1000));
+}
+
 TEST_CASE("changes are taken once, from the first changed entry on") {
   MemberLog log = sample();
   log.truncate_after(3);

@@ -1,0 +1,51 @@
+#include "registry/node/access.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/registry/rig.hpp"
+
+namespace warren::registry::testing {
+
+TEST_CASE("a token holds on every node with the same key, until its time or its password ends") {
+  Rig rig(Settings{.token_key = "key"});
+  const Credentials credentials{Access(rig.settings).issue("app", rig.view).text};
+  Access access(rig.settings);
+  CHECK(*access.authenticate(credentials, rig.view) == "app");
+  const Settings other{.token_key = "other"};
+  CHECK_FALSE(Access(other).authenticate(credentials, rig.view).ok());
+  SUBCASE("time") { rig.view.now.wall_s += Access::kTokenLifetime_s; }
+  SUBCASE("password") { rig.change(broker::SetPassword{"app", std::string(36, 'h')}); }
+  SUBCASE("user") { rig.change(broker::DeleteUser{"app"}); }
+  CHECK_FALSE(access.authenticate(credentials, rig.view).ok());
+}
+
+TEST_CASE("a token with any changed character is refused") {
+  Rig rig;
+  Access access(rig.settings);
+  const std::string token = access.issue("app", rig.view).text;
+  for (std::size_t i = 0; i < token.size(); ++i) {
+    std::string forged = token;
+    forged[i] ^= 1;
+    CHECK_FALSE(access.authenticate({forged}, rig.view).ok());
+  }
+}
+
+TEST_CASE("a client without a login is the anonymous user, if there is one") {
+  Rig rig;
+  CHECK_FALSE(Access(rig.settings).authenticate({}, rig.view).ok());
+  rig.settings.anonymous_user = "app";
+  CHECK(*Access(rig.settings).authenticate({}, rig.view) == "app");
+  CHECK_FALSE(Access(rig.settings).authenticate({"x"}, rig.view).ok());
+}
+
+TEST_CASE("permissions match the kind, group and name in the vhost of the namespace") {
+  Rig rig;
+  rig.change(broker::SetPermission{"/", "app", "", "^service:G:shop$", "^config:"});
+  CHECK_FALSE(rig.refusal(registration(1)));
+  CHECK(rig.refusal(GetInstances{named("shop")}) == Status::forbidden);
+  CHECK(rig.refusal(value_of("a")) == Status::forbidden);
+  CHECK(rig.refusal(GetValue{named("app")}) == Status::not_found);
+  CHECK(rig.refusal(GetValue{named("app", "other")}) == Status::forbidden);
+}
+
+}  // namespace warren::registry::testing
