@@ -10,7 +10,7 @@ registry_sources = files(
   'node/queries.cpp',
   'node/registry.cpp',
   'node/watchers.cpp',
-  'store/journal.cpp',
+  'store/record_writer.cpp',
   'store/services.cpp',
   'store/store.cpp',
   'store/values.cpp',

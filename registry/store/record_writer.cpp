@@ -1,4 +1,4 @@
-#include "registry/store/journal.hpp"
+#include "registry/store/record_writer.hpp"
 
 #include <fmt/core.h>
 
@@ -51,7 +51,7 @@ std::uint64_t size_of(const Value& value) {
 
 std::uint64_t size_of(const HistoryEntry& entry) { return kRecordBytes + size_of(entry.value); }
 
-MaybeError Journal::check_room(std::uint64_t added_bytes, std::uint64_t freed_bytes) const {
+MaybeError RecordWriter::check_room(std::uint64_t added_bytes, std::uint64_t freed_bytes) const {
   if (added_bytes <= freed_bytes || bytes + added_bytes - freed_bytes <= limits.bytes) return {};
   return limit_error("registry.size_max", limits.bytes);
 }

@@ -61,7 +61,7 @@ std::uint64_t size_of(const ServiceSettings& settings);
 std::uint64_t size_of(const Value& value);
 std::uint64_t size_of(const HistoryEntry& entry);
 
-struct Journal {
+struct RecordWriter {
   Counters counters;
   Limits limits;            // of the batch that is applied
   std::uint64_t bytes = 0;  // of all records but the history

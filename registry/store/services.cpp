@@ -59,7 +59,7 @@ ServiceKind Service::kind() const {
 
 // ---- registrations ----
 
-MaybeError Services::apply(Register command, Journal& journal) {
+MaybeError Services::apply(Register command, RecordWriter& writer) {
   Registration& added = command.registration;
   RegistrationPtr former;
   if (const auto service = services_.find(added.service); service != services_.end()) {
@@ -72,52 +72,52 @@ MaybeError Services::apply(Register command, Journal& journal) {
       former = found->second;
   }
   const std::size_t replaced = former ? former->instances.size() : 0;
-  if (added.instances.size() > replaced && instance_count_ + added.instances.size() - replaced > journal.limits.instances)
-    return limit_error("registry.instances_max", journal.limits.instances);
-  if (MaybeError error = journal.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  if (added.instances.size() > replaced && instance_count_ + added.instances.size() - replaced > writer.limits.instances)
+    return limit_error("registry.instances_max", writer.limits.instances);
+  if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
   std::set<Address> addresses;
   for (const Instance& instance : added.instances) {
-    journal.changes.events.push_back({"instance.registered", added.service, instance.address});
+    writer.changes.events.push_back({"instance.registered", added.service, instance.address});
     if (former) addresses.insert(instance.address);
   }
   for (std::size_t i = 0; i < replaced; ++i)
     if (const Address& address = former->instances[i].address; !addresses.contains(address))
-      journal.changes.events.push_back({"instance.deregistered", added.service, address});
-  if (former) remove(former, journal);
+      writer.changes.events.push_back({"instance.deregistered", added.service, address});
+  if (former) remove(former, writer);
   added.id = 0;
-  journal.write(added);
-  insert(std::move(added), journal);
+  writer.write(added);
+  insert(std::move(added), writer);
   return {};
 }
 
-MaybeError Services::apply(const Deregister& command, Journal& journal) {
+MaybeError Services::apply(const Deregister& command, RecordWriter& writer) {
   const auto service = services_.find(command.service);
   if (service == services_.end()) return {};
   const auto& registrations = service->second.registrations;
   const auto found = registrations.find(command.lifetime == Lifetime::connection ? Registrant(command.connection, {})
                                                                                  : Registrant({}, command.address));
-  if (found != registrations.end() && found->second->lifetime == command.lifetime) deregister(found->second, journal);
+  if (found != registrations.end() && found->second->lifetime == command.lifetime) deregister(found->second, writer);
   return {};
 }
 
-MaybeError Services::apply(const SetHealth& command, Journal& journal) {
+MaybeError Services::apply(const SetHealth& command, RecordWriter& writer) {
   const auto& index = beating_.contains(command.registration) ? beating_ : persistent_;
   const auto found = index.find(command.registration);
   if (found == index.end()) return {};
-  if (command.health == Health::expired) return deregister(found->second, journal), MaybeError();
+  if (command.health == Health::expired) return deregister(found->second, writer), MaybeError();
   Registration changed = *found->second;
   Instance& instance = changed.instances.front();
   const bool is_unhealthy = command.health == Health::unhealthy;
   if (std::exchange(instance.is_unhealthy, is_unhealthy) == is_unhealthy) return {};
-  journal.changes.events.push_back(
+  writer.changes.events.push_back(
       {is_unhealthy ? "instance.unhealthy" : "instance.healthy", changed.service, instance.address});
-  remove(found->second, journal);
-  journal.write(changed);
-  insert(std::move(changed), journal);
+  remove(found->second, writer);
+  writer.write(changed);
+  insert(std::move(changed), writer);
   return {};
 }
 
-MaybeError Services::apply(const EndConnection& command, Journal& journal) {
+MaybeError Services::apply(const EndConnection& command, RecordWriter& writer) {
   const Connection& ended = command.connection;
   for (std::size_t removed = 0; removed < EndConnection::kRemovedMax;) {
     const auto next = connected_.lower_bound({ended, 0});
@@ -125,12 +125,12 @@ MaybeError Services::apply(const EndConnection& command, Journal& journal) {
     const Connection& of = next->first.first;
     if (ended != Connection{of.node, of.incarnation, ended.client == 0 ? 0 : of.client}) break;
     removed += next->second->instances.size();
-    deregister(next->second, journal);
+    deregister(next->second, writer);
   }
   return {};
 }
 
-void Services::insert(Registration registration, Journal& journal) {
+void Services::insert(Registration registration, RecordWriter& writer) {
   const auto added = std::make_shared<const Registration>(std::move(registration));
   services_[added->service].registrations.emplace(registrant_of(*added), added);
   if (added->lifetime == Lifetime::connection)
@@ -138,29 +138,29 @@ void Services::insert(Registration registration, Journal& journal) {
   else
     (added->lifetime == Lifetime::beats ? beating_ : persistent_).emplace(added->id, added);
   instance_count_ += added->instances.size();
-  journal.bytes += size_of(*added);
-  on_changed(added->service, journal);
+  writer.bytes += size_of(*added);
+  on_changed(added->service, writer);
 }
 
-void Services::deregister(const RegistrationPtr& registration, Journal& journal) {
+void Services::deregister(const RegistrationPtr& registration, RecordWriter& writer) {
   for (const Instance& instance : registration->instances)
-    journal.changes.events.push_back({"instance.deregistered", registration->service, instance.address});
-  remove(registration, journal);
+    writer.changes.events.push_back({"instance.deregistered", registration->service, instance.address});
+  remove(registration, writer);
 }
 
-void Services::remove(RegistrationPtr registration, Journal& journal) {
+void Services::remove(RegistrationPtr registration, RecordWriter& writer) {
   services_.at(registration->service).registrations.erase(registrant_of(*registration));
   connected_.erase({registration->connection, registration->id});
   beating_.erase(registration->id);
   persistent_.erase(registration->id);
   instance_count_ -= registration->instances.size();
-  journal.bytes -= size_of(*registration);
-  journal.erase(registration->id);
-  on_changed(registration->service, journal);
+  writer.bytes -= size_of(*registration);
+  writer.erase(registration->id);
+  on_changed(registration->service, writer);
 }
 
-void Services::on_changed(const Name& name, Journal& journal) {
-  journal.changes.services.insert(name);
+void Services::on_changed(const Name& name, RecordWriter& writer) {
+  writer.changes.services.insert(name);
   const auto service = services_.find(name);
   service->second.list.reset();
   if (!service->second.overrides.empty()) return (void)overridden_.insert(name);
@@ -170,7 +170,7 @@ void Services::on_changed(const Name& name, Journal& journal) {
 
 // ---- overrides ----
 
-MaybeError Services::apply(SetOverride command, Journal& journal) {
+MaybeError Services::apply(SetOverride command, RecordWriter& writer) {
   Override& added = command.values;
   const auto service = services_.find(added.service);
   if (service == services_.end() || !service->second.exists()) return unknown_service(added.service);
@@ -182,41 +182,41 @@ MaybeError Services::apply(SetOverride command, Journal& journal) {
     added.instance.metadata = std::move(merged);
     if (MaybeError error = check(added.instance)) return error;
   }
-  if (MaybeError error = journal.check_room(size_of(added), replaces ? size_of(former->second) : 0)) return error;
-  if (replaces) remove_override(added.service, added.instance.address, journal);
-  journal.changes.events.push_back({"instance.overridden", added.service, added.instance.address});
+  if (MaybeError error = writer.check_room(size_of(added), replaces ? size_of(former->second) : 0)) return error;
+  if (replaces) remove_override(added.service, added.instance.address, writer);
+  writer.changes.events.push_back({"instance.overridden", added.service, added.instance.address});
   added.id = 0;
-  journal.write(added);
-  insert(std::move(added), journal);
+  writer.write(added);
+  insert(std::move(added), writer);
   return {};
 }
 
-MaybeError Services::apply(const ForgetOverride& command, Journal& journal) {
+MaybeError Services::apply(const ForgetOverride& command, RecordWriter& writer) {
   const auto service = services_.find(command.service);
   if (service != services_.end() && service->second.overrides.contains(command.address) &&
       !is_registered(command.service, command.address))
-    remove_override(command.service, command.address, journal);
+    remove_override(command.service, command.address, writer);
   return {};
 }
 
-void Services::insert(Override values, Journal& journal) {
+void Services::insert(Override values, RecordWriter& writer) {
   const Name name = values.service;
-  journal.bytes += size_of(values);
+  writer.bytes += size_of(values);
   const Address address = values.instance.address;
   services_[name].overrides.emplace(address, std::move(values));
-  on_changed(name, journal);
+  on_changed(name, writer);
 }
 
-void Services::remove_override(const Name& service, const Address& address, Journal& journal) {
+void Services::remove_override(const Name& service, const Address& address, RecordWriter& writer) {
   const auto removed = services_.at(service).overrides.extract(address);
-  journal.bytes -= size_of(removed.mapped());
-  journal.erase(removed.mapped().id);
-  on_changed(removed.mapped().service, journal);
+  writer.bytes -= size_of(removed.mapped());
+  writer.erase(removed.mapped().id);
+  on_changed(removed.mapped().service, writer);
 }
 
 // ---- settings ----
 
-MaybeError Services::apply(SetService command, Journal& journal) {
+MaybeError Services::apply(SetService command, RecordWriter& writer) {
   ServiceSettings& added = command.settings;
   const auto found = services_.find(added.service);
   Service* service = found != services_.end() && found->second.exists() ? &found->second : nullptr;
@@ -224,47 +224,47 @@ MaybeError Services::apply(SetService command, Journal& journal) {
   if (service != nullptr && command.expect == Expect::absent)
     return Error{Status::invalid, fmt::format("service {}@@{} exists", added.service.group, added.service.name)};
   const ServiceSettings* former = service != nullptr && service->settings ? &*service->settings : nullptr;
-  if (MaybeError error = journal.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
   added.id = former ? former->id : 0;
   if (former != nullptr) {
     if (added.kind == ServiceKind::any) added.kind = former->kind;
-    journal.bytes -= size_of(*former);
+    writer.bytes -= size_of(*former);
   }
-  journal.changes.events.push_back({"service.set", added.service});
-  journal.write(added);
-  insert(std::move(added), journal);
+  writer.changes.events.push_back({"service.set", added.service});
+  writer.write(added);
+  insert(std::move(added), writer);
   return {};
 }
 
-MaybeError Services::apply(const DeleteService& command, Journal& journal) {
+MaybeError Services::apply(const DeleteService& command, RecordWriter& writer) {
   const auto found = services_.find(command.service);
   if (found == services_.end() || !found->second.exists()) return unknown_service(command.service);
   if (!found->second.registrations.empty()) return Error{Status::invalid, "the service has instances"};
-  journal.changes.events.push_back({"service.deleted", command.service});
-  journal.bytes -= size_of(*found->second.settings);
-  journal.erase(found->second.settings->id);
+  writer.changes.events.push_back({"service.deleted", command.service});
+  writer.bytes -= size_of(*found->second.settings);
+  writer.erase(found->second.settings->id);
   found->second.settings.reset();
-  on_changed(command.service, journal);
+  on_changed(command.service, writer);
   return {};
 }
 
-void Services::insert(ServiceSettings settings, Journal& journal) {
+void Services::insert(ServiceSettings settings, RecordWriter& writer) {
   const Name name = settings.service;
-  journal.bytes += size_of(settings);
+  writer.bytes += size_of(settings);
   services_[name].settings = std::move(settings);
-  on_changed(name, journal);
+  on_changed(name, writer);
 }
 
-void Services::drop_vhost(const std::string& vhost, Journal& journal) {
+void Services::drop_vhost(const std::string& vhost, RecordWriter& writer) {
   for (auto at = services_.lower_bound({vhost, {}, {}}); at != services_.end() && at->first.vhost == vhost;
        at = services_.lower_bound({vhost, {}, {}})) {
     const Service& service = at->second;
     if (!service.registrations.empty())
-      remove(service.registrations.begin()->second, journal);
+      remove(service.registrations.begin()->second, writer);
     else if (!service.overrides.empty())
-      remove_override(at->first, service.overrides.begin()->first, journal);
+      remove_override(at->first, service.overrides.begin()->first, writer);
     else
-      (void)apply(DeleteService{at->first}, journal);
+      (void)apply(DeleteService{at->first}, writer);
   }
 }
 

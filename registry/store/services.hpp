@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "registry/store/journal.hpp"
+#include "registry/store/record_writer.hpp"
 
 namespace warren::registry {
 
@@ -29,21 +29,21 @@ class Services {
  public:
   // ---- commands; an error changes nothing ----
 
-  MaybeError apply(Register command, Journal& journal);
-  MaybeError apply(const Deregister& command, Journal& journal);
-  MaybeError apply(const SetHealth& command, Journal& journal);
-  MaybeError apply(const EndConnection& command, Journal& journal);
-  MaybeError apply(SetOverride command, Journal& journal);
-  MaybeError apply(const ForgetOverride& command, Journal& journal);
-  MaybeError apply(SetService command, Journal& journal);
-  MaybeError apply(const DeleteService& command, Journal& journal);
-  void drop_vhost(const std::string& vhost, Journal& journal);
+  MaybeError apply(Register command, RecordWriter& writer);
+  MaybeError apply(const Deregister& command, RecordWriter& writer);
+  MaybeError apply(const SetHealth& command, RecordWriter& writer);
+  MaybeError apply(const EndConnection& command, RecordWriter& writer);
+  MaybeError apply(SetOverride command, RecordWriter& writer);
+  MaybeError apply(const ForgetOverride& command, RecordWriter& writer);
+  MaybeError apply(SetService command, RecordWriter& writer);
+  MaybeError apply(const DeleteService& command, RecordWriter& writer);
+  void drop_vhost(const std::string& vhost, RecordWriter& writer);
 
   // ---- stored records; none may replace another ----
 
-  void insert(Registration registration, Journal& journal);
-  void insert(Override values, Journal& journal);
-  void insert(ServiceSettings settings, Journal& journal);
+  void insert(Registration registration, RecordWriter& writer);
+  void insert(Override values, RecordWriter& writer);
+  void insert(ServiceSettings settings, RecordWriter& writer);
 
   // ---- queries ----
 
@@ -63,11 +63,11 @@ class Services {
   std::uint64_t instance_count() const { return instance_count_; }
 
  private:
-  void remove(RegistrationPtr registration, Journal& journal);
-  void deregister(const RegistrationPtr& registration, Journal& journal);
-  void remove_override(const Name& service, const Address& address, Journal& journal);
+  void remove(RegistrationPtr registration, RecordWriter& writer);
+  void deregister(const RegistrationPtr& registration, RecordWriter& writer);
+  void remove_override(const Name& service, const Address& address, RecordWriter& writer);
   // Must follow every change of the service.
-  void on_changed(const Name& service, Journal& journal);
+  void on_changed(const Name& service, RecordWriter& writer);
 
   std::map<Name, Service> services_;
   // Each registration is in one of these.

@@ -25,8 +25,8 @@ const Name* added_name(const Command& command) {
 
 std::vector<MaybeError> Store::apply(const Batch& batch, std::vector<Command> commands,
                                      const broker::Catalog& catalog) {
-  journal_.limits = batch.limits;
-  journal_.counters.time_ms = std::max(journal_.counters.time_ms + 1, batch.time_ms);
+  writer_.limits = batch.limits;
+  writer_.counters.time_ms = std::max(writer_.counters.time_ms + 1, batch.time_ms);
   WorkBudget::spend_from_all(kCommandUnits * commands.size());
   std::vector<MaybeError> results;
   for (Command& command : commands) {
@@ -35,20 +35,20 @@ std::vector<MaybeError> Store::apply(const Batch& batch, std::vector<Command> co
       continue;
     }
     const auto apply = [this](auto& any) {
-      if constexpr (requires { values_.apply(any, journal_); })
-        return values_.apply(std::move(any), journal_);
+      if constexpr (requires { values_.apply(any, writer_); })
+        return values_.apply(std::move(any), writer_);
       else
-        return services_.apply(std::move(any), journal_);
+        return services_.apply(std::move(any), writer_);
     };
     results.push_back(std::visit(apply, command));
   }
-  journal_.changes.writes.push_back({record_key(0), encode_record(journal_.counters), false});
+  writer_.changes.writes.push_back({record_key(0), encode_record(writer_.counters), false});
   return results;
 }
 
 void Store::drop_vhost(const std::string& vhost) {
-  services_.drop_vhost(vhost, journal_);
-  values_.drop_vhost(vhost, journal_);
+  services_.drop_vhost(vhost, writer_);
+  values_.drop_vhost(vhost, writer_);
 }
 
 bool Store::restore(std::string_view bytes) {
@@ -56,22 +56,22 @@ bool Store::restore(std::string_view bytes) {
   if (!read_message(bytes, record)) return false;
   if (const auto* one = std::get_if<Registration>(&record); one != nullptr && one->instances.empty()) return false;
   const auto insert = [this](auto& any) {
-    if constexpr (requires { values_.insert(any, journal_); })
-      values_.insert(std::move(any), journal_);
-    else if constexpr (requires { services_.insert(any, journal_); })
-      services_.insert(std::move(any), journal_);
+    if constexpr (requires { values_.insert(any, writer_); })
+      values_.insert(std::move(any), writer_);
+    else if constexpr (requires { services_.insert(any, writer_); })
+      services_.insert(std::move(any), writer_);
     else
-      journal_.counters = any;
+      writer_.counters = any;
   };
   std::visit(insert, record);
-  journal_.changes = {};
+  writer_.changes = {};
   return true;
 }
 
 template <class Visit>
 void Store::for_each_record(Visit&& visit) const {
-  if (journal_.counters.time_ms == 0) return;
-  visit(0, journal_.counters);
+  if (writer_.counters.time_ms == 0) return;
+  visit(0, writer_.counters);
   for (const auto& [name, service] : services_.all()) {
     if (service.settings) visit(service.settings->id, *service.settings);
     for (const auto& [registrant, registration] : service.registrations) visit(registration->id, *registration);
@@ -84,7 +84,7 @@ void Store::for_each_record(Visit&& visit) const {
 // A snapshot has each record after its length, a u32.
 std::string Store::snapshot() const {
   std::string bytes;
-  bytes.reserve(journal_.bytes + values_.history_bytes());
+  bytes.reserve(writer_.bytes + values_.history_bytes());
   for_each_record([&]<class Record>(RecordId, const Record& record) {
     const std::size_t start = bytes.size();
     bytes.append(sizeof(std::uint32_t), '\0').push_back(static_cast<char>(Record::kTag));

@@ -18,7 +18,7 @@ class Store {
   std::vector<MaybeError> apply(const Batch& batch, std::vector<Command> commands, const broker::Catalog& catalog);
   // The vhost was deleted. take_changes() must follow.
   void drop_vhost(const std::string& vhost);
-  Changes take_changes() { return std::exchange(journal_.changes, {}); }
+  Changes take_changes() { return std::exchange(writer_.changes, {}); }
 
   // Whether the key of a record in the catalog's table is one of the registry.
   static bool has_key(std::string_view key) { return key.starts_with(static_cast<char>(RaftStateTag::registry)); }
@@ -32,16 +32,16 @@ class Store {
 
   const Services& services() const { return services_; }
   const Values& values() const { return values_; }
-  ListPtr list(const Name& service) const { return services_.list(service, journal_.counters.time_ms + 1); }
+  ListPtr list(const Name& service) const { return services_.list(service, writer_.counters.time_ms + 1); }
   // The size of all records but the history.
-  std::uint64_t bytes() const { return journal_.bytes; }
+  std::uint64_t bytes() const { return writer_.bytes; }
 
  private:
   // Calls visit(id, record).
   template <class Visit>
   void for_each_record(Visit&& visit) const;
 
-  Journal journal_;
+  RecordWriter writer_;
   Services services_;
   Values values_;
 };

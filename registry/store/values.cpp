@@ -4,51 +4,51 @@
 
 namespace warren::registry {
 
-MaybeError Values::apply(SetValue command, Journal& journal) {
+MaybeError Values::apply(SetValue command, RecordWriter& writer) {
   Value& added = command.value;
   const ValuePtr former = find(added.name);
   const bool is_compared = former && !command.expected_md5.empty() && !mutant("ignore_expected_md5");
   if (is_compared && former->md5 != command.expected_md5)
     return Error{Status::conflict, "Cas publish fail, server md5 may have changed."};
-  if (!former && values_.size() >= journal.limits.values) return limit_error("registry.values_max", journal.limits.values);
-  if (MaybeError error = journal.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
-  if (!former || former->md5 != added.md5) journal.changes.values.insert(added.name);
-  journal.changes.events.push_back({"config.set", added.name, {}, command.author.user});
-  if (former) remove(former, journal);
+  if (!former && values_.size() >= writer.limits.values) return limit_error("registry.values_max", writer.limits.values);
+  if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  if (!former || former->md5 != added.md5) writer.changes.values.insert(added.name);
+  writer.changes.events.push_back({"config.set", added.name, {}, command.author.user});
+  if (former) remove(former, writer);
   added.id = former ? former->id : 0;
-  added.modified_ms = journal.counters.time_ms;
-  journal.write(added);
-  add_history({0, former ? Edit::changed : Edit::created, former ? *former : added, std::move(command.author)}, journal);
-  insert(std::move(added), journal);
+  added.modified_ms = writer.counters.time_ms;
+  writer.write(added);
+  add_history({0, former ? Edit::changed : Edit::created, former ? *former : added, std::move(command.author)}, writer);
+  insert(std::move(added), writer);
   return {};
 }
 
-MaybeError Values::apply(const RemoveValue& command, Journal& journal) {
+MaybeError Values::apply(const RemoveValue& command, RecordWriter& writer) {
   const ValuePtr former = find(command.name);
   if (!former) return {};
-  journal.changes.values.insert(command.name);
-  journal.changes.events.push_back({"config.removed", command.name, {}, command.author.user});
-  remove(former, journal);
-  add_history({0, Edit::removed, *former, command.author}, journal);
+  writer.changes.values.insert(command.name);
+  writer.changes.events.push_back({"config.removed", command.name, {}, command.author.user});
+  remove(former, writer);
+  add_history({0, Edit::removed, *former, command.author}, writer);
   return {};
 }
 
-void Values::drop_vhost(const std::string& vhost, Journal& journal) {
+void Values::drop_vhost(const std::string& vhost, RecordWriter& writer) {
   for (auto at = values_.lower_bound({vhost, {}, {}}); at != values_.end() && at->first.vhost == vhost;)
-    remove((at++)->second, journal);
+    remove((at++)->second, writer);
   for (auto at = history_.begin(); at != history_.end();)
-    if (const HistoryPtr entry = (at++)->second; entry->value.name.vhost == vhost) remove_history(entry, journal);
+    if (const HistoryPtr entry = (at++)->second; entry->value.name.vhost == vhost) remove_history(entry, writer);
 }
 
-void Values::insert(Value value, Journal& journal) {
+void Values::insert(Value value, RecordWriter& writer) {
   const auto added = std::make_shared<const Value>(std::move(value));
-  journal.bytes += size_of(*added);
+  writer.bytes += size_of(*added);
   values_.emplace(added->name, added);
 }
 
-void Values::remove(ValuePtr value, Journal& journal) {
-  journal.bytes -= size_of(*value);
-  journal.erase(value->id);
+void Values::remove(ValuePtr value, RecordWriter& writer) {
+  writer.bytes -= size_of(*value);
+  writer.erase(value->id);
   values_.erase(value->name);
 }
 
@@ -59,26 +59,26 @@ ValuePtr Values::find(const Name& name) const {
 
 // ---- history ----
 
-void Values::add_history(HistoryEntry entry, Journal& journal) {
+void Values::add_history(HistoryEntry entry, RecordWriter& writer) {
   const Name name = entry.value.name;
-  entry.time_ms = journal.counters.time_ms;
-  journal.write(entry);
-  insert(std::move(entry), journal);
-  for (auto* own = history_of(name); own != nullptr && own->size() > journal.limits.history_entries; own = history_of(name))
-    remove_history(own->begin()->second, journal);
-  while (history_bytes_ > journal.limits.history_bytes) remove_history(history_.begin()->second, journal);
+  entry.time_ms = writer.counters.time_ms;
+  writer.write(entry);
+  insert(std::move(entry), writer);
+  for (auto* own = history_of(name); own != nullptr && own->size() > writer.limits.history_entries; own = history_of(name))
+    remove_history(own->begin()->second, writer);
+  while (history_bytes_ > writer.limits.history_bytes) remove_history(history_.begin()->second, writer);
 }
 
-void Values::insert(HistoryEntry entry, Journal&) {
+void Values::insert(HistoryEntry entry, RecordWriter&) {
   const auto added = std::make_shared<const HistoryEntry>(std::move(entry));
   history_bytes_ += size_of(*added);
   history_.emplace(added->id, added);
   history_by_name_[added->value.name].emplace(added->id, added);
 }
 
-void Values::remove_history(HistoryPtr entry, Journal& journal) {
+void Values::remove_history(HistoryPtr entry, RecordWriter& writer) {
   history_bytes_ -= size_of(*entry);
-  journal.erase(entry->id);
+  writer.erase(entry->id);
   history_.erase(entry->id);
   const auto own = history_by_name_.find(entry->value.name);
   own->second.erase(entry->id);

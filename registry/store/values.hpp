@@ -6,20 +6,20 @@
 #include <string>
 #include <utility>
 
-#include "registry/store/journal.hpp"
+#include "registry/store/record_writer.hpp"
 
 namespace warren::registry {
 
 class Values {
  public:
   // An error changes nothing.
-  MaybeError apply(SetValue command, Journal& journal);
-  MaybeError apply(const RemoveValue& command, Journal& journal);
-  void drop_vhost(const std::string& vhost, Journal& journal);
+  MaybeError apply(SetValue command, RecordWriter& writer);
+  MaybeError apply(const RemoveValue& command, RecordWriter& writer);
+  void drop_vhost(const std::string& vhost, RecordWriter& writer);
 
   // Stored records; none may replace another.
-  void insert(Value value, Journal& journal);
-  void insert(HistoryEntry entry, Journal& journal);
+  void insert(Value value, RecordWriter& writer);
+  void insert(HistoryEntry entry, RecordWriter& writer);
 
   const std::map<Name, ValuePtr>& all() const { return values_; }
   // Null: there is none.
@@ -31,10 +31,10 @@ class Values {
   std::uint64_t history_bytes() const { return history_bytes_; }
 
  private:
-  void remove(ValuePtr value, Journal& journal);
+  void remove(ValuePtr value, RecordWriter& writer);
   // Removes the oldest entries beyond the limits.
-  void add_history(HistoryEntry entry, Journal& journal);
-  void remove_history(HistoryPtr entry, Journal& journal);
+  void add_history(HistoryEntry entry, RecordWriter& writer);
+  void remove_history(HistoryPtr entry, RecordWriter& writer);
 
   std::map<Name, ValuePtr> values_;
   std::map<RecordId, HistoryPtr> history_;

@@ -17,7 +17,7 @@ registry_tests = files(
   'node/queries_test.cpp',
   'node/registry_test.cpp',
   'node/watchers_test.cpp',
-  'store/journal_test.cpp',
+  'store/record_writer_test.cpp',
   'store/services_test.cpp',
   'store/store_test.cpp',
   'store/values_test.cpp',

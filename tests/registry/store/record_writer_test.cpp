@@ -1,23 +1,23 @@
-#include "registry/store/journal.hpp"
+#include "registry/store/record_writer.hpp"
 
 #include <doctest/doctest.h>
 
 namespace warren::registry::testing {
 
-TEST_CASE("the journal numbers new records, and keeps the id of a changed one") {
-  Journal journal;
+TEST_CASE("the writer numbers new records, and keeps the id of a changed one") {
+  RecordWriter writer;
   Value first, second;
-  journal.write(first);
-  journal.write(second);
-  journal.write(first);
+  writer.write(first);
+  writer.write(second);
+  writer.write(first);
   CHECK(second.id == 2);
-  CHECK(journal.changes.writes.back().key == record_key(1));
+  CHECK(writer.changes.writes.back().key == record_key(1));
 }
 
 TEST_CASE("a full store accepts only changes that do not grow it") {
-  const Journal journal{{}, {.bytes = 100}, 120, {}};
-  CHECK(journal.check_room(11, 10));
-  CHECK_FALSE(journal.check_room(10, 10));
+  const RecordWriter writer{{}, {.bytes = 100}, 120, {}};
+  CHECK(writer.check_room(11, 10));
+  CHECK_FALSE(writer.check_room(10, 10));
 }
 
 }  // namespace warren::registry::testing
