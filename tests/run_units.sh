@@ -1,5 +1,6 @@
 #!/bin/bash
-# tests/run_units.sh PROGRAM...: runs the unit tests in slices on all cores. The last line is 'N passed, N failed, N skipped'.
+# tests/run_units.sh PROGRAM...: runs the unit tests in slices on all cores; UNIT_FILTER may have a filter of doctest.
+# The last line is 'N passed, N failed, N skipped'.
 set -uo pipefail
 SLICE=20
 
@@ -7,7 +8,7 @@ SLICE=20
 # of the slice as passed, so only its count of failures is of use. If the process fails for another reason, all of the slice fails.
 run_slice() {
   local size=$(($2 - $3 + 1 < SLICE ? $2 - $3 + 1 : SLICE)) text failed=0
-  if ! text=$("$1" --no-intro --first="$3" --last=$(($3 + size - 1)) 2>&1); then
+  if ! text=$("$1" ${UNIT_FILTER:-} --no-intro --first="$3" --last=$(($3 + size - 1)) 2>&1); then
     failed=$(sed -n 's/^\[doctest\] test cases:.*| *\([1-9][0-9]*\) failed.*/\1/p' <<<"$text")
     printf '%s\n' "$text"
   fi
@@ -18,7 +19,7 @@ export -f run_slice
 
 total=0 slices=()
 for program; do
-  count=$("$program" --count | sed -n 's/.*current filters: //p')
+  count=$("$program" ${UNIT_FILTER:-} --count | sed -n 's/.*current filters: //p')
   [ -n "$count" ] || exit 1
   total=$((total + count))
   for first in $(seq 1 "$SLICE" "$count"); do slices+=("$program" "$count" "$first"); done

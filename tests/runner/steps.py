@@ -24,9 +24,9 @@ def build(name, kind, targets):
     return Step(name, f"tools/build {kind} {targets}", "build", limit_s=3600)
 
 
-def units(name, kind, needs, programs=UNIT_PROGRAMS):
+def units(name, kind, needs, programs=UNIT_PROGRAMS, only=""):
     paths = " ".join(f"build/{kind}/{program}" for program in programs)
-    return Step(name, f"tests/run_units.sh {paths}", "compute", (needs,), limit_s=1800)
+    return Step(name, f"{only and f'UNIT_FILTER={only} '}tests/run_units.sh {paths}", "compute", (needs,), limit_s=1800)
 
 
 def seeds(name, kind, needs, share=1, first=1, options=""):
@@ -90,7 +90,8 @@ def continuous():
         live("documents", "tests/docs/run.py", clients, operators),
         scenarios("care", "install-care", "build-tools"),
         seeds("fresh-seeds", "release", "build-simulators", first=first_fresh_seed()),
-        units("units-asan", "asan", "build-asan"),
+        # A few long random runs would take most of the time.
+        units("units-asan", "asan", "build-asan", only="--test-suite-exclude=long"),
         seeds("seeds-asan", "asan", "build-asan", share=0.05),
         Step("corpus-asan", "tests/fuzz/replay.sh build/asan", "compute", ("build-asan",)),
     ]
@@ -105,6 +106,7 @@ def remaining():
         Step("build-package", "tools/package", "build", ("install",), 3600),
         Step("build-baseline", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
+        units("long-units-asan", "asan", "build-asan", only="--test-suite=long"),
         units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),
         # The sanitizer never frees its own memory, so a memory alarm would not end.
         live("conformance-tsan", "tests/conformance/run.py --bin build/tsan/warren --shards 3 --jobs 8 --without little_memory", "build-tsan"),

@@ -8,7 +8,7 @@ namespace warren::same_story_test {
 
 using namespace warren::sim;
 
-TEST_CASE("the same seed gives the same event log, byte for byte") {
+TEST_CASE("the same seed gives the same event log, byte for byte" * doctest::test_suite("long")) {
   for (const Mix& mix : mixes())
     for (std::uint64_t seed = 1; seed <= 3; ++seed) {
       const Outcome first = run(seed, mix, true);
@@ -19,7 +19,7 @@ TEST_CASE("the same seed gives the same event log, byte for byte") {
     }
 }
 
-TEST_CASE("the same seed gives the same event log of a cluster") {
+TEST_CASE("the same seed gives the same event log of a cluster" * doctest::test_suite("long")) {
   for (const sim::multi_node::Mix mix : {sim::multi_node::Mix::definitions, sim::multi_node::Mix::mirrors})
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {
       const sim::multi_node::Outcome first = sim::multi_node::World(seed, mix, true).run();

@@ -54,7 +54,7 @@ TEST_CASE("an allowance is full again after a while, and its exhaustion is repor
   CHECK_FALSE(throttle.delays("a", "u", 30'000));
 }
 
-TEST_CASE("the number of stored allowances is bounded") {
+TEST_CASE("the number of stored allowances is bounded" * doctest::test_suite("long")) {
   LoginThrottle throttle;
   for (int i = 0; i < 20'000; ++i) throttle.record_failure(std::to_string(i), "u", 0);
   CHECK(throttle.size() <= LoginThrottle::kAllowancesMax);

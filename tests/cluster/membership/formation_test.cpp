@@ -142,7 +142,8 @@ class FormationSimulation {
 
 }  // namespace
 
-TEST_CASE("nodes that list each other form one cluster, in any order of start, with nodes off, slow or cut off") {
+TEST_CASE("nodes that list each other form one cluster, in any order of start, with nodes off, slow or cut off" *
+          doctest::test_suite("long")) {
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
     CAPTURE(seed);
     Rng rng(seed);

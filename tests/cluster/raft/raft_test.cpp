@@ -35,7 +35,7 @@ TEST_CASE("a wrong transcript is detected") {
   CHECK(testing::rerun_transcript("group disc\nelekt 1\n") == "group disc\nelekt 1\n  not understood\n");
 }
 
-TEST_CASE("a hundred seeds break no invariant, and every group recovers") {
+TEST_CASE("a hundred seeds break no invariant, and every group recovers" * doctest::test_suite("long")) {
   int lost = 0;
   std::size_t definitions = 0;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {

@@ -58,7 +58,7 @@ StoreContent missing_after(StoreFolder& folder, const StoreContent& expected) {
 
 }  // namespace
 
-TEST_CASE("any damage to one file of the index loses nothing, and the file is kept") {
+TEST_CASE("any damage to one file of the index loses nothing, and the file is kept" * doctest::test_suite("long")) {
   const SampleStore sample;
   Rng rng(2);
   std::size_t reported = 0;
@@ -140,7 +140,8 @@ TEST_CASE("a missing file of the index is restored, and missing bodies are lost 
   }
 }
 
-TEST_CASE("after damage to all files the store opens, says what is lost, and accepts commits") {
+TEST_CASE("after damage to all files the store opens, says what is lost, and accepts commits" *
+          doctest::test_suite("long")) {
   const SampleStore sample;
   Rng rng(4);
   std::size_t reported = 0;

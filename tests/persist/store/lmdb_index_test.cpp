@@ -105,7 +105,8 @@ void commit_until_crash(StoreFolder& folder, Rng& rng, StoreContent& content, St
 
 }  // namespace
 
-TEST_CASE("after errors, crashes and power failures the store has exactly the successful commits") {
+TEST_CASE("after errors, crashes and power failures the store has exactly the successful commits" *
+          doctest::test_suite("long")) {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     CAPTURE(seed);
     Rng rng(seed);

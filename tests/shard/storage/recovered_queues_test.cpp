@@ -213,7 +213,8 @@ class RandomRestarts {
 
 }  // namespace
 
-TEST_CASE("a queue that restarts at any moment has all persistent messages that were not removed, in order") {
+TEST_CASE("a queue that restarts at any moment has all persistent messages that were not removed, in order" *
+          doctest::test_suite("long")) {
   for (std::uint64_t seed = 1; seed <= 400; ++seed) {
     INFO("seed " << seed);
     RandomRestarts(seed).run();

@@ -93,7 +93,8 @@ class RandomHistory {
 
 }  // namespace
 
-TEST_CASE("after any commands the stored records restore the same catalog, and no id is reused") {
+TEST_CASE("after any commands the stored records restore the same catalog, and no id is reused" *
+          doctest::test_suite("long")) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     CAPTURE(seed);
     RandomHistory history(seed);

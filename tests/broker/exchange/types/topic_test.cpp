@@ -148,7 +148,7 @@ TEST_CASE("the trie matches like the reference implementation while bindings are
   }
 }
 
-TEST_CASE("a route that takes many steps is the same as one that takes a single step") {
+TEST_CASE("a route that takes many steps is the same as one that takes a single step" * doctest::test_suite("long")) {
   Rng rng(12);
   CatalogFixture world;
   world.declare_exchange("t", "topic");

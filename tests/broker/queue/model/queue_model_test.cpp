@@ -25,12 +25,12 @@ void run_random_commands(std::uint64_t lives, QueueStorageMode kind) {
 
 TEST_CASE("random runs of a queue match the model") { run_random_commands(kRuns, QueueStorageMode::in_memory); }
 
-TEST_CASE("random runs with paged-out messages match the model") {
+TEST_CASE("random runs with paged-out messages match the model" * doctest::test_suite("long")) {
   run_random_commands(kRuns, QueueStorageMode::paged);
 }
 
-TEST_CASE(
-    "random runs of durable queues match the model, and persistent messages are confirmed when they are durable") {
+TEST_CASE("random runs of durable queues match the model, and persistent messages are confirmed when they are durable" *
+          doctest::test_suite("long")) {
   run_random_commands(kRuns, QueueStorageMode::durable);
 }
 

@@ -211,7 +211,7 @@ using Positions = std::vector<Position>;
 
 }  // namespace
 
-TEST_CASE("messages keep their order however they move between memory and store") {
+TEST_CASE("messages keep their order however they move between memory and store" * doctest::test_suite("long")) {
   for (std::uint64_t seed = 1; seed <= 1500; ++seed) {
     CheckedLevel levels(seed);
     INFO("seed " << seed);
@@ -223,7 +223,8 @@ TEST_CASE("messages keep their order however they move between memory and store"
   }
 }
 
-TEST_CASE("messages that are missing in a corrupt chunk are counted as lost, and the rest keeps its order") {
+TEST_CASE("messages that are missing in a corrupt chunk are counted as lost, and the rest keeps its order" *
+          doctest::test_suite("long")) {
   for (std::uint64_t seed = 1; seed <= 500; ++seed) {
     CheckedLevel levels(seed);
     INFO("seed " << seed);

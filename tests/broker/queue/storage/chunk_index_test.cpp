@@ -192,7 +192,7 @@ class CheckedIndex {
 
 }  // namespace
 
-TEST_CASE("the index matches a model with a set per chunk") {
+TEST_CASE("the index matches a model with a set per chunk" * doctest::test_suite("long")) {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     CheckedIndex checked(seed);
     INFO("seed " << seed);
