@@ -24,10 +24,11 @@ SIMULATORS = {
     "mirrors": "cluster-sim --mix mirrors",
     "failovers": "cluster-sim --mix failovers",
     "partitions": "cluster-sim --mix partitions",
+    "registry": "cluster-sim --mix registry",
 }
 # The simulator for each group of mutants, and how many seeds it may need.
 SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
-SEARCHES["partitions"] = "partitions"
+SEARCHES |= {"partitions": "partitions", "registry": "registry"}
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 

@@ -113,6 +113,8 @@ class ClusterChecks {
   // Requires: all live nodes have the same catalog.
   void check_definitions(const Member& any);
   void check_messages();
+  // Whether what this generation of the log has committed at this revision may be lost.
+  bool is_abandoned(std::uint64_t generation, Revision revision, const Member& any) const;
   // Whether this one of entities() exists only because of its divergent messages. Requires: check_definitions().
   bool is_declared_again(const Entity& queue) const {
     return abandoned_queues_.contains(static_cast<std::size_t>(&queue - entities_.data()));
@@ -132,8 +134,6 @@ class ClusterChecks {
   std::map<std::string, long> counts;
 
  private:
-  bool is_abandoned(std::uint64_t generation, Revision revision, const Member& any) const;
-
   SimContext& sim_;
   Timeouts timeouts_;
   bool every_partition_runs_ = false;

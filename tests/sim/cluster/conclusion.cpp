@@ -41,6 +41,7 @@ void World::check_end() {
   if (!has_converged(&why)) run_until(sim_.now + kSecond);
   if (!has_converged(&why)) return sim_.fail("the cluster stays converged", "{}", why);
   checks_.check_definitions(*leader());
+  if (registry_) return registry_->check_end();
   check_exclusive_queues();
   if (!sim_.failed() && mix_ == Mix::mirrors) check_mirrors_at_end();
   if (!sim_.failed()) drain_queues();

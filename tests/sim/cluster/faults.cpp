@@ -55,7 +55,8 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   if (mix == Mix::failovers) scenario_ = Scenario::failovers;
   const bool two = scenario_ == Scenario::split;
   const bool is_for_counting = nodes != 0;
-  if (!is_for_counting) nodes = two ? 2 : mix >= Mix::failovers ? 3 + rng_.below(4) : 2 + rng_.below(6);
+  const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
+  if (!is_for_counting) nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(6);
   create_members(nodes);
   if (is_for_counting) return;
   if (mix == Mix::partitions) {
@@ -63,6 +64,10 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
     return;
   }
   mix == Mix::failovers ? plan_failovers() : choose_settings();
+  if (mix == Mix::registry) {
+    registry_.emplace(*this, rng_.next());
+    return;
+  }
   const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
   for (std::uint32_t number = clients; number > 0; --number)
     clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,
@@ -94,7 +99,8 @@ void World::form_cluster() {
   schedule(0, 0, CheckTimeouts{});
   schedule(random(2 * kSecond), 0, Fault{});
   schedule(random(200 * kMilli), 0, OperatorTurn{});
-  for (std::size_t client = 0; client < connections_.size(); ++client) schedule(random(kSecond), 0, ClientTurn{client});
+  const std::size_t clients = registry_ ? registry_->client_count() : connections_.size();
+  for (std::size_t client = 0; client < clients; ++client) schedule(random(kSecond), 0, ClientTurn{client});
 }
 
 // The first node bootstraps the cluster. Most other nodes join before the workload begins.
@@ -158,6 +164,7 @@ void World::start(Member& member) {
   sim_.log("{} starts with {} shards as node {}, incarnation {}; last applied {}, {} entries in its log",
            member.identity.name, member.shards, member.identity.self.value, member.identity.incarnation, applied,
            agreement.entries.size());
+  if (registry_) registry_->on_start(member, settings);
   start_shards(member, settings, *std::move(recovered));
   if (std::exchange(member.lost_power, false)) checks_.on_state_lost(member);
   member.seen_revision = {};
@@ -188,6 +195,7 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
       (request->second.removal ? entity->deleted : entity->created) = RequestState::unknown;
     request = pending_requests_.erase(request);
   }
+  if (registry_) registry_->on_crash(member, kind);
   mirrors_.on_crash(member, power);
   restarts_.crashes(member, kind);
   network_.end_process(member.index);

@@ -1,5 +1,6 @@
-// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions] [--story]: simulates one
-// cluster per seed. Exits with 1 if a check fails. With --count-messages NODES it counts the messages between nodes.
+// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions|registry] [--story]:
+// simulates one cluster per seed. Exits with 1 if a check fails. With --count-messages NODES it counts the messages
+// between nodes.
 #include <fmt/core.h>
 
 #include <cstdlib>
@@ -45,6 +46,8 @@ std::optional<Options> read_options(int count, char** arguments) {
       options.mix = warren::sim::multi_node::Mix::failovers;
     else if (argument == "--mix" && std::string_view(value) == "partitions")
       options.mix = warren::sim::multi_node::Mix::partitions;
+    else if (argument == "--mix" && std::string_view(value) == "registry")
+      options.mix = warren::sim::multi_node::Mix::registry;
     else if (argument != "--mutant" || !warren::enable_mutant(value))
       return std::nullopt;
   }
@@ -59,8 +62,8 @@ int main(int count, char** arguments) {
   constexpr int kFailedMax = 10;
   const std::optional<Options> options = read_options(count, arguments);
   if (!options) {
-    fmt::print(
-        "usage: cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions] [--story]\n");
+    fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
+    fmt::print("MIX: mirrors, failovers, membership, partitions or registry\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
     return 64;

@@ -25,5 +25,8 @@ sim_sources += files(
   'traffic.cpp',
   'work.cpp',
   'world.cpp',
+  'registry/change_checks.cpp',
+  'registry/registry_client.cpp',
+  'registry/registry_work.cpp',
 )
 cluster_sim_main = files('main.cpp')

@@ -12,6 +12,7 @@ void World::on_event(Member&, OperatorTurn&) {
   Member* at = any_up();
   if (at == nullptr || at->frozen(sim_.now)) return;
   if (mix_ == Mix::partitions) return change_partitions(*at);
+  if (registry_ && !rng_.one_in(4)) return rng_.one_in(3) ? registry_->change_vhost(*at) : void();
   if (mix_ == Mix::mirrors && !rng_.one_in(4)) return mirror_work(*at);
   if (mix_ == Mix::membership && rng_.one_in(3)) return change_membership();
   switch (rng_.below(8)) {
@@ -190,6 +191,7 @@ void World::left(NodeId node) {
 // ---- clients ----
 
 void World::on_event(Member&, ClientTurn& event) {
+  if (registry_) return registry_->take_turn(event.client);
   schedule(5 * kMilli + random(faults_off_ ? 10 * kMilli : 60 * kMilli), 0, event);
   Connection& client = *connections_[event.client];
   if (!client.connected()) {

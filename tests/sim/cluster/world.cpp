@@ -87,8 +87,10 @@ void World::note_disc_nodes() {
 }
 
 Now World::clock(const Member& member) const {
-  return {sim_.now / kMilli + member.clock_offset_ms, kWallStart + sim_.now / kSecond,
-          static_cast<std::int32_t>(sim_.now / kMilli % (kSecond / kMilli))};
+  // The registry takes the times of its lists from wall clocks, so there these differ, by up to 100 ms.
+  const Micros wall = sim_.now + (registry_ ? member.clock_offset_ms : 0);
+  return {sim_.now / kMilli + member.clock_offset_ms, kWallStart + wall / kSecond,
+          static_cast<std::int32_t>(wall / kMilli % (kSecond / kMilli))};
 }
 
 void World::arm(Member& member, ShardIndex index, Instant at_ms) {
@@ -159,6 +161,7 @@ void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects&
   for (cluster::RpcReply& reply : effects.rpc_replies)
     respond_to_rpc(member, reply.rpc_id, true, std::move(reply.response));
   deliver_to_clients(member, index, effects);
+  if (registry_ && index == shard::kControllerShard) registry_->on_effects(member, effects);
   for (const cluster::AdminReply& reply : effects.admin_replies) on_reply(member, reply);
   arm(member, index, effects.wake_at_ms);
 }

@@ -24,6 +24,7 @@
 #include "tests/sim/cluster/network.hpp"
 #include "tests/sim/cluster/outcome.hpp"
 #include "tests/sim/cluster/partitions/key_client.hpp"
+#include "tests/sim/cluster/registry/registry_work.hpp"
 
 namespace warren::sim::multi_node {
 
@@ -37,6 +38,7 @@ class World {
   Outcome count_messages();
 
  private:
+  friend class RegistryWork;
   struct Control {
     MemberIndex from = 0;
     std::uint64_t to_process = 0;
@@ -266,7 +268,6 @@ class World {
   void check_mirrors_at_end();
   void mirror_all_queues();
   bool wait_for_equal_mirrors();
-
   void set_draining(Member& at, bool on);
   void transfer_repeatedly();
 
@@ -334,7 +335,6 @@ class World {
   bool is_in_catalog(const Member& member) const;  // of the leader, which must exist
   Now clock(const Member& member) const;
   Micros random(Micros bound) { return static_cast<Micros>(rng_.below(static_cast<std::uint64_t>(bound))); }
-
   Micros trigger_random(Micros bound) {
     return static_cast<Micros>(trigger_rng_.below(static_cast<std::uint64_t>(bound) + 1));
   }
@@ -358,6 +358,7 @@ class World {
   KeyChecks keys_;
   std::vector<std::unique_ptr<KeyClient>> key_clients_;
   std::vector<Connection*> connections_;  // clients_ or key_clients_
+  std::optional<RegistryWork> registry_;
   std::multimap<Micros, ScheduledEvent> schedule_;
   std::map<std::pair<MemberIndex, cluster::AdminRequestId>, OperatorRequest> pending_requests_;
   cluster::AdminRequestId requests_ = 0;

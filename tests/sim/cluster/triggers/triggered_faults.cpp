@@ -33,7 +33,7 @@ bool may_recover_alone(const Member& member) {
 
 // Draws from a random generator of its own, so that the other mixes keep their sequences.
 void World::plan_triggered_faults() {
-  if (mix_ != Mix::definitions) return;
+  if (mix_ != Mix::definitions && mix_ != Mix::registry) return;
   if (!trigger_rng_.one_in(4)) trigger_each_ = 2 + trigger_rng_.below(20);
   if (trigger_rng_.one_in(4)) {
     group_.raft.election_ms = 100 + static_cast<Instant>(trigger_rng_.below(400));
@@ -148,6 +148,7 @@ bool World::split_during_change(Member& member) {
 
 // Called for every control message between two nodes.
 void World::on_message_sent(Member& from, Member& to, std::string_view bytes) {
+  if (bytes.starts_with(static_cast<char>(ControlTag::registry_beats))) return;
   cluster::ControlMessage message;
   if (!cluster::decode(bytes, message))
     return sim_.fail("messages between nodes can be decoded", "cannot decode a control message");
