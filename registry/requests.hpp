@@ -167,7 +167,7 @@ struct ValuePush {
   Name name;
   std::vector<ClientId> clients;
 };
-// Registrations of the client were removed behind its back. The driver closes it, so that it registers again.
+// The client has lost registrations, or may not read what it watches. The driver closes it, so that it asks again.
 struct Evict {
   ClientId client = 0;
 };

@@ -123,6 +123,7 @@ RegistryHost::Writes RegistryHost::on_catalog_changed(const broker::CatalogChang
   bool has_dropped = false;
   for (const broker::Change& change : applied.changes)
     if (const auto* deleted = std::get_if<broker::VhostDeleted>(&change)) {
+      registry_.evict_from(deleted->vhost.name, process());
       store_.drop_vhost(deleted->vhost.name);
       has_dropped = true;
     }

@@ -65,6 +65,13 @@ void Registry::evict_all() {
   for (const ClientId client : registrants_) effects_.outputs.emplace_back(Evict{client});
 }
 
+void Registry::evict_from(const std::string& vhost, const Connection& process) {
+  for (const auto& [key, registration] : store_.services().of_connections())
+    if (const Connection& of = key.first;
+        registration->service.vhost == vhost && Connection{of.node, of.incarnation} == process)
+      effects_.outputs.emplace_back(Evict{of.client});
+}
+
 void Registry::on_replaced(const Store& former, const Connection& process) {
   subscribers_.on_all_changed();
   listeners_.on_all_changed();
@@ -139,13 +146,17 @@ void Registry::end_closed_connections(const View& view) {
 }
 
 void Registry::push_changes(const View& view) {
-  // A permission may have been withdrawn since the client asked.
+  // A permission or the vhost may have gone since the client asked. If it only missed this push, it would keep an old
+  // state when they return.
   const auto readers = [&](Subject subject, const Name& name, const Watchers::Clients& clients) {
     std::vector<ClientId> allowed;
     const std::string* allowed_user = nullptr;
     for (const auto& [client, user] : clients) {
       const bool is_known = allowed_user != nullptr && *allowed_user == user;
-      if (!is_known && !access_.may(user, Permission::read, subject, name, view.catalog)) continue;
+      if (!is_known && !access_.may(user, Permission::read, subject, name, view.catalog)) {
+        effects_.outputs.emplace_back(Evict{client});
+        continue;
+      }
       allowed_user = &user;
       allowed.push_back(client);
     }

@@ -47,6 +47,8 @@ class Registry {
   void on_completed(std::uint64_t number, const MaybeError& failure);
   // The leader took this process for lost, and removes the registrations of its clients.
   void evict_all();
+  // The store is about to drop the vhost, with the registrations of this process in it.
+  void evict_from(const std::string& vhost, const Connection& process);
   // A snapshot has replaced the store.
   void on_replaced(const Store& former, const Connection& process);
 

@@ -47,6 +47,9 @@ std::vector<MaybeError> Store::apply(const Batch& batch, std::vector<Command> co
 }
 
 void Store::drop_vhost(const std::string& vhost) {
+  if (writer_.counters.time_ms == 0) return;
+  ++writer_.counters.time_ms;  // for the lists that become empty
+  writer_.changes.writes.push_back({record_key(0), encode_record(writer_.counters), false});
   services_.drop_vhost(vhost, writer_);
   values_.drop_vhost(vhost, writer_);
 }

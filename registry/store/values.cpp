@@ -34,8 +34,10 @@ MaybeError Values::apply(const RemoveValue& command, RecordWriter& writer) {
 }
 
 void Values::drop_vhost(const std::string& vhost, RecordWriter& writer) {
-  for (auto at = values_.lower_bound({vhost, {}, {}}); at != values_.end() && at->first.vhost == vhost;)
+  for (auto at = values_.lower_bound({vhost, {}, {}}); at != values_.end() && at->first.vhost == vhost;) {
+    writer.changes.values.insert(at->first);
     remove((at++)->second, writer);
+  }
   for (auto at = history_.begin(); at != history_.end();)
     if (const HistoryPtr entry = (at++)->second; entry->value.name.vhost == vhost) remove_history(entry, writer);
 }
