@@ -198,6 +198,7 @@ Registry::Handler::Reply Registry::Handler::operator()(Listen& call) {
     // Without a leader this node would not say that the value is absent, and the client would ask in a loop.
     const ValuePtr value = store_.values().find(name);
     if (value ? value->md5 != md5 : !md5.empty() && view_.leader) stale.indexes.push_back(i);
+    registry_.has_hidden_absence_ |= !value && !md5.empty() && !view_.leader;
   }
   return Answer(std::move(stale));
 }

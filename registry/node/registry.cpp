@@ -96,7 +96,8 @@ ListPtr Registry::list(const Name& service, const View& view) {
 // ---- what is due ----
 
 bool Registry::needs_checks() const {
-  return store_.services().instance_count() != 0 || !store_.services().overridden().empty() || subscribers_.size() != 0;
+  return store_.services().instance_count() != 0 || !store_.services().overridden().empty() || subscribers_.size() != 0 ||
+         has_hidden_absence_;
 }
 
 Instant Registry::deadline() const {
@@ -126,6 +127,7 @@ Effects Registry::take_effects(const View& view) {
 void Registry::check(const View& view) {
   check_at_ = view.now.instant_ms + Expiry::kCheckEach_ms;
   if (subscribers_.has(broker_service())) list(broker_service(), view);
+  if (view.leader && std::exchange(has_hidden_absence_, false)) listeners_.on_all_changed();
   const std::vector<Command> expired = expiry_.check(store_, settings_, view);
   if (!view.leader || ephemeral_.has_own_commands()) return;
   for (const Command& command : expired) propose_own(command);

@@ -85,6 +85,7 @@ class Registry {
   Watchers listeners_;
   std::set<ClientId> registrants_;  // the open connections that have asked for a registration
   Instant keep_closed_until_ = 0;   // this node has closed its connections itself, so their clients need time
+  bool has_hidden_absence_ = false;  // without a leader, a listener was not told that its value is absent
   BeatReports reports_;
   Expiry expiry_;
   Probes probes_;
