@@ -168,6 +168,7 @@ struct Batch {
   WallMillis time_ms = 0;    // by its clock
   Limits limits = {};
   std::vector<std::string> commands = {};  // each written with write_message()
+  bool renews_lists = false;  // all lists get the time of this batch, and are pushed
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -175,6 +176,7 @@ struct Batch {
     visit.number(2, self.time_ms);
     visit.record(3, self.limits);
     visit.texts(4, self.commands);
+    visit.flag(5, self.renews_lists);
   }
 };
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/features.hpp"
 #include "base/records.hpp"
 #include "base/work_budget.hpp"
+#include "broker/catalog/checks.hpp"
 
 namespace warren::registry {
 namespace {
@@ -51,6 +53,7 @@ void Registry::on(const ProbeResult& result, const View&) {
 void Registry::on_changed(const Changes& changes) {
   for (const Name& service : changes.services) subscribers_.on_changed(service);
   for (const Name& value : changes.values) listeners_.on_changed(value);
+  if (changes.renews_lists) subscribers_.on_all_changed();
 }
 
 void Registry::on_applied(std::uint64_t number, const std::vector<MaybeError>& results) {
@@ -59,6 +62,7 @@ void Registry::on_applied(std::uint64_t number, const std::vector<MaybeError>& r
 
 void Registry::on_completed(std::uint64_t number, const MaybeError& failure) {
   for (Outbox* outbox : {&ephemeral_, &definitions_}) outbox->on_completed(number, failure, effects_.outputs);
+  wants_renewal_ |= failure && number == renewal_batch_;
 }
 
 void Registry::evict_all() {
@@ -72,7 +76,13 @@ void Registry::evict_from(const std::string& vhost, const Connection& process) {
       effects_.outputs.emplace_back(Evict{of.client});
 }
 
+void Registry::renew_lists(WallMillis after_ms) {
+  wants_renewal_ = settings_.is_on;
+  renew_after_ms_ = std::max(renew_after_ms_, after_ms);
+}
+
 void Registry::on_replaced(const Store& former, const Connection& process) {
+  if (former.time_ms() != 0) renew_lists(former.time_ms() + 1);
   subscribers_.on_all_changed();
   listeners_.on_all_changed();
   auto before = registrations_of(former, process);
@@ -97,7 +107,7 @@ ListPtr Registry::list(const Name& service, const View& view) {
 
 bool Registry::needs_checks() const {
   return store_.services().instance_count() != 0 || !store_.services().overridden().empty() || subscribers_.size() != 0 ||
-         has_hidden_absence_;
+         has_hidden_absence_ || wants_renewal_;
 }
 
 Instant Registry::deadline() const {
@@ -128,11 +138,20 @@ void Registry::check(const View& view) {
   check_at_ = view.now.instant_ms + Expiry::kCheckEach_ms;
   if (subscribers_.has(broker_service())) list(broker_service(), view);
   if (view.leader && std::exchange(has_hidden_absence_, false)) listeners_.on_all_changed();
+  if (wants_renewal_) propose_renewal(view);
   const std::vector<Command> expired = expiry_.check(store_, settings_, view);
   if (!view.leader || ephemeral_.has_own_commands()) return;
   for (const Command& command : expired) propose_own(command);
   end_closed_connections(view);
   if (view.runs_probes) probes_.start_due(store_.services(), view.now.instant_ms, effects_.outputs);
+}
+
+void Registry::propose_renewal(const View& view) {
+  if (!view.is_serving || !view.leader || broker::check_feature(view.catalog, kRegistry)) return;
+  wants_renewal_ = false;
+  renewal_batch_ = ++last_batch_;
+  const Batch batch{renewal_batch_, std::max(view.wall_ms(), renew_after_ms_), settings_.limits, {}, true};
+  effects_.proposals.push_back({renewal_batch_, false, write_record(batch)});
 }
 
 // The first attempt may have failed, or have left some registrations.

@@ -49,6 +49,9 @@ class Registry {
   void evict_all();
   // The store is about to drop the vhost, with the registrations of this process in it.
   void evict_from(const std::string& vhost, const Connection& process);
+  // Clients may have lists from this node whose state the cluster has discarded, and would ignore those with an
+  // earlier time. So all lists must get a time after this one, and after that of the clock.
+  void renew_lists(WallMillis after_ms);
   // A snapshot has replaced the store.
   void on_replaced(const Store& former, const Connection& process);
 
@@ -71,6 +74,7 @@ class Registry {
   ListPtr list(const Name& service, const View& view);
   bool needs_checks() const;
   void check(const View& view);
+  void propose_renewal(const View& view);
   void end_closed_connections(const View& view);
   void push_changes(const View& view);
 
@@ -85,7 +89,10 @@ class Registry {
   Watchers listeners_;
   std::set<ClientId> registrants_;  // the open connections that have asked for a registration
   Instant keep_closed_until_ = 0;   // this node has closed its connections itself, so their clients need time
-  bool has_hidden_absence_ = false;  // without a leader, a listener was not told that its value is absent
+  bool has_hidden_absence_ = false;  // a listener has a value that this node, without a leader, lacked
+  bool wants_renewal_ = false;
+  WallMillis renew_after_ms_ = 0;
+  std::uint64_t renewal_batch_ = 0;  // the last one that was proposed
   BeatReports reports_;
   Expiry expiry_;
   Probes probes_;

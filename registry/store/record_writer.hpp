@@ -27,6 +27,7 @@ struct Changes {
   std::set<Name> services;  // their lists may have changed
   std::set<Name> values;    // their content has
   std::vector<Event> events;
+  bool renews_lists = false;
 };
 
 // The record with id zero.

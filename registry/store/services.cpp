@@ -268,6 +268,11 @@ void Services::drop_vhost(const std::string& vhost, RecordWriter& writer) {
   }
 }
 
+void Services::renew_lists(RecordWriter& writer) {
+  for (auto& [name, service] : services_) service.list.reset();
+  writer.changes.renews_lists = true;
+}
+
 // ---- queries ----
 
 ListPtr Services::list(const Name& name, WallMillis time_ms) const {

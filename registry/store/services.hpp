@@ -38,6 +38,7 @@ class Services {
   MaybeError apply(SetService command, RecordWriter& writer);
   MaybeError apply(const DeleteService& command, RecordWriter& writer);
   void drop_vhost(const std::string& vhost, RecordWriter& writer);
+  void renew_lists(RecordWriter& writer);
 
   // ---- stored records; none may replace another ----
 

@@ -28,6 +28,7 @@ std::vector<MaybeError> Store::apply(const Batch& batch, std::vector<Command> co
   writer_.limits = batch.limits;
   writer_.counters.time_ms = std::max(writer_.counters.time_ms + 1, batch.time_ms);
   WorkBudget::spend_from_all(kCommandUnits * commands.size());
+  if (batch.renews_lists) services_.renew_lists(writer_);
   std::vector<MaybeError> results;
   for (Command& command : commands) {
     if (const Name* name = added_name(command); name != nullptr && catalog.find_vhost(name->vhost) == nullptr) {

@@ -33,6 +33,8 @@ class Store {
   const Services& services() const { return services_; }
   const Values& values() const { return values_; }
   ListPtr list(const Name& service) const { return services_.list(service, writer_.counters.time_ms + 1); }
+  // The time of the last change; zero: there was none.
+  WallMillis time_ms() const { return writer_.counters.time_ms; }
   // The size of all records but the history.
   std::uint64_t bytes() const { return writer_.bytes; }
 
