@@ -1,5 +1,5 @@
-// Fuzzes a connection of Nacos over gRPC. The output consists of whole frames of HTTP/2, and a connection that has ended
-// holds nothing of the shared budget. The first byte chooses the size of the reads, the answers and the pace.
+// Fuzzes a connection of Nacos over gRPC. The output consists of whole frames of HTTP/2, and a connection that has
+// ended holds nothing of the shared budget. The first byte chooses the size of the reads, the answers and the pace.
 #include <cstdint>
 #include <string>
 #include <string_view>

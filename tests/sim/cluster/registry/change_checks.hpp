@@ -42,8 +42,8 @@ class ChangeChecks {
     RegistryKey key;
     std::string content;
     std::string expected_md5;
-    std::uint64_t sent_at = 0;          // by `events_`
-    std::uint64_t sent_in = 0;          // generation of the log
+    std::uint64_t sent_at = 0;              // by `events_`
+    std::uint64_t sent_in = 0;              // generation of the log
     std::uint64_t acknowledged_at = kOpen;  // without an acknowledgement it may be applied at any time
     std::uint64_t acknowledged_in = 0;
     Revision revision = {};  // of the catalog then

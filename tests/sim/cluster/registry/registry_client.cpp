@@ -237,7 +237,8 @@ std::string RegistryClient::difference(const Member& leader) const {
     if (exists(service) && (!one.accepted || !have_equal_instances(*one.accepted, *store.list(service))))
       return text("has an old list of", service);
   for (const auto& [name, one] : listeners_)
-    if (const registry::ValuePtr value = store.values().find(name); exists(name) && one.md5 != (value ? value->md5 : ""))
+    if (const registry::ValuePtr value = store.values().find(name);
+        exists(name) && one.md5 != (value ? value->md5 : ""))
       return text("has an old value of", name);
   return {};
 }

@@ -23,8 +23,8 @@ struct RegistryScene {
   SimContext& sim;
   ClusterChecks& cluster;
   ChangeChecks changes{sim, cluster};
-  Instant removal_ms = 0;    // of a silent instance
-  Micros beat_gap_max = 0;   // an instance with a longer one between acknowledged beats may be removed
+  Instant removal_ms = 0;     // of a silent instance
+  Micros beat_gap_max = 0;    // an instance with a longer one between acknowledged beats may be removed
   std::uint64_t numbers = 0;  // for connections, requests and contents
   // The first list that any client got, by generation, service and time.
   std::map<std::tuple<std::uint64_t, registry::Name, registry::WallMillis>, registry::ListPtr> lists = {};
