@@ -38,7 +38,7 @@ struct Rig {
     change(broker::NodeUp{kProcess.node, kProcess.incarnation, "h", 1, {}, kFeatureLevel});
     change(broker::AddVhost{"/"});
     change(broker::AddVhost{"other"});
-    change(broker::PutUser{{.name = "app"}});
+    change(broker::PutUser{{"app", {}, {}}});
     change(broker::SetPermission{"/", "app", "", ".*", ".*"});
   }
 
@@ -76,6 +76,7 @@ struct Rig {
     REQUIRE(responses.size() == 1);
     return std::move(responses.front().outcome);
   }
+  void call(Call call, ClientId client = 1) { REQUIRE(ask(std::move(call), client).ok()); }
   template <class Wanted>
   Wanted answer(Call call, ClientId client = 1) {
     const Outcome outcome = ask(std::move(call), client);

@@ -65,7 +65,7 @@ TEST_CASE("a subscriber that does not read gets only the newest list") {
   client.set_up();
   CHECK(has(client.call("SubscribeServiceRequest", kSubscription), "NotifySubscriberRequest"));
   for (const std::uint16_t port : {1111, 2222}) {
-    client.rig.ask(registration(port));
+    client.rig.call(registration(port));
     client.run();
   }
   const std::string pushes = client.read()[1];

@@ -9,7 +9,7 @@ namespace warren::registry::testing {
 TEST_CASE("a silent instance is unhealthy after 15 s and gone after 30 s, and a beat makes it healthy") {
   Rig rig;
   const auto is_unhealthy = [&] { return rig.store.list(named("shop"))->instances.at(0)->is_unhealthy; };
-  rig.ask(registration(1, Lifetime::beats));
+  rig.call(registration(1, Lifetime::beats));
   rig.pass(15'000);
   CHECK_FALSE(is_unhealthy());
   rig.pass(1500);
@@ -24,7 +24,7 @@ TEST_CASE("a silent instance is unhealthy after 15 s and gone after 30 s, and a 
 
 TEST_CASE("no instance expires for a time in which its beats could not reach the leader") {
   Rig rig;
-  rig.ask(registration(1, Lifetime::beats));
+  rig.call(registration(1, Lifetime::beats));
   rig.pass(1000);
   SUBCASE("a pause") { rig.view.now.instant_ms += 60'000; }
   SUBCASE("no leader") { rig.view.leader = {}, rig.pass(60'000); }
@@ -46,10 +46,10 @@ TEST_CASE("the instances of a lost process stay for the grace period") {
 
 TEST_CASE("an override is forgotten a minute after its instance") {
   Rig rig;
-  rig.ask(registration(1));
-  rig.ask(SetOverride{{0, named("shop"), instance_at(1)}});
+  rig.call(registration(1));
+  rig.call(SetOverride{{0, named("shop"), instance_at(1)}});
   rig.pass(2 * Expiry::kOverrideKept_ms);
-  rig.ask(Deregister{named("shop")});
+  rig.call(Deregister{named("shop")});
   rig.pass(Expiry::kOverrideKept_ms - 1000);
   CHECK(rig.store.bytes() != 0);
   rig.pass(2000);

@@ -9,7 +9,7 @@ namespace warren::registry::testing {
 TEST_CASE("a persistent instance is unhealthy after three failed probes, and healthy after one success") {
   Rig rig;
   rig.view.runs_probes = true;
-  rig.ask(registration(1, Lifetime::persistent));
+  rig.call(registration(1, Lifetime::persistent));
   const auto is_healthy_after = [&](bool is_reachable) {
     rig.pass(Probes::kProbeEach_ms + Expiry::kCheckEach_ms);
     const std::vector<Probe> probes = rig.take<Probe>();

@@ -23,7 +23,7 @@ TEST_CASE("a search finds the values that match and that the user may read") {
 
 TEST_CASE("a node without a leader serves its values, and never says that one is absent") {
   Rig rig;
-  rig.ask(value_of("a"));
+  rig.call(value_of("a"));
   rig.view.leader = {};
   CHECK(rig.answer<ValuePtr>(GetValue{named("app")})->content == "a");
   CHECK(rig.refusal(GetValue{named("new")}) == Status::unavailable);

@@ -8,30 +8,30 @@ namespace warren::registry::testing {
 
 TEST_CASE("a subscriber gets a push at once, and one after each change, until its permission ends") {
   Rig rig;
-  rig.ask(Subscribe{named("shop")}, 2);
+  rig.call(Subscribe{named("shop")}, 2);
   CHECK(rig.take<ListPush>().at(0).list->instances.empty());
-  rig.ask(registration(1));
+  rig.call(registration(1));
   const ListPush push = rig.take<ListPush>().at(0);
   CHECK(ports_of(*push.list) == Ports{1});
   CHECK(push.clients == std::vector<ClientId>{2});
   rig.change(broker::SetPermission{"/", "app", "", ".*", ""});
-  rig.ask(registration(2));
+  rig.call(registration(2));
   for (const ListPush& later : rig.take<ListPush>()) CHECK(later.clients.empty());
 }
 
 TEST_CASE("a listener learns which of its values are stale, and of later changes") {
   Rig rig;
-  rig.ask(value_of("a"));
+  rig.call(value_of("a"));
   CHECK(rig.answer<StaleValues>(Listen{{{named("absent"), ""}, {named("app"), "old"}}}).indexes ==
         std::vector<std::size_t>{1});
-  rig.ask(RemoveValue{named("app")}, 2);
+  rig.call(RemoveValue{named("app")}, 2);
   CHECK(rig.take<ValuePush>().at(0).name == named("app"));
   CHECK(rig.refusal(Listen{{{named("app"), ""}, {named("app", "other"), ""}}}) == Status::forbidden);
 }
 
 TEST_CASE("a closed connection takes its instances along, as soon as there is a leader") {
   Rig rig;
-  rig.ask(registration(1));
+  rig.call(registration(1));
   rig.view.leader = {};
   rig.registry.add(ClientGone{1});
   rig.pass(1000);
@@ -43,7 +43,7 @@ TEST_CASE("a closed connection takes its instances along, as soon as there is a 
 
 TEST_CASE("a node that has sent its clients away keeps their instances for the grace period") {
   Rig rig;
-  rig.ask(registration(1));
+  rig.call(registration(1));
   rig.view.is_serving = false;
   CHECK(rig.refusal(GetInstances{named("shop")}) == Status::unavailable);
   rig.registry.add(ClientGone{1});
@@ -55,9 +55,9 @@ TEST_CASE("a node that has sent its clients away keeps their instances for the g
 
 TEST_CASE("a client whose registration a snapshot lacks is evicted") {
   Rig rig;
-  rig.ask(registration(1), 1);
+  rig.call(registration(1), 1);
   Store without_second = rig.store;
-  rig.ask(registration(2), 2);
+  rig.call(registration(2), 2);
   rig.registry.on_replaced(std::exchange(rig.store, without_second), Rig::kProcess);
   rig.run();
   const std::vector<Evict> evicted = rig.take<Evict>();
@@ -67,19 +67,19 @@ TEST_CASE("a client whose registration a snapshot lacks is evicted") {
 
 TEST_CASE("a rollback restores the text before an edit, and removes a created value") {
   Rig rig;
-  for (const char* text : {"a", "b"}) rig.ask(value_of(text));
+  for (const char* text : {"a", "b"}) rig.call(value_of(text));
   const std::vector<HistoryPtr> history = rig.answer<Page<HistoryPtr>>(GetHistory{named("app")}).items;
   CHECK(history.at(0)->author.user == "app");
-  rig.ask(RollBack{named("app"), history.at(0)->id});
+  rig.call(RollBack{named("app"), history.at(0)->id});
   CHECK(rig.answer<ValuePtr>(GetValue{named("app")})->content == "a");
-  rig.ask(RollBack{named("app"), history.at(1)->id});
+  rig.call(RollBack{named("app"), history.at(1)->id});
   CHECK(rig.refusal(GetValue{named("app")}) == Status::not_found);
   CHECK(rig.refusal(RollBack{named("app"), 999}) == Status::not_found);
 }
 
 TEST_CASE("during an alarm the registry shrinks, but does not grow") {
   Rig rig;
-  rig.ask(value_of("a"));
+  rig.call(value_of("a"));
   rig.view.has_alarm = true;
   CHECK(rig.refusal(value_of("b")) == Status::unavailable);
   CHECK_FALSE(rig.refusal(RemoveValue{named("app")}));
@@ -87,7 +87,7 @@ TEST_CASE("during an alarm the registry shrinks, but does not grow") {
 
 TEST_CASE("a registry without instances and subscribers needs no timer") {
   Rig rig;
-  rig.ask(value_of("a"));
+  rig.call(value_of("a"));
   CHECK(rig.registry.deadline() == kNever);
 }
 
