@@ -53,10 +53,11 @@ struct SetHealth {
   }
 };
 
-// Removes up to kRemovedMax registrations of the connection; with client zero, of all connections of its process.
+// Removes the registrations of the connection; with client zero, of all connections of its process. The commands of one
+// batch remove about kRemovedMax instances, and must be repeated for the rest.
 struct EndConnection {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::end_connection;
-  static constexpr std::size_t kRemovedMax = 1000;
+  static constexpr std::size_t kRemovedMax = 4000;
   Connection connection;
 
   template <class Self, class Visitor>

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include <map>
 
 #include "base/ids.hpp"
 #include "base/record_tags.hpp"
@@ -21,6 +22,7 @@ inline constexpr std::string_view kDefaultCluster = "DEFAULT";
 // The service in the vhost "/" whose instances are the running nodes.
 inline constexpr std::string_view kBrokerService = "warren-amqp";
 inline constexpr std::size_t kMetadataBytesMax = 1024;
+inline constexpr std::size_t kLabelsMax = 64;
 inline constexpr std::size_t kBatchInstancesMax = 1000;
 
 // Identifies a record. Every new record has a higher one than all before. Zero: none.
@@ -114,7 +116,7 @@ struct Instance {
     visit.number(2, self.weight.bits);
     visit.flag(3, self.is_disabled);
     visit.flag(4, self.is_unhealthy);
-    visit.records(5, self.metadata, kMetadataBytesMax);
+    visit.records(5, self.metadata, kLabelsMax);
   }
 };
 
@@ -195,7 +197,7 @@ struct ServiceSettings {
     visit.record(2, self.service);
     visit.choice(3, self.kind, ServiceKind::persistent);
     visit.number(4, self.protect_threshold.bits);
-    visit.records(5, self.metadata, kMetadataBytesMax);
+    visit.records(5, self.metadata, kLabelsMax);
   }
 };
 
@@ -263,8 +265,8 @@ struct InstanceList {
   bool exists = false;  // it has instances or settings
   std::optional<ServiceSettings> settings = {};
   WallMillis time_ms = 0;  // greater than that of every list of this service with an earlier state, on any node
-  // For the thread of the protocols only: the instances as they were last written for clients.
-  mutable std::shared_ptr<const std::string> cached_json = {};
+  // For the thread of the protocols only: the instances as they were written for clients, by filter.
+  mutable std::map<std::string, std::shared_ptr<const std::string>> cached_json = {};
 };
 
 using ListPtr = std::shared_ptr<const InstanceList>;

@@ -147,6 +147,7 @@ struct Response {
 // Ends the registrations, subscriptions and listeners of the client.
 struct ClientGone {
   ClientId client = 0;
+  bool was_sent_away = false;  // by this node, so that its registrations get the grace period
 };
 
 // Asks the driver to open a TCP connection, and to answer with a ProbeResult within a few seconds.

@@ -25,7 +25,7 @@ struct Settings {
   std::string token_key = {};       // secret, and the same on all nodes
   Instant grace_ms = 15'000;        // for the instances of a lost node
   bool is_on = false;               // this node has ports for clients
-  bool has_probes = false;          // for persistent instances
+  bool has_probes = true;          // for persistent instances
 };
 
 // In the names of a node's listeners: "http/registry".

@@ -18,6 +18,11 @@ std::vector<broker::DefinitionWrite> all_writes(const broker::Catalog& catalog, 
   return writes;
 }
 
+// An upper bound.
+std::size_t snapshot_bytes(const registry::Store& store) {
+  return (store.bytes() + store.values().history_bytes()) * 3 / 2;
+}
+
 }  // namespace
 
 void ControllerHost::start(const cluster::RaftStateRecords& records, std::uint64_t seed, Instant now, LogLines& log) {
@@ -222,7 +227,9 @@ void ControllerHost::take_due_snapshot(Instant now) {
   controller_->hold_new_members(is_needed);
   if (!is_needed && !controller_->wants_snapshot()) return;
   constexpr std::size_t kObjectsInOneStepMax = 5000;
-  if (catalog_.queue_count() + catalog_.exchange_count() + catalog_.binding_count() <= kObjectsInOneStepMax)
+  constexpr std::size_t kRegistryBytesInOneStepMax = 4096;
+  if (catalog_.queue_count() + catalog_.exchange_count() + catalog_.binding_count() <= kObjectsInOneStepMax &&
+      snapshot_bytes(registry_.store()) <= kRegistryBytesInOneStepMax)
     return finish_snapshot(applied_.index, snapshot(), now);
   if (!slow_snapshot_) slow_snapshot_.emplace(SlowSnapshot{broker::SnapshotBuilder(catalog_)});
 }
@@ -242,11 +249,23 @@ void ControllerHost::continue_snapshot(Instant now) {
     slow.builder.read_some(work);
     slow.index = applied_.index;
     slow.content = {controller_->applied_proposals(), {}, controller_->removed_nodes()};
-    if (slow.builder.has_read_all()) slow.content.registry = registry_.store().snapshot();
-  } else if (slow.builder.write_some(work)) {
-    slow.content.catalog = slow.builder.take();
-    finish_snapshot(slow.index, std::make_shared<const std::string>(encode(slow.content)), now);
+    if (slow.builder.has_read_all()) slow.registry = registry_.store().records();
+    return;
   }
+  if (slow.bytes.empty()) {
+    if (!slow.builder.write_some(work)) return;
+    slow.content.catalog = slow.builder.take();
+    slow.bytes = encode(std::exchange(slow.content, {}));
+    slow.bytes.reserve(slow.bytes.size() + snapshot_bytes(registry_.store()));
+  }
+  constexpr std::uint64_t kRecordUnits = 100, kBytesPerUnit = 4;
+  for (; !slow.registry.empty() && !work.spent(); slow.registry.pop_back()) {
+    const std::string record = registry::encode(slow.registry.back());
+    cluster::append_registry_record(slow.bytes, record);
+    work.spend(kRecordUnits + record.size() / kBytesPerUnit);
+  }
+  if (slow.registry.empty())
+    finish_snapshot(slow.index, std::make_shared<const std::string>(std::move(slow.bytes)), now);
 }
 
 // ---- definitions ----

@@ -148,9 +148,11 @@ class ControllerHost {
 
   struct SlowSnapshot {
     broker::SnapshotBuilder builder;
-    // Both are set when the builder has read everything.
+    // These are set when the builder has read everything.
     raft::Index index = 0;
     cluster::ControllerSnapshot content = {};
+    std::vector<registry::SharedRecord> registry = {};  // not yet in `bytes`
+    std::string bytes = {};                             // set when the builder has written everything
   };
 
   bool keeps_definitions() const { return settings_.identity.kind == broker::NodeKind::disc || has_become_disc_node_; }
@@ -158,7 +160,7 @@ class ControllerHost {
   // which has the queues of the messages on the disk.
   bool stores_definitions() const { return settings_.storage.enabled && (keeps_definitions() || catalog_ready_); }
   bool new_member_needs_snapshot() const;
-  // The snapshot of a large catalog takes several steps.
+  // The snapshot of a large catalog or registry takes several steps.
   void continue_snapshot(Instant now);
   void finish_snapshot(raft::Index index, raft::SnapshotBytes bytes, Instant now);
   void erase_raft_state(const cluster::LogGeneration& generation);

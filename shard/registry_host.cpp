@@ -128,6 +128,9 @@ RegistryHost::Writes RegistryHost::on_catalog_changed(const broker::CatalogChang
       registry_.evict_from(deleted->vhost.name, process());
       store_.drop_vhost(deleted->vhost.name);
       has_dropped = true;
+    } else if (const auto* user = std::get_if<broker::UserDeleted>(&change)) {
+      registry_.evict_user(user->name);
+      is_due_ = true;
     }
   return has_dropped ? take_changes(false) : Writes();
 }

@@ -162,6 +162,10 @@ std::vector<broker::DefinitionWrite> raft_state_erases(raft::Index entries_from,
 
 std::string encode(const ControllerSnapshot& snapshot) { return write_record(snapshot); }
 
+void append_registry_record(std::string& snapshot, std::string_view record) {
+  NumberedWriter(snapshot).text(ControllerSnapshot::kRegistryField, record);
+}
+
 bool decode(std::string_view bytes, ControllerSnapshot& snapshot) { return read_record(bytes, snapshot); }
 
 }  // namespace warren::cluster

@@ -141,20 +141,23 @@ std::vector<broker::DefinitionWrite> raft_state_erases(raft::Index entries_from,
 
 // The replicated state that members send each other as a Raft snapshot.
 struct ControllerSnapshot {
+  static constexpr std::uint8_t kRegistryField = 4;
   std::vector<AppliedProposals> applied_proposals;
   std::string catalog;  // broker::catalog_snapshot
   std::vector<NodeInfo> removed_nodes = {};
-  std::string registry = {};  // registry::Store::snapshot
+  std::vector<std::string> registry = {};  // its records; the last field
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.records(1, self.applied_proposals, limits::kMembersMax * 2);
     visit.text(2, self.catalog);
     visit.records(3, self.removed_nodes, RemovedNodes::kMax);
-    visit.text(4, self.registry);
+    visit.texts(kRegistryField, self.registry);
   }
 };
 std::string encode(const ControllerSnapshot& snapshot);
+// Adds to an encoded snapshot.
+void append_registry_record(std::string& snapshot, std::string_view record);
 bool decode(std::string_view bytes, ControllerSnapshot& snapshot);
 
 }  // namespace warren::cluster

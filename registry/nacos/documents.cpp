@@ -5,12 +5,16 @@
 #include <algorithm>
 #include <limits>
 #include <utility>
+#include <charconv>
+#include <cmath>
+#include <iterator>
 
 namespace warren::registry::nacos {
 namespace {
 
 constexpr std::string_view kPublic = "public";
 constexpr std::size_t kJsonValuesMax = 100'000;
+constexpr std::size_t kCachedFiltersMax = 4;
 // HTTP clients ask again after this time.
 constexpr int kCache_ms = 2000;
 
@@ -30,6 +34,17 @@ std::size_t count_values(std::string_view json) {
 bool is_false(const JsonMap& fields, std::string_view name) {
   const JsonValue* value = fields.if_contains(name);
   return value != nullptr && *value == false;
+}
+
+// Clients in JavaScript send what their caller gave them, which may be a text. Invalid: NaN.
+double number_of(const JsonMap& fields, std::string_view name, double by_default) {
+  const JsonValue* value = fields.if_contains(name);
+  if (value == nullptr || value->is_null()) return by_default;
+  if (value->is_number()) return value->to_number<double>();
+  const std::string_view text = manage::text_of(fields, name);
+  double number = std::numeric_limits<double>::quiet_NaN();
+  const bool is_whole = std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size();
+  return is_whole ? number : std::numeric_limits<double>::quiet_NaN();
 }
 
 bool is_in(std::string_view clusters, std::string_view cluster) {
@@ -118,8 +133,14 @@ Result<JsonMap, Error> read_object(std::string_view text) {
   return std::move(value->get_object());
 }
 
+bool has_selector(std::string_view json) {
+  if (json.empty() || json == "null") return false;
+  const Result<JsonMap, Error> fields = read_object(json);
+  return !fields || manage::text_of(*fields, "type") != "none";
+}
+
 Result<Metadata, Error> read_metadata(const JsonMap& labels) {
-  if (labels.size() > kMetadataBytesMax) return invalid("the metadata has too many keys");
+  if (labels.size() > kLabelsMax) return invalid(fmt::format("the metadata has more than {} keys", kLabelsMax));
   Metadata metadata;
   for (const auto& [key, value] : labels)
     if (!value.is_null())
@@ -128,17 +149,16 @@ Result<Metadata, Error> read_metadata(const JsonMap& labels) {
 }
 
 Result<Instance, Error> read_instance(const JsonMap& fields) {
-  const std::int64_t port = manage::integer_of(fields, "port").value_or(-1);
-  if (port < 0 || port > std::numeric_limits<std::uint16_t>::max()) return invalid("the port must be from 0 to 65535");
+  const double port = number_of(fields, "port", -1);
+  if (!(port >= 0 && port <= std::numeric_limits<std::uint16_t>::max()) || port != std::floor(port))
+    return invalid("the port must be from 0 to 65535");
   Result<Metadata, Error> metadata = read_metadata(manage::map_of(fields, "metadata"));
   if (!metadata) return metadata.error();
   std::string_view cluster = manage::text_of(fields, "clusterName");
   if (cluster.empty()) cluster = manage::text_of(fields, "cluster");
-  const JsonValue* weight = fields.if_contains("weight");
-  if (weight != nullptr && !weight->is_null() && !weight->is_number()) return invalid("the weight must be a number");
   return Instance{{std::string(manage::text_of(fields, "ip")), static_cast<std::uint16_t>(port),
                    std::string(cluster.empty() ? kDefaultCluster : cluster)},
-                  Real::of(weight != nullptr && weight->is_number() ? weight->to_number<double>() : 1),
+                  Real::of(number_of(fields, "weight", 1)),
                   is_false(fields, "enabled"),
                   is_false(fields, "healthy"),
                   *std::move(metadata)};
@@ -167,7 +187,7 @@ Text service_info(const InstanceList& list, const ListFormat& format) {
   const bool is_protected = list.settings && !listed.empty() && !format.is_healthy_only &&
                             static_cast<double>(healthy) / static_cast<double>(listed.size()) <=
                                 list.settings->protect_threshold.value();
-  const bool is_whole = listed.size() == enabled;
+  const std::string filter = listed.size() == enabled ? "" : (format.is_healthy_only ? "h" : "a") + format.clusters;
   Text text{manage::to_json(JsonMap{{"name", format.has_grouped_name ? grouped_name(list.service) : list.service.name},
                                     {"groupName", list.service.group},
                                     {"clusters", format.clusters},
@@ -177,13 +197,14 @@ Text service_info(const InstanceList& list, const ListFormat& format) {
                                     {"allIPs", false},
                                     {"reachProtectionThreshold", is_protected},
                                     {"valid", true}}),
-            is_whole ? list.cached_json : nullptr, "]}"};
+            nullptr, "]}"};
   text.head.back() = ',';
   text.head += R"("hosts":[)";
-  if (text.shared) return text;
-  std::string hosts = hosts_json(list, listed, is_protected);
-  if (is_whole) text.shared = list.cached_json = std::make_shared<const std::string>(std::move(hosts));
-  if (!is_whole) text.head += hosts;
+  if (list.cached_json.size() == kCachedFiltersMax && !list.cached_json.contains(filter))
+    list.cached_json.erase(std::prev(list.cached_json.end()));
+  std::shared_ptr<const std::string>& hosts = list.cached_json[filter];
+  if (!hosts) hosts = std::make_shared<const std::string>(hosts_json(list, listed, is_protected));
+  text.shared = hosts;
   return text;
 }
 

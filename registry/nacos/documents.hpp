@@ -27,6 +27,8 @@ struct Text {
 
   std::string_view middle() const { return shared ? *shared : std::string_view(); }
   std::size_t size() const { return head.size() + middle().size() + tail.size(); }
+  // Counts this holder's part of the shared bytes.
+  std::size_t held_bytes() const { return head.size() + tail.size() + (shared ? shared->size() / shared.use_count() : 0); }
   // The longest contiguous bytes from this offset on. Requires: offset <= size().
   std::string_view from(std::size_t offset) const;
 };
@@ -55,6 +57,8 @@ class Spellings {
 
 // Refuses more values than a valid request has, because each takes many times the memory of its text.
 Result<JsonMap, Error> read_object(std::string_view text);
+// Whether the JSON of a selector, if there is one, selects anything.
+bool has_selector(std::string_view json);
 // Absent fields have their defaults. A beat calls the cluster "cluster".
 Result<Instance, Error> read_instance(const JsonMap& fields);
 Result<Metadata, Error> read_metadata(const JsonMap& labels);

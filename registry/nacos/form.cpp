@@ -84,7 +84,7 @@ Metadata Form::metadata(std::string_view name) {
     if (read) return *std::move(read);
     fail(fmt::format("Param '{}': {}", name, read.error().text));
   } else if (labels != "null" && labels != "None") {  // what clients write for none
-    while (!labels.empty()) {
+    while (!labels.empty() && metadata.size() <= kLabelsMax) {
       std::string_view value = take_until(labels, ',');
       if (value.find('=') == value.npos) fail(fmt::format("Param '{}' must be a JSON object or a=b,c=d.", name));
       const std::string_view key = take_until(value, '=');

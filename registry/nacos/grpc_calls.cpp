@@ -13,12 +13,18 @@ using manage::text_of;
 
 constexpr std::string_view kOnlyWholeValues = "gray and tagged releases and encryption are not supported";
 
+// Another type than text must not be taken for the default namespace.
+std::string_view namespace_in(const JsonMap& request, std::string_view key) {
+  const JsonValue* value = request.if_contains(key);
+  return value == nullptr || value->is_null() || value->is_string() ? text_of(request, key) : "(not a text)";
+}
+
 Name service_of(const JsonMap& request) {
-  return service_name(text_of(request, "namespace"), text_of(request, "groupName"), text_of(request, "serviceName"));
+  return service_name(namespace_in(request, "namespace"), text_of(request, "groupName"), text_of(request, "serviceName"));
 }
 
 Name value_of(const JsonMap& request) {
-  return make_name(text_of(request, "tenant"), text_of(request, "group"), text_of(request, "dataId"));
+  return make_name(namespace_in(request, "tenant"), text_of(request, "group"), text_of(request, "dataId"));
 }
 
 WriteFields repeat_type(std::string_view type) {
@@ -63,6 +69,7 @@ GrpcCall with_list(std::string_view response, Call call, ListFormat format) {
 }
 
 GrpcCall list_services(const JsonMap& request) {
+  if (has_selector(text_of(request, "selector"))) return {"ServiceListResponse", invalid("selectors are not supported")};
   Name all = service_of(request);
   const PageRange range = page_range(manage::integer_of(request, "pageNo").value_or(1),
                                      manage::integer_of(request, "pageSize").value_or(0));
@@ -126,9 +133,10 @@ GrpcCall listen(const JsonMap& request, Spellings& spellings) {
 }  // namespace
 
 std::shared_ptr<const std::string> ValueCache::json_of(const ValuePtr& value) {
-  if (value_.lock() != value) json_ = std::make_shared<const std::string>(manage::to_json(JsonValue(value->content)));
-  value_ = value;
-  return json_;
+  if (const auto found = texts_.find(value); found != texts_.end() && !found->second.expired()) return found->second.lock();
+  std::erase_if(texts_, [](const auto& text) { return text.second.expired(); });
+  texts_[value] = last_ = std::make_shared<const std::string>(manage::to_json(JsonValue(value->content)));
+  return last_;
 }
 
 std::optional<GrpcCall> read_grpc_call(std::string_view type, const JsonMap& request, Spellings& spellings) {

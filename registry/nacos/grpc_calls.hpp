@@ -4,6 +4,8 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <map>
+#include <memory>
 
 #include "registry/nacos/documents.hpp"
 
@@ -15,8 +17,8 @@ class ValueCache {
   std::shared_ptr<const std::string> json_of(const ValuePtr& value);
 
  private:
-  std::weak_ptr<const Value> value_;
-  std::shared_ptr<const std::string> json_;
+  std::map<std::weak_ptr<const Value>, std::weak_ptr<const std::string>, std::owner_less<>> texts_;
+  std::shared_ptr<const std::string> last_;  // kept when no client needs it
 };
 
 // Returns the fields of a successful response, each after a comma.

@@ -48,7 +48,7 @@ bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload&
   if (payload.type == "ServerCheckRequest")
     return respond(success_response(
         "ServerCheckResponse",
-        fields_of({{"connectionId", fmt::format("{}_{}", client_, address_)}, {"supportAbilityNegotiation", true}})));
+        fields_of({{"connectionId", fmt::format("{}_{}_{}", received_at_, address_, client_)}, {"supportAbilityNegotiation", true}})));
   if (!is_set_up_) return respond(error_response("ErrorResponse", kUnregistered, "Connection is unregistered."));
   if (payload.type == "HealthCheckRequest") return respond(success_response("HealthCheckResponse", {}));
   const Result<JsonMap, Error> request = read_object(payload.json);
@@ -59,21 +59,31 @@ bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload&
   const auto* subscription = std::get_if<Subscribe>(&*read->call);
   if (subscription != nullptr && subscription->on && !read->clusters.empty() && filters_ >= kFiltersMax)
     return respond(error_response(read->response_type, invalid("too many subscriptions name clusters")));
-  Call call = subscription == nullptr                            ? std::exchange(*read->call, CheckLogin{})
-              : subscription->on || change_filter(*subscription, read->clusters) ? *read->call
-                                                                 : Call(GetInstances{subscription->service});
+  const std::size_t records = record_bytes(*read->call);
+  if (!share_.resize(share_.size() + records))
+    return respond(error_response({}, {Status::unavailable, "too many long requests are in progress; try again"}));
+  Call call = subscription == nullptr ? std::exchange(*read->call, CheckLogin{}) : *read->call;
+  if (subscription != nullptr && !subscription->on && !ends_last_filter(*subscription, read->clusters))
+    call = GetInstances{subscription->service};
   const std::string_view token =
       payload.token.empty() ? manage::text_of(manage::map_of(*request, "headers"), "accessToken") : payload.token;
   inputs.emplace_back(Request{client_, ++last_request_, {std::string(token)}, address_, std::move(call)});
-  pending_.emplace(last_request_, Pending{message.stream, message.bytes.size(), *std::move(read)});
+  pending_.emplace(last_request_, Pending{message.stream, message.bytes.size() + records, *std::move(read)});
   return true;
 }
 
-bool GrpcSession::change_filter(const Subscribe& call, const std::string& clusters) {
+void GrpcSession::change_filter(const Subscribe& call, const std::string& clusters) {
   const std::pair key(call.service, clusters);
   const bool has_changed = call.on ? subscriptions_.insert(key).second : subscriptions_.erase(key) != 0;
   if (has_changed && !clusters.empty()) call.on ? ++filters_ : --filters_;
   if (!call.on) changed_lists_.erase(key);
+}
+
+bool GrpcSession::ends_last_filter(const Subscribe& call, const std::string& clusters) {
+  change_filter(call, clusters);
+  for (const auto& [id, pending] : pending_)
+    if (const auto* added = std::get_if<Subscribe>(&*pending.call.call); added && added->on && !pending.outcome)
+      if (added->service == call.service) return false;
   const auto other = subscriptions_.lower_bound({call.service, {}});
   return other == subscriptions_.end() || other->first != call.service;
 }
@@ -98,11 +108,29 @@ void GrpcSession::on_changed(const ListPtr& list) {
 
 bool GrpcSession::tick(Instant now) {
   const Instant timeout_ms = shared_.idle_timeout_ms;
+  count_waiting();
+  if (share_.is_overdue(now)) return false;
   if (now - streams_.stalled_since() > timeout_ms || now - asked_at_ > timeout_ms / 4) return false;
   if (now - received_at_ < timeout_ms || asked_at_ != kNever) return true;
   asked_at_ = now;
   push("ClientDetectionRequest", {});
   return is_set_up_;
+}
+
+void GrpcSession::count_waiting() {
+  const auto part_of = [](const ListPtr& list) {
+    std::size_t bytes = list->instances.size() * sizeof list->instances.front();
+    for (const auto& [filter, json] : list->cached_json) bytes += json->size();
+    return bytes / list.use_count();
+  };
+  waiting_bytes_ = 0;
+  for (const auto& [subscription, list] : changed_lists_) waiting_bytes_ += part_of(list);
+  for (const std::uint64_t id : answered_) {
+    const Outcome& outcome = *pending_.at(id).outcome;
+    if (!outcome) continue;
+    if (const auto* list = std::get_if<ListPtr>(&*outcome)) waiting_bytes_ += part_of(*list);
+    if (const auto* value = std::get_if<ValuePtr>(&*outcome)) waiting_bytes_ += (*value)->content.size() / value->use_count();
+  }
 }
 
 void GrpcSession::end() {
@@ -155,6 +183,7 @@ void GrpcSession::write(std::string& out, std::size_t bytes, Instant now) {
     has_sent = send_response();
     has_sent |= send_push();
   }
+  if (answered_.empty() && changed_lists_.empty()) waiting_bytes_ = 0;
   if (!is_ending_ || out.size() >= bytes) return;
   streams_.close();
   streams_.write(out, bytes, now);

@@ -51,7 +51,8 @@ class GrpcSession {
   // Appends output until there is no more for now, or `out` has about this size.
   void write(std::string& out, std::size_t bytes, Instant now);
   bool has_unsent() const { return streams_.unsent_bytes() != 0; }
-  std::size_t held_output_bytes() const { return streams_.own_unsent_bytes(); }
+  std::size_t held_output_bytes() const { return streams_.held_bytes() + waiting_bytes_; }
+  bool was_sent_away() const { return is_ending_; }
   bool has_login() const { return share_.has_login(); }
   // The connection must be closed when its output is written.
   bool has_ended() const { return streams_.has_ended(); }
@@ -67,8 +68,11 @@ class GrpcSession {
   // Returns whether the request is pending.
   bool on_request(const GrpcStreams::Message& message, const Payload& payload, std::vector<Input>& inputs);
   void on_stream_message(const Payload& payload);
-  // Returns whether the service has no subscription afterwards.
-  bool change_filter(const Subscribe& call, const std::string& clusters);
+  void change_filter(const Subscribe& call, const std::string& clusters);
+  // Ends a subscription, and returns whether the service has no other, not even a pending one.
+  bool ends_last_filter(const Subscribe& call, const std::string& clusters);
+  // Sets `waiting_bytes_`.
+  void count_waiting();
   void push(std::string_view type, Text fields);
   // These return false if they had nothing to send.
   bool send_response();
@@ -89,6 +93,7 @@ class GrpcSession {
   std::set<Name> changed_values_;
   std::pair<Name, std::string> last_pushed_;  // subscriptions take turns
   std::uint64_t last_push_ = 0;
+  std::size_t waiting_bytes_ = 0;  // this client's part of the lists and values that wait for it, at the last tick
   Instant received_at_;
   Instant asked_at_ = kNever;  // whether the client lives
   bool is_set_up_ = false;

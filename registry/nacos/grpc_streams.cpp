@@ -174,10 +174,7 @@ void GrpcStreams::on_closed(StreamId id) {
   const auto closed = streams_.extract(id);
   if (!closed) return;
   release(closed.mapped().input.size());
-  for (const Text& message : closed.mapped().output) {
-    unsent_bytes_ -= message.size();
-    own_unsent_bytes_ -= message.size() - message.middle().size();
-  }
+  for (const Text& message : closed.mapped().output) unsent_bytes_ -= message.size();
   if (id == push_stream_) close();
 }
 
@@ -210,7 +207,6 @@ void GrpcStreams::send(StreamId id, Text message) {
   message.head.insert(0, prefix.data(), prefix.size());
   if (unsent_bytes_ == 0) output_moved_at_ = kNever;  // until write()
   unsent_bytes_ += message.size();
-  own_unsent_bytes_ += message.size() - message.middle().size();
   streams_.at(id).output.push_back(std::move(message));
   if (id != push_stream_) return start_response(id);
   nghttp2_session_resume_data(session_.get(), id);
@@ -228,7 +224,6 @@ std::size_t GrpcStreams::read_output(Stream& stream, char* to, std::size_t bytes
   output_moved_at_ = now_;
   if (stream.sent < message.size()) return copied;
   unsent_bytes_ -= message.size();
-  own_unsent_bytes_ -= message.size() - message.middle().size();
   stream.output.erase(stream.output.begin());
   stream.sent = 0;
   return copied;
@@ -244,6 +239,13 @@ void GrpcStreams::write(std::string& out, std::size_t bytes, Instant now) {
     if (size <= 0) return;
     out += text_of(frame, static_cast<std::size_t>(size));
   }
+}
+
+std::size_t GrpcStreams::held_bytes() const {
+  std::size_t bytes = 0;
+  for (auto at = streams_.begin(); at != streams_.end() && unsent_bytes_ != 0; ++at)
+    for (const Text& message : at->second.output) bytes += message.held_bytes();
+  return bytes;
 }
 
 Instant GrpcStreams::stalled_since() const {

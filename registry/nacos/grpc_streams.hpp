@@ -48,8 +48,8 @@ class GrpcStreams {
   void refuse(StreamId id, std::string_view why);
   bool has_unsent(StreamId id) const { return is_open(id) && !streams_.at(id).output.empty(); }
   std::size_t unsent_bytes() const { return unsent_bytes_; }
-  // Leaves out the parts that other clients share.
-  std::size_t own_unsent_bytes() const { return own_unsent_bytes_; }
+  // See Text::held_bytes().
+  std::size_t held_bytes() const;
   // Appends frames until there are no more for now, or `out` has about this size.
   void write(std::string& out, std::size_t bytes, Instant now);
   // Since when a request has been incomplete, or output has not moved; kNever: there is none.
@@ -85,7 +85,6 @@ class GrpcStreams {
   StreamId push_stream_ = 0;
   std::vector<Message> received_;
   std::size_t unsent_bytes_ = 0;
-  std::size_t own_unsent_bytes_ = 0;
   int continuations_ = 0;  // frames in a row
   bool has_failed_ = false;
   Instant now_ = 0;

@@ -103,6 +103,7 @@ HttpCall beat(Form& form) {
 PageRange read_page(Form& form) { return page_range(form.integer("pageNo", 1), form.integer("pageSize", 100)); }
 
 HttpCall list_services(Form& form) {
+  if (has_selector(form.text("selector"))) form.fail("Selectors are not supported.");
   Name all = make_name(form.text("namespaceId"), form.text("groupName"), {});
   return {ListServices{std::move(all.vhost), std::move(all.group), read_page(form)}, [](const Answer& answer) {
             const auto& page = std::get<Page<ServiceSummary>>(answer);
@@ -133,10 +134,7 @@ HttpReply service_reply(const Answer& answer) {
 
 template <Expect kExpect>
 HttpCall set_service(Form& form) {
-  if (const std::string_view selector = form.text("selector"); !selector.empty()) {
-    const Result<JsonMap, Error> fields = read_object(selector);
-    if (!fields || manage::text_of(*fields, "type") != "none") form.fail("Selectors are not supported.");
-  }
+  if (has_selector(form.text("selector"))) form.fail("Selectors are not supported.");
   const ServiceKind kind = form.flag("ephemeral", false) ? ServiceKind::ephemeral : ServiceKind::persistent;
   return {SetService{{0, read_service(form), kExpect == Expect::absent ? kind : ServiceKind::any,
                       Real::of(form.real("protectThreshold", 0)), form.metadata("metadata")},
@@ -148,8 +146,8 @@ HttpCall set_service(Form& form) {
 
 Name read_value_name(Form& form) { return make_name(form.text("tenant"), form.required("group"), form.required("dataId")); }
 
-void refuse_partial_releases(Form& form) {
-  for (const std::string_view name : {"tag", "betaIps", "grayName", "encryptedDataKey"})
+void refuse(Form& form, std::initializer_list<std::string_view> unsupported) {
+  for (const std::string_view name : unsupported)
     if (!form.text(name).empty()) form.fail(fmt::format("Param '{}' is not supported.", name));
 }
 
@@ -182,6 +180,7 @@ HttpReply page_reply(std::size_t total, const PageRange& range, JsonList items) 
 
 HttpCall search_values(Form& form) {
   const PageRange range = read_page(form);
+  refuse(form, {"appName", "config_tags"});
   Name pattern = make_name(form.text("tenant"), {}, form.text("dataId"));
   pattern.group = form.text("group");
   const bool has_wildcards = form.text("search") == "blur";
@@ -201,6 +200,7 @@ HttpCall search_values(Form& form) {
 
 HttpCall get_value(Form& form) {
   if (!form.text("search").empty()) return search_values(form);
+  refuse(form, {"show", "beta"});
   return {GetValue{read_value_name(form)}, [](const Answer& answer) {
             const ValuePtr& value = std::get<ValuePtr>(answer);
             return HttpReply{.body = {.shared = {value, &value->content}},
@@ -209,15 +209,14 @@ HttpCall get_value(Form& form) {
 }
 
 HttpCall set_value(Form& form) {
-  refuse_partial_releases(form);
+  refuse(form, {"tag", "betaIps", "grayName", "encryptedDataKey"});
   Value value = make_value(read_value_name(form), std::string(form.required("content")), form.text("type"));
   value.application = form.text("appName");
   return {SetValue{std::move(value), std::string(form.text("casMd5"))}, reply_true};
 }
 
 HttpCall remove_value(Form& form) {
-  refuse_partial_releases(form);
-  if (form.flag("beta", false)) form.fail("Param 'beta' is not supported.");
+  refuse(form, {"tag", "beta", "grayName", "casMd5"});
   return {RemoveValue{read_value_name(form)}, reply_true};
 }
 

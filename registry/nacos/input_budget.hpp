@@ -1,6 +1,7 @@
 // Shares the memory for long requests between the connections of a node.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 
 #include "registry/nacos/documents.hpp"
@@ -10,9 +11,23 @@ namespace warren::registry::nacos {
 // A token may be anywhere in a request, so some requests must be read before their login is known. Connections that
 // have not logged in share a small pool of their own.
 struct InputBudget {
-  std::size_t before_login = 2 * kMessageBytesMax;  // bytes that are left
-  std::size_t after_login = 6 * kMessageBytesMax;
+  static constexpr std::size_t kBeforeLoginBytes = 2 * kMessageBytesMax;
+  static constexpr std::size_t kAfterLoginBytes = 6 * kMessageBytesMax;
+
+  std::size_t before_login = kBeforeLoginBytes;  // bytes that are left
+  std::size_t after_login = kAfterLoginBytes;
 };
+
+// The memory that a call takes beside its texts. A short request can have many empty records.
+inline std::size_t record_bytes(const Call& call) {
+  constexpr std::size_t kRecordBytes = 256;
+  std::size_t bytes = 0;
+  if (const auto* listen = std::get_if<Listen>(&call)) bytes = listen->values.size() * kRecordBytes;
+  if (const auto* added = std::get_if<Register>(&call))
+    for (const Instance& instance : added->registration.instances)
+      bytes += sizeof instance + instance.metadata.size() * sizeof(Label);
+  return bytes;
+}
 
 // One connection's part. Requires: the budget outlives it.
 class InputShare {
@@ -29,13 +44,23 @@ class InputShare {
   std::size_t size() const { return bytes_; }
   // False: there is no room, and the size stays. Shrinking succeeds.
   [[nodiscard]] bool resize(std::size_t bytes) {
+    if (charged_ == 0) held_since_ = kNever;
     if (charged_ == 0) pool_ = has_login_ ? &budget_.after_login : &budget_.before_login;
     const std::size_t charge = bytes > kFreeBytes ? bytes - kFreeBytes : 0;
-    if (charge > *pool_ + charged_ || charge > kMessageBytesMax) return false;
+    if (charge > *pool_ + charged_ || charge > kMessageBytesMax + kMessageBytesMax / 2) return false;
     *pool_ = *pool_ + charged_ - charge;
     charged_ = charge;
     bytes_ = bytes;
     return true;
+  }
+  // Must be called about once a second. Returns whether the connection has held memory for long while it is scarce, and
+  // must be closed.
+  bool is_overdue(Instant now) {
+    constexpr Instant kScarceHeld_ms = 1500;
+    if (charged_ == 0) return false;
+    held_since_ = std::min(held_since_, now);
+    const std::size_t all = pool_ == &budget_.after_login ? InputBudget::kAfterLoginBytes : InputBudget::kBeforeLoginBytes;
+    return *pool_ < all / 3 && now - held_since_ > kScarceHeld_ms;
   }
 
  private:
@@ -43,6 +68,7 @@ class InputShare {
   std::size_t* pool_ = nullptr;  // from which `charged_` was taken
   std::size_t charged_ = 0;
   std::size_t bytes_ = 0;
+  Instant held_since_ = kNever;  // the first check since `charged_` was zero
   bool has_login_ = false;
 };
 

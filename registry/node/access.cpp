@@ -35,7 +35,10 @@ std::string from_hex(std::string_view text) {
 }
 
 std::string resource_name(Subject subject, const Name& name) {
-  return fmt::format("{}:{}:{}", subject == Subject::service ? "service" : "config", name.group, name.name);
+  std::string resource = subject == Subject::service ? "service:" : "config:";
+  // Otherwise a permission for the group "a" would cover the group "a:b".
+  for (const char& c : name.group) resource += c == ':' ? std::string_view("%3A") : std::string_view(&c, 1);
+  return (resource += ':') += name.name;
 }
 
 }  // namespace
@@ -82,7 +85,8 @@ Result<std::string, Error> Access::authenticate(const Credentials& credentials, 
     return verified->user;
   }
   const std::string& user = credentials.user.empty() ? settings_.anonymous_user : credentials.user;
-  if (user.empty() || view.catalog.find_user(user) == nullptr) return Error{Status::forbidden, "user not found!"};
+  if (user.empty()) return Error{Status::forbidden, "user not found! Log in, or set registry.anonymous_user"};
+  if (view.catalog.find_user(user) == nullptr) return Error{Status::forbidden, "user not found!"};
   return user;
 }
 

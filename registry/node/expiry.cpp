@@ -63,8 +63,6 @@ void Expiry::check_beats(const Store& store, const View& view, std::vector<Comma
 }
 
 void Expiry::check_processes(const Store& store, Instant grace_ms, const View& view, std::vector<Command>& commands) {
-  // Lets 10,000 instances go in one check.
-  constexpr int kCommandsPerProcess = 10;
   constexpr auto kLast = std::numeric_limits<std::uint64_t>::max();
   const auto& connected = store.services().of_connections();
   std::map<Connection, Instant> lost;
@@ -73,7 +71,7 @@ void Expiry::check_processes(const Store& store, Instant grace_ms, const View& v
     at = connected.upper_bound({{process.node, process.incarnation, kLast}, kLast});
     if (std::ranges::count(running_, process) != 0) continue;
     if (view.now.instant_ms - carry_over(lost_since_, lost, process, view.now.instant_ms) >= grace_ms)
-      commands.insert(commands.end(), kCommandsPerProcess, EndConnection{process});
+      commands.emplace_back(EndConnection{process});
   }
   lost_since_ = std::move(lost);
 }
@@ -81,9 +79,9 @@ void Expiry::check_processes(const Store& store, Instant grace_ms, const View& v
 void Expiry::check_overrides(const Store& store, Instant now, std::vector<Command>& commands) {
   std::map<RecordId, Instant> unused;
   for (const Name& name : store.services().overridden()) {
-    const ListPtr list = store.list(name);
-    for (const auto& [address, values] : store.services().all().at(name).overrides)
-      if (!std::ranges::binary_search(list->instances, address, {}, &Instance::address) &&
+    const Service& service = store.services().all().at(name);
+    for (const auto& [address, values] : service.overrides)
+      if (!service.addresses.contains(address) &&
           now - carry_over(unused_since_, unused, values.id, now) >= kOverrideKept_ms)
         commands.emplace_back(ForgetOverride{name, address});
   }

@@ -96,7 +96,7 @@ Registry::Handler::Reply Registry::Handler::operator()(Register& call, Answer an
   if (size_of(added) > Settings::kValueBytesMost) return Error{Status::invalid, "the registration is too large"};
   if (added.lifetime == Lifetime::connection) {
     added.connection = connection();
-    registry_.registrants_.insert(request_.client);
+    registry_.registrants_[request_.client] = user_;
   }
   return propose_unless_alarm(std::move(call), std::move(answer));
 }

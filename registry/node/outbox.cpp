@@ -12,9 +12,11 @@ constexpr std::size_t kWaitingOverheadBytes = 256;
 }  // namespace
 
 bool Outbox::add(const Command& command, std::optional<Requester> requester) {
-  if (waiting_bytes_ + waiting_.size() * kWaitingOverheadBytes > kWaitingBytesMax) return false;
+  std::string encoded = write_message(command);
+  const std::size_t bytes_max = encoded.size() > kBatchBytesMax / 2 ? kWaitingBytesBeforeLongMax : kWaitingBytesMax;
+  if (waiting_bytes_ + waiting_.size() * kWaitingOverheadBytes > bytes_max) return false;
   own_commands_ += requester ? 0 : 1;
-  waiting_.push_back({write_message(command), std::move(requester)});
+  waiting_.push_back({std::move(encoded), std::move(requester)});
   waiting_bytes_ += waiting_.back().command.size();
   return true;
 }

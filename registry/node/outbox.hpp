@@ -18,6 +18,8 @@ class Outbox {
   static constexpr std::size_t kBatchCommandsMax = 256;
   static constexpr std::size_t kBatchBytesMax = 128 << 10;  // one command alone may be longer
   static constexpr std::size_t kWaitingBytesMax = 16 << 20;
+  // A command that fills a batch is refused earlier, so that short ones do not wait long.
+  static constexpr std::size_t kWaitingBytesBeforeLongMax = 4 << 20;
 
   struct Requester {
     ClientId client = 0;

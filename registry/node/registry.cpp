@@ -40,8 +40,10 @@ void Registry::on(const ClientGone& gone, const View& view) {
   subscribers_.remove(gone.client);
   listeners_.remove(gone.client);
   if (registrants_.erase(gone.client) == 0) return;
-  if (!view.is_serving) keep_closed_until_ = view.now.instant_ms + settings_.grace_ms;
-  if (view.is_serving) propose_own(EndConnection{{view.process.node, view.process.incarnation, gone.client}});
+  if (gone.was_sent_away || !view.is_serving)
+    kept_until_[gone.client] = view.now.instant_ms + settings_.grace_ms;
+  else
+    propose_own(EndConnection{{view.process.node, view.process.incarnation, gone.client}});
 }
 
 void Registry::on(const ProbeResult& result, const View&) {
@@ -66,7 +68,12 @@ void Registry::on_completed(std::uint64_t number, const MaybeError& failure) {
 }
 
 void Registry::evict_all() {
-  for (const ClientId client : registrants_) effects_.outputs.emplace_back(Evict{client});
+  for (const auto& [client, user] : registrants_) effects_.outputs.emplace_back(Evict{client});
+}
+
+void Registry::evict_user(const std::string& deleted) {
+  for (const auto& [client, user] : registrants_)
+    if (user == deleted) effects_.outputs.emplace_back(Evict{client});
 }
 
 void Registry::evict_from(const std::string& vhost, const Connection& process) {
@@ -87,7 +94,7 @@ void Registry::on_replaced(const Store& former, const Connection& process) {
   listeners_.on_all_changed();
   auto before = registrations_of(former, process);
   auto after = registrations_of(store_, process);
-  for (const ClientId client : registrants_)
+  for (const auto& [client, user] : registrants_)
     if (before[client] != after[client]) effects_.outputs.emplace_back(Evict{client});
 }
 
@@ -107,7 +114,7 @@ ListPtr Registry::list(const Name& service, const View& view) {
 
 bool Registry::needs_checks() const {
   return store_.services().instance_count() != 0 || !store_.services().overridden().empty() || subscribers_.size() != 0 ||
-         has_hidden_absence_ || wants_renewal_;
+         has_hidden_absence_ || wants_renewal_ || !kept_until_.empty();
 }
 
 Instant Registry::deadline() const {
@@ -139,6 +146,7 @@ void Registry::check(const View& view) {
   if (subscribers_.has(broker_service())) list(broker_service(), view);
   if (view.leader && std::exchange(has_hidden_absence_, false)) listeners_.on_all_changed();
   if (wants_renewal_) propose_renewal(view);
+  std::erase_if(kept_until_, [&](const auto& kept) { return kept.second <= view.now.instant_ms; });
   const std::vector<Command> expired = expiry_.check(store_, settings_, view);
   if (!view.leader || ephemeral_.has_own_commands()) return;
   for (const Command& command : expired) propose_own(command);
@@ -156,12 +164,11 @@ void Registry::propose_renewal(const View& view) {
 
 // The first attempt may have failed, or have left some registrations.
 void Registry::end_closed_connections(const View& view) {
-  if (view.now.instant_ms < keep_closed_until_) return;
   const auto& connected = store_.services().of_connections();
   for (auto at = connected.lower_bound({view.process, 0}); at != connected.end();) {
     const Connection connection = at->first.first;
     if (connection.node != view.process.node || connection.incarnation != view.process.incarnation) break;
-    if (!registrants_.contains(connection.client)) propose_own(EndConnection{connection});
+    if (!registrants_.contains(connection.client) && !kept_until_.contains(connection.client)) propose_own(EndConnection{connection});
     at = connected.lower_bound({{connection.node, connection.incarnation, connection.client + 1}, 0});
   }
 }

@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -47,6 +47,8 @@ class Registry {
   void on_completed(std::uint64_t number, const MaybeError& failure);
   // The leader took this process for lost, and removes the registrations of its clients.
   void evict_all();
+  // The user was deleted.
+  void evict_user(const std::string& user);
   // The store is about to drop the vhost, with the registrations of this process in it.
   void evict_from(const std::string& vhost, const Connection& process);
   // Clients may have lists from this node whose state the cluster has discarded, and would ignore those with an
@@ -87,8 +89,8 @@ class Registry {
   std::uint64_t last_batch_ = 0;
   Watchers subscribers_;
   Watchers listeners_;
-  std::set<ClientId> registrants_;  // the open connections that have asked for a registration
-  Instant keep_closed_until_ = 0;   // this node has closed its connections itself, so their clients need time
+  std::map<ClientId, std::string> registrants_;  // the open connections that have asked for a registration, and their users
+  std::map<ClientId, Instant> kept_until_;  // those that this node has sent away
   bool has_hidden_absence_ = false;  // a listener has a value that this node, without a leader, lacked
   bool wants_renewal_ = false;
   WallMillis renew_after_ms_ = 0;

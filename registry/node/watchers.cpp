@@ -2,26 +2,45 @@
 
 #include <fmt/core.h>
 
+#include "base/work_budget.hpp"
+
 namespace warren::registry {
+namespace {
+
+constexpr std::uint64_t kWatcherUnits = 80;
+
+}  // namespace
 
 MaybeError Watchers::add(const Name& name, ClientId client, const std::string& user) {
-  auto found = by_name_.find(name);
-  if (found == by_name_.end() || !found->second.clients.contains(client)) {
+  if (const auto found = by_name_.find(name); found != by_name_.end() && found->second.clients.contains(client)) {
+    uncount(std::exchange(found->second.clients[client], user));
+  } else {
     const auto own = by_client_.find(client);
-    if (size_ == kTotalMax || (own != by_client_.end() && own->second.size() == kPerClientMax))
-      return Error{Status::full, fmt::format("a client may watch {} names, and a node {}", kPerClientMax, kTotalMax)};
-    found = by_name_.try_emplace(name).first;
-    by_client_[client].insert(&found->first);
-    ++size_;
+    const auto of_user = size_by_user_.find(user);
+    if (size_ == kTotalMax || (own != by_client_.end() && own->second.size() == kPerClientMax) ||
+        (of_user != size_by_user_.end() && of_user->second >= kPerUserMax))
+      return Error{Status::full, fmt::format("a client may watch {} names, a user {}, and all users of a node {}",
+                                             kPerClientMax, kPerUserMax, kTotalMax)};
+    const auto added = by_name_.try_emplace(name).first;
+    added->second.clients.emplace(client, user);
+    by_client_[client].insert(&added->first);
   }
-  found->second.clients[client] = user;
+  WorkBudget::spend_from_all(kWatcherUnits);
+  ++size_by_user_[user];
+  ++size_;
   return {};
 }
 
-void Watchers::remove(const Name& name, ClientId client) {
-  const auto found = by_name_.find(name);
-  if (found == by_name_.end() || found->second.clients.erase(client) == 0) return;
+void Watchers::uncount(const std::string& user) {
+  if (--size_by_user_.at(user) == 0) size_by_user_.erase(user);
   --size_;
+}
+
+void Watchers::remove(const Name& name, ClientId client) {
+  WorkBudget::spend_from_all(kWatcherUnits);
+  const auto found = by_name_.find(name);
+  if (found == by_name_.end() || !found->second.clients.contains(client)) return;
+  uncount(found->second.clients.extract(client).mapped());
   const auto own = by_client_.find(client);
   own->second.erase(&found->first);
   if (own->second.empty()) by_client_.erase(own);

@@ -15,6 +15,7 @@ namespace warren::registry {
 class Watchers {
  public:
   static constexpr std::size_t kPerClientMax = 10'000;
+  static constexpr std::size_t kPerUserMax = 300'000;
   static constexpr std::size_t kTotalMax = 500'000;
   // The user of each client.
   using Clients = std::map<ClientId, std::string>;
@@ -40,9 +41,12 @@ class Watchers {
     Instant pause_until = 0;
   };
 
+  void uncount(const std::string& user);
+
   std::map<Name, Watched> by_name_;
   std::map<ClientId, std::set<const Name*>> by_client_;  // keys of by_name_
   std::set<std::pair<Instant, Name>> due_;               // by the end of their pause
+  std::map<std::string, std::size_t> size_by_user_;  // none is zero
   std::size_t size_ = 0;
 };
 

@@ -30,8 +30,8 @@ struct Changes {
   bool renews_lists = false;
 };
 
-// The record with id zero.
 struct Counters {
+  static constexpr RecordId id = 0;
   static constexpr RegistryRecordTag kTag = RegistryRecordTag::counters;
   RecordId last_id = 0;
   WallMillis time_ms = 0;  // of the last batch; grows with each, whatever the clocks say
@@ -67,6 +67,7 @@ struct RecordWriter {
   Limits limits;            // of the batch that is applied
   std::uint64_t bytes = 0;  // of all records but the history
   Changes changes;
+  std::size_t ended_instances = 0;  // by EndConnection, in this batch
 
   // Gives a new record its id, and stores it.
   template <class Record>

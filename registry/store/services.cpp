@@ -27,26 +27,32 @@ std::shared_ptr<const Instance> overridden_instance(const Instance& registered, 
   return instance;
 }
 
-// If an address has several registrations, the latest counts.
+// Must follow a change of the registrations or the override of the address.
+void update_address(Service& service, const Address& address) {
+  const auto found = service.addresses.find(address);
+  if (found == service.addresses.end()) return;
+  auto& [registered, listed] = found->second;
+  if (registered.empty()) return (void)service.addresses.erase(found);
+  listed = registered.rbegin()->second;
+  if (const auto values = service.overrides.find(address); values != service.overrides.end())
+    listed = overridden_instance(*listed, values->second.instance);
+}
+
 std::vector<std::shared_ptr<const Instance>> listed_instances(const Service& service) {
-  constexpr std::uint64_t kInstanceUnits = 50;
-  std::vector<std::pair<const Instance*, const RegistrationPtr*>> all;
-  for (const auto& [registrant, registration] : service.registrations)
-    for (const Instance& instance : registration->instances) all.emplace_back(&instance, &registration);
-  WorkBudget::spend_from_all(kInstanceUnits * all.size());
-  std::ranges::stable_sort(all, [](const auto& one, const auto& other) {
-    const auto order = one.first->address <=> other.first->address;
-    return order != 0 ? order < 0 : (*one.second)->id > (*other.second)->id;
-  });
+  constexpr std::uint64_t kInstanceUnits = 10;
+  WorkBudget::spend_from_all(kInstanceUnits * service.addresses.size());
   std::vector<std::shared_ptr<const Instance>> listed;
-  for (const auto& [instance, registration] : all) {
-    if (!listed.empty() && listed.back()->address == instance->address) continue;
-    if (const auto values = service.overrides.find(instance->address); values != service.overrides.end())
-      listed.push_back(overridden_instance(*instance, values->second.instance));
-    else
-      listed.emplace_back(*registration, instance);
-  }
+  listed.reserve(service.addresses.size());
+  for (const auto& [address, instances] : service.addresses) listed.push_back(instances.listed);
   return listed;
+}
+
+// The JSON of each instance has the names of its fields, and the name of its service twice.
+std::uint64_t list_bytes_of(const Registration& registration) {
+  constexpr std::uint64_t kFieldBytes = 100;
+  const Name& service = registration.service;
+  return size_of(registration) +
+         registration.instances.size() * (kFieldBytes + 2 * (service.group.size() + service.name.size()));
 }
 
 }  // namespace
@@ -62,6 +68,7 @@ ServiceKind Service::kind() const {
 MaybeError Services::apply(Register command, RecordWriter& writer) {
   Registration& added = command.registration;
   RegistrationPtr former;
+  std::uint64_t list_bytes = list_bytes_of(added);
   if (const auto service = services_.find(added.service); service != services_.end()) {
     const bool is_persistent = added.lifetime == Lifetime::persistent;
     if (service->second.kind() == (is_persistent ? ServiceKind::ephemeral : ServiceKind::persistent))
@@ -70,7 +77,9 @@ MaybeError Services::apply(Register command, RecordWriter& writer) {
     const auto& registrations = service->second.registrations;
     if (const auto found = registrations.find(registrant_of(added)); found != registrations.end())
       former = found->second;
+    list_bytes += service->second.list_bytes - (former ? list_bytes_of(*former) : 0);
   }
+  if (list_bytes > kListBytesMax) return Error{Status::full, "the list of the service would be too long for clients"};
   const std::size_t replaced = former ? former->instances.size() : 0;
   if (added.instances.size() > replaced && instance_count_ + added.instances.size() - replaced > writer.limits.instances)
     return limit_error("registry.instances_max", writer.limits.instances);
@@ -119,12 +128,12 @@ MaybeError Services::apply(const SetHealth& command, RecordWriter& writer) {
 
 MaybeError Services::apply(const EndConnection& command, RecordWriter& writer) {
   const Connection& ended = command.connection;
-  for (std::size_t removed = 0; removed < EndConnection::kRemovedMax;) {
+  while (writer.ended_instances < EndConnection::kRemovedMax) {
     const auto next = connected_.lower_bound({ended, 0});
     if (next == connected_.end()) break;
     const Connection& of = next->first.first;
     if (ended != Connection{of.node, of.incarnation, ended.client == 0 ? 0 : of.client}) break;
-    removed += next->second->instances.size();
+    writer.ended_instances += next->second->instances.size();
     deregister(next->second, writer);
   }
   return {};
@@ -132,7 +141,13 @@ MaybeError Services::apply(const EndConnection& command, RecordWriter& writer) {
 
 void Services::insert(Registration registration, RecordWriter& writer) {
   const auto added = std::make_shared<const Registration>(std::move(registration));
-  services_[added->service].registrations.emplace(registrant_of(*added), added);
+  Service& service = services_[added->service];
+  service.registrations.emplace(registrant_of(*added), added);
+  service.list_bytes += list_bytes_of(*added);
+  for (const Instance& instance : added->instances) {
+    service.addresses[instance.address].registered.try_emplace(added->id, added, &instance);
+    update_address(service, instance.address);
+  }
   if (added->lifetime == Lifetime::connection)
     connected_.emplace(std::pair(added->connection, added->id), added);
   else
@@ -149,7 +164,13 @@ void Services::deregister(const RegistrationPtr& registration, RecordWriter& wri
 }
 
 void Services::remove(RegistrationPtr registration, RecordWriter& writer) {
-  services_.at(registration->service).registrations.erase(registrant_of(*registration));
+  Service& service = services_.at(registration->service);
+  service.registrations.erase(registrant_of(*registration));
+  service.list_bytes -= list_bytes_of(*registration);
+  for (const Instance& instance : registration->instances) {
+    service.addresses[instance.address].registered.erase(registration->id);
+    update_address(service, instance.address);
+  }
   connected_.erase({registration->connection, registration->id});
   beating_.erase(registration->id);
   persistent_.erase(registration->id);
@@ -204,11 +225,13 @@ void Services::insert(Override values, RecordWriter& writer) {
   writer.bytes += size_of(values);
   const Address address = values.instance.address;
   services_[name].overrides.emplace(address, std::move(values));
+  update_address(services_[name], address);
   on_changed(name, writer);
 }
 
 void Services::remove_override(const Name& service, const Address& address, RecordWriter& writer) {
   const auto removed = services_.at(service).overrides.extract(address);
+  update_address(services_.at(service), removed.key());
   writer.bytes -= size_of(removed.mapped());
   writer.erase(removed.mapped().id);
   on_changed(removed.mapped().service, writer);
@@ -295,9 +318,7 @@ const Registration* Services::find(const Name& service, const Address& address) 
 
 bool Services::is_registered(const Name& service, const Address& address) const {
   const auto found = services_.find(service);
-  return found != services_.end() && std::ranges::any_of(found->second.registrations, [&](const auto& one) {
-           return std::ranges::count(one.second->instances, address, &Instance::address) != 0;
-         });
+  return found != services_.end() && found->second.addresses.contains(address);
 }
 
 }  // namespace warren::registry

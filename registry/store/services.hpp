@@ -14,11 +14,19 @@ namespace warren::registry {
 // The connection of a registration, or else its address.
 using Registrant = std::pair<Connection, Address>;
 
+// The registrations of one address.
+struct ListedAddress {
+  std::map<RecordId, std::shared_ptr<const Instance>> registered;  // not empty
+  std::shared_ptr<const Instance> listed;                          // the latest, with its override
+};
+
 // Exists while any of its parts does.
 struct Service {
   std::optional<ServiceSettings> settings;
   std::map<Registrant, RegistrationPtr> registrations;  // all are persistent, or none is
   std::map<Address, Override> overrides;
+  std::map<Address, ListedAddress> addresses;
+  std::uint64_t list_bytes = 0;  // about the JSON of all registrations
   mutable ListPtr list;  // null: not built since the last change
 
   bool exists() const { return settings || !registrations.empty(); }
@@ -27,6 +35,9 @@ struct Service {
 
 class Services {
  public:
+  // Clients take no message of more than 10 MiB.
+  static constexpr std::uint64_t kListBytesMax = 8 << 20;
+
   // ---- commands; an error changes nothing ----
 
   MaybeError apply(Register command, RecordWriter& writer);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <variant>
 
-#include "base/bytes.hpp"
 #include "base/work_budget.hpp"
 
 namespace warren::registry {
@@ -26,6 +25,7 @@ const Name* added_name(const Command& command) {
 std::vector<MaybeError> Store::apply(const Batch& batch, std::vector<Command> commands,
                                      const broker::Catalog& catalog) {
   writer_.limits = batch.limits;
+  writer_.ended_instances = 0;
   writer_.counters.time_ms = std::max(writer_.counters.time_ms + 1, batch.time_ms);
   WorkBudget::spend_from_all(kCommandUnits * commands.size());
   if (batch.renews_lists) services_.renew_lists(writer_);
@@ -43,14 +43,14 @@ std::vector<MaybeError> Store::apply(const Batch& batch, std::vector<Command> co
     };
     results.push_back(std::visit(apply, command));
   }
-  writer_.changes.writes.push_back({record_key(0), encode_record(writer_.counters), false});
+  writer_.changes.writes.push_back({record_key(Counters::id), encode_record(writer_.counters), false});
   return results;
 }
 
 void Store::drop_vhost(const std::string& vhost) {
   if (writer_.counters.time_ms == 0) return;
   ++writer_.counters.time_ms;  // for the lists that become empty
-  writer_.changes.writes.push_back({record_key(0), encode_record(writer_.counters), false});
+  writer_.changes.writes.push_back({record_key(Counters::id), encode_record(writer_.counters), false});
   services_.drop_vhost(vhost, writer_);
   values_.drop_vhost(vhost, writer_);
 }
@@ -72,46 +72,37 @@ bool Store::restore(std::string_view bytes) {
   return true;
 }
 
-template <class Visit>
-void Store::for_each_record(Visit&& visit) const {
-  if (writer_.counters.time_ms == 0) return;
-  visit(0, writer_.counters);
+std::string encode(const SharedRecord& record) {
+  return std::visit([](const auto& any) { return encode_record(*any); }, record);
+}
+
+std::vector<SharedRecord> Store::records() const {
+  if (writer_.counters.time_ms == 0) return {};
+  std::vector<SharedRecord> all{std::make_shared<const Counters>(writer_.counters)};
   for (const auto& [name, service] : services_.all()) {
-    if (service.settings) visit(service.settings->id, *service.settings);
-    for (const auto& [registrant, registration] : service.registrations) visit(registration->id, *registration);
-    for (const auto& [address, values] : service.overrides) visit(values.id, values);
+    if (service.settings) all.emplace_back(std::make_shared<const ServiceSettings>(*service.settings));
+    for (const auto& [registrant, registration] : service.registrations) all.emplace_back(registration);
+    for (const auto& [address, values] : service.overrides) all.emplace_back(std::make_shared<const Override>(values));
   }
-  for (const auto& [name, value] : values_.all()) visit(value->id, *value);
-  for (const auto& [id, entry] : values_.history()) visit(id, *entry);
+  for (const auto& [name, value] : values_.all()) all.emplace_back(value);
+  for (const auto& [id, entry] : values_.history()) all.emplace_back(entry);
+  return all;
 }
 
-// A snapshot has each record after its length, a u32.
-std::string Store::snapshot() const {
-  std::string bytes;
-  bytes.reserve(writer_.bytes + values_.history_bytes());
-  for_each_record([&]<class Record>(RecordId, const Record& record) {
-    const std::size_t start = bytes.size();
-    bytes.append(sizeof(std::uint32_t), '\0').push_back(static_cast<char>(Record::kTag));
-    NumberedWriter writer(bytes);
-    visit_fields(record, writer);
-    store_big(bytes.data() + start, static_cast<std::uint32_t>(bytes.size() - start - sizeof(std::uint32_t)));
-  });
-  return bytes;
+std::vector<std::string> Store::snapshot() const {
+  std::vector<std::string> encoded;
+  for (const SharedRecord& record : records()) encoded.push_back(encode(record));
+  return encoded;
 }
 
-bool Store::read_snapshot(std::string_view snapshot) {
-  while (snapshot.size() >= sizeof(std::uint32_t)) {
-    const auto bytes = load_big<std::uint32_t>(snapshot.data());
-    snapshot.remove_prefix(sizeof bytes);
-    if (bytes > snapshot.size() || !restore(snapshot.substr(0, bytes))) return false;
-    snapshot.remove_prefix(bytes);
-  }
-  return snapshot.empty();
+bool Store::read_snapshot(const std::vector<std::string>& records) {
+  return std::ranges::all_of(records, [this](const std::string& record) { return restore(record); });
 }
 
 std::vector<broker::DefinitionWrite> Store::all_writes() const {
   std::vector<broker::DefinitionWrite> writes;
-  for_each_record([&](RecordId id, const auto& record) { writes.push_back({record_key(id), encode_record(record), false}); });
+  for (const SharedRecord& record : records())
+    writes.push_back({record_key(std::visit([](const auto& any) { return any->id; }, record)), encode(record), false});
   return writes;
 }
 

@@ -4,12 +4,19 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include <variant>
+#include <memory>
 
 #include "broker/catalog/catalog.hpp"
 #include "registry/store/services.hpp"
 #include "registry/store/values.hpp"
 
 namespace warren::registry {
+
+// Stays as it is when the store changes.
+using SharedRecord = std::variant<std::shared_ptr<const Counters>, RegistrationPtr, std::shared_ptr<const Override>,
+                                  std::shared_ptr<const ServiceSettings>, ValuePtr, HistoryPtr>;
+std::string encode(const SharedRecord& record);
 
 // Equal entries on equal catalogs give equal states and results on every node.
 class Store {
@@ -25,9 +32,11 @@ class Store {
   // Adds a stored record. False: this version does not understand it.
   bool restore(std::string_view record);
   // Requires: the store is empty. False: as above.
-  bool read_snapshot(std::string_view snapshot);
-  // Empty if nothing was ever applied.
-  std::string snapshot() const;
+  bool read_snapshot(const std::vector<std::string>& records);
+  // All records; none if nothing was ever applied. Takes little time, because it shares most of them.
+  std::vector<SharedRecord> records() const;
+  // The encoded records.
+  std::vector<std::string> snapshot() const;
   std::vector<broker::DefinitionWrite> all_writes() const;
 
   const Services& services() const { return services_; }
@@ -39,10 +48,6 @@ class Store {
   std::uint64_t bytes() const { return writer_.bytes; }
 
  private:
-  // Calls visit(id, record).
-  template <class Visit>
-  void for_each_record(Visit&& visit) const;
-
   RecordWriter writer_;
   Services services_;
   Values values_;

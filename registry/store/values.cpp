@@ -1,5 +1,7 @@
 #include "registry/store/values.hpp"
 
+#include <algorithm>
+
 #include "base/mutants.hpp"
 
 namespace warren::registry {
@@ -12,6 +14,10 @@ MaybeError Values::apply(SetValue command, RecordWriter& writer) {
     return Error{Status::conflict, "Cas publish fail, server md5 may have changed."};
   if (!former && values_.size() >= writer.limits.values) return limit_error("registry.values_max", writer.limits.values);
   if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  // Otherwise values could keep services from registering.
+  const std::uint64_t bytes = value_bytes_ + size_of(added) - (former ? size_of(*former) : 0);
+  if (bytes > value_bytes_ && bytes > writer.limits.bytes / 4 * 3)
+    return limit_error("values may take three quarters of it, and registry.size_max", writer.limits.bytes);
   if (!former || former->md5 != added.md5) writer.changes.values.insert(added.name);
   writer.changes.events.push_back({"config.set", added.name, {}, command.author.user});
   if (former) remove(former, writer);
@@ -45,11 +51,13 @@ void Values::drop_vhost(const std::string& vhost, RecordWriter& writer) {
 void Values::insert(Value value, RecordWriter& writer) {
   const auto added = std::make_shared<const Value>(std::move(value));
   writer.bytes += size_of(*added);
+  value_bytes_ += size_of(*added);
   values_.emplace(added->name, added);
 }
 
 void Values::remove(ValuePtr value, RecordWriter& writer) {
   writer.bytes -= size_of(*value);
+  value_bytes_ -= size_of(*value);
   writer.erase(value->id);
   values_.erase(value->name);
 }
@@ -68,13 +76,19 @@ void Values::add_history(HistoryEntry entry, RecordWriter& writer) {
   insert(std::move(entry), writer);
   for (auto* own = history_of(name); own != nullptr && own->size() > writer.limits.history_entries; own = history_of(name))
     remove_history(own->begin()->second, writer);
-  while (history_bytes_ > writer.limits.history_bytes) remove_history(history_.begin()->second, writer);
+  while (history_bytes_ > writer.limits.history_bytes) {
+    const auto longest = std::ranges::max_element(history_by_vhost_, {}, [](const auto& one) { return one.second.bytes; });
+    remove_history(history_.at(*longest->second.entries.begin()), writer);
+  }
 }
 
 void Values::insert(HistoryEntry entry, RecordWriter&) {
   const auto added = std::make_shared<const HistoryEntry>(std::move(entry));
   history_bytes_ += size_of(*added);
   history_.emplace(added->id, added);
+  VhostHistory& of_vhost = history_by_vhost_[added->value.name.vhost];
+  of_vhost.entries.insert(added->id);
+  of_vhost.bytes += size_of(*added);
   history_by_name_[added->value.name].emplace(added->id, added);
 }
 
@@ -82,6 +96,9 @@ void Values::remove_history(HistoryPtr entry, RecordWriter& writer) {
   history_bytes_ -= size_of(*entry);
   writer.erase(entry->id);
   history_.erase(entry->id);
+  const auto of_vhost = history_by_vhost_.find(entry->value.name.vhost);
+  of_vhost->second.entries.erase(entry->id);
+  if ((of_vhost->second.bytes -= size_of(*entry)) == 0) history_by_vhost_.erase(of_vhost);
   const auto own = history_by_name_.find(entry->value.name);
   own->second.erase(entry->id);
   if (own->second.empty()) history_by_name_.erase(own);

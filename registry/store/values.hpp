@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <set>
 
 #include "registry/store/record_writer.hpp"
 
@@ -31,15 +32,22 @@ class Values {
   std::uint64_t history_bytes() const { return history_bytes_; }
 
  private:
+  struct VhostHistory {
+    std::set<RecordId> entries;  // not empty
+    std::uint64_t bytes = 0;
+  };
+
   void remove(ValuePtr value, RecordWriter& writer);
-  // Removes the oldest entries beyond the limits.
+  // Beyond the limits it removes the oldest entries of the value, and of the vhost with the longest history.
   void add_history(HistoryEntry entry, RecordWriter& writer);
   void remove_history(HistoryPtr entry, RecordWriter& writer);
 
   std::map<Name, ValuePtr> values_;
   std::map<RecordId, HistoryPtr> history_;
   std::map<Name, std::map<RecordId, HistoryPtr>> history_by_name_;  // the same entries; no list is empty
+  std::map<std::string, VhostHistory> history_by_vhost_;
   std::uint64_t history_bytes_ = 0;
+  std::uint64_t value_bytes_ = 0;
 };
 
 }  // namespace warren::registry

@@ -22,7 +22,7 @@ GrpcConnection::GrpcConnection(registry::ClientId id, ByteStream stream, std::st
 
 bool GrpcConnection::tick(Instant now) {
   const bool lives = session_.tick(now);
-  if (session_.has_unsent()) run_later();
+  if (session_.has_unsent() || held_bytes_ != 0) run_later();
   return lives;
 }
 
@@ -87,7 +87,7 @@ void GrpcConnection::close() {
   stream_.discard_input();
   stream_.close();
   set_held_bytes(0);
-  context_.on_closed(id_);
+  context_.on_closed({id_, session_.was_sent_away()});
 }
 
 }  // namespace warren::server

@@ -21,6 +21,7 @@ namespace {
 
 // Some clients send long values in the query.
 constexpr std::uint32_t kNacosHeaderBytesMax = 32 << 10;
+constexpr std::size_t kNacosHeaderFieldsMax = 100;
 // Longer than the pause between two beats or polls.
 constexpr Instant kNextRequestWithin_ms = 60'000;
 constexpr Instant kDiscardFor_ms = 2000;
@@ -30,10 +31,12 @@ bool is_http_error(const boost::system::error_code& error) {
          error != http::error::end_of_stream && error != http::error::partial_message;
 }
 
+nacos::HttpReply too_many_long_requests() { return {503, {"too many long requests are in progress; try again"}}; }
+
 nacos::HttpReply login_refusal(HttpAuth login) {
   if (login == HttpAuth::not_local) return {403, {"this user can only log in via localhost"}};
   if (login == HttpAuth::busy) return {503, {"too many passwords wait for their check; try again"}};
-  return {403, {"user not found!"}};
+  return {403, {"user not found! The name or the password is wrong"}};
 }
 
 }  // namespace
@@ -64,6 +67,7 @@ void NacosHttpConnection::read_header() {
 
 void NacosHttpConnection::on_header() {
   auto& request = parser_->get();
+  if (static_cast<std::size_t>(std::distance(request.begin(), request.end())) > kNacosHeaderFieldsMax) return close();
   if (const std::optional<std::string_view> ambiguity = find_ambiguity(request)) {
     request.keep_alive(false);
     return reply({400, {std::string(*ambiguity)}});
@@ -81,33 +85,35 @@ void NacosHttpConnection::on_header() {
   if (const std::string_view given = request[http::field::authorization]; given.starts_with("Bearer "))
     form_.add("accessToken", std::string(given.substr(given.find(' ') + 1)));
   const bool has_credentials = !form_.text("accessToken").empty() || !form_.text("password").empty();
-  has_credentials&& body_bytes() > nacos::InputShare::kFreeBytes ? log_in(false) : read_body();
+  const bool is_long = !parser_->is_done() &&
+                       parser_->content_length().value_or(nacos::kMessageBytesMax) > nacos::InputShare::kFreeBytes;
+  (is_long && has_credentials) ? log_in(false) : accept_body();
 }
 
-// Without a declared length, the greatest.
-std::size_t NacosHttpConnection::body_bytes() const {
-  return parser_->is_done() ? 0 : parser_->content_length().value_or(nacos::kMessageBytesMax);
+void NacosHttpConnection::accept_body() {
+  wait(Phase::client, context_.shared.idle_timeout_ms);
+  if (parser_->is_done() || parser_->get()[http::field::expect] != "100-continue") return read_body();
+  asio::async_write(
+      stream_, asio::buffer(std::string_view("HTTP/1.1 100 Continue\r\n\r\n")),
+      [self = shared_from_this()](Error error, std::size_t) { error ? self->close() : self->read_body(); });
 }
 
 void NacosHttpConnection::read_body() {
+  if (phase_ == Phase::closed) return;
+  if (!share_.resize(parser_->get().body().size())) return reply(too_many_long_requests());
   if (parser_->is_done()) return on_body();
-  if (!share_.resize(body_bytes())) return reply({503, {"too many long requests are in progress; try again"}});
-  wait(Phase::client, context_.shared.idle_timeout_ms);
-  const auto on_read = [self = shared_from_this()](Error error, std::size_t) {
-    if (self->phase_ == Phase::closed) return;
-    if (!error) return self->on_body();
-    is_http_error(error) ? self->reply({400, {error.message()}}) : self->close();
-  };
-  if (parser_->get()[http::field::expect] != "100-continue")
-    return http::async_read(stream_, buffer_, *parser_, on_read);
-  asio::async_write(stream_, asio::buffer(std::string_view("HTTP/1.1 100 Continue\r\n\r\n")),
-                    [this, on_read](Error, std::size_t) { http::async_read(stream_, buffer_, *parser_, on_read); });
+  http::async_read_some(stream_, buffer_, *parser_, [self = shared_from_this()](Error error, std::size_t) {
+    if (!error) return self->read_body();
+    is_http_error(error) && self->phase_ != Phase::closed ? self->reply({400, {error.message()}}) : self->close();
+  });
 }
 
 void NacosHttpConnection::on_body() {
-  form_.parse(std::exchange(parser_->get().body(), {}));
+  const boost::beast::flat_buffer body = std::move(parser_->get().body());
+  form_.parse({static_cast<const char*>(body.data().data()), body.size()});
   call_ = route_->read(form_);
-  form_.error() ? reply(nacos::error_reply(*form_.error())) : log_in(false);
+  if (form_.error()) return reply(nacos::error_reply(*form_.error()));
+  share_.resize(share_.size() + nacos::record_bytes(call_.call)) ? log_in(false) : reply(too_many_long_requests());
 }
 
 // ---- the call ----
@@ -145,7 +151,7 @@ void NacosHttpConnection::submit(registry::Credentials credentials) {
 void NacosHttpConnection::on(registry::Response response) {
   if (!response.outcome) return reply(nacos::error_reply(response.outcome.error()));
   share_.on_login();
-  if (!call_.reply) return read_body();
+  if (!call_.reply) return accept_body();
   HttpReply answer = call_.reply(*response.outcome);
   call_.hold_ms != 0 && answer.body.size() == 0 && context_.shared.is_serving ? hold() : reply(std::move(answer));
 }
@@ -177,6 +183,7 @@ void NacosHttpConnection::reply(HttpReply reply) {
   call_ = {};
   form_ = {};
   login_.reset();
+  parser_->get().body() = {};
   (void)share_.resize(0);
   const bool is_last = !parser_->is_done() || !parser_->get().keep_alive();
   std::string header = fmt::format(
@@ -187,7 +194,7 @@ void NacosHttpConnection::reply(HttpReply reply) {
   for (const auto& [name, value] : reply.headers) header += fmt::format("{}: {}\r\n", name, value);
   if (parser_->get().method() != http::verb::head) output_ = std::move(reply.body);
   output_.head.insert(0, header + "\r\n");
-  set_held_bytes(output_.size() - output_.middle().size());
+  set_held_bytes(output_.held_bytes());
   wait(Phase::client, context_.shared.idle_timeout_ms);
   const std::array<asio::const_buffer, 3> pieces{asio::buffer(output_.head), asio::buffer(output_.middle()),
                                                  asio::buffer(output_.tail)};
@@ -220,7 +227,8 @@ bool NacosHttpConnection::tick(Instant now) {
   constexpr Instant kHeldEarlier_ms = 1000;
   if (phase_ == Phase::held && now + kHeldEarlier_ms >= deadline_) reply({});
   if (phase_ == Phase::delayed_login && now >= deadline_) log_in(true);
-  return now < deadline_;
+  set_held_bytes(output_.held_bytes());
+  return now < deadline_ && !share_.is_overdue(now);
 }
 
 void NacosHttpConnection::end() {
@@ -240,7 +248,7 @@ void NacosHttpConnection::close() {
   login_.reset();
   stream_.bytes().close();
   set_held_bytes(0);
-  context_.on_closed(id_);
+  context_.on_closed({id_});
 }
 
 }  // namespace warren::server

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/basic_dynamic_body.hpp>
 #include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -34,12 +34,13 @@ class NacosHttpConnection final : public RegistryClient, public std::enable_shar
  private:
   using Error = boost::system::error_code;
   using HttpReply = registry::nacos::HttpReply;
-  using Parser = boost::beast::http::request_parser<boost::beast::http::string_body>;
+  using Parser = boost::beast::http::request_parser<boost::beast::http::basic_dynamic_body<boost::beast::flat_buffer>>;
   enum class Phase : std::uint8_t { client, delayed_login, node, held, closed };  // what the connection waits for
 
   void read_header();
   void on_header();
-  std::size_t body_bytes() const;
+  void accept_body();
+  // Pays for the bytes as they arrive, because declaring a length costs a client nothing.
   void read_body();
   void on_body();
   // Checks the password, if there is one, and then submits the call.

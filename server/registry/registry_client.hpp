@@ -27,7 +27,7 @@ struct RegistryContext {
   std::string node_host;  // in the name of this node
   CheckRegistryLogin check_login;
   std::function<void(registry::Input)> submit = nullptr;
-  std::function<void(registry::ClientId)> on_closed = nullptr;
+  std::function<void(registry::ClientGone)> on_closed = nullptr;
   // A connection holds this many more, or fewer, bytes of output.
   std::function<void(std::ptrdiff_t)> on_output_held = nullptr;
   registry::nacos::SharedState shared = {};

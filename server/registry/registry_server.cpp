@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "manage/protocol/utf8.hpp"
 #include "registry/settings.hpp"
 #include "server/admin/open_listeners.hpp"
 #include "server/clocks.hpp"
@@ -26,7 +27,7 @@ namespace {
 constexpr Instant kTickEach_ms = 1000;
 // Connections without a login. A new one replaces the oldest.
 constexpr std::size_t kStrangersMax = 2048;
-// Output that clients have not read. Beyond it, the client with the most is closed.
+// Output that clients have not read. Beyond it, the client with the most is closed, and first those without a login.
 constexpr std::size_t kHeldOutputBytesMax = 64 << 20;
 
 }  // namespace
@@ -38,7 +39,7 @@ RegistryServer::RegistryServer(const RegistryListenerSettings& settings, std::st
       shared_{settings.http, std::move(node_host), std::move(check_login)},
       descriptors_(raise_descriptor_limit()) {
   shared_.submit = [this](registry::Input input) { this->submit(std::move(input)); };
-  shared_.on_closed = [this](registry::ClientId id) { on_closed(id); };
+  shared_.on_closed = [this](registry::ClientGone gone) { on_closed(gone); };
   shared_.on_output_held = [this](std::ptrdiff_t bytes) { on_output_held(bytes); };
   shared_.shared.idle_timeout_ms = settings.idle_timeout_ms;
 }
@@ -75,6 +76,8 @@ std::string RegistryServer::open(ListenerSettings where, bool is_grpc) {
 }
 
 void RegistryServer::start() {
+  for (const cluster::ListenerInfo& one : listeners())
+    log(fmt::format("registry: listens on {}:{} for {}", one.interface, one.port, one.purpose));
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "registry");
     tick();
@@ -152,13 +155,14 @@ void RegistryServer::add_client(const Listener& listener, tcp::socket socket) {
   client->start();
 }
 
-void RegistryServer::on_closed(registry::ClientId id) {
+void RegistryServer::on_closed(registry::ClientGone gone) {
+  const registry::ClientId id = gone.client;
   // The client is in the middle of a call.
   asio::post(context_, [closed = clients_.at(id)] {});
   clients_.erase(id);
   strangers_.erase(id);
   connection_count_ = clients_.size();
-  submit(registry::ClientGone{id});
+  submit(gone);
 }
 
 RegistryClient* RegistryServer::find(registry::ClientId id) const {
@@ -170,11 +174,14 @@ void RegistryServer::on_output_held(std::ptrdiff_t bytes) {
   held_output_bytes_ += static_cast<std::size_t>(bytes);
   if (bytes <= 0 || held_output_bytes_ <= kHeldOutputBytesMax) return;
   asio::post(context_, [this] {
-    if (held_output_bytes_ <= kHeldOutputBytesMax) return;
-    log({"registry: closed the client with the most unread output", LogLevel::warning, LogCategory::connection});
-    std::ranges::max_element(clients_, {}, [](const auto& one) {
-      return one.second->held_output_bytes();
-    })->second->close();
+    const auto rank = [](const auto& one) {
+      const std::size_t held = one.second->held_output_bytes();
+      return std::pair(held != 0 && !one.second->has_login(), held);
+    };
+    while (held_output_bytes_ > kHeldOutputBytesMax) {
+      log({"registry: closed the client with the most unread output", LogLevel::warning, LogCategory::connection});
+      std::ranges::max_element(clients_, {}, rank)->second->close();
+    }
   });
 }
 
@@ -207,6 +214,10 @@ void RegistryServer::deliver(std::vector<registry::Output> outputs) {
 }
 
 void RegistryServer::on(registry::Response& response) {
+  // Many clients show their users only that they have failed.
+  if (!response.outcome && response.outcome.error().status == registry::Status::forbidden)
+    log({"registry: access denied: " + manage::utf8::printable_text(response.outcome.error().text), LogLevel::warning,
+         LogCategory::connection});
   if (RegistryClient* client = find(response.client)) client->on(std::move(response));
 }
 

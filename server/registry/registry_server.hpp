@@ -60,7 +60,7 @@ class RegistryServer {
   void accept(Listener& listener);
   void add_client(const Listener& listener, boost::asio::ip::tcp::socket socket);
   void submit(registry::Input input);
-  void on_closed(registry::ClientId id);
+  void on_closed(registry::ClientGone gone);
   void on_output_held(std::ptrdiff_t bytes);
   void tick();
   // Null: it has gone.

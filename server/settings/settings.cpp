@@ -94,8 +94,8 @@ std::string complete(Settings& settings) {
                     [](const ListenerSettings& one) { return one.port == 0; }))
     settings.notices.emplace_back("a listen address of the registry has no effect without its port");
   settings.registry.is_on = !settings.registry_listeners.http.listeners.empty();
-  if (!settings.registry.is_on && (settings.registry.has_probes || !settings.registry.anonymous_user.empty()))
-    settings.notices.emplace_back("the settings of the registry have no effect without registry.tcp.port");
+  if (!settings.registry.is_on && !settings.registry.anonymous_user.empty())
+    settings.notices.emplace_back("registry.anonymous_user has no effect without registry.tcp.port");
   complete_log(settings.log, settings.name, settings.data_dir);
   if (settings.cluster.down_after_ms < 2 * settings.cluster.heartbeat_ms)
     return "cluster_down_after must be at least twice cluster_heartbeat_interval, or running nodes count as down";

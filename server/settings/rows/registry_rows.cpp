@@ -9,7 +9,7 @@ namespace {
 
 // The port of gRPC is 1000 higher.
 constexpr std::uint16_t kRegistryPortMax = 64'535;
-// Snapshots have the whole registry, and are taken in one step.
+// A snapshot has the whole registry, and is installed in one step.
 constexpr std::uint64_t kRegistryBytesMost = 256 << 20;
 constexpr std::uint64_t kRegistryCountMost = 1'000'000;
 
@@ -45,7 +45,7 @@ constexpr SettingRow kRegistryRows[] = {
     {"ssl.ip", "address", "listen address of both (::)", set_registry_address<true>},
     {"anonymous_user", "user", "whose permissions clients without a login have (none: they are refused)",
      [](V v, S s) { return parse_text(v.text, s.registry.anonymous_user); }},
-    {"probes", "true or false", "checks persistent instances by connecting to them (false)",
+    {"probes", "true or false", "checks persistent instances by connecting to them (true)",
      [](V v, S s) { return parse_flag(v.text, s.registry.has_probes); }},
     {"grace_period", "milliseconds from 100", "for which the instances of a lost node's clients stay (15000)",
      [](V v, S s) { return parse_registry_time(v, s.registry.grace_ms); }},

@@ -66,6 +66,7 @@ TEST_CASE("JSON with too many values is refused before it is parsed") {
 
 TEST_CASE("an instance in JSON has defaults for all but its address") {
   CHECK(*read_instance({{"ip", "10.0.0.1"}, {"port", 1}, {"metadata", nullptr}}) == instance_at(1));
+  CHECK(*read_instance({{"ip", "10.0.0.1"}, {"port", "1"}, {"weight", "1.0"}}) == instance_at(1));
   CHECK_FALSE(read_instance({{"ip", "10.0.0.1"}, {"port", 65'536}}).ok());
 }
 

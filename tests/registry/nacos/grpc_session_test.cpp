@@ -101,4 +101,12 @@ TEST_CASE("a gRPC client that is sent away learns of it before the connection en
   CHECK(client.session.has_ended());
 }
 
+TEST_CASE("a subscription outlasts the end of another filter that comes before its response") {
+  GrpcClient client;
+  client.set_up();
+  client.send(unary_call(3, "SubscribeServiceRequest", kSubscription) +
+              unary_call(5, "SubscribeServiceRequest", R"({"groupName":"G","serviceName":"shop","clusters":"b"})"));
+  CHECK(client.rig.registry.subscriptions() == 1);
+}
+
 }  // namespace warren::registry::nacos

@@ -20,4 +20,14 @@ TEST_CASE("connections without a login cannot take the memory of those with one"
   CHECK(budget.before_login == InputBudget().before_login);
 }
 
+TEST_CASE("a connection may hold memory for long only while there is enough") {
+  InputBudget budget;
+  InputShare first(budget), second(budget);
+  CHECK(first.resize(kMessageBytesMax));
+  for (const Instant now : {0, 5000}) CHECK_FALSE(first.is_overdue(now));
+  CHECK(second.resize(kMessageBytesMax));
+  CHECK(first.is_overdue(5000));
+  CHECK_FALSE(second.is_overdue(5000));
+}
+
 }  // namespace warren::registry::nacos

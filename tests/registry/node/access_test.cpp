@@ -48,4 +48,11 @@ TEST_CASE("permissions match the kind, group and name in the vhost of the namesp
   CHECK(rig.refusal(GetValue{named("app", "other")}) == Status::forbidden);
 }
 
+TEST_CASE("a permission for a group does not cover a group whose name continues with a colon") {
+  Rig rig;
+  rig.change(broker::SetPermission{"/", "app", "", "", "^config:team:"});
+  CHECK(rig.refusal(GetValue{{"/", "team", "admin:a"}}) == Status::not_found);
+  CHECK(rig.refusal(GetValue{{"/", "team:admin", "a"}}) == Status::forbidden);
+}
+
 }  // namespace warren::registry::testing

@@ -91,4 +91,17 @@ TEST_CASE("a registry without instances and subscribers needs no timer") {
   CHECK(rig.registry.deadline() == kNever);
 }
 
+TEST_CASE("a client that was sent away keeps its instances, although the node serves again") {
+  Rig rig;
+  rig.call(registration(1));
+  rig.registry.evict_user("app");
+  rig.run();
+  CHECK(rig.take<Evict>().size() == 1);
+  rig.registry.add(ClientGone{1, true});
+  rig.pass(rig.settings.grace_ms - 1000);
+  CHECK(rig.ports() == Ports{1});
+  rig.pass(2000);
+  CHECK(rig.ports().empty());
+}
+
 }  // namespace warren::registry::testing

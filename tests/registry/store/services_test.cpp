@@ -69,4 +69,18 @@ TEST_CASE("at the limit of instances a registration can be repeated, but not add
   CHECK(rig.apply(registration(2, Lifetime::beats)).value().status == Status::full);
 }
 
+TEST_CASE("one batch ends a bounded number of instances, and a list stays short enough for clients") {
+  Rig rig;
+  ClientId client = 0;
+  for (MaybeError error; !error;) {
+    Register batch = registration(0, Lifetime::connection, {NodeId(1), 7, ++client});
+    batch.registration.service.name.assign(500, 's');
+    batch.registration.instances.resize(kBatchInstancesMax, instance_at(1));
+    error = rig.apply(batch);
+  }
+  CHECK(client == 8);
+  rig.apply(EndConnection{{NodeId(1), 7}});
+  CHECK(rig.store.services().instance_count() == 7 * kBatchInstancesMax - EndConnection::kRemovedMax);
+}
+
 }  // namespace warren::registry::testing

@@ -34,7 +34,7 @@ TEST_CASE("a snapshot of the registry, and its writes, each restore the whole st
     CHECK(copy->bytes() == rig.store.bytes());
     CHECK(copy->all_writes().size() == disk.size());
   }
-  CHECK_FALSE(Store().read_snapshot(rig.store.snapshot() + "x"));
+  CHECK_FALSE(Store().read_snapshot({"x"}));
 }
 
 TEST_CASE("a deleted vhost takes its services and values along, and gets no new ones") {

@@ -42,4 +42,14 @@ TEST_CASE("the history loses its oldest entries at the limit of a value, and at 
   CHECK(rig.store.values().history_of(named("app"))->size() == 1);
 }
 
+TEST_CASE("the values of one vhost take neither the history of another nor the room of instances") {
+  Rig rig;
+  rig.settings.limits.bytes = rig.settings.limits.history_bytes = 10'000;
+  rig.apply(value_of("a"));
+  for (int i = 0; i < 100; ++i)
+    for (const int name : {0, i}) rig.apply(SetValue{make_value(named(std::to_string(name), "other"), "text", {})});
+  CHECK(rig.store.values().history_of(named("app")) != nullptr);
+  CHECK_FALSE(rig.apply(registration(1, Lifetime::beats)));
+}
+
 }  // namespace warren::registry::testing

@@ -137,7 +137,7 @@ std::string RegistryWork::unsettled() const {
   for (const auto& [key, registration] : store_of(*leader).services().of_connections())
     if (std::ranges::count(clients_, key.first.client, &RegistryClient::id) == 0)
       return fmt::format("the closed connection {} has an instance", key.first.client);
-  const std::string snapshot = store_of(*leader).snapshot();
+  const std::vector<std::string> snapshot = store_of(*leader).snapshot();
   for (const auto& member : world_.members_)
     if (member->up() && world_.is_in_catalog(*member) && store_of(*member).snapshot() != snapshot)
       return fmt::format("{} and {} have different stores", member->identity.name, leader->identity.name);

@@ -35,7 +35,7 @@ class RegistryWork {
   struct Remembered {
     std::uint64_t generation = 0;
     raft::Index applied = 0;
-    std::string snapshot;
+    std::vector<std::string> snapshot;
   };
 
   // The node learns of it later.
