@@ -306,6 +306,7 @@ class World {
   void declare_partitioned_queue(Member& at);
   void change_partitions(Member& at);
   void partition_fault(Member& member);
+  void delay_publishes_during_move();
   void check_partitions_at_end();
   std::string unsettled_partitions();
 

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::uint64_t kPartitionsMost = 6;
 constexpr Instant kDefaultPublishTimeout_ms = 10'000;
+// In these seeds publishes arrive late, and must not be nacked for that alone.
+constexpr Instant kLongPublishTimeout_ms = 30'000;
 constexpr Micros kDelayMax = 20 * kMilli;
 constexpr Micros kFaultMax = 1500 * kMilli;
 constexpr Micros kSettleMax = 60 * kSecond;
@@ -27,7 +29,7 @@ const broker::QueueDefinition* keyed_queue(const broker::Catalog& catalog) {
 void World::plan_partitions() {
   for (const auto& member : members_)
     if (member->index != 4) member->identity.kind = broker::NodeKind::disc;
-  timeouts_.publish_ms = kDefaultPublishTimeout_ms;
+  timeouts_.publish_ms = restart_rng_.one_in(3) ? kLongPublishTimeout_ms : kDefaultPublishTimeout_ms;
   checks_.set_settings(timeouts_, false);
   network_.set_delays(1 + random(kDelayMax), 0);
   fault_rarity_ = rng_.below(4);
@@ -144,7 +146,29 @@ std::string World::unsettled_partitions() {
   return most->second > smallest + 1 ? "the shares of the consumers are uneven" : "";
 }
 
+// All slots move to one partition. Publishes by the old map reach another one when it has stopped waiting for them.
+void World::delay_publishes_during_move() {
+  run_until(sim_.now + kSecond);
+  if (sim_.failed() || leader() == nullptr) return;
+  Member& at = *running(leader()->identity.self);
+  const broker::QueueDefinition& first = *keyed_queue(at.shard->catalog());
+  const auto to = static_cast<broker::PartitionNumber>(rng_.below(first.partitioning->count));
+  const broker::MoveSlots move{first.ref.id, 0, broker::kSlots - 1, to};
+  const NodeId target = at.shard->catalog().queue(first.partitioning->partitions[to])->owner;
+  sim_.log("batches are delayed while all slots move to partition {}", to);
+  ++checks_.counts["moves with late publishes"];
+  keys_.on_fault();
+  for (const auto& client : key_clients_)
+    for (const auto& member : members_)
+      if (member->identity.self != target)
+        network_.delay_batches(client->at(), member->index, broker::HandOvers::kFlushTimeout_ms * kMilli + 2 * kSecond);
+  feed(at, shard::AdminProposal{++requests_, "operator", move});
+  run_until(sim_.now + kSecond / 2);
+  network_.remove_faults();
+}
+
 void World::check_partitions_at_end() {
+  if (timeouts_.publish_ms == kLongPublishTimeout_ms) delay_publishes_during_move();
   for (const auto& client : key_clients_) client->drain();
   const Micros until = sim_.now + kSettleMax;
   while (sim_.now < until && !sim_.failed() && !unsettled_partitions().empty()) run_until(sim_.now + kCheckEach);
