@@ -7,15 +7,17 @@ import { act, hasTag, loadVhosts, logOut, refresh, state } from "./lib/state.js"
 import { address, name } from "./lib/widgets.js";
 import { channelsPage, connectionPage, connectionsPage, consumersPage } from "./pages/clients.js";
 import { clusterPage } from "./pages/cluster.js";
+import { configPage, configsPage } from "./pages/configs.js";
 import { definitionsPage } from "./pages/definitions.js";
 import { exchangePage, exchangesPage } from "./pages/exchanges.js";
 import { nodePage, nodesPage } from "./pages/nodes.js";
 import { overviewPage } from "./pages/overview.js";
 import { policiesPage } from "./pages/policies.js";
 import { queuePage, queuesPage } from "./pages/queues.js";
+import { servicePage, servicesPage } from "./pages/services.js";
 import { usersPage, vhostsPage } from "./pages/users.js";
 
-/** @type {{path: string, label: string, key: string, list(): Page, one?(...names: string[]): Page, tag?: string}[]} */
+/** @type {{path: string, label: string, key: string, list(): Page, one?(...names: string[]): Page, tag?: string, needsRegistry?: boolean}[]} */
 const SECTIONS = [
   { path: "", label: "Overview", key: "o", list: overviewPage },
   { path: "queues", label: "Queues", key: "q", list: queuesPage, one: queuePage },
@@ -23,6 +25,8 @@ const SECTIONS = [
   { path: "connections", label: "Connections", key: "c", list: connectionsPage, one: connectionPage },
   { path: "channels", label: "Channels", key: "h", list: channelsPage },
   { path: "consumers", label: "Consumers", key: "s", list: consumersPage },
+  { path: "services", label: "Services", key: "r", list: servicesPage, one: servicePage, needsRegistry: true },
+  { path: "configs", label: "Configs", key: "f", list: configsPage, one: configPage, needsRegistry: true },
   { path: "cluster", label: "Cluster", key: "l", list: clusterPage, tag: "monitoring" },
   { path: "nodes", label: "Nodes", key: "n", list: nodesPage, one: nodePage, tag: "monitoring" },
   { path: "policies", label: "Policies", key: "p", list: policiesPage, tag: "policymaker" },
@@ -37,7 +41,7 @@ let visits = 0; // gives each page new elements, so that none inherits the input
 let isResuming = hasLogin();
 let lastKey = "";
 
-const permitted = () => SECTIONS.filter((section) => !section.tag || hasTag(section.tag));
+const permitted = () => SECTIONS.filter((section) => (!section.tag || hasTag(section.tag)) && (!section.needsRegistry || state.user?.has_registry));
 
 function segments() {
   try {

@@ -5,6 +5,7 @@ web_files = files(
   'main.js',
   'lib/api.js',
   'lib/chart.js',
+  'lib/diff.js',
   'lib/format.js',
   'lib/forms.js',
   'lib/state.js',
@@ -12,6 +13,7 @@ web_files = files(
   'lib/widgets.js',
   'pages/clients.js',
   'pages/cluster.js',
+  'pages/configs.js',
   'pages/definitions.js',
   'pages/exchanges.js',
   'pages/messages.js',
@@ -21,6 +23,7 @@ web_files = files(
   'pages/policies.js',
   'pages/queues.js',
   'pages/routing.js',
+  'pages/services.js',
   'pages/users.js',
 )
 # From Debian's packages node-mithril and libjs-chart.js.

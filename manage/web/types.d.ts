@@ -80,13 +80,18 @@ interface BrokerNode extends Counters<"mem_used" | "disk_free"> {
   name: string; type: string; running: boolean; mem_limit: number; disk_free_limit: number; mem_alarm: boolean;
   disk_free_alarm: boolean; fd_used: number; fd_total: number; uptime: number; processors: number; db_dir: string;
 }
-interface User { name: string; tags: string[] }
+interface User { name: string; tags: string[]; has_registry?: boolean }
 interface Permission { user: string; vhost: string; configure: string; write: string; read: string }
 interface Policy extends Named { pattern: string; "apply-to": string; priority: number; definition: Table }
 interface Message {
   exchange: string; routing_key: string; redelivered: boolean; properties: Table; payload: string;
   payload_bytes: number; payload_encoding: string;
 }
+interface Service extends Named { group: string; instances: number; healthy: number; ephemeral: boolean }
+interface Instance { ip: string; port: number; cluster: string; weight: number; enabled: boolean; healthy: boolean; metadata: Table }
+interface ConfigRow extends Named { group: string; type: string; bytes: number; md5: string; modified: string }
+interface Config extends ConfigRow { content: string }
+interface HistoryEntry { entry: number; edit: "created" | "changed" | "removed"; time: string; user: string; address: string }
 interface Job { id: number; state: string; total: number; scanned: number; message: string }
 interface Remedy { text: string; commands: string[]; loss: string; node: string }
 interface Diagnosis {
