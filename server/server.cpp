@@ -243,6 +243,7 @@ manage::ProcessStatus Server::process_status() const {
   resources_->describe(status);
   gateway_->describe(status);
   http_server_->describe(status);
+  if (registry_) registry_->describe(status);
   for (const cluster::ListenerInfo& listener :
        open_listeners(settings_, *amqp_listeners_, *http_server_, registry_.get()))
     status.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});

@@ -11,12 +11,14 @@
 #include "base/emulated_release.hpp"
 #include "base/password.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "manage/definitions/registry_export.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/columns.hpp"
 #include "manage/listings/parts.hpp"
 #include "manage/listings/policy_rows.hpp"
 #include "manage/protocol/names.hpp"
 #include "manage/service/sorted_runs.hpp"
+#include "registry/node/registry.hpp"
 
 namespace warren::manage {
 namespace {
@@ -57,6 +59,7 @@ class Exporter final : public TextSource {
   }
 
   TextProgress step(Rows, const AdminContext& context, std::string& text) override {
+    if (context.node_registry != nullptr) store_ = &context.node_registry->store();
     return write_part(context.catalog, text) ? TextProgress(TextContinues{}) : TextEnds{};
   }
 
@@ -83,6 +86,9 @@ class Exporter final : public TextSource {
         if (!is_collected_) return collect(), true;
         if (!write_some()) return true;
         break;
+      case Section::registry:
+        if (store_ != nullptr && !write_registry()) return true;
+        break;
       case Section::end: *out_ += "}\n"; return false;
     }
     section_ = static_cast<Section>(static_cast<int>(section_) + 1);
@@ -102,13 +108,14 @@ class Exporter final : public TextSource {
     queues,
     exchanges,
     bindings,
+    registry,
     end
   };
 
   std::string_view list_name() const {
     constexpr std::string_view kNames[] = {
-        "users",      "vhosts",   "permissions", "topic_permissions", "global_parameters",
-        "parameters", "policies", "queues",      "exchanges",         "bindings"};
+        "users",    "vhosts", "permissions", "topic_permissions", "global_parameters", "parameters",
+        "policies", "queues", "exchanges",   "bindings",          names::kRegistryList};
     return kNames[static_cast<int>(section_) - static_cast<int>(Section::users)];
   }
 
@@ -206,6 +213,18 @@ class Exporter final : public TextSource {
     end_list();
     is_collected_ = false;
     return true;
+  }
+
+  // Returns whether the list is complete. An empty one is left out, so the file is that of RabbitMQ.
+  bool write_registry() {
+    const bool is_complete = registry_.write_some(*store_, [this](JsonMap definition, const std::string& vhost) {
+      if (!std::ranges::binary_search(vhosts_, vhost)) return;
+      if (!std::exchange(has_registry_list_, true)) begin_list();
+      if (only_.empty()) definition["vhost"] = vhost;
+      add(definition);
+    });
+    if (is_complete && has_registry_list_) end_list();
+    return is_complete;
   }
 
   // ---- parts of the text ----
@@ -355,6 +374,9 @@ class Exporter final : public TextSource {
   std::size_t vhost_ = 0;       // being collected
   std::optional<Parts> parts_;  // of that vhost; none: not begun
   SortedRuns<Entry, std::less<>> entries_{std::less<>()};
+  const registry::Store* store_ = nullptr;  // null: there is none
+  RegistryExport registry_;
+  bool has_registry_list_ = false;
   bool is_first_ = true;  // the current list is empty so far
 };
 

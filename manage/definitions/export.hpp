@@ -14,7 +14,7 @@ namespace warren::manage {
 void export_definitions(const broker::Catalog& catalog, std::string& out);
 
 // Returns the text in steps; if a vhost is named, that of export_vhost(). Definitions that change meanwhile may be
-// missing or included.
+// missing or included. The text also has the definitions of the registry, if there are any.
 std::shared_ptr<TextSource> export_source(const broker::Catalog& catalog, std::string vhost = {});
 
 // Appends the parameters, policies, queues, exchanges and bindings of one vhost, without its name, so that the file can

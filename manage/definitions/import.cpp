@@ -21,6 +21,7 @@
 #include "broker/queue/arguments.hpp"
 #include "manage/definitions/line_index.hpp"
 #include "manage/definitions/object_reader.hpp"
+#include "manage/definitions/registry_import.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/protocol/names.hpp"
 
@@ -46,7 +47,8 @@ class ImportReader::Reader {
         salt_(context.salt),
         only_(context.only),
         user_(context.user),
-        json_(std::move(json)) {}
+        json_(std::move(json)),
+        registry_(context.catalog, context.node_registry) {}
 
   void parse() {
     lines_.write(json_);
@@ -74,6 +76,8 @@ class ImportReader::Reader {
     return all;
   }
 
+  std::deque<registry::Call> take_registry_calls() { return registry_.take_calls(); }
+
  private:
   struct ListKind {
     std::string_view name;
@@ -83,7 +87,7 @@ class ImportReader::Reader {
   };
 
   // Definitions follow those to which they refer.
-  static constexpr std::size_t kLists = 10;
+  static constexpr std::size_t kLists = 11;
   static const std::array<ListKind, kLists>& lists() {
     static constexpr std::array<ListKind, kLists> kAll{
         {{"users", "user", &Reader::read_user},
@@ -95,7 +99,8 @@ class ImportReader::Reader {
          {"parameters", "parameter", &Reader::read_parameter, true},
          {"exchanges", "exchange", &Reader::read_exchange, true},
          {"queues", "queue", &Reader::read_queue, true},
-         {"bindings", "binding of exchange", &Reader::read_binding, true}}};
+         {"bindings", "binding of exchange", &Reader::read_binding, true},
+         {names::kRegistryList, "registry entry", &Reader::read_registry, true}}};
     return kAll;
   }
 
@@ -347,11 +352,14 @@ class ImportReader::Reader {
     add(ImportStage::bindings, std::move(bind), std::move(vhost));
   }
 
+  void read_registry(ObjectReader& object) { registry_.read(object, read_vhost_of(object)); }
+
   const broker::Catalog& catalog_;
   const std::uint32_t salt_;
   const std::string only_;  // as in ImportContext
   const std::string user_;  // likewise
   std::string json_;        // until it is parsed
+  RegistryImport registry_;
   LineIndex lines_;
   JsonMap file_;
   std::size_t list_ = 0;        // being read
@@ -371,6 +379,7 @@ ImportReader::ImportReader(std::string json, const ImportContext& context)
 ImportReader::~ImportReader() = default;
 void ImportReader::parse() { reader_->parse(); }
 bool ImportReader::step() { return reader_->step(); }
+std::deque<registry::Call> ImportReader::take_registry_calls() { return reader_->take_registry_calls(); }
 Result<std::vector<ImportCommand>, std::string> ImportReader::take_result() {
   return std::exchange(reader_, nullptr)->take_result();
 }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -11,6 +12,11 @@
 #include "base/result.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/commands.hpp"
+#include "registry/requests.hpp"
+
+namespace warren::registry {
+class Registry;
+}
 
 namespace warren::manage {
 
@@ -33,12 +39,13 @@ struct ImportContext {
   // vhosts.
   std::string_view only = {};
   std::string_view user = {};  // of the HTTP API, who gets all permissions in the new vhosts; empty: none
+  const registry::Registry* node_registry = nullptr;  // null: its definitions are not compared with a state or limits
 };
 
-// Reads a file in steps, so that no client waits. Only step() reads the catalog: another thread may do the rest.
+// Reads a file in steps, so that no client waits. Only step() reads the node's state: another thread may do the rest.
 class ImportReader {
  public:
-  // Requires: the catalog outlives the reader.
+  // Requires: catalog and registry outlive the reader.
   ImportReader(std::string json, const ImportContext& context);
   ~ImportReader();
   ImportReader(const ImportReader&) = delete;
@@ -48,6 +55,8 @@ class ImportReader {
   void parse();
   // Reads some definitions. Returns false after the last one, or after an error.
   bool step();
+  // The calls that follow the commands (registry_import.hpp). Requires: it is directly before take_result().
+  std::deque<registry::Call> take_registry_calls();
   // As read_definitions(). Frees the file. Requires: step() has returned false.
   Result<std::vector<ImportCommand>, std::string> take_result();
 

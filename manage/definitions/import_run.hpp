@@ -36,6 +36,8 @@ class ImportRun {
   std::vector<broker::Command> take(const broker::Catalog& catalog);
   // No further commands follow an error.
   void on_reply(const std::optional<broker::ClientError>& error);
+  // Stops the import. Only the first reason counts.
+  void fail(const std::string& reason);
 
   bool is_waiting() const { return pending_ != 0; }
   bool is_finished() const { return pending_ == 0 && next_ == commands_.size(); }
@@ -45,7 +47,6 @@ class ImportRun {
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
-  void fail(const std::string& reason);
   void add_warning(std::string warning);
   // Sets the vhost's id. Returns false if there is nothing to do.
   bool prepare(ImportCommand& command, const broker::Catalog& catalog);

@@ -11,8 +11,6 @@ namespace {
 constexpr std::int64_t kCertificateWarning_s = 14 * 24 * 3600;
 constexpr std::uint64_t kMegabyte = 1'000'000;
 
-bool is_near(std::uint64_t used, std::uint64_t limit) { return limit != 0 && used * 10 >= limit * 9; }
-
 void examine_service(const ProcessStatus& process, ProblemList& problems) {
   const auto fixed_by = [&](std::string_view text, const char* advice, std::string_view command) {
     return [=, &node = process.node] {
@@ -66,14 +64,14 @@ void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
 }
 
 void examine_limits(const ProcessStatus& process, ProblemList& problems) {
-  if (is_near(process.connections, process.connection_limit.value_or(0)))
+  if (is_near_limit(process.connections, process.connection_limit.value_or(0)))
     problems.add("connection_limit", Severity::warning, [&] {
       return Problem{fmt::format("Node {} has {} of at most {} connections.", process.node, process.connections,
                                  *process.connection_limit),
                      {{"Close connections that are not needed, or raise connection_max for the next start."}}};
     });
   // The node keeps up to a quarter for its peers and files.
-  if (is_near(process.descriptors_used * 4 / 3, process.descriptors_limit))
+  if (is_near_limit(process.descriptors_used * 4 / 3, process.descriptors_limit))
     problems.add("descriptor_limit", Severity::warning, [&] {
       return Problem{
           fmt::format("Node {} uses {} of {} file descriptors.", process.node, process.descriptors_used,

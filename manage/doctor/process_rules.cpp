@@ -6,6 +6,7 @@
 
 #include "base/password.hpp"
 #include "manage/doctor/rules.hpp"
+#include "registry/settings.hpp"
 
 namespace warren::manage {
 namespace {
@@ -77,8 +78,9 @@ void examine_files(const ProcessStatus& process, const ProcessFindings& findings
 
 bool accepts_remote_clients(const ProcessStatus& process) {
   return std::ranges::any_of(process.listeners, [](const Listener& one) {
-    const bool takes_logins = one.protocol.starts_with("amqp") || one.protocol == "http" || one.protocol == "https";
-    return takes_logins && !one.interface.starts_with("127.") && one.interface != "[::1]";
+    const bool takes_logins = one.protocol.starts_with("amqp") || one.protocol == "http" || one.protocol == "https" ||
+                              one.protocol.ends_with(registry::kListenerSuffix);
+    return takes_logins && !is_on_loopback(one);
   });
 }
 

@@ -8,6 +8,10 @@
 #include "manage/doctor/problem.hpp"
 #include "manage/protocol/status.hpp"
 
+namespace warren::registry {
+class Registry;
+}
+
 namespace warren::manage {
 
 struct ExaminedQueue {
@@ -39,16 +43,25 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On each shard.
 void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
-// These two run on each reachable node.
+// These three run on each reachable node.
 void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
 void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
                            const broker::Catalog& catalog, ProblemList& problems);
+void find_registry_problems(const ProcessStatus& process, const registry::Registry& examined,
+                            const broker::Catalog& catalog, ProblemList& problems);
 // These run on the node that was asked.
+void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems);
 void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
 void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);
 void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);
 
+// Nine tenths are in use. A limit of zero is never near.
+inline bool is_near_limit(std::uint64_t used, std::uint64_t limit) { return limit != 0 && used * 10 >= limit * 9; }
+// Whether only clients on the node's host reach it.
+inline bool is_on_loopback(const Listener& one) {
+  return one.interface.starts_with("127.") || one.interface == "[::1]";
+}
 // "Queue 'q' in vhost '/'", or "Partition 3 of queue ...".
 std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
 // Returns the command that sets this policy.

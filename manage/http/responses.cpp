@@ -83,6 +83,7 @@ HttpResponse failure_response(const AdminError& error) {
   const std::string_view reason = without_code(error.message);
   if (error.kind == "invalid_pagination_parameters" || error.kind == "page_out_of_range")
     return error_response(400, error.kind, reason);
+  if (error.kind == "conflict") return error_response(409, error.kind, reason);
   if (error.kind == "not_authorised") return not_authorised(reason);
   if (error.kind == "access_refused") return not_authorised("Access refused.");
   if (error.kind.starts_with("no_such_") || error.kind == "not_found" || error.code == kNoUser)

@@ -26,6 +26,7 @@ class LabelWriter {
 
 // A node has no labels: Prometheus adds them.
 inline void write_labels(const NodeStats&, std::string&) {}
+inline void write_labels(const RegistryStats&, std::string&) {}
 void write_labels(const QueueListing& queue, std::string& out);
 void write_labels(const SessionListing& connection, std::string& out);
 void write_labels(const ChannelListing& channel, std::string& out);

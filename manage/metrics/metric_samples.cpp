@@ -73,6 +73,10 @@ void MetricSamples::add_node(NodeStats node) {
     histograms_.push_back((*std::get_if<SizeHistogram>(&source))(node));
   add(node);
   for (const PeerStats& peer : node.peers) add(peer);
+  if (node.service_registry)
+    add(*node.service_registry);
+  else
+    std::erase_if(selected_, [](const Selected& one) { return one.kind == kind_of<RegistryStats>(); });
   for (const CertificateStats& file : certificate_files(node.process)) add(file);
   const broker::MessageCounts none;
   add(QueueTypeStats{traffic_.messages, kClassicQueue});

@@ -65,6 +65,11 @@ double controller(const NodeStats& node) {
 double last_index(const NodeStats& node) { return static_cast<double>(node.controller.last.index); }
 double commit_latency_s(const NodeStats& node) { return static_cast<double>(node.controller.commit_latency_ms) / 1000; }
 
+template <auto Member>
+double of_registry(const RegistryStats& stats) {
+  return static_cast<double>(stats.*Member);
+}
+
 bool has_alarm(const NodeStats& node, std::string_view alarm) {
   return std::ranges::find(node.process.alarms, alarm) != node.process.alarms.end();
 }
@@ -231,6 +236,18 @@ constexpr Metric kMetrics[] = {
      process<&ProcessStatus::http_requests_rejected>},
     {"", "certificate_expiry_timestamp_seconds", gauge, "Time at which the first certificate of a file expires", always,
      source<CertificateStats>([](const CertificateStats& file) { return file.expires_at_s; })},
+
+    {"", "registry_services", gauge, "Services in the registry", none, of_registry<&RegistryStats::services>},
+    {"", "registry_instances", gauge, "Registered instances", none, of_registry<&RegistryStats::instances>},
+    {"", "registry_configs", gauge, "Configuration values", none, of_registry<&RegistryStats::values>},
+    {"", "registry_size_bytes", gauge, "Size of instances and values", none, of_registry<&RegistryStats::bytes>},
+    {"", "registry_history_bytes", gauge, "Size of the history of values", none,
+     of_registry<&RegistryStats::history_bytes>},
+    {"", "registry_subscriptions", gauge, "Subscriptions to services at this node", none,
+     of_registry<&RegistryStats::subscriptions>},
+    {"", "registry_listeners", gauge, "Listeners of values at this node", none, of_registry<&RegistryStats::listeners>},
+    {"", "registry_connections", gauge, "Registry clients of this node", none,
+     of_registry<&RegistryStats::connections>},
 
     {"node_coarse_metrics", "process_open_fds", gauge, "Open file descriptors", none,
      process<&ProcessStatus::descriptors_used>},

@@ -29,7 +29,7 @@ using SizeHistogram = const broker::MessageSizes& (*)(const NodeStats&);
 using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeStats>, MetricValue<QueueListing>,
                                   MetricValue<SessionListing>, MetricValue<ChannelListing>, MetricValue<QueueTypeStats>,
                                   MetricValue<DeadLetterStats>, MetricValue<VhostStats>, MetricValue<ExchangeStats>,
-                                  MetricValue<CertificateStats>, MetricValue<PeerStats>>;
+                                  MetricValue<CertificateStats>, MetricValue<PeerStats>, MetricValue<RegistryStats>>;
 
 struct Metric {
   std::string_view family;  // for which /metrics/detailed is asked; empty: that registry does not have it

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,18 @@ struct PeerStats {
   bool is_reachable = false;  // this node receives its heartbeats
 };
 
+// The service registry. The last three count the clients of this node, the others the whole cluster.
+struct RegistryStats {
+  std::uint64_t services = 0;
+  std::uint64_t instances = 0;
+  std::uint64_t values = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t history_bytes = 0;
+  std::uint64_t subscriptions = 0;
+  std::uint64_t listeners = 0;
+  std::uint64_t connections = 0;
+};
+
 struct NodeStats {
   ProcessStatus process;
   std::string cluster_name;
@@ -43,6 +56,7 @@ struct NodeStats {
   std::vector<PeerStats> peers;
   TrafficCounts traffic;
   std::string_view endpoint = {};  // "aggregated", "per-object" or "detailed": the registry that is asked
+  std::optional<RegistryStats> service_registry = {};  // none: it is off
 };
 // Messages to clients, by the type of their queue.
 struct QueueTypeStats {

@@ -15,7 +15,9 @@ namespace {
 RequestStep report_problems(ProblemList& problems, const AdminContext& context) {
   const broker::Catalog& catalog = context.catalog;
   const bool sees_all = has_tag(context, RequiredTag::administrator);
-  find_cluster_problems(context.cluster_status(), catalog, problems);
+  const ClusterStatus cluster = context.cluster_status();
+  find_cluster_problems(cluster, catalog, problems);
+  find_registry_gaps(cluster, problems);
   // The definitions of a node that does not serve may be outdated.
   if (context.app_running) find_vhost_problems(catalog, problems);
   if (context.app_running && sees_all) find_user_problems(catalog, problems);

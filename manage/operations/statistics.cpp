@@ -14,6 +14,7 @@
 #include "manage/listings/erlang_cells.hpp"
 #include "manage/listings/node_cells.hpp"
 #include "manage/operations/table.hpp"
+#include "registry/settings.hpp"
 
 namespace warren::manage {
 namespace {
@@ -43,7 +44,7 @@ JsonList listener_list(const ClusterStatus& status) {
 JsonList context_list(const MemberStatus& member) {
   JsonList contexts;
   for (const Listener& one : member.listeners)
-    if (one.protocol.starts_with("http"))
+    if (one.protocol.starts_with("http") && !one.protocol.ends_with(registry::kListenerSuffix))
       contexts.emplace_back(JsonMap{
           {"description", one.protocol.ends_with("/prometheus") ? "RabbitMQ Prometheus" : "RabbitMQ Management"},
           {"path", "/"},

@@ -18,8 +18,8 @@ std::span<const Operation> operations() {
           vhost_operations(),      permission_operations(), limit_operations(),      policy_operations(),
           definition_operations(), mirror_operations(),     partition_operations(),  rebalance_operations(),
           listing_operations(),    client_operations(),     topology_operations(),   message_operations(),
-          inspection_operations(), care_operations(),       process_operations(),    statistics_operations(),
-          feature_operations(),    tool_operations()})
+          inspection_operations(), registry_operations(),   care_operations(),       process_operations(),
+          statistics_operations(), feature_operations(),    tool_operations()})
       all.insert(all.end(), part.begin(), part.end());
     return all;
   }();

@@ -17,6 +17,9 @@ inline constexpr std::string_view kClusterName = "cluster_name";
 inline constexpr std::string_view kClusterId = "internal_cluster_id";
 inline constexpr std::string_view kImportedHash = "imported_definition_hash_value";
 
+// The key of a definitions file that only Warren knows.
+inline constexpr std::string_view kRegistryList = "registry";
+
 // Returns whether only the broker may declare queues and exchanges of that name.
 constexpr bool is_reserved(std::string_view name) { return name.starts_with("amq."); }
 

@@ -97,9 +97,11 @@ struct NodeCommandStep;
 struct AmqpStep;
 struct TextStep;
 struct LaterStep;
+struct RegistryStep;
 struct Route;
 // An AdminResult ends the request.
-using RequestStep = std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep, LaterStep>;
+using RequestStep =
+    std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep, LaterStep, RegistryStep>;
 
 // Returns the first step of an operation. Requires: the required arguments are present, and all have their declared
 // types; those of a listing include "columns". It runs on the thread of a shard, so it visits queues, exchanges and

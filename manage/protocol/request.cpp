@@ -15,8 +15,9 @@ std::string encode_request(const AdminRequest& request) {
 
 std::size_t request_bytes_max(std::string_view line) {
   // As encode_request() writes it.
-  const bool has_definitions = line.starts_with(R"({"operation":"import_definitions")");
-  return has_definitions ? limits::kDefinitionsBytesMax : limits::kRequestBytesMax;
+  const bool has_file =
+      line.starts_with(R"({"operation":"import_definitions")") || line.starts_with(R"({"operation":"set_config")");
+  return has_file ? limits::kDefinitionsBytesMax : limits::kRequestBytesMax;
 }
 
 Result<AdminRequest, std::string> decode_request(std::string_view line) {

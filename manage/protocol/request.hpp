@@ -30,8 +30,8 @@ using AdminResult = Result<JsonValue, AdminError>;
 
 inline bool is_long(const AdminResult& result) { return is_long(result ? *result : result.error().details); }
 
-// The most bytes that a request may have whose line begins like this. The line of import_definitions may be longer than
-// others.
+// The most bytes that a request may have whose line begins like this. The lines of import_definitions and set_config
+// may be longer than others.
 std::size_t request_bytes_max(std::string_view line);
 
 // Lines are without their line feed. Reading checks only the format, not whether the operation exists.

@@ -118,6 +118,8 @@ struct ProcessStatus {
   std::uint64_t http_logins_failed = 0;
   std::uint64_t http_requests_rejected = 0;  // by the quota of their user
   std::uint64_t http_requests_waiting = 0;
+  std::uint64_t registry_connections = 0;
+  std::uint64_t registry_connection_limit = 0;  // zero: the registry is off
 };
 
 JsonValue value_of(const ProcessStatus& status);

@@ -64,6 +64,19 @@ AdminError admin_error(const broker::ClientError& error) {
           {}};
 }
 
+AdminError admin_error(const registry::Error& error) {
+  using enum registry::Status;
+  switch (error.status) {
+    case invalid: return invalid_argument(error.text);
+    case forbidden: return {error.text, kUnavailable, "not_authorised", {}};
+    case not_found: return {error.text, kDataError, "not_found", {}};
+    case conflict: return {"the value has changed: it does not have the expected MD5", kDataError, "conflict", {}};
+    case full: return {error.text, kUnavailable, "registry_full", {}};
+    case unavailable: break;
+  }
+  return {error.text, kTemporary, "registry_unavailable", {}};
+}
+
 AdminError invalid_argument(std::string message) { return {std::move(message), kDataError, "bad_argument", {}}; }
 
 AdminError not_forwarded(std::string_view node, std::string_view why) {

@@ -8,6 +8,7 @@
 #include "cluster/membership/commands.hpp"
 #include "manage/protocol/request.hpp"
 #include "manage/service/shard_query.hpp"
+#include "registry/model.hpp"
 
 namespace warren::manage {
 
@@ -24,6 +25,8 @@ void add_message_counts(JsonList& queues, const Rows& rows);
 
 // Converts an error of the catalog.
 AdminError admin_error(const broker::ClientError& error);
+// Converts an error of the registry.
+AdminError admin_error(const registry::Error& error);
 
 AdminError invalid_argument(std::string message);
 // A request cannot be passed on to `node`.

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <variant>
@@ -26,6 +27,7 @@ struct ChangeCatalog {
 // Proposes several changes. The reply follows the last one, or the first error.
 struct ImportDefinitions {
   std::vector<ImportCommand> commands;
+  std::deque<registry::Call> registry_calls = {};  // follow the commands
 };
 // Reads a definitions file, and then executes its commands.
 struct ImportFile {

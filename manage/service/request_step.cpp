@@ -13,6 +13,7 @@
 #include "manage/listings/queue_rows.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/service/catalog_scan.hpp"
+#include "registry/node/registry.hpp"
 
 namespace warren::manage {
 namespace {
@@ -107,6 +108,10 @@ struct ResultBuilder {
 };
 
 }  // namespace
+
+bool has_registry(const AdminContext& context) {
+  return context.node_registry != nullptr && context.node_registry->settings().is_on;
+}
 
 // ---- steps ----
 

@@ -16,6 +16,7 @@
 #include "manage/service/errors.hpp"
 #include "manage/service/node_command.hpp"
 #include "manage/service/shard_query.hpp"
+#include "registry/requests.hpp"
 
 namespace warren::manage {
 
@@ -37,7 +38,11 @@ struct AdminContext {
   std::string_view user = {};  // of the HTTP API; empty: an operator on the control socket, who may do everything
   WallSeconds now_s = 0;
   std::function<ClusterStatus()> cluster_status = [] { return ClusterStatus(); };
+  const registry::Registry* node_registry = nullptr;  // also where it is off; null: the node has not started yet
 };
+
+// Whether the registry is on at this node.
+bool has_registry(const AdminContext& context);
 
 struct NodeCommandStep {
   NodeCommand command;
@@ -81,6 +86,13 @@ struct LaterStep {
   std::function<RequestStep(const AdminContext& context)> resume;
   // Runs before it on another thread, for long work on values that only the request has; null: there is none.
   std::function<void()> compute = {};
+};
+
+// Sends a call to this node's registry, with the permissions of the request's user.
+struct RegistryStep {
+  registry::Call call;
+  bool is_change = false;  // is logged with its author
+  std::function<RequestStep(registry::Outcome outcome)> next_step;
 };
 
 // Calls the handler. The result is an error if the broker does not have the state that the operation requires.

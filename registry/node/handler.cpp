@@ -80,7 +80,9 @@ Registry::Handler::Reply Registry::Handler::propose(const Command& command, Answ
 }
 
 Registry::Handler::Reply Registry::Handler::propose_unless_alarm(const Command& command, Answer answer) {
-  if (view_.has_alarm) return Error{Status::unavailable, "a node has a memory or disk alarm"};
+  // Operations check alarms themselves, and the import at the start must succeed in spite of one.
+  if (view_.has_alarm && !request_.credentials.is_operator)
+    return Error{Status::unavailable, "a node has a memory or disk alarm"};
   return propose(command, std::move(answer));
 }
 

@@ -62,6 +62,7 @@ class Registry {
   Instant deadline() const;
 
   const Settings& settings() const { return settings_; }
+  const Store& store() const { return store_; }
   std::size_t subscriptions() const { return subscribers_.size(); }
   std::size_t listeners() const { return listeners_.size(); }
 

@@ -128,8 +128,9 @@ void AdminGateway::run(manage::RequestStep step, std::string user, Change change
 
 manage::AdminContext AdminGateway::context(std::string_view user) const {
   std::random_device device;
-  return {admin_.catalog(),   node_, admin_.app_running(), device(),
-          admin_.condition(), user,  read_clocks().wall_s, [this] { return admin_.cluster_status(); }};
+  return {admin_.catalog(),       node_, admin_.app_running(), device(),
+          admin_.condition(),     user,  read_clocks().wall_s, [this] { return admin_.cluster_status(); },
+          &admin_.node_registry()};
 }
 
 void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
@@ -159,6 +160,13 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   }
   if (auto* rows = std::get_if<manage::ShardQueryStep>(&step)) return run_query(id, std::move(*rows));
   if (auto* later = std::get_if<manage::LaterStep>(&step)) return run_later(id, std::move(*later));
+  if (auto* call = std::get_if<manage::RegistryStep>(&step)) {
+    found->second.changes_something |= call->is_change;
+    return admin_.registry_calls().run(std::move(call->call), found->second.user,
+                                       [this, id, next = std::move(call->next_step)](registry::Outcome outcome) {
+                                         run_step(id, next(std::move(outcome)));
+                                       });
+  }
   if (auto* client = std::get_if<manage::AmqpStep>(&step)) {
     found->second.changes_something |= client->changes_definitions;
     manage::AmqpTask task = std::move(client->task);

@@ -17,7 +17,8 @@ constexpr std::string_view kLoggedArguments[] = {
     "username",  "users",  "name",        "component",   "vhost",          "vhost_pattern", "queue", "queue_pattern",
     "exchange",  "source", "destination", "routing_key", "properties_key", "member",        "node",  "directory",
     "tags",      "kind",   "type",        "action",      "pattern",        "definition",    "limit", "level",
-    "configure", "write",  "read",        "ackmode",     "count",          "global"};
+    "configure", "write",  "read",        "ackmode",     "count",          "global",        "group", "service",
+    "ip",        "port",   "cluster",     "weight",      "enabled",        "entry"};
 
 // A name cannot end its quotes, so it cannot pass for another object or author.
 std::string quoted_name(std::string_view name) {

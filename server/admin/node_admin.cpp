@@ -36,6 +36,13 @@ cluster::NodeIdentity with_port(cluster::NodeIdentity identity, std::uint16_t po
   return identity;
 }
 
+manage::NodeReply import_reply(const manage::ImportRun& run) {
+  if (!run.error().empty()) return manage::AdminError{run.error(), manage::kUnavailable, "import_failed", {}};
+  const std::vector<std::string>& warnings = run.warnings();
+  if (warnings.empty()) return Done{};
+  return manage::JsonReply{manage::JsonMap{{manage::kWarnings, manage::JsonList(warnings.begin(), warnings.end())}}};
+}
+
 }  // namespace
 
 NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluster::NodeIdentity& identity,
@@ -48,6 +55,11 @@ NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluste
       peer_driver_(peer_driver),
       process_(std::move(process)),
       forwarder_(peer_driver.peers(), threads_.front()->context()),
+      registry_calls_([this](registry::Request request) {
+        shard::RegistryInputs one;
+        one.inputs.emplace_back(std::move(request));
+        threads_.front()->post_input(std::move(one));
+      }),
       operations_(identity_, random_identity()),
       membership_check_(identity_, listed_seeds(settings)),
       dns_seeds_(threads_.front()->context().get_executor(), settings.cluster, kSeedLookupInterval_ms,
@@ -124,12 +136,13 @@ void NodeAdmin::on(manage::ChangeCatalog& request, Requester& from) {
 void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
   manage::ImportPlacement placement{identity_.self, static_cast<ShardIndex>(threads_.size()),
                                     settings_.session.queue_master_locator};
-  continue_import(std::make_shared<Import>(Import{
-      manage::ImportRun(std::move(request.commands), std::move(placement), random_identity()), std::move(from)}));
+  continue_import(std::make_shared<Import>(
+      Import{manage::ImportRun(std::move(request.commands), std::move(placement), random_identity()), std::move(from),
+             std::move(request.registry_calls)}));
 }
 
 void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
-  const manage::ImportContext context{catalog(), request.salt, request.vhost, from.user};
+  const manage::ImportContext context{catalog(), request.salt, request.vhost, from.user, &node_registry()};
   const auto reader = std::make_shared<manage::ImportReader>(std::move(request.json), context);
   offload(
       threads_.front()->context().get_executor(), [reader] { reader->parse(); },
@@ -141,12 +154,13 @@ void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, R
     return boost::asio::post(threads_.front()->context(), [this, reader, from = std::move(from)]() mutable {
       continue_reading(std::move(reader), std::move(from));
     });
+  const auto calls = std::make_shared<std::deque<registry::Call>>(reader->take_registry_calls());
   offload_if(
       true, threads_.front()->context().get_executor(), [reader] { return reader->take_result(); },
-      [this, from = std::move(from)](Result<std::vector<manage::ImportCommand>, std::string> commands) mutable {
+      [this, calls, from = std::move(from)](Result<std::vector<manage::ImportCommand>, std::string> commands) mutable {
         if (!commands)
           return from.answer(manage::AdminError{commands.error(), manage::kDataError, "invalid_definitions", {}});
-        manage::ImportDefinitions import{std::move(*commands)};
+        manage::ImportDefinitions import{std::move(*commands), std::move(*calls)};
         on(import, from);
       });
 }
@@ -170,11 +184,11 @@ void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {
             std::move(command));
   if (!import->run.is_finished() || !import->from.answer) return;
   const ReplyHandler answer = std::exchange(import->from.answer, nullptr);
-  const std::string& error = import->run.error();
-  if (!error.empty()) return answer(manage::AdminError{error, manage::kUnavailable, "import_failed", {}});
-  const std::vector<std::string>& warnings = import->run.warnings();
-  if (warnings.empty()) return answer(Done{});
-  answer(manage::JsonReply{manage::JsonMap{{manage::kWarnings, manage::JsonList(warnings.begin(), warnings.end())}}});
+  if (!import->run.error().empty()) return answer(import_reply(import->run));
+  registry_calls_.run_all(std::move(import->registry_calls), [import, answer](const registry::MaybeError& error) {
+    if (error) import->run.fail(error->text);
+    answer(import_reply(import->run));
+  });
 }
 
 void NodeAdmin::on(manage::StopProcess&, Requester& from) {

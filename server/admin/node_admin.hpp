@@ -20,6 +20,7 @@
 #include "manage/service/request_step.hpp"
 #include "manage/service/shard_query.hpp"
 #include "server/admin/password_hasher.hpp"
+#include "server/admin/registry_calls.hpp"
 #include "server/admin/request_forwarder.hpp"
 #include "server/membership/seed_discovery.hpp"
 #include "server/peers/peer_driver.hpp"
@@ -68,6 +69,8 @@ class NodeAdmin {
   void set_run(RequestForwarder::RunHandler run) { forwarder_.set_run(std::move(run)); }
   // For all threads of the node.
   PasswordHasher& passwords() { return passwords_; }
+  RegistryCalls& registry_calls() { return registry_calls_; }
+  const registry::Registry& node_registry() const { return shard().registry()->registry(); }
   const broker::Catalog& catalog() const;
   bool app_running() const { return view().is_app_running(); }
   manage::NodeCondition condition() const;
@@ -129,7 +132,8 @@ class NodeAdmin {
   struct Import {
     manage::ImportRun run;
     Requester from;
-    std::size_t calls_in_turn = 0;  // of continue_import(), since this thread has last done other work
+    std::deque<registry::Call> registry_calls;  // follow the commands, which may create their vhosts
+    std::size_t calls_in_turn = 0;              // of continue_import(), since this thread has last done other work
   };
   // Reads the next part of a file, and at its end starts the import. Other work of this thread runs in between.
   void continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from);
@@ -157,6 +161,7 @@ class NodeAdmin {
   PeerDriver& peer_driver_;
   ProcessControl process_;
   RequestForwarder forwarder_;
+  RegistryCalls registry_calls_;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Requester> pending_replies_;
   std::map<std::uint64_t, PendingListing> pending_listings_;

@@ -88,6 +88,7 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
         findings.stalled_peers.push_back(node->name);
     manage::find_node_problems(status, catalog(), problems);
     manage::find_process_problems(status, findings, catalog(), problems);
+    manage::find_registry_problems(status, node_registry(), catalog(), problems);
     problems.append_rows(pending_listings_[number].rows);
   }
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(shard::RunQuery{number, query});

@@ -85,6 +85,7 @@ void PeerDriver::apply_controller_effects(shard::ShardEffects& effects) {
   if (std::exchange(watched_revision_, revision) != revision && catalog_watcher_ && catalog_watcher_())
     catalog_watcher_ = nullptr;
   if (!effects.admin_replies.empty()) admin_->on_replies(effects.admin_replies);
+  admin_->registry_calls().take_responses(effects.registry_outputs);
   if (!effects.registry_outputs.empty() && deliver_to_registry_)
     deliver_to_registry_(std::exchange(effects.registry_outputs, {}));
   if (effects.refuse_clients)

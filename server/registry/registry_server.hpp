@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cluster/controller/status/node_status.hpp"
+#include "manage/protocol/status.hpp"
 #include "server/descriptor_limit.hpp"
 #include "server/registry/registry_client.hpp"
 #include "server/transport/tls_server.hpp"
@@ -45,7 +46,11 @@ class RegistryServer {
   std::vector<cluster::ListenerInfo> listeners() const;
   // The certificates of the listener on this port; null: it has none.
   const TlsServer* tls_at(std::uint16_t port) const;
-  std::size_t connection_count() const { return connection_count_; }
+  // Sets the number of connections and their limit.
+  void describe(manage::ProcessStatus& status) const {
+    status.registry_connections = connection_count_;
+    status.registry_connection_limit = connections_max_;
+  }
 
  private:
   struct Listener {

@@ -121,6 +121,15 @@ manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, 
   const cluster::Controller* controller = shard.controller();
   if (controller == nullptr) return object;
   object.controller = controller->status();
+  if (const registry::Registry& own = shard.registry()->registry(); own.settings().is_on)
+    object.service_registry = {.services = own.store().services().all().size(),
+                               .instances = own.store().services().instance_count(),
+                               .values = own.store().values().all().size(),
+                               .bytes = own.store().bytes(),
+                               .history_bytes = own.store().values().history_bytes(),
+                               .subscriptions = own.subscriptions(),
+                               .listeners = own.listeners(),
+                               .connections = object.process.registry_connections};
   for (const broker::NodeDefinition& peer : controller->peers())
     object.peers.push_back({peer.name, !controller->detector().is_unreachable(peer.id)});
   return object;

@@ -4,6 +4,7 @@ server_tests = files(
   'admin/control_socket_test.cpp',
   'admin/password_hasher_test.cpp',
   'admin/process_commands_test.cpp',
+  'admin/registry_calls_test.cpp',
   'admin/request_forwarder_test.cpp',
   'admin/startup_socket_test.cpp',
   'amqp_listener_test.cpp',

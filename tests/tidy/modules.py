@@ -7,16 +7,17 @@ MAY_INCLUDE = {
     "manage/protocol": {"manage/protocol", "base"},
     "manage/client": {"manage/client", "amqp", "base"},
     "manage/service": {"manage/service", "manage/listings", "manage/definitions", "manage/client", "manage/protocol"}
-    | {"broker", "cluster", "amqp", "base"},
+    | {"broker", "cluster", "registry", "amqp", "base"},
     "manage/definitions": {"manage/service", "manage/listings", "manage/definitions", "manage/protocol"}
-    | {"broker", "amqp", "base"},
-    "manage/listings": {"manage/service", "manage/listings", "manage/client", "manage/protocol", "broker", "cluster", "amqp", "base"},
+    | {"broker", "registry", "amqp", "base"},
+    "manage/listings": {"manage/service", "manage/listings", "manage/client", "manage/protocol"}
+    | {"broker", "cluster", "registry", "amqp", "base"},
     "manage/metrics": {"manage/metrics", "manage/listings", "manage/protocol", "broker", "cluster", "base"},
-    "manage/doctor": {"manage/doctor", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},
+    "manage/doctor": {"manage/doctor", "manage/service", "manage/listings", "manage/protocol", "broker", "registry", "amqp", "base"},
     "manage/messages": {"manage/messages", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},
     "manage/local": {"manage/local", "base"},
     "manage/http": {"manage", "broker", "base"},
-    "manage/operations": {"manage", "broker", "cluster", "amqp", "base"},
+    "manage/operations": {"manage", "broker", "cluster", "registry", "amqp", "base"},
     "manage/reference": {"manage", "base"},
     "registry/nacos": {"registry", "manage/protocol", "base"},
     "registry": {"registry", "broker", "base"},

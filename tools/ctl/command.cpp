@@ -75,6 +75,7 @@ int CommandRun::run() {
   if (is("check_port_connectivity")) return check_port_connectivity();
   if (is("export_definitions")) return export_definitions();
   if (is("import_definitions")) return import_definitions();
+  if (is("set_config")) return set_config();
   if (is("backup")) return backup();
   if (const std::optional<int> code = run_diagnostics()) return *code;
   return request_and_print();
@@ -91,9 +92,9 @@ std::int64_t CommandRun::remaining_ms() const {
   return timeout_ms() < 0 ? -1 : std::max<std::int64_t>(0, started_ms_ + timeout_ms() - client_.now_ms());
 }
 
-int CommandRun::request_and_print() {
+int CommandRun::request_and_print(JsonMap arguments) {
   if (is_timed_out()) return print_timeout();
-  auto answer = client_.send_request({std::string(invocation_.operation->name), invocation_.arguments}, timeout_ms());
+  auto answer = client_.send_request({std::string(invocation_.operation->name), std::move(arguments)}, timeout_ms());
   if (!answer) return print_error(answer.error());
   accept_incomplete(*answer);
   if (!*answer) {
@@ -164,6 +165,7 @@ void CommandRun::print_plain(const JsonValue& value) {
     return environment_.out(print_status(*map, manage::text_of(invocation_.arguments, "unit")));
   if ((shape == ResultShape::report || shape == ResultShape::job) && map != nullptr)
     return environment_.out(std::string(manage::text_of(*map, "message")) + '\n');
+  if (is("get_config") && map != nullptr) return environment_.out(manage::text_of(*map, "content"));
   if (const auto* text = value.if_string()) environment_.out(std::string(*text) + '\n');
 }
 

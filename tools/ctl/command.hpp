@@ -18,7 +18,8 @@ class CommandRun {
   int run();
 
  private:
-  int request_and_print();
+  int request_and_print() { return request_and_print(invocation_.arguments); }
+  int request_and_print(manage::JsonMap arguments);
   int stop();
   int await_startup();
   int wait_for_process();
@@ -31,6 +32,7 @@ class CommandRun {
   int check_port_connectivity();
   int export_definitions();
   int import_definitions();
+  int set_config();
   int backup();
   int await_end(std::int64_t process);
   // Runs the commands of command_diagnostics.cpp; nullopt: it is none of them.

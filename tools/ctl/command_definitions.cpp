@@ -1,6 +1,7 @@
-// Commands that read or write files: definitions and backups.
+// Commands that read or write files: definitions, configuration values and backups.
 #include <fmt/core.h>
 
+#include "base/utf8.hpp"
 #include "tools/ctl/command.hpp"
 
 namespace warren::ctl {
@@ -35,6 +36,19 @@ int CommandRun::import_definitions() {
   if (!*answer) return print_error(answer->error());
   print_warnings(**answer);
   return manage::kOk;
+}
+
+int CommandRun::set_config() {
+  manage::JsonMap arguments = invocation_.arguments;
+  if (!arguments.contains("content") || manage::text_of(arguments, "content") == "-") {
+    const std::optional<std::string> text = environment_.read_file("-");
+    if (!text) return print_error("Error:\nstandard input cannot be read", manage::kDataError);
+    arguments["content"] = *text;
+  }
+  // The JSON of the request would replace invalid bytes, and the node would store another text.
+  if (!is_utf8(manage::text_of(arguments, "content")))
+    return print_error(manage::AdminError{"the content must be UTF-8", manage::kDataError, "bad_argument", {}});
+  return request_and_print(std::move(arguments));
 }
 
 // The node resolves the path. On this host it may still see other folders than the tool, as a service or container.

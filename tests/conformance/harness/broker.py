@@ -99,16 +99,22 @@ _reserving = threading.Lock()
 _port_locks = os.open(pathlib.Path(tempfile.gettempdir()) / f"warren-test-ports-{os.getuid()}", os.O_CREAT | os.O_RDWR, 0o600)
 
 
-def free_port():
-    """Returns a port without a listener. No test program gets it again before this process ends."""
+def free_port(offset=0):
+    """Returns a port without a listener. No test program gets it, or the one `offset` above it, again before this process ends."""
     with _reserving:
-        for port in random.SystemRandom().sample(PORTS, 100):
-            with socket.socket() as probe, contextlib.suppress(BlockingIOError):
-                fcntl.lockf(_port_locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
-                if port not in _reserved and probe.connect_ex(("127.0.0.1", port)) != 0:
-                    _reserved.add(port)
-                    return port
+        for port in random.SystemRandom().sample(PORTS[: len(PORTS) - offset], 100):
+            if all(_reserve(one) for one in {port, port + offset}):
+                return port
     raise RuntimeError("no free port")
+
+
+def _reserve(port):
+    with socket.socket() as probe, contextlib.suppress(BlockingIOError):
+        fcntl.lockf(_port_locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+        if port not in _reserved and probe.connect_ex(("127.0.0.1", port)) != 0:
+            _reserved.add(port)
+            return True
+    return False
 
 
 class Brokers:

@@ -1,0 +1,167 @@
+#include "manage/definitions/registry_import.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/features.hpp"
+#include "base/work_budget.hpp"
+#include "broker/catalog/checks.hpp"
+
+namespace warren::manage {
+namespace {
+
+using registry::ServiceKind;
+
+void fail_on(ObjectReader& object, const registry::MaybeError& error) {
+  if (error) object.fail(error->text);
+}
+
+registry::Real read_real(ObjectReader& object, std::string_view name, double fallback) {
+  const JsonValue& value = object.value(name);
+  if (value.is_number()) return registry::Real::of(value.to_number<double>());
+  if (!value.is_null()) object.fail(fmt::format("'{}' must be a number", name));
+  return registry::Real::of(fallback);
+}
+
+registry::Metadata read_labels(ObjectReader& object) {
+  registry::Metadata metadata;
+  for (const auto& [key, value] : object.map("metadata")) {
+    if (!value.is_string()) return object.fail("the values of 'metadata' must be texts"), metadata;
+    metadata.push_back({std::string(key), std::string(value.get_string())});
+  }
+  return metadata;
+}
+
+registry::Instance read_instance_fields(ObjectReader& object) {
+  const std::int64_t port = object.number("port", -1);
+  if (port != static_cast<std::uint16_t>(port)) object.fail("'port' must be from 0 to 65535");
+  registry::Instance instance{
+      {object.text("ip"), static_cast<std::uint16_t>(port), object.text("cluster", registry::kDefaultCluster)},
+      read_real(object, "weight", 1),
+      !object.flag("enabled", true),
+      !object.flag("healthy", true),
+      read_labels(object)};
+  fail_on(object, registry::check(instance));
+  return instance;
+}
+
+}  // namespace
+
+void RegistryImport::read(ObjectReader& object, std::string vhost) {
+  const std::string kind = object.text("kind");
+  registry::Name name{std::move(vhost), object.text("group", registry::kDefaultGroup), object.text("name")};
+  if (kind == "config") return read_config(object, std::move(name));
+  fail_on(object, registry::check_service_name(name));
+  if (name == registry::broker_service()) object.fail("this service has the nodes of the broker");
+  if (kind == "service") return read_service(object, std::move(name));
+  if (kind == "instance") return read_instance(object, std::move(name));
+  if (kind == "override") return read_override(object, std::move(name));
+  object.fail("'kind' must be config, service, instance or override");
+}
+
+void RegistryImport::read_config(ObjectReader& object, registry::Name name) {
+  fail_on(object, registry::check_value_name(name));
+  check_unique(object, name);
+  std::string content = object.text("content");
+  if (target_ != nullptr && content.size() > target_->settings().value_bytes_max)
+    return object.fail(
+        fmt::format("the content is too long: registry.value_size_max is {}", target_->settings().value_bytes_max));
+  WorkBudget::spend_from_all(content.size());
+  registry::Value value = registry::make_value(std::move(name), std::move(content), object.text("type", {}));
+  value.application = object.text("application", {});
+  fail_on(object, registry::check(value));
+  const registry::ValuePtr former = store().values().find(value.name);
+  if (former && former->content == value.content && former->type == value.type &&
+      former->application == value.application)
+    return;
+  added_values_ += former ? 0 : 1;
+  const std::uint64_t bytes = registry::size_of(value);
+  add(object, registry::SetValue{std::move(value)}, bytes, former ? registry::size_of(*former) : 0);
+}
+
+void RegistryImport::read_service(ObjectReader& object, registry::Name name) {
+  check_unique(object, name);
+  registry::ServiceSettings settings{0, std::move(name), ServiceKind::any, read_real(object, "protect_threshold", 0),
+                                     read_labels(object)};
+  if (object.has("ephemeral")) {
+    settings.kind = object.flag("ephemeral", false) ? ServiceKind::ephemeral : ServiceKind::persistent;
+    check_kind(object, settings.service, settings.kind);
+  }
+  fail_on(object, registry::check(settings));
+  const registry::Service* service = find_service(settings.service);
+  const registry::ServiceSettings* former = service != nullptr && service->settings ? &*service->settings : nullptr;
+  if (former != nullptr && (settings.kind == ServiceKind::any || settings.kind == former->kind) &&
+      former->protect_threshold == settings.protect_threshold && former->metadata == settings.metadata)
+    return;
+  const std::uint64_t bytes = registry::size_of(settings);
+  add(object, registry::SetService{std::move(settings)}, bytes, former != nullptr ? registry::size_of(*former) : 0);
+}
+
+void RegistryImport::read_instance(ObjectReader& object, registry::Name name) {
+  registry::Registration added{0, std::move(name), registry::Lifetime::persistent, {}, {read_instance_fields(object)}};
+  registry::Instance& instance = added.instances.front();
+  check_unique(object, added.service, instance.address);
+  check_kind(object, added.service, ServiceKind::persistent);
+  const registry::Registration* former = store().services().find(added.service, instance.address);
+  // The probes know better than the file.
+  if (former != nullptr && target_->settings().has_probes) instance.is_unhealthy = former->instances[0].is_unhealthy;
+  if (former != nullptr && former->instances == added.instances) return;
+  added_instances_ += former != nullptr ? 0 : 1;
+  const std::uint64_t bytes = registry::size_of(added);
+  add(object, registry::Register{std::move(added)}, bytes, former != nullptr ? registry::size_of(*former) : 0);
+}
+
+void RegistryImport::read_override(ObjectReader& object, registry::Name name) {
+  registry::Override values{0, std::move(name), read_instance_fields(object)};
+  const registry::Address& address = values.instance.address;
+  check_unique(object, values.service, address);
+  if (!seen_.contains({"instance", values.service, address})) return object.fail("its instance must precede it");
+  const registry::Service* service = find_service(values.service);
+  const bool replaces = service != nullptr && service->overrides.contains(address);
+  const registry::Override* former = replaces ? &service->overrides.at(address) : nullptr;
+  if (replaces && object.error().empty()) {
+    // The registry merges the metadata of overrides.
+    const registry::Metadata labels = std::exchange(values.instance.metadata, former->instance.metadata);
+    for (const auto& [key, value] : labels) registry::set_label(values.instance.metadata, key, value);
+    fail_on(object, registry::check(values.instance));
+    if (former->instance == values.instance) return;
+  }
+  const std::uint64_t bytes = registry::size_of(values);
+  add(object, registry::SetOverride{std::move(values)}, bytes, replaces ? registry::size_of(*former) : 0);
+}
+
+void RegistryImport::check_unique(ObjectReader& object, const registry::Name& name, const registry::Address& address) {
+  if (!seen_.emplace(object.text("kind"), name, address).second) object.fail("it is in the file twice");
+}
+
+void RegistryImport::check_kind(ObjectReader& object, const registry::Name& name, ServiceKind kind) {
+  const registry::Service* service = find_service(name);
+  const ServiceKind present = service != nullptr ? service->kind() : ServiceKind::any;
+  if (kinds_.try_emplace(name, kind).first->second != kind || (present != ServiceKind::any && present != kind))
+    object.fail(fmt::format("the service takes only {} instances",
+                            kind == ServiceKind::persistent ? "ephemeral" : "persistent"));
+}
+
+void RegistryImport::add(ObjectReader& object, registry::Call call, std::uint64_t bytes, std::uint64_t former_bytes) {
+  calls_.push_back(std::move(call));
+  if (target_ == nullptr) return;
+  if (const broker::CheckError error = broker::check_feature(catalog_, kRegistry)) object.fail(error->text);
+  added_bytes_ += bytes;
+  freed_bytes_ += former_bytes;
+  const auto check_limit = [&](std::string_view setting, bool grows, std::uint64_t total, std::uint64_t limit) {
+    if (grows && total > limit) fail_on(object, registry::limit_error(setting, limit));
+  };
+  const registry::Limits& most = target_->settings().limits;
+  check_limit("registry.values_max", added_values_ != 0, store().values().all().size() + added_values_, most.values);
+  check_limit("registry.instances_max", added_instances_ != 0, store().services().instance_count() + added_instances_,
+              most.instances);
+  check_limit("registry.size_max", bytes > former_bytes, store().bytes() + added_bytes_, most.bytes + freed_bytes_);
+}
+
+const registry::Service* RegistryImport::find_service(const registry::Name& name) const {
+  const auto found = store().services().all().find(name);
+  return found == store().services().all().end() ? nullptr : &found->second;
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,22 @@
+// The rows of the registry's services, instances, values and history. Any thread may compute them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "manage/protocol/json.hpp"
+#include "registry/requests.hpp"
+
+namespace warren::manage {
+
+// Each returns the cells of these columns. Times are text in UTC: "2026-01-31T09:05:00Z".
+JsonMap registry_row(const std::vector<std::string>& columns, const registry::ServiceSummary& service);
+JsonMap registry_row(const std::vector<std::string>& columns, const registry::ValuePtr& value);
+JsonMap registry_row(const std::vector<std::string>& columns, const registry::HistoryPtr& entry);
+JsonList instance_rows(const std::vector<std::string>& columns, const registry::InstanceList& list);
+
+// All columns of the value, and its text as "content".
+JsonMap config_object(const registry::ValuePtr& value);
+JsonMap metadata_map(const registry::Metadata& metadata);
+
+}  // namespace warren::manage

@@ -1,0 +1,39 @@
+// Sends the calls of administrative requests to the node's registry, as its client zero.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "registry/requests.hpp"
+
+namespace warren::server {
+
+// Runs on the thread of the first shard, where it also calls its handlers.
+class RegistryCalls {
+ public:
+  // `submit` passes the request on to the registry in a later turn of the thread.
+  explicit RegistryCalls(std::function<void(registry::Request)> submit) : submit_(std::move(submit)) {}
+
+  // With the permissions of the user; empty: an operator, who may do everything.
+  void run(registry::Call call, std::string user, std::function<void(registry::Outcome)> done);
+  // Runs the calls as an operator, in their order and several at a time. No more are begun after an error, and done()
+  // gets the first one.
+  void run_all(std::deque<registry::Call> calls, std::function<void(registry::MaybeError)> done);
+  // Removes the responses to these calls from the registry's outputs, and handles them.
+  void take_responses(std::vector<registry::Output>& outputs);
+
+ private:
+  struct Series;
+  void continue_series(const std::shared_ptr<Series>& series);
+
+  const std::function<void(registry::Request)> submit_;
+  std::uint64_t last_id_ = 0;
+  std::map<std::uint64_t, std::function<void(registry::Outcome)>> pending_;
+};
+
+}  // namespace warren::server
