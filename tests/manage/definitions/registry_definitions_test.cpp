@@ -24,12 +24,15 @@ std::string import_into(Rig& rig, const JsonList& entries) {
   return std::to_string(calls.size());
 }
 
-std::string import_text(Rig& rig, std::string_view json) { return import_into(rig, manage::read_json(json)->as_array()); }
+std::string import_text(Rig& rig, std::string_view json) {
+  return import_into(rig, manage::read_json(json)->as_array());
+}
 
 JsonList export_from(const Rig& rig) {
   JsonList entries;
   manage::RegistryExport exporter;
-  while (!exporter.write_some(rig.store, [&](JsonMap one, const std::string&) { entries.push_back(std::move(one)); })) {}
+  while (!exporter.write_some(rig.store, [&](JsonMap one, const std::string&) { entries.push_back(std::move(one)); })) {
+  }
   return entries;
 }
 
