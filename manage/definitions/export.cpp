@@ -11,12 +11,12 @@
 #include "base/emulated_release.hpp"
 #include "base/password.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "manage/definitions/registry_export.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/columns.hpp"
 #include "manage/listings/parts.hpp"
 #include "manage/listings/policy_rows.hpp"
 #include "manage/protocol/names.hpp"
+#include "manage/registry/registry_export.hpp"
 #include "manage/service/sorted_runs.hpp"
 #include "registry/node/registry.hpp"
 

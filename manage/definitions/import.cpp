@@ -21,9 +21,9 @@
 #include "broker/queue/arguments.hpp"
 #include "manage/definitions/line_index.hpp"
 #include "manage/definitions/object_reader.hpp"
-#include "manage/definitions/registry_import.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/protocol/names.hpp"
+#include "manage/registry/registry_import.hpp"
 
 namespace warren::manage {
 namespace {

@@ -36,7 +36,7 @@ struct PeerStats {
   bool is_reachable = false;  // this node receives its heartbeats
 };
 
-// The service registry. The last three count the clients of this node, the others the whole cluster.
+// The service registry. The last three count the clients of this node, the rest the whole cluster.
 struct RegistryStats {
   std::uint64_t services = 0;
   std::uint64_t instances = 0;

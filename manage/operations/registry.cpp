@@ -8,9 +8,9 @@
 
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/listings/registry_rows.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/protocol/limits.hpp"
+#include "manage/registry/registry_rows.hpp"
 #include "registry/node/registry.hpp"
 
 namespace warren::manage {

@@ -6,7 +6,7 @@ manage_tests = files(
   'definitions/initial_test.cpp',
   'definitions/line_index_test.cpp',
   'definitions/object_reader_test.cpp',
-  'definitions/registry_definitions_test.cpp',
+  'registry/registry_definitions_test.cpp',
   'doctor/cluster_report_test.cpp',
   'doctor/problem_test.cpp',
   'doctor/process_rules_test.cpp',

@@ -8,10 +8,10 @@ MAY_INCLUDE = {
     "manage/client": {"manage/client", "amqp", "base"},
     "manage/service": {"manage/service", "manage/listings", "manage/definitions", "manage/client", "manage/protocol"}
     | {"broker", "cluster", "registry", "amqp", "base"},
-    "manage/definitions": {"manage/service", "manage/listings", "manage/definitions", "manage/protocol"}
+    "manage/registry": {"manage/registry", "manage/listings", "manage/definitions", "manage/protocol", "broker", "registry", "base"},
+    "manage/definitions": {"manage/service", "manage/listings", "manage/definitions", "manage/registry", "manage/protocol"}
     | {"broker", "registry", "amqp", "base"},
-    "manage/listings": {"manage/service", "manage/listings", "manage/client", "manage/protocol"}
-    | {"broker", "cluster", "registry", "amqp", "base"},
+    "manage/listings": {"manage/service", "manage/listings", "manage/client", "manage/protocol", "broker", "cluster", "amqp", "base"},
     "manage/metrics": {"manage/metrics", "manage/listings", "manage/protocol", "broker", "cluster", "base"},
     "manage/doctor": {"manage/doctor", "manage/service", "manage/listings", "manage/protocol", "broker", "registry", "amqp", "base"},
     "manage/messages": {"manage/messages", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},

@@ -1,4 +1,4 @@
-#include "manage/definitions/registry_import.hpp"
+#include "manage/registry/registry_import.hpp"
 
 #include <fmt/core.h>
 

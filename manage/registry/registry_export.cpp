@@ -1,9 +1,9 @@
-#include "manage/definitions/registry_export.hpp"
+#include "manage/registry/registry_export.hpp"
 
 #include <utility>
 
-#include "manage/listings/registry_rows.hpp"
 #include "manage/protocol/limits.hpp"
+#include "manage/registry/registry_rows.hpp"
 
 namespace warren::manage {
 namespace {

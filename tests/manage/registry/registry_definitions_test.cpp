@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "manage/definitions/registry_export.hpp"
-#include "manage/definitions/registry_import.hpp"
+#include "manage/registry/registry_export.hpp"
+#include "manage/registry/registry_import.hpp"
 #include "tests/registry/rig.hpp"
 
 namespace warren::registry_definitions_test {

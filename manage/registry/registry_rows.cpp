@@ -1,4 +1,4 @@
-#include "manage/listings/registry_rows.hpp"
+#include "manage/registry/registry_rows.hpp"
 
 #include <fmt/chrono.h>
 
