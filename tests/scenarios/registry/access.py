@@ -1,5 +1,7 @@
 """Logins, tokens and permissions."""
 
+import time
+
 from grpc_client import Grpc
 from http_client import BEAT, CONFIGS, HISTORY, INSTANCE, INSTANCES, LISTENER, LIVENESS, LOGIN, NAMESPACES, READINESS, SERVICE, SERVICES
 from http_client import Http, finish, records
@@ -179,9 +181,16 @@ def only_health_routes_are_open(cluster):
 
 
 def guesses_of_passwords_are_throttled(cluster):
-    """many wrong passwords get status 429, and the right one still gets in"""
+    """after many wrong passwords each guess takes about a second, and the right password still gets in"""
     client = Http(single(cluster), None)
-    wait_for(lambda: any(client.once("POST", LOGIN, username="guest", password="wrong").status == 429 for _ in range(20)), what="status 429")
+
+    def is_delayed():
+        began = time.monotonic()
+        client.call("POST", LOGIN, 403, username="guest", password="wrong")
+        return time.monotonic() - began > 0.9
+
+    wait_for(is_delayed, what="a guess is delayed")
+    assert is_delayed(), "the next guess is not delayed"
     client.login("guest", "guest")
 
 

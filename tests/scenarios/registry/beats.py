@@ -6,11 +6,12 @@ import select
 import socket
 import time
 
+from api import Api
 from grpc_client import Grpc
-from http_client import BEAT, CONFIGS, READINESS, SHORT_LIFE, Beats, Http, changed_keys
-from nodes import PATIENCE, Unsupported, same, wait_for
+from http_client import BEAT, CONFIGS, SHORT_LIFE, Beats, Http, changed_keys
+from nodes import PATIENCE, Unsupported, free_port, same, wait_for
 from payloads import GROUP, IP
-from served import Node, formed, health, leader_first, outlast_short_life, single, start_all
+from served import STEADY, Node, formed, health, leader_first, outlast_short_life, single, start_all
 
 
 def check_took(began, least_s, most_s, what):
@@ -19,15 +20,15 @@ def check_took(began, least_s, most_s, what):
 
 
 def default_times_are_those_of_nacos(cluster):
-    """a long poll ends after 10 s; without beats an instance is unhealthy after 15 s and gone after 30 s; a frozen client goes after 25 s"""
-    node = single(cluster)
+    """a long poll ends within 10 s; without beats an instance is unhealthy after 15 s and gone after 30 s; a frozen client goes after 25 s"""
+    node = single(cluster, idle_timeout=None)
     client, subscriber, began = Http(node), Grpc(node).subscribe("s").subscribe("frozen"), time.monotonic()
     poll = client.begin("POST", f"{CONFIGS}/listener", {"Long-Pulling-Timeout": "10500"}, **{"Listening-Configs": f"v\2{GROUP}\2\1"})
     Grpc(node).register("frozen", 1)
     client.register("s", 1)
     same(client.beat("s", 1), {"clientBeatInterval": 5000, "code": 10200, "lightBeatEnabled": True})
     same(changed_keys(poll), [])
-    check_took(began, 10, 11, "the long poll ended")
+    check_took(began, 9, 10.5, "the long poll ended")
     subscriber.await_list("s", {1: False}, health)
     check_took(began, 15, 17, "the instance was unhealthy")
     subscriber.await_list("frozen", [], within=20)
@@ -155,7 +156,8 @@ class ShiftedNode(Node):
         libraries = list(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
         if not libraries:
             raise Unsupported("shifted clocks need libfaketime")
-        super().__init__(cluster, name)
+        self.http_port = free_port()
+        super().__init__(cluster, name, f"{STEADY}management.tcp.port = {self.http_port}\n")
         self.clock = self.folder / "clock"
         self.clock.write_text(f"{hours:+}h\n")
         options = {"TIMESTAMP_FILE": self.clock, "CACHE_DURATION": 1, "DONT_FAKE_MONOTONIC": 1, "FORCE_MONOTONIC_FIX": 0, "DISABLE_SHM": 1}
@@ -167,7 +169,7 @@ class ShiftedNode(Node):
         wait_for(lambda: round((self.time() - time.time()) / 3600) == hours, what="the clock has jumped")
 
     def time(self):
-        return email.utils.parsedate_to_datetime(Http(self, None).once("GET", READINESS).headers["Date"]).timestamp()
+        return email.utils.parsedate_to_datetime(Api(self).send("GET", "whoami").headers["Date"]).timestamp()
 
 
 def a_jump_of_the_clock_expires_only_tokens(cluster):

@@ -131,18 +131,19 @@ def a_starting_node_is_unavailable_until_it_has_caught_up(cluster):
 
 
 def a_node_catches_up_from_a_snapshot(cluster):
-    """a disc node whose log was replaced while it was away, a restarted ram node and a new node all get the registry from a snapshot"""
-    a, b, c = formed(cluster, ("disc", "disc", "ram"))
+    """a disc node whose log was replaced while it was away, and a new ram node, get the registry from a snapshot, also after a restart"""
+    a, b = formed(cluster, ("disc", "disc"))
     Http(b).publish("removed", "x")
-    # The only disc node that is left begins a new generation, whose log has no entries for the other nodes.
+    # The survivor of two disc nodes begins a new generation, whose log has no entries for the other node.
     b.kill()
-    c.kill()
     fill(a)
     Http(a).remove("removed")
     provider = Grpc(a).register("s", 1)
-    members = [b.start(), c.start(), Node(cluster, "d").start("--join", f"localhost:{a.cluster_port}")]
-    cluster.await_running(a, *members)
-    b.restart()
+    members = [b.start(), Node(cluster, "c").start("--join", f"localhost:{a.cluster_port}", "--node-type", "ram")]
+    for node in members:
+        cluster.await_running(a, *members)
+        check_filled(node, a.token)
+        node.restart()
     subscribers = [Grpc(node).subscribe("s") for node in members]
     for node in members:
         check_filled(node, a.token)
@@ -152,21 +153,24 @@ def a_node_catches_up_from_a_snapshot(cluster):
         subscriber.await_list("s", [])
 
 
-def a_snapshot_reaches_subscribers_and_listeners(cluster):
-    """the clients of a frozen node, which gets a snapshot when it thaws, learn of the changes, or are closed so that they ask again"""
-    a, b = formed(cluster, ("disc", "ram"), settings="cluster_down_after = 1000\n")
-    client = Grpc(b).subscribe("p")
+def a_snapshot_replaces_a_compacted_log(cluster):
+    """a node that thaws after the log was compacted gets a snapshot, and its clients learn of the changes or are closed"""
+    a, b, c = leader_first(formed(cluster, settings="cluster_down_after = 1500\n", history_size_max=10_000))
+    client = Grpc(c).subscribe("p")
     client.listen("v")
-    b.freeze()
-    cluster.await_running(a)
-    a.kill()
-    fill(a.start())
-    b.thaw()
-    with contextlib.suppress(ConnectionError):
+    c.freeze()
+    cluster.await_running(a, b)
+    fill(a)
+    for number in range(9):  # the log is compacted after 16 MiB
+        Http(a).publish("long", str(number) * 2_000_000)
+    Http(a).publish("last", "x")
+    c.thaw()
+    with contextlib.suppress(ConnectionError):  # a client that is closed subscribes again
         client.await_list("p", [1])
         client.await_notice("v")
-    cluster.await_running(a, b)
-    check_filled(b, a.token)
+    Http(c).await_value("last", "x")
+    check_filled(c, True)
+    assert Http(c).value("long") == "8" * 2_000_000
 
 
 def definitions_need_a_disc_node(cluster):

@@ -66,9 +66,10 @@ class Grpc:
 
     def write(self, stream, data, end=False):
         """Stops when the node ends the stream."""
+        data = memoryview(data)
         while not self.is_over(stream):
             room = min(self.h2.local_flow_control_window(stream), self.h2.max_outbound_frame_size)
-            self.h2.send_data(stream, data[:room], end_stream=end and len(data) <= room)
+            self.h2.send_data(stream, bytes(data[:room]), end_stream=end and len(data) <= room)
             self.flush()
             if not (data := data[room:]):
                 return
@@ -114,7 +115,7 @@ class Grpc:
         deadline = time.monotonic() + within
         while not (value := condition()):
             if self.is_closed:
-                raise ConnectionError(f"the connection was closed before this: {what}")
+                raise ConnectionError(f"the connection was closed before this: {what}; the last pushes: {self.pushes[-2:]}")
             assert time.monotonic() < deadline, f"not within {within} s: {what}; the last pushes: {self.pushes[-2:]}"
             self.receive(0.1)
         return value

@@ -10,7 +10,7 @@ from grpc_client import OFFSET, SETUP, Grpc
 from http_client import CONFIGS, INSTANCE, Http, changed_keys
 from nodes import WITHIN, same, wait_for
 from payloads import BLOCKS, CONTINUATION, DATA, END_STREAM, GROUP, HEADERS, PING, RST_STREAM, STREAM, UNARY
-from payloads import encode, field, frame, framed, greeting, header_block, opening, unary
+from payloads import encode, field, frame, framed, greeting, header_block, instance, opening, unary
 from served import single
 
 CANCEL = struct.pack(">I", 8)
@@ -193,8 +193,8 @@ def a_subscriber_that_never_reads_is_bounded(cluster):
     changer = Grpc(node)
     with unharmed(node):
         for port in range(100, 140):
-            for name in names:
-                changer.register(name, port)
+            bodies = [changer.service(name, type="registerInstance", instance=instance(port)) for name in names]
+            same({changer.response(stream).code for stream in [changer.send("InstanceRequest", **body) for body in bodies]}, {200})
     with contextlib.suppress(ConnectionError):
         stalled[0].await_list(names[-1], [*range(100), port])
 

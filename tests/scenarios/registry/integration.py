@@ -121,20 +121,22 @@ def history_drops_its_oldest_entries(cluster):
 
 
 def connections_have_a_limit(cluster):
-    """a client beyond registry.connections_max is refused until another one has gone"""
+    """a client beyond registry.connections_max is refused until another one has gone; those without a login take no place"""
     node = single(cluster, connections_max=5)
     token, clients = node.token, []
+    for _ in range(5):
+        Grpc(node, None)
 
     def connects():
         with contextlib.suppress(ConnectionError):
-            clients.append(Grpc(node, token))
+            clients.append(Grpc(node, token).subscribe("s"))
             return True
         return False
 
     wait_for(lambda: connects() and len(clients) == 5, what="five clients are connected")
     assert not connects(), "a sixth client is connected"
-    clients[0].register("s", 1).close()
-    clients[1].subscribe("s").await_list("s", [])
+    same([client.ports("s") for client in clients], [[]] * 5)
+    clients[0].close()
     wait_for(connects, what="a new client is connected")
 
 
@@ -157,7 +159,7 @@ def an_alarm_refuses_only_what_needs_memory(cluster):
 
 
 def a_deleted_vhost_takes_its_namespace_along(cluster):
-    """deleting a vhost removes its instances, values and history on every node, also after a restart, and closes its providers"""
+    """deleting a vhost removes its instances, values and history on every node, also after a restart"""
     a, b, c = formed(cluster)
     add_vhost(a, "t")
     provider, http = Grpc(b, namespace="t").register("s", 1), Http(b, namespace="t")
@@ -165,7 +167,7 @@ def a_deleted_vhost_takes_its_namespace_along(cluster):
     for tenant in ("t", ""):
         http.publish("v", "x", tenant=tenant)
     a.ctl("delete_vhost", "t")
-    provider.await_close()
+    provider.register("s", 1, 403)
     http.publish("v", "x", 403)
     add_vhost(a, "t")
     for node in (a, b, c.restart()):

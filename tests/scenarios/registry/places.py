@@ -5,4 +5,4 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "cluster"))  # before this folder, which also has a `run`
-sys.path += [str(HERE), *(str(HERE.parent / name) for name in ("cluster/cut", "mirror", "operators", "../crash"))]
+sys.path += [str(HERE), *(str(HERE.parent / name) for name in ("cluster/cut", "mirror", "management", "operators", "../crash"))]

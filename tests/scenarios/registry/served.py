@@ -13,12 +13,14 @@ STEADY = "cluster_down_after = 5000\n"
 
 
 class Node(nodes.Node):
-    """`registry` has the settings that begin with 'registry.', and `settings` the lines of all others."""
+    """`registry` has the settings that begin with 'registry.' (None: the default), and `settings` the lines of all others."""
 
     def __init__(self, cluster, name, settings=STEADY, **registry):
         super().__init__(cluster, name, ("--shards", "2"))
         self.registry_port = nodes.free_port(OFFSET)
-        lines = [f"registry.{key} = {value}\n" for key, value in {"tcp.port": self.registry_port, **registry}.items()]
+        # The scenario's own clients answer no detection request while it waits for something else.
+        registry = {"tcp.port": self.registry_port, "idle_timeout": 600_000, **registry}
+        lines = [f"registry.{key} = {value}\n" for key, value in registry.items() if value is not None]
         self.config = self.folder / "rabbitmq.conf"
         self.config.write_text("".join(["shard_poll_time = 0\n", settings, *lines]))
         self.options += ["--config", str(self.config)]
@@ -32,8 +34,8 @@ class Node(nodes.Node):
         return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/schedstat")) / 1e9
 
 
-def single(cluster, **settings):
-    return Node(cluster, "a", **settings).start()
+def single(empty_cluster, **settings):
+    return Node(empty_cluster, "a", **settings).start()
 
 
 def start_all(cluster, members, kinds=("disc",) * 3):

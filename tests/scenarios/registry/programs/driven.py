@@ -13,8 +13,8 @@ class Driven:
     naming = config = None
 
     async def open(self, servers, user=None, password=None):
-        for service in filter(None, (self.naming, self.config)):
-            await service.shutdown()
+        if self.naming:
+            await self.naming.shutdown()  # that of the other service would take 5 s
         builder = nacos.ClientConfigBuilder().server_address(servers).log_dir("logs").cache_dir("cache")
         settings = (builder.username(user).password(password) if user else builder).build()
         settings.set_update_cache_when_empty(True)
@@ -46,8 +46,16 @@ class Driven:
         return await self.config.get_config(nacos.ConfigParam(data_id=name, group=GROUP))
 
 
+async def hasten_redo(driven):
+    """The client registers and subscribes again only every 30 s, and has no setting for that."""
+    while not await asyncio.sleep(0.3):
+        if driven.naming:
+            await driven.naming.grpc_client_proxy.redo_service.start_redo_task()
+
+
 async def main():
     driven = Driven()
+    driven.task = asyncio.create_task(hasten_redo(driven))
     while line := await asyncio.to_thread(sys.stdin.readline):
         command, *words = line.split()
         try:
