@@ -4,7 +4,6 @@
 import argparse
 import contextlib
 import functools
-import itertools
 import multiprocessing
 import pathlib
 import resource
@@ -18,8 +17,8 @@ from failover import fail_over
 from nodes import wait_for
 from registry_clients import GROUP, OFFSET, Connections, about_service, encode, login, registration
 
-INSTANCES, SERVICES = 10_000, 1000
-CHANGES, CHANGE_EACH_S = 200, 0.1
+INSTANCES, SERVICES, QUERIED = 10_000, 1000, 100
+CHANGES, CHANGE_EACH_S = 100, 0.1
 HEALTH_CHECK_EACH_S = 5  # as Nacos clients do
 STORM_RATE = 10_000
 
@@ -27,7 +26,9 @@ STORM_RATE = 10_000
 class Registry(Warren):
     def registry_settings(self):
         self.registry_port = free_port(OFFSET)
-        return f"registry.tcp.port = {self.registry_port}\nregistry.connections_max = {INSTANCES}\n"
+        # Clients are silent while thousands of others connect.
+        settings = {"tcp.port": self.registry_port, "connections_max": INSTANCES, "idle_timeout": 600_000}
+        return "".join(f"registry.{key} = {value}\n" for key, value in settings.items())
 
     def cpu_s(self):
         return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{self.pid}/task").glob("*/schedstat")) / 1e9
@@ -41,19 +42,20 @@ def report_latency(meaning, nodes, count, watch, change):
     """Each change comes from a follower. Its latency ends when the last client has its push."""
     follower = next(node for node in nodes if not node.is_leader())
     with Connections([node for node in nodes if count > 1 or node is not follower], count) as watchers, Connections([follower], 1) as writers:
-        for one in watchers.all:
-            one.call([watch])
-        writer, latencies = writers.all[0], []
+        watchers.call_each([watch] * count)
+        writer, latencies, used_s = writers.all[0], [], 0
         for number in range(CHANGES):
             time.sleep(CHANGE_EACH_S)
             while watchers.receive(0):
                 pass
             for one in watchers.all:
                 one.acknowledge()
+            used_s -= sum(node.cpu_s() for node in nodes)
             message, begin = change(number), time.monotonic()
             writer.send([message])
             watchers.await_pushes()
             latencies.append(1000 * (time.monotonic() - begin))
+            used_s += sum(node.cpu_s() for node in nodes)
             while writer.pending:
                 writer.receive()
             for one in watchers.all:
@@ -61,6 +63,7 @@ def report_latency(meaning, nodes, count, watch, change):
     latencies.sort()
     report(f"a change reaches {count:,} {meaning}, p50", "ms", statistics.median(latencies))
     report("the same, p99", "ms", latencies[len(latencies) * 99 // 100 - 1], 10 if count == 1 else 100)
+    report("the same: CPU time of all nodes until then", "ms", 1000 * used_s / CHANGES)
 
 
 def pushes(start, _):
@@ -84,8 +87,8 @@ def rest_with(start, count):
         token, empty_mb = login(first), [node.resident_mb() for node in first.members]
         with Connections(first.members, count) as providers:
             numbers = iter(range(INSTANCES))
-            for one in providers.all:
-                one.call([registration(token, f"service{n % SERVICES}", n) for n in itertools.islice(numbers, INSTANCES // count)])
+            for _ in range(INSTANCES // count):
+                providers.call_each(registration(token, f"service{number % SERVICES}", number) for number in numbers)
             check, ticks = encode("HealthCheckRequest", {}), min(count, 1000)
             for _ in range(2):  # the first round lets the nodes finish their work
                 begin, before = time.monotonic(), [node.cpu_s() for node in first.members]
@@ -160,9 +163,9 @@ def rates(start, options):
             time.sleep(options.reps * options.seconds)
             report("longest wait of an AMQP client without other clients", "ms", longest_wait())
         report_rate("registrations", 10_000, first.members, clients, storm_messages(token), options)
-        for port, one in enumerate(clients.all[:3]):
-            one.call([registration(token, f"queried{number}", port) for number in range(SERVICES)])
-        queries = [about_service("ServiceQueryRequest", token, f"queried{number}") for number in range(SERVICES)]
+        for number in range(QUERIED):
+            clients.call_each(registration(token, f"queried{number}", port) for port in range(3))
+        queries = [about_service("ServiceQueryRequest", token, f"queried{number}") for number in range(QUERIED)]
         report_rate("queries of services with 3 instances", 30_000, first.members, clients, queries, options)
 
 

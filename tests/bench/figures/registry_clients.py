@@ -45,7 +45,7 @@ def registration(token, name, port):
 class Connection:
     """Counts its responses, and keeps the bytes of pushes."""
 
-    def __init__(self, node):
+    def __init__(self, node, token):
         self.socket = socket.create_connection((node.host, node.registry_port + OFFSET))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.streams, self.blocks = itertools.count(3, 2), itertools.chain([FIRST_BLOCK], itertools.repeat(LATER_BLOCK))
@@ -53,6 +53,10 @@ class Connection:
         self.socket.sendall(greeting() + frame(HEADERS, END_HEADERS, PUSH_STREAM, STREAM_BLOCK))
         self.send_on_stream(encode("ConnectionSetupRequest", SETUP))
         self.await_push()
+        # A node keeps only a limited number of connections that have shown no token.
+        self.send([about_service("ServiceQueryRequest", token, "none")])
+        while self.pending:
+            self.receive()
 
     def send_on_stream(self, message):
         self.window -= len(message)
@@ -97,15 +101,6 @@ class Connection:
         elif kind in (GOAWAY, RST_STREAM):
             raise ConnectionError(f"the node has sent a frame of type {kind}: {payload}")
 
-    def call(self, messages):
-        wanted = self.successes + len(messages)
-        for first in range(0, len(messages), PIPELINED):
-            self.send(messages[first : first + PIPELINED])
-            while self.pending:
-                self.receive()
-        if self.successes != wanted:
-            raise RuntimeError(f"{wanted - self.successes} requests have failed")
-
     def await_push(self):
         while not self.pushed:
             self.receive()
@@ -121,7 +116,8 @@ class Connections(contextlib.AbstractContextManager):
     """Connections that take turns at the nodes."""
 
     def __init__(self, nodes, count):
-        self.all, self.poller = [Connection(nodes[number % len(nodes)]) for number in range(count)], select.epoll()
+        token = login(nodes[0])
+        self.all, self.poller = [Connection(nodes[number % len(nodes)], token) for number in range(count)], select.epoll()
         self.by_file = {one.socket.fileno(): one for one in self.all}
         for file in self.by_file:
             self.poller.register(file, select.EPOLLIN)
@@ -134,6 +130,18 @@ class Connections(contextlib.AbstractContextManager):
         for one in ready:
             one.receive()
         return ready
+
+    def call_each(self, messages):
+        """Each connection sends one of the messages, which must succeed."""
+        wanted = {}
+        for one, message in zip(self.all, messages):
+            wanted[one] = one.successes + 1
+            one.send([message])
+        for one, count in wanted.items():
+            while one.pending:
+                one.receive()
+            if one.successes != count:
+                raise RuntimeError("a request has failed")
 
     def await_pushes(self):
         waiting = {one for one in self.all if not one.pushed}

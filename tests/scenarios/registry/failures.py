@@ -55,6 +55,20 @@ def a_draining_node_sends_its_clients_away(cluster):
     same(Http(b).ports("s"), [1, 2, 3])
 
 
+def providers_of_a_paused_node_stay_listed(cluster):
+    """a node that was marked down and thaws within the grace period may close its providers, but their instances stay"""
+    members = a, b, c = leader_first(formed(cluster, settings="cluster_down_after = 1000\n", grace_period=600_000))
+    Grpc(c).register("s", 1)
+    subscriber = Grpc(a).subscribe("s")
+    c.freeze()
+    cluster.await_running(a, b)
+    c.thaw()
+    cluster.await_running(*members)
+    Http(c).register("s", 2)
+    subscriber.await_list("s", [1, 2])
+    subscriber.check_always_listed("s", 1)
+
+
 def fill(node):
     client = Http(node)
     for text in ("old", "new"):
@@ -169,8 +183,7 @@ def a_snapshot_replaces_a_compacted_log(cluster):
         client.await_list("p", [1])
         client.await_notice("v")
     Http(c).await_value("last", "x")
-    check_filled(c, True)
-    assert Http(c).value("long") == "8" * 2_000_000
+    assert (Http(c).value("long"), Http(c).value("v"), Http(c).ports("p")) == ("8" * 2_000_000, "new", [1])
 
 
 def definitions_need_a_disc_node(cluster):

@@ -41,8 +41,8 @@ def single(empty_cluster, **settings):
 def start_all(cluster, members, kinds=("disc",) * 3):
     members[0].start()
     for node, kind in zip(members[1:], kinds[1:]):
-        node.start("--join", f"localhost:{members[0].cluster_port}", "--node-type", kind)
-    return cluster.await_running(*members)
+        node.launch("--join", f"localhost:{members[0].cluster_port}", "--node-type", kind)
+    return cluster.await_running(*(node.await_serving() for node in members))
 
 
 def formed(cluster, kinds=("disc",) * 3, **settings):
