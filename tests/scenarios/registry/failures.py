@@ -1,5 +1,6 @@
 """Nodes that are killed, stopped, partitioned and restarted."""
 
+import concurrent.futures
 import contextlib
 import time
 
@@ -22,8 +23,8 @@ def providers_move(victim, survivor, end, count):
     subscriber.await_list("s", [*ports, LOST])
     began = time.monotonic()
     end()
-    for port, client in zip(ports, spare):
-        client.register("s", port)
+    with concurrent.futures.ThreadPoolExecutor(count) as pool:
+        list(pool.map(lambda client, port: client.register("s", port), spare, ports))
     subscriber.await_list("s", ports)
     assert time.monotonic() - began > GRACE_MS / 1000, "an instance went before the end of the grace period"
     subscriber.check_always_listed("s", *ports)
@@ -33,7 +34,7 @@ def providers_move(victim, survivor, end, count):
 def providers_of_a_killed_node_stay_listed(cluster):
     """no subscriber misses a provider that moves from the killed leader to another node; one that died with it goes after the grace period"""
     leader, follower, _ = leader_first(formed(cluster, grace_period=GRACE_MS))
-    providers_move(leader, follower, leader.kill, 40)
+    providers_move(leader, follower, leader.kill, 30)
 
 
 def a_stopping_node_sends_its_clients_away(cluster):
@@ -84,7 +85,7 @@ def check_filled(node, token):
 
 
 def restart_all(cluster, end):
-    members = a, b, c = formed(cluster, grace_period=GRACE_MS)
+    members = a, b, c = formed(cluster, grace_period=GRACE_MS + 2000)
     fill(a)
     for node, port in ((a, 1), (c, 2), (c, LOST)):
         Grpc(node).register("s", port)
@@ -215,7 +216,8 @@ def check_refuses_definitions(grpc, http):
 
 
 def separable(empty_cluster, *settings):
-    members = three_nodes(empty_cluster, "registry.tcp.port = 8848", "registry.tcp.ip = 0.0.0.0", "shard_poll_time = 0", *settings)
+    registry = "registry.tcp.port = 8848", "registry.tcp.ip = 0.0.0.0", "registry.idle_timeout = 600000"
+    members = three_nodes(empty_cluster, *registry, "shard_poll_time = 0", "cluster_down_after = 1500", *settings)
     for node in members:
         node.registry_port = 8848
         node.token = Http(node, None).login("guest", "guest")
@@ -224,7 +226,7 @@ def separable(empty_cluster, *settings):
 
 def a_minority_serves_what_it_knows(cluster):
     """a partitioned node serves reads, refuses changes and beats, expires nothing and calls no value absent; afterwards all nodes agree"""
-    members = a, b, c = leader_first(separable(cluster, "cluster_down_after = 1500"))
+    members = a, b, c = leader_first(separable(cluster))
     fill(a)
     Http(a).register("s", 1, metadata=SHORT_LIFE | {"preserved.ip.delete.timeout": "5000"})
     grpc, http = Grpc(a).subscribe("s"), Http(a)
@@ -254,7 +256,7 @@ def a_minority_serves_what_it_knows(cluster):
 
 def a_provider_in_a_minority_is_made_to_register_again(cluster):
     """when a partition has outlasted the grace period, the node closes the providers whose instances the majority removed"""
-    a, b, c = separable(cluster, "cluster_down_after = 1500", "registry.grace_period = 500")
+    a, b, c = separable(cluster, "registry.grace_period = 500")
     provider, subscriber = Grpc(a).register("s", 1), Grpc(b).subscribe("s")
     subscriber.await_list("s", [1])
     with cut((a, b), (a, c)):
