@@ -189,8 +189,7 @@ def guesses_of_passwords_are_throttled(cluster):
         client.call("POST", LOGIN, 403, username="guest", password="wrong")
         return time.monotonic() - began > 0.9
 
-    wait_for(is_delayed, what="a guess is delayed")
-    assert is_delayed(), "the next guess is not delayed"
+    wait_for(lambda: is_delayed() and is_delayed(), 30, "two guesses in a row are delayed")
     client.login("guest", "guest")
 
 

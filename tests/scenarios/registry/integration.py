@@ -162,17 +162,27 @@ def a_deleted_vhost_takes_its_namespace_along(cluster):
     """deleting a vhost removes its instances, values and history on every node, also after a restart"""
     a, b, c = formed(cluster)
     add_vhost(a, "t")
-    provider, http = Grpc(b, namespace="t").register("s", 1), Http(b, namespace="t")
+    Grpc(b, namespace="t").register("s", 1)
+    http = Http(b, namespace="t")
     http.register("p", 1, ephemeral=False)
     for tenant in ("t", ""):
         http.publish("v", "x", tenant=tenant)
-    a.ctl("delete_vhost", "t")
-    provider.register("s", 1, 403)
+    b.ctl("delete_vhost", "t")
     http.publish("v", "x", 403)
     add_vhost(a, "t")
     for node in (a, b, c.restart()):
         client = Http(node, namespace="t")
         same((client.ports("s"), client.ports("p"), client.value("v"), client.history("v"), Http(node).value("v")), ([], [], None, [], "x"))
+
+
+def a_deleted_vhost_closes_its_providers(cluster):
+    """a provider whose vhost is deleted is closed, so that it registers again when the vhost returns"""
+    node = single(cluster)
+    add_vhost(node, "t")
+    provider, other = Grpc(node, namespace="t").register("s", 1), Grpc(node).register("s", 2)
+    node.ctl("delete_vhost", "t")
+    provider.await_close()
+    same(other.ports("s"), [2])
 
 
 def the_running_nodes_are_a_service(cluster):
