@@ -107,6 +107,23 @@ void add_resources(const Settings& settings, Lines& lines) {
   lines.add("queue_hot_memory.absolute", settings.hot_messages_bytes);
 }
 
+void add_registry(const Settings& settings, Lines& lines) {
+  const registry::Settings& own = settings.registry;
+  if (!own.is_on) return;
+  add_http_listeners("registry", settings.registry_listeners.http, lines);
+  if (!own.anonymous_user.empty()) lines.add("registry.anonymous_user", own.anonymous_user);
+  lines.add("registry.probes", own.has_probes ? "true" : "false");
+  lines.add("registry.grace_period", own.grace_ms);
+  lines.add("registry.idle_timeout", settings.registry_listeners.idle_timeout_ms);
+  lines.add("registry.connections_max", settings.registry_listeners.connections_max);
+  lines.add("registry.instances_max", own.limits.instances);
+  lines.add("registry.values_max", own.limits.values);
+  lines.add("registry.value_size_max", own.value_bytes_max);
+  lines.add("registry.size_max", own.limits.bytes);
+  lines.add("registry.history_entries_max", own.limits.history_entries);
+  lines.add("registry.history_size_max", own.limits.history_bytes);
+}
+
 void add_log(const LogSettings& log, Lines& lines) {
   lines.add("log.console", log.console ? "true" : "false");
   lines.add("log.file", log.file.empty() ? "false" : log.file);
@@ -122,6 +139,7 @@ std::vector<std::pair<std::string, std::string>> effective_settings(const Settin
   add_sessions(settings.session, lines);
   add_cluster(settings, lines);
   add_resources(settings, lines);
+  add_registry(settings, lines);
   add_log(settings.log, lines);
   return lines.take();
 }

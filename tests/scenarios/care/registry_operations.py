@@ -174,7 +174,7 @@ def a_backup_has_values_and_their_history(cluster):
 
 def doctor_examines_the_registry(cluster):
     """a missing and a writing anonymous user, a near limit and instances without probes are reported and repaired"""
-    node = with_registry(cluster, "registry.anonymous_user = nobody\nregistry.values_max = 1\n").node
+    node = with_registry(cluster, "registry.anonymous_user = nobody\nregistry.values_max = 1\nregistry.probes = false\n").node
     follow(node, "registry_anonymous_user_missing")
     same(problems(node), [])
     node.ctl("set_permissions", "nobody", "", "^service:", ".*")

@@ -3,6 +3,7 @@
 from browser import Browser
 from nodes import same, wait_for
 from registry_operations import listed_weights, register, with_registry
+from selenium.webdriver.common.keys import Keys
 from web_pages import HOSTILE, SHOWN
 
 LINES = "".join(f"line {number}\n" for number in range(20))
@@ -39,6 +40,7 @@ def an_operator_drains_an_instance_and_edits_a_value(cluster):
     browser.click("Save")
     browser.see("Config saved.", "guest")
     same(node.ctl("get_config", "app"), f"{LINES}<img src=x>\n")
+    browser.click("×")  # the notice would cover the buttons for some seconds
     browser.click("Show changes")
     wait_for(lambda: shown_changes(browser) == ["- theirs", "+ line 2", "+ <img src=x>"], what="the diff of the entry")
     browser.click("Roll back", confirm=True)
@@ -46,7 +48,8 @@ def an_operator_drains_an_instance_and_edits_a_value(cluster):
 
     browser.open("Configs")
     browser.submit("Open editor", name="new")
-    browser.submit("Review changes", content="a: 1", type="yaml")
+    browser.find("//input[@name='type']").send_keys(Keys.BACKSPACE * len("text"), "yaml")
+    browser.submit("Review changes", content="a: 1")
     browser.click("Save")
     browser.see("Config saved.")
     same(node.rows("list_configs", "name", "type")[1], {"name": "new", "type": "yaml"})
