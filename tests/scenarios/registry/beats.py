@@ -52,7 +52,7 @@ def probes_mark_persistent_instances(cluster):
 
 
 def metadata_sets_the_times_of_beats(cluster):
-    """an instance is unhealthy and removed at the times of its metadata, a beat makes it healthy, and nothing is probed by default"""
+    """an instance is unhealthy and removed at the times of its metadata, a beat makes it healthy, and no probes come while they are off"""
     node = single(cluster)
     client, subscriber = Http(node), Grpc(node).subscribe("s")
     with socket.create_server(("127.0.0.1", 0)) as service:

@@ -216,7 +216,7 @@ def check_refuses_definitions(grpc, http):
 
 
 def separable(empty_cluster, *settings):
-    registry = "registry.tcp.port = 8848", "registry.tcp.ip = 0.0.0.0", "registry.idle_timeout = 600000"
+    registry = "registry.tcp.port = 8848", "registry.tcp.ip = 0.0.0.0", "registry.idle_timeout = 600000", "registry.probes = false"
     members = three_nodes(empty_cluster, *registry, "shard_poll_time = 0", "cluster_down_after = 1500", *settings)
     for node in members:
         node.registry_port = 8848

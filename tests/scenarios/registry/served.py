@@ -19,7 +19,7 @@ class Node(nodes.Node):
         super().__init__(cluster, name, ("--shards", "2"))
         self.registry_port = nodes.free_port(OFFSET)
         # The scenario's own clients answer no detection request while it waits for something else.
-        registry = {"tcp.port": self.registry_port, "idle_timeout": 600_000, **registry}
+        registry = {"tcp.port": self.registry_port, "idle_timeout": 600_000, "probes": "false", **registry}
         lines = [f"registry.{key} = {value}\n" for key, value in registry.items() if value is not None]
         self.config = self.folder / "rabbitmq.conf"
         self.config.write_text("".join(["shard_poll_time = 0\n", settings, *lines]))
