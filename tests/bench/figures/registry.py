@@ -120,12 +120,16 @@ def empty(start, options):
 
 
 @contextlib.contextmanager
-def bystanders(nodes):
-    """Gives a function that returns the longest wait of an AMQP client at any node since its last call, in milliseconds."""
+def bystanders(nodes, counts_cpu=False):
+    """Gives a function that returns the longest wait of an AMQP client at any node since its last call, in milliseconds.
+
+    With `counts_cpu` the time is the CPU time of the client's shard, which other programs do not lengthen.
+    """
     program = sys.executable, ROOT / "tests/bench/worst_case/bystander.py"
     with contextlib.ExitStack() as stack:
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-        processes = [stack.enter_context(subprocess.Popen([*program, str(node.port)], **pipes)) for node in nodes]
+        commands = ([*program, str(node.port), *[str(node.pid)] * counts_cpu] for node in nodes)
+        processes = [stack.enter_context(subprocess.Popen(command, **pipes)) for command in commands]
 
         def longest_wait():
             for process in processes:
@@ -150,10 +154,11 @@ def report_rate(meaning, goal, nodes, clients, messages, options):
     rate, cpu_us = map(statistics.median, zip(*(run() for _ in range(options.reps))))
     report(meaning, "/s", rate, f"{goal:,}")
     report("the same: CPU time of all nodes for one", "µs", cpu_us)
-    with bystanders(nodes) as longest_wait:
-        for _ in range(options.reps):
-            run()
-        report("the same: longest wait of an AMQP client", "ms", longest_wait(), 50)
+    for counts_cpu, unit in ((False, "ms"), (True, "ms of CPU time")):
+        with bystanders(nodes, counts_cpu) as longest_wait:
+            for _ in range(options.reps):
+                run()
+            report("the same: longest wait of an AMQP client", unit, longest_wait(), 50)
 
 
 def rates(start, options):

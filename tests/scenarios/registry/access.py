@@ -132,18 +132,21 @@ def each_record_of_a_listener_is_checked(cluster):
 
 
 def pushes_stop_when_a_right_is_withdrawn(cluster):
-    """a subscriber and a listener get no more pushes after their read permission has gone"""
+    """a subscriber or listener whose read permission or user has gone gets no push of the next change, and is sent away"""
     node = single(cluster)
-    client, writer = Grpc(node, add_user(node, "u")).subscribe("s"), Http(node)
-    client.listen("v")
-    writer.publish("v", "1")
-    client.await_notice("v")
-    node.ctl("set_permissions", "u", "^$", "^$", ":marker$")
-    writer.register("s", 1)
-    writer.publish("v", "2")
-    await_earlier_pushes(client, node)
-    client.call("ServiceQueryRequest", 403, **client.service("s"))
-    same((len(client.lists("s")), len(client.notices("v"))), (1, 1), "the numbers of pushes")
+    writer = Http(node)
+    for port, (name, *words) in enumerate((("u", "set_permissions", "u", "^$", "^$", "^$"), ("w", "delete_user", "w"))):
+        token = add_user(node, name)
+        subscriber, listener = Grpc(node, token).subscribe("s"), Grpc(node, token)
+        listener.listen(name)
+        writer.publish(name, "1")
+        listener.await_notice(name)
+        node.ctl(*words)
+        writer.register("s", port)
+        writer.publish(name, "2")
+        for client in (subscriber, listener):
+            client.await_close()
+        same((len(subscriber.lists("s")), len(listener.notices(name))), (1, 1), "the numbers of pushes")
 
 
 def a_login_gives_a_token_for_all_nodes(cluster):

@@ -73,7 +73,8 @@ def invalid_instances_are_refused(cluster):
     """a missing or invalid field, and an instance of the other kind than its service, are refused with 400"""
     node = single(cluster)
     grpc, http = Grpc(node), Http(node)
-    for wrong in ({"weight": 10001}, {"weight": -1}, {"clusterName": "a b"}, {"ip": ""}, {"metadata": {"k": "v" * 1024}}):
+    too_much = {"metadata": {"k": "v" * 1024}}, {"metadata": {str(key): "" for key in range(65)}}
+    for wrong in ({"weight": 10001}, {"weight": -1}, {"clusterName": "a b"}, {"ip": ""}, *too_much):
         http.instance("POST", "s", 1, 400, **wrong)
         grpc.register("s", 1, 400, **wrong)
     for name, port in (("s", 65536), ("s", -1), ("", 1), ("a b", 1), ("@s", 1), ("\u4e1c", 1), ("s" * 513, 1)):
