@@ -169,7 +169,7 @@ struct Batch {
   WallMillis time_ms = 0;    // by its clock
   Limits limits = {};
   std::vector<std::string> commands = {};  // each written with write_message()
-  bool renews_lists = false;  // all lists get the time of this batch, and are pushed
+  bool renews_lists = false;               // all lists get the time of this batch, and are pushed
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

@@ -41,7 +41,8 @@ MaybeError check_metadata(const Metadata& metadata) {
   std::size_t bytes = 0;
   for (const Label& label : metadata) bytes += std::max<std::size_t>(1, label.key.size() + label.value.size());
   if (bytes <= kMetadataBytesMax && metadata.size() <= kLabelsMax) return {};
-  return Error{Status::invalid, fmt::format("the metadata has more than {} bytes or {} keys", kMetadataBytesMax, kLabelsMax)};
+  return Error{Status::invalid,
+               fmt::format("the metadata has more than {} bytes or {} keys", kMetadataBytesMax, kLabelsMax)};
 }
 
 }  // namespace

@@ -4,12 +4,12 @@
 #include <bit>
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-#include <map>
 
 #include "base/ids.hpp"
 #include "base/record_tags.hpp"

@@ -15,17 +15,14 @@ struct Settings {
   // One log entry has at most 4 MiB.
   static constexpr std::uint64_t kValueBytesMost = 3 << 20;
 
-  Limits limits = {.instances = 100'000,
-                   .values = 10'000,
-                   .bytes = 32 << 20,
-                   .history_entries = 100,
-                   .history_bytes = 16 << 20};
+  Limits limits = {
+      .instances = 100'000, .values = 10'000, .bytes = 32 << 20, .history_entries = 100, .history_bytes = 16 << 20};
   std::uint64_t value_bytes_max = 2 << 20;
   std::string anonymous_user = {};  // empty: clients must log in
   std::string token_key = {};       // secret, and the same on all nodes
   Instant grace_ms = 15'000;        // for the instances of a lost node
   bool is_on = false;               // this node has ports for clients
-  bool has_probes = true;          // for persistent instances
+  bool has_probes = true;           // for persistent instances
 };
 
 // In the names of a node's listeners: "http/registry".
@@ -36,11 +33,11 @@ struct View {
   const broker::Catalog& catalog;
   Connection process;  // of this node; the client is zero
   Now now;
-  NodeId leader = {};          // none: this node reaches no leader with a majority
-  bool is_serving = false;     // the store is up to date, and clients may connect
-  bool reaches_all = false;    // every running node is reachable
-  bool has_alarm = false;      // of memory or disk, on any node
-  bool runs_probes = false;    // one node of the cluster does
+  NodeId leader = {};        // none: this node reaches no leader with a majority
+  bool is_serving = false;   // the store is up to date, and clients may connect
+  bool reaches_all = false;  // every running node is reachable
+  bool has_alarm = false;    // of memory or disk, on any node
+  bool runs_probes = false;  // one node of the cluster does
   std::function<std::vector<Instance>()> broker_instances = {};
 
   bool is_leader() const { return leader == process.node; }

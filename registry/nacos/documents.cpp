@@ -3,11 +3,11 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <limits>
-#include <utility>
 #include <charconv>
 #include <cmath>
 #include <iterator>
+#include <limits>
+#include <utility>
 
 namespace warren::registry::nacos {
 namespace {
@@ -43,7 +43,8 @@ double number_of(const JsonMap& fields, std::string_view name, double by_default
   if (value->is_number()) return value->to_number<double>();
   const std::string_view text = manage::text_of(fields, name);
   double number = std::numeric_limits<double>::quiet_NaN();
-  const bool is_whole = std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size();
+  const bool is_whole =
+      std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size();
   return is_whole ? number : std::numeric_limits<double>::quiet_NaN();
 }
 
@@ -184,9 +185,9 @@ Text service_info(const InstanceList& list, const ListFormat& format) {
     listed.push_back(instance.get());
     healthy += instance->is_unhealthy ? 0 : 1;
   }
-  const bool is_protected = list.settings && !listed.empty() && !format.is_healthy_only &&
-                            static_cast<double>(healthy) / static_cast<double>(listed.size()) <=
-                                list.settings->protect_threshold.value();
+  const bool is_protected =
+      list.settings && !listed.empty() && !format.is_healthy_only &&
+      static_cast<double>(healthy) / static_cast<double>(listed.size()) <= list.settings->protect_threshold.value();
   const std::string filter = listed.size() == enabled ? "" : (format.is_healthy_only ? "h" : "a") + format.clusters;
   Text text{manage::to_json(JsonMap{{"name", format.has_grouped_name ? grouped_name(list.service) : list.service.name},
                                     {"groupName", list.service.group},

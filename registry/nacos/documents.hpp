@@ -28,7 +28,9 @@ struct Text {
   std::string_view middle() const { return shared ? *shared : std::string_view(); }
   std::size_t size() const { return head.size() + middle().size() + tail.size(); }
   // Counts this holder's part of the shared bytes.
-  std::size_t held_bytes() const { return head.size() + tail.size() + (shared ? shared->size() / shared.use_count() : 0); }
+  std::size_t held_bytes() const {
+    return head.size() + tail.size() + (shared ? shared->size() / shared.use_count() : 0);
+  }
   // The longest contiguous bytes from this offset on. Requires: offset <= size().
   std::string_view from(std::size_t offset) const;
 };

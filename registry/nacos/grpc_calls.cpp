@@ -20,7 +20,8 @@ std::string_view namespace_in(const JsonMap& request, std::string_view key) {
 }
 
 Name service_of(const JsonMap& request) {
-  return service_name(namespace_in(request, "namespace"), text_of(request, "groupName"), text_of(request, "serviceName"));
+  return service_name(namespace_in(request, "namespace"), text_of(request, "groupName"),
+                      text_of(request, "serviceName"));
 }
 
 Name value_of(const JsonMap& request) {
@@ -69,7 +70,8 @@ GrpcCall with_list(std::string_view response, Call call, ListFormat format) {
 }
 
 GrpcCall list_services(const JsonMap& request) {
-  if (has_selector(text_of(request, "selector"))) return {"ServiceListResponse", invalid("selectors are not supported")};
+  if (has_selector(text_of(request, "selector")))
+    return {"ServiceListResponse", invalid("selectors are not supported")};
   Name all = service_of(request);
   const PageRange range = page_range(manage::integer_of(request, "pageNo").value_or(1),
                                      manage::integer_of(request, "pageSize").value_or(0));
@@ -86,8 +88,10 @@ GrpcCall list_services(const JsonMap& request) {
 
 Text value_fields(const Answer& answer, ValueCache& cache) {
   const ValuePtr& value = std::get<ValuePtr>(answer);
-  Text text = fields_of(
-      {{"md5", value->md5}, {"contentType", value->type}, {"lastModified", value->modified_ms}, {"encryptedDataKey", ""}});
+  Text text = fields_of({{"md5", value->md5},
+                         {"contentType", value->type},
+                         {"lastModified", value->modified_ms},
+                         {"encryptedDataKey", ""}});
   text.head += R"(,"content":)";
   text.shared = cache.json_of(value);
   return text;
@@ -133,7 +137,8 @@ GrpcCall listen(const JsonMap& request, Spellings& spellings) {
 }  // namespace
 
 std::shared_ptr<const std::string> ValueCache::json_of(const ValuePtr& value) {
-  if (const auto found = texts_.find(value); found != texts_.end() && !found->second.expired()) return found->second.lock();
+  if (const auto found = texts_.find(value); found != texts_.end() && !found->second.expired())
+    return found->second.lock();
   std::erase_if(texts_, [](const auto& text) { return text.second.expired(); });
   texts_[value] = last_ = std::make_shared<const std::string>(manage::to_json(JsonValue(value->content)));
   return last_;
@@ -150,7 +155,8 @@ std::optional<GrpcCall> read_grpc_call(std::string_view type, const JsonMap& req
     return with_list("SubscribeServiceResponse", Subscribe{service_of(request), flag_of(request, "subscribe")},
                      {false, std::string(text_of(request, "clusters"))});
   if (type == "ServiceListRequest") return list_services(request);
-  if (type == "ConfigQueryRequest") return GrpcCall{"ConfigQueryResponse", Call(GetValue{value_of(request)}), value_fields};
+  if (type == "ConfigQueryRequest")
+    return GrpcCall{"ConfigQueryResponse", Call(GetValue{value_of(request)}), value_fields};
   if (type == "ConfigPublishRequest") return publish(request);
   if (type == "ConfigRemoveRequest") return remove_value(request);
   if (type == "ConfigBatchListenRequest") return listen(request, spellings);

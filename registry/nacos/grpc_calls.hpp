@@ -2,10 +2,10 @@
 #pragma once
 
 #include <functional>
-#include <string>
-#include <string_view>
 #include <map>
 #include <memory>
+#include <string>
+#include <string_view>
 
 #include "registry/nacos/documents.hpp"
 

@@ -47,8 +47,8 @@ bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload&
     return respond(error_response({}, {Status::unavailable, "this node does not serve clients at present"}));
   if (payload.type == "ServerCheckRequest")
     return respond(success_response(
-        "ServerCheckResponse",
-        fields_of({{"connectionId", fmt::format("{}_{}_{}", received_at_, address_, client_)}, {"supportAbilityNegotiation", true}})));
+        "ServerCheckResponse", fields_of({{"connectionId", fmt::format("{}_{}_{}", received_at_, address_, client_)},
+                                          {"supportAbilityNegotiation", true}})));
   if (!is_set_up_) return respond(error_response("ErrorResponse", kUnregistered, "Connection is unregistered."));
   if (payload.type == "HealthCheckRequest") return respond(success_response("HealthCheckResponse", {}));
   const Result<JsonMap, Error> request = read_object(payload.json);
@@ -94,13 +94,15 @@ void GrpcSession::on(Response response) {
   Pending& pending = pending_.at(response.id);
   if (response.outcome || response.outcome.error().status == Status::not_found) share_.on_login();
   const auto* subscription = std::get_if<Subscribe>(&*pending.call.call);
-  if (subscription != nullptr && (response.outcome || !subscription->on)) change_filter(*subscription, pending.call.clusters);
+  if (subscription != nullptr && (response.outcome || !subscription->on))
+    change_filter(*subscription, pending.call.clusters);
   pending.outcome = std::move(response.outcome);
   answered_.push_back(response.id);
 }
 
 void GrpcSession::on_changed(const ListPtr& list) {
-  for (auto at = subscriptions_.lower_bound({list->service, {}}); at != subscriptions_.end() && at->first == list->service; ++at)
+  for (auto at = subscriptions_.lower_bound({list->service, {}});
+       at != subscriptions_.end() && at->first == list->service; ++at)
     changed_lists_[*at] = list;
 }
 
@@ -129,7 +131,8 @@ void GrpcSession::count_waiting() {
     const Outcome& outcome = *pending_.at(id).outcome;
     if (!outcome) continue;
     if (const auto* list = std::get_if<ListPtr>(&*outcome)) waiting_bytes_ += part_of(*list);
-    if (const auto* value = std::get_if<ValuePtr>(&*outcome)) waiting_bytes_ += (*value)->content.size() / value->use_count();
+    if (const auto* value = std::get_if<ValuePtr>(&*outcome))
+      waiting_bytes_ += (*value)->content.size() / value->use_count();
   }
 }
 

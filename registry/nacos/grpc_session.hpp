@@ -26,8 +26,8 @@ struct SharedState {
   bool is_serving = false;
 };
 
-// Responses and pushes become text only when the client has read the former ones, and of the lists of a service only the
-// newest is kept. So a slow client holds little memory.
+// Responses and pushes become text only when the client has read the former ones, and of the lists of a service only
+// the newest is kept. So a slow client holds little memory.
 class GrpcSession {
  public:
   static constexpr std::size_t kFiltersMax = 1024;  // subscriptions that name clusters
@@ -85,7 +85,7 @@ class GrpcSession {
   GrpcStreams streams_{share_};
   std::uint64_t last_request_ = 0;
   std::map<std::uint64_t, Pending> pending_;
-  std::deque<std::uint64_t> answered_;  // those with an outcome
+  std::deque<std::uint64_t> answered_;                    // those with an outcome
   std::set<std::pair<Name, std::string>> subscriptions_;  // with their clusters
   std::size_t filters_ = 0;                               // those that name any
   Spellings spellings_;

@@ -20,7 +20,9 @@ constexpr int kExhausted = 8, kUnimplemented = 12, kInternal = 13, kUnavailable 
 
 // nghttp2 copies both texts.
 nghttp2_nv header(std::string_view name, std::string_view value) {
-  const auto bytes = [](std::string_view text) { return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data())); };
+  const auto bytes = [](std::string_view text) {
+    return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
+  };
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
@@ -55,7 +57,8 @@ struct GrpcStreams::Callbacks {
     if (text_of(value, value_size) == "/BiRequestStream/requestBiStream") stream->kind = Kind::push;
     return 0;
   }
-  static int on_data(nghttp2_session*, std::uint8_t, StreamId id, const std::uint8_t* data, std::size_t size, void* self) {
+  static int on_data(nghttp2_session*, std::uint8_t, StreamId id, const std::uint8_t* data, std::size_t size,
+                     void* self) {
     if (Stream* stream = find(self, id)) of(self).on_data(id, *stream, text_of(data, size));
     return 0;
   }
@@ -92,7 +95,8 @@ struct GrpcStreams::Callbacks {
   static nghttp2_session* make_session(GrpcStreams& self) {
     nghttp2_session_callbacks* callbacks = nullptr;
     nghttp2_option* options = nullptr;
-    WARREN_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0 && nghttp2_option_new(&options) == 0, "there is memory");
+    WARREN_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0 && nghttp2_option_new(&options) == 0,
+                 "there is memory");
     nghttp2_session_callbacks_set_on_begin_frame_callback(callbacks, on_begin_frame);
     nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_headers);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
@@ -126,8 +130,9 @@ std::vector<GrpcStreams::Message> GrpcStreams::receive(std::string_view bytes, I
   // Each refused stream leaves a frame here, which a client that does not read would let grow.
   constexpr std::size_t kQueuedFramesMax = 16 * kStreamsMax;
   now_ = now;
-  has_failed_ = has_failed_ || nghttp2_session_get_outbound_queue_size(session_.get()) > kQueuedFramesMax ||
-                nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()) < 0;
+  has_failed_ =
+      has_failed_ || nghttp2_session_get_outbound_queue_size(session_.get()) > kQueuedFramesMax ||
+      nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()) < 0;
   return std::exchange(received_, {});
 }
 
@@ -257,7 +262,8 @@ Instant GrpcStreams::stalled_since() const {
 void GrpcStreams::close() { nghttp2_session_terminate_session(session_.get(), NGHTTP2_NO_ERROR); }
 
 bool GrpcStreams::has_ended() const {
-  return has_failed_ || (nghttp2_session_want_read(session_.get()) == 0 && nghttp2_session_want_write(session_.get()) == 0);
+  return has_failed_ ||
+         (nghttp2_session_want_read(session_.get()) == 0 && nghttp2_session_want_write(session_.get()) == 0);
 }
 
 }  // namespace warren::registry::nacos

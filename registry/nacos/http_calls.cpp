@@ -15,7 +15,9 @@ constexpr std::size_t kPolledValuesMax = 10'000;
 // A page of values with their content ends after this size.
 constexpr std::size_t kPageBytesMax = 8 << 20;
 
-HttpReply json_reply(const JsonValue& value) { return {200, {manage::to_json(value)}, "application/json;charset=UTF-8"}; }
+HttpReply json_reply(const JsonValue& value) {
+  return {200, {manage::to_json(value)}, "application/json;charset=UTF-8"};
+}
 HttpReply reply_ok(const Answer&) { return {200, {"ok"}}; }
 HttpReply reply_true(const Answer&) { return json_reply(true); }
 
@@ -34,7 +36,8 @@ Address read_address(Form& form) {
   form.required("port");
   const std::int64_t port = form.integer("port", 0);
   if (port != static_cast<std::uint16_t>(port)) form.fail("Param 'port' must be from 0 to 65535.");
-  return {std::string(host), static_cast<std::uint16_t>(port), std::string(cluster.empty() ? kDefaultCluster : cluster)};
+  return {std::string(host), static_cast<std::uint16_t>(port),
+          std::string(cluster.empty() ? kDefaultCluster : cluster)};
 }
 
 Instance read_instance_parameters(Form& form) {
@@ -91,11 +94,12 @@ HttpCall beat(Form& form) {
   } else {
     call.instance.address = read_address(form);
   }
-  return {std::move(call), [](const Answer& answer) {
-            const auto [is_known, interval_ms] = std::get<BeatAnswer>(answer);
-            return json_reply(JsonMap{
-                {"clientBeatInterval", interval_ms}, {"code", is_known ? kKnown : kUnknown}, {"lightBeatEnabled", true}});
-          }};
+  return {
+      std::move(call), [](const Answer& answer) {
+        const auto [is_known, interval_ms] = std::get<BeatAnswer>(answer);
+        return json_reply(JsonMap{
+            {"clientBeatInterval", interval_ms}, {"code", is_known ? kKnown : kUnknown}, {"lightBeatEnabled", true}});
+      }};
 }
 
 // ---- services ----
@@ -144,7 +148,9 @@ HttpCall set_service(Form& form) {
 
 // ---- values ----
 
-Name read_value_name(Form& form) { return make_name(form.text("tenant"), form.required("group"), form.required("dataId")); }
+Name read_value_name(Form& form) {
+  return make_name(form.text("tenant"), form.required("group"), form.required("dataId"));
+}
 
 void refuse(Form& form, std::initializer_list<std::string_view> unsupported) {
   for (const std::string_view name : unsupported)
@@ -268,7 +274,8 @@ HttpCall poll_values(Form& form) {
   };
   const Instant timeout_ms = std::min(form.integer("Long-Pulling-Timeout", 0), kHoldMax_ms);
   const bool holds = timeout_ms > 0 && !form.flag("Long-Pulling-Timeout-No-Hangup", false);
-  return {std::move(call), std::move(reply), holds ? std::max(kHoldMin_ms, timeout_ms - kMargin_ms) : 0, reply_to_change};
+  return {std::move(call), std::move(reply), holds ? std::max(kHoldMin_ms, timeout_ms - kMargin_ms) : 0,
+          reply_to_change};
 }
 
 // ---- the server ----
@@ -302,10 +309,16 @@ constexpr HttpRoute kRoutes[] = {
     {"PUT", "/v1/ns/instance", override_instance},
     {"DELETE", "/v1/ns/instance", deregister_instance},
     {"GET", "/v1/ns/service/list", list_services},
-    {"GET", "/v1/ns/service", [](Form& form) { return HttpCall{GetInstances{read_service(form)}, service_reply}; }},
+    {"GET", "/v1/ns/service",
+     [](Form& form) {
+       return HttpCall{GetInstances{read_service(form)}, service_reply};
+     }},
     {"POST", "/v1/ns/service", set_service<Expect::absent>},
     {"PUT", "/v1/ns/service", set_service<Expect::present>},
-    {"DELETE", "/v1/ns/service", [](Form& form) { return HttpCall{DeleteService{read_service(form)}, reply_ok}; }},
+    {"DELETE", "/v1/ns/service",
+     [](Form& form) {
+       return HttpCall{DeleteService{read_service(form)}, reply_ok};
+     }},
     {"GET", "/v1/cs/configs", get_value},
     {"POST", "/v1/cs/configs", set_value},
     {"DELETE", "/v1/cs/configs", remove_value},
@@ -314,7 +327,10 @@ constexpr HttpRoute kRoutes[] = {
     {"POST", "/v1/auth/login", log_in},
     {"POST", "/v1/auth/users/login", log_in},
     {"POST", "/v3/auth/user/login", log_in},
-    {"GET", "/v1/console/namespaces", [](Form&) { return HttpCall{ListNamespaces{}, namespaces_reply}; }},
+    {"GET", "/v1/console/namespaces",
+     [](Form&) {
+       return HttpCall{ListNamespaces{}, namespaces_reply};
+     }},
     {"GET", "/v1/ns/operator/metrics", nullptr, R"({"status":"UP"})"},
     {"GET", "/v1/console/health/readiness", nullptr, "OK"},
     {"GET", "/v1/console/health/liveness", nullptr, "OK", false},

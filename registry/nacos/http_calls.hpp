@@ -29,9 +29,9 @@ struct HttpCall {
 
 struct HttpRoute {
   std::string_view method;
-  std::string_view path;             // below /nacos
-  HttpCall (*read)(Form&);           // the call is valid if the form has no error afterwards; null: see `text`
-  std::string_view text = {};        // the reply, which needs no login
+  std::string_view path;       // below /nacos
+  HttpCall (*read)(Form&);     // the call is valid if the form has no error afterwards; null: see `text`
+  std::string_view text = {};  // the reply, which needs no login
   bool needs_serving_node = true;
 };
 

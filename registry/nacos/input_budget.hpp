@@ -59,7 +59,8 @@ class InputShare {
     constexpr Instant kScarceHeld_ms = 1500;
     if (charged_ == 0) return false;
     held_since_ = std::min(held_since_, now);
-    const std::size_t all = pool_ == &budget_.after_login ? InputBudget::kAfterLoginBytes : InputBudget::kBeforeLoginBytes;
+    const std::size_t all =
+        pool_ == &budget_.after_login ? InputBudget::kAfterLoginBytes : InputBudget::kBeforeLoginBytes;
     return *pool_ < all / 3 && now - held_since_ > kScarceHeld_ms;
   }
 

@@ -71,7 +71,8 @@ const Access::Verified* Access::verify(const std::string& token, const broker::C
   Verified content{user->name, std::string(user->password_hash)};
   std::from_chars(token.data() + dot + 1, token.data() + token.size(), content.end_s);
   const std::string expected = sign(content);
-  if (expected.size() != token.size() || CRYPTO_memcmp(expected.data(), token.data(), token.size()) != 0) return nullptr;
+  if (expected.size() != token.size() || CRYPTO_memcmp(expected.data(), token.data(), token.size()) != 0)
+    return nullptr;
   if (tokens_.size() == kCachedMax) tokens_.clear();
   return &tokens_.emplace(token, std::move(content)).first->second;
 }
@@ -103,9 +104,10 @@ MaybeError Access::check(const std::string& user, Permission permission, Subject
                          const broker::Catalog& catalog) {
   if (MaybeError error = subject == Subject::service ? check_service_name(name) : check_value_name(name)) return error;
   if (may(user, permission, subject, name, catalog)) return {};
-  return Error{Status::forbidden, fmt::format("user '{}' may not {} '{}' in vhost '{:.255}', or that vhost does not exist",
-                                              user, permission == Permission::read ? "read" : "write",
-                                              resource_name(subject, name), name.vhost)};
+  return Error{
+      Status::forbidden,
+      fmt::format("user '{}' may not {} '{}' in vhost '{:.255}', or that vhost does not exist", user,
+                  permission == Permission::read ? "read" : "write", resource_name(subject, name), name.vhost)};
 }
 
 }  // namespace warren::registry

@@ -179,7 +179,8 @@ Registry::Handler::Reply Registry::Handler::operator()(RemoveValue& call) {
 
 Registry::Handler::Reply Registry::Handler::operator()(RollBack& call) {
   const Outcome found = Queries{store_, registry_.access_, view_, user_}(GetHistory{call.name, {}, call.id});
-  if (!found || call.id == 0) return found ? Error{Status::invalid, "history entries are numbered from 1"} : found.error();
+  if (!found || call.id == 0)
+    return found ? Error{Status::invalid, "history entries are numbered from 1"} : found.error();
   const HistoryEntry& entry = *std::get<Page<HistoryPtr>>(*found).items.front();
   RemoveValue removal{call.name};
   SetValue former{entry.value};

@@ -11,12 +11,12 @@ constexpr std::size_t kWaitingOverheadBytes = 256;
 
 }  // namespace
 
-bool Outbox::add(const Command& command, std::optional<Requester> requester) {
+bool Outbox::add(const Command& command, std::optional<Requester> requester, bool is_check) {
   std::string encoded = write_message(command);
   const std::size_t bytes_max = encoded.size() > kBatchBytesMax / 2 ? kWaitingBytesBeforeLongMax : kWaitingBytesMax;
   if (waiting_bytes_ + waiting_.size() * kWaitingOverheadBytes > bytes_max) return false;
-  own_commands_ += requester ? 0 : 1;
-  waiting_.push_back({std::move(encoded), std::move(requester)});
+  checks_ += is_check ? 1 : 0;
+  waiting_.push_back({std::move(encoded), std::move(requester), is_check});
   waiting_bytes_ += waiting_.back().command.size();
   return true;
 }
@@ -31,6 +31,7 @@ std::optional<Batch> Outbox::take_batch(std::uint64_t number) {
     if (bytes > kBatchBytesMax && !sent_.empty()) break;
     waiting_bytes_ -= next.command.size();
     batch.commands.push_back(std::move(next.command));
+    sent_checks_ += next.is_check ? 1 : 0;
     sent_.push_back(std::move(next.requester));
   }
   return batch;
@@ -48,9 +49,8 @@ void Outbox::on_completed(std::uint64_t number, const MaybeError& failure, std::
     if (std::optional<Requester>& to = sent_[i])
       outputs.emplace_back(Response{to->client, to->request,
                                     results_[i] ? Outcome(*std::move(results_[i])) : Outcome(std::move(to->answer))});
-    else
-      --own_commands_;
   }
+  checks_ -= std::exchange(sent_checks_, 0);
   sent_number_ = 0;
   sent_.clear();
   results_.clear();

@@ -28,9 +28,9 @@ class Outbox {
   };
 
   // False: too many commands wait. `requester`: none for a command of the registry itself.
-  [[nodiscard]] bool add(const Command& command, std::optional<Requester> requester);
-  // Whether a command of the registry itself has no result yet.
-  bool has_own_commands() const { return own_commands_ != 0; }
+  [[nodiscard]] bool add(const Command& command, std::optional<Requester> requester, bool is_check = false);
+  // Whether a command of a periodic check has no result yet, so that the next check would repeat it.
+  bool has_checks() const { return checks_ != 0; }
 
   // Returns the next batch with this number, unless one is on its way or no command waits.
   std::optional<Batch> take_batch(std::uint64_t number);
@@ -43,11 +43,13 @@ class Outbox {
   struct Waiting {
     std::string command;
     std::optional<Requester> requester;
+    bool is_check = false;
   };
 
   std::deque<Waiting> waiting_;
   std::size_t waiting_bytes_ = 0;
-  std::size_t own_commands_ = 0;
+  std::size_t checks_ = 0;  // waiting or sent
+  std::size_t sent_checks_ = 0;
   std::uint64_t sent_number_ = 0;  // zero: no batch is on its way
   std::vector<std::optional<Requester>> sent_;
   std::vector<MaybeError> results_;  // for `sent_`; empty if a snapshot has brought the batch

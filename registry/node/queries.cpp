@@ -45,7 +45,8 @@ ServiceSummary summary_of(const Name& name, const Service& service) {
   WorkBudget::spend_from_all(kRecordUnits * service.registrations.size());
   for (const auto& [registrant, registration] : service.registrations) {
     summary.instances += registration->instances.size();
-    summary.healthy += static_cast<std::size_t>(std::ranges::count(registration->instances, false, &Instance::is_unhealthy));
+    summary.healthy +=
+        static_cast<std::size_t>(std::ranges::count(registration->instances, false, &Instance::is_unhealthy));
   }
   return summary;
 }
@@ -79,7 +80,8 @@ Outcome Queries::operator()(const SearchValues& call) const {
   WorkBudget::spend_from_all(kRecordUnits * all.size());
   for (auto at = all.lower_bound({pattern.vhost, {}, {}}); at != all.end() && at->first.vhost == pattern.vhost; ++at) {
     const Name& name = at->first;
-    if (matches(pattern.group, name.group, call.has_wildcards) && matches(pattern.name, name.name, call.has_wildcards) &&
+    if (matches(pattern.group, name.group, call.has_wildcards) &&
+        matches(pattern.name, name.name, call.has_wildcards) &&
         access.may(user, Permission::read, Subject::config, name, view.catalog) && is_on_page(page, call.range))
       page.items.push_back(at->second);
   }

@@ -33,7 +33,8 @@ Instant pause_after(const InstanceList& list, std::size_t subscribers) {
 }  // namespace
 
 void Registry::add(Input input) {
-  if (std::optional<Response> refusal = inbox_.add(std::move(input))) effects_.outputs.emplace_back(*std::move(refusal));
+  if (std::optional<Response> refusal = inbox_.add(std::move(input)))
+    effects_.outputs.emplace_back(*std::move(refusal));
 }
 
 void Registry::on(const ClientGone& gone, const View& view) {
@@ -113,8 +114,8 @@ ListPtr Registry::list(const Name& service, const View& view) {
 // ---- what is due ----
 
 bool Registry::needs_checks() const {
-  return store_.services().instance_count() != 0 || !store_.services().overridden().empty() || subscribers_.size() != 0 ||
-         has_hidden_absence_ || wants_renewal_ || !kept_until_.empty();
+  return store_.services().instance_count() != 0 || !store_.services().overridden().empty() ||
+         subscribers_.size() != 0 || has_hidden_absence_ || wants_renewal_ || !kept_until_.empty();
 }
 
 Instant Registry::deadline() const {
@@ -148,8 +149,8 @@ void Registry::check(const View& view) {
   if (wants_renewal_) propose_renewal(view);
   std::erase_if(kept_until_, [&](const auto& kept) { return kept.second <= view.now.instant_ms; });
   const std::vector<Command> expired = expiry_.check(store_, settings_, view);
-  if (!view.leader || ephemeral_.has_own_commands()) return;
-  for (const Command& command : expired) propose_own(command);
+  if (!view.leader || ephemeral_.has_checks()) return;
+  for (const Command& command : expired) propose_own(command, true);
   end_closed_connections(view);
   if (view.runs_probes) probes_.start_due(store_.services(), view.now.instant_ms, effects_.outputs);
 }
@@ -168,7 +169,8 @@ void Registry::end_closed_connections(const View& view) {
   for (auto at = connected.lower_bound({view.process, 0}); at != connected.end();) {
     const Connection connection = at->first.first;
     if (connection.node != view.process.node || connection.incarnation != view.process.incarnation) break;
-    if (!registrants_.contains(connection.client) && !kept_until_.contains(connection.client)) propose_own(EndConnection{connection});
+    if (!registrants_.contains(connection.client) && !kept_until_.contains(connection.client))
+      propose_own(EndConnection{connection}, true);
     at = connected.lower_bound({{connection.node, connection.incarnation, connection.client + 1}, 0});
   }
 }

@@ -73,7 +73,9 @@ class Registry {
   void on(const ClientGone& gone, const View& view);
   void on(const ProbeResult& result, const View& view);
   // If the outbox is full, the next check makes the command again.
-  void propose_own(const Command& command) { (void)ephemeral_.add(command, std::nullopt); }
+  void propose_own(const Command& command, bool is_check = false) {
+    (void)ephemeral_.add(command, std::nullopt, is_check);
+  }
   ListPtr list(const Name& service, const View& view);
   bool needs_checks() const;
   void check(const View& view);
@@ -90,9 +92,10 @@ class Registry {
   std::uint64_t last_batch_ = 0;
   Watchers subscribers_;
   Watchers listeners_;
-  std::map<ClientId, std::string> registrants_;  // the open connections that have asked for a registration, and their users
+  std::map<ClientId, std::string>
+      registrants_;                         // the open connections that have asked for a registration, and their users
   std::map<ClientId, Instant> kept_until_;  // those that this node has sent away
-  bool has_hidden_absence_ = false;  // a listener has a value that this node, without a leader, lacked
+  bool has_hidden_absence_ = false;         // a listener has a value that this node, without a leader, lacked
   bool wants_renewal_ = false;
   WallMillis renew_after_ms_ = 0;
   std::uint64_t renewal_batch_ = 0;  // the last one that was proposed

@@ -46,7 +46,7 @@ class Watchers {
   std::map<Name, Watched> by_name_;
   std::map<ClientId, std::set<const Name*>> by_client_;  // keys of by_name_
   std::set<std::pair<Instant, Name>> due_;               // by the end of their pause
-  std::map<std::string, std::size_t> size_by_user_;  // none is zero
+  std::map<std::string, std::size_t> size_by_user_;      // none is zero
   std::size_t size_ = 0;
 };
 

@@ -39,7 +39,9 @@ std::uint64_t size_of(const Registration& registration) {
   return bytes;
 }
 
-std::uint64_t size_of(const Override& values) { return size_of_name(values.service) + size_of_instance(values.instance); }
+std::uint64_t size_of(const Override& values) {
+  return size_of_name(values.service) + size_of_instance(values.instance);
+}
 
 std::uint64_t size_of(const ServiceSettings& settings) {
   return size_of_name(settings.service) + size_of_metadata(settings.metadata);

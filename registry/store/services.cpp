@@ -81,7 +81,8 @@ MaybeError Services::apply(Register command, RecordWriter& writer) {
   }
   if (list_bytes > kListBytesMax) return Error{Status::full, "the list of the service would be too long for clients"};
   const std::size_t replaced = former ? former->instances.size() : 0;
-  if (added.instances.size() > replaced && instance_count_ + added.instances.size() - replaced > writer.limits.instances)
+  if (added.instances.size() > replaced &&
+      instance_count_ + added.instances.size() - replaced > writer.limits.instances)
     return limit_error("registry.instances_max", writer.limits.instances);
   if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
   std::set<Address> addresses;
@@ -300,7 +301,8 @@ void Services::renew_lists(RecordWriter& writer) {
 
 ListPtr Services::list(const Name& name, WallMillis time_ms) const {
   const auto found = services_.find(name);
-  if (found == services_.end()) return std::make_shared<const InstanceList>(InstanceList{.service = name, .time_ms = time_ms});
+  if (found == services_.end())
+    return std::make_shared<const InstanceList>(InstanceList{.service = name, .time_ms = time_ms});
   const Service& service = found->second;
   if (service.list == nullptr)
     service.list = std::make_shared<const InstanceList>(InstanceList{name, listed_instances(service),

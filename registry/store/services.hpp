@@ -27,7 +27,7 @@ struct Service {
   std::map<Address, Override> overrides;
   std::map<Address, ListedAddress> addresses;
   std::uint64_t list_bytes = 0;  // about the JSON of all registrations
-  mutable ListPtr list;  // null: not built since the last change
+  mutable ListPtr list;          // null: not built since the last change
 
   bool exists() const { return settings || !registrations.empty(); }
   ServiceKind kind() const;

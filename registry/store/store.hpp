@@ -1,11 +1,11 @@
 // The replicated state of the registry: a second state machine on the controller's log (decision 62).
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 #include <variant>
-#include <memory>
+#include <vector>
 
 #include "broker/catalog/catalog.hpp"
 #include "registry/store/services.hpp"

@@ -12,7 +12,8 @@ MaybeError Values::apply(SetValue command, RecordWriter& writer) {
   const bool is_compared = former && !command.expected_md5.empty() && !mutant("ignore_expected_md5");
   if (is_compared && former->md5 != command.expected_md5)
     return Error{Status::conflict, "Cas publish fail, server md5 may have changed."};
-  if (!former && values_.size() >= writer.limits.values) return limit_error("registry.values_max", writer.limits.values);
+  if (!former && values_.size() >= writer.limits.values)
+    return limit_error("registry.values_max", writer.limits.values);
   if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
   // Otherwise values could keep services from registering.
   const std::uint64_t bytes = value_bytes_ + size_of(added) - (former ? size_of(*former) : 0);
@@ -74,10 +75,12 @@ void Values::add_history(HistoryEntry entry, RecordWriter& writer) {
   entry.time_ms = writer.counters.time_ms;
   writer.write(entry);
   insert(std::move(entry), writer);
-  for (auto* own = history_of(name); own != nullptr && own->size() > writer.limits.history_entries; own = history_of(name))
+  for (auto* own = history_of(name); own != nullptr && own->size() > writer.limits.history_entries;
+       own = history_of(name))
     remove_history(own->begin()->second, writer);
   while (history_bytes_ > writer.limits.history_bytes) {
-    const auto longest = std::ranges::max_element(history_by_vhost_, {}, [](const auto& one) { return one.second.bytes; });
+    const auto longest =
+        std::ranges::max_element(history_by_vhost_, {}, [](const auto& one) { return one.second.bytes; });
     remove_history(history_.at(*longest->second.entries.begin()), writer);
   }
 }

@@ -3,9 +3,9 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
-#include <set>
 
 #include "registry/store/record_writer.hpp"
 

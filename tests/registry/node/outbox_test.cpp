@@ -6,13 +6,14 @@ namespace warren::registry::testing {
 
 TEST_CASE("one bounded batch of the registry is on its way at a time") {
   Outbox outbox;
-  for (std::size_t i = 0; i <= Outbox::kBatchCommandsMax; ++i) CHECK(outbox.add(EndConnection{}, std::nullopt));
+  for (std::size_t i = 0; i <= Outbox::kBatchCommandsMax; ++i) CHECK(outbox.add(EndConnection{}, std::nullopt, i == 0));
+  CHECK(outbox.has_checks());
   CHECK(outbox.take_batch(1)->commands.size() == Outbox::kBatchCommandsMax);
   CHECK_FALSE(outbox.take_batch(2));
   std::vector<Output> outputs;
   outbox.on_completed(1, {}, outputs);
   CHECK(outbox.take_batch(2)->commands.size() == 1);
-  CHECK(outbox.has_own_commands());
+  CHECK_FALSE(outbox.has_checks());
 }
 
 TEST_CASE("a request succeeds only if this node has seen its result and the controller confirms it") {
