@@ -112,6 +112,7 @@ void RegistryWork::on_crash(const Member& member, CrashKind kind) {
 void RegistryWork::on_start(const Member& member, shard::ShardSettings& settings) {
   settings.registry = settings_;
   settings.registry.is_on = member.identity.kind != broker::NodeKind::witness;
+  settings.registry.has_probes = false;
   registry::Store store;
   for (const auto& [key, record] : settings.raft_state)
     if (registry::Store::has_key(key) && (!member.disc() || !store.restore(record)))
