@@ -113,7 +113,9 @@ def work_through_kills(cluster, command):
         program.run("publish", "open", node.short)
         program.run("get", "open", result=node.short)
     same(program.once("publish", "v", "refused"), "false")
-    subscriber.await_list("s", [])
+    program.process.kill()
+    for name in ("s", "open"):
+        subscriber.subscribe(name).await_list(name, [])
 
 
 def java_client_works_through_kills(cluster):
