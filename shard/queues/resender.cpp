@@ -123,6 +123,8 @@ void Resender::resend(StreamId id, Instant now) {
   for (std::size_t index = 0; index < stream.kept.size(); ++index) {
     broker::Enqueue publish = numbered(id, stream, index);
     publish.repeats_from = stream.kept[index].first_sent_in;
+    // The former owner may have it, and deliver it on the other side of a partition.
+    publish.redelivered |= publish.repeats_from <= queue->history->contested;
     if (sender_.is_local(stream.owner))
       pending_.requeued_commands.push_back({stream.queue, std::move(publish)});
     else

@@ -88,11 +88,20 @@ TEST_CASE("the new owner gets the unanswered publishes in order, also those with
     CHECK(repeat.sequence == i + 2);
     CHECK(repeat.starts == (i == 0));
     CHECK(repeat.repeats_from == first_epoch);
+    CHECK_FALSE(repeat.redelivered);
   }
   CHECK(test.resender.find_target(test.id) != nullptr);
   test.resender.on_reply(broker::PublishConfirmed{kStream, 2, 3}, 0);
   CHECK(test.take_answers() == "ack 71-71;");
   CHECK(test.resender.find_target(test.id) == nullptr);
+}
+
+TEST_CASE("a repeated publish is flagged if the former owner may continue in a partition") {
+  ResenderFixture test;
+  test.publish(70);
+  test.world.apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7, .may_return = true, .may_continue = true});
+  test.resender.on_owner_changed(test.id, 0);
+  CHECK(std::get<broker::Enqueue>(test.pending.requeued_commands.at(0).command).redelivered);
 }
 
 TEST_CASE("publishes that are sent again and again are rejected after one timeout") {
