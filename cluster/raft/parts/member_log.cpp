@@ -53,7 +53,8 @@ bool MemberLog::request_snapshot(Index applied, Index every_entries) {
   const Index interval =
       every_entries * (entries_.bytes() > limits::kLogBytesMax / 4 ? 1 : 1 + snapshot_.size() / kBytesPerInterval);
   constexpr std::size_t kLongLogBytes = 16 << 20;
-  for (counted_up_to_ = std::max(counted_up_to_, snapshot_.last.index); counted_up_to_ < applied;)
+  counted_up_to_ = std::max(counted_up_to_, snapshot_.last.index);
+  while (counted_up_to_ < std::min(applied, entries_.last_index()))
     applied_bytes_ += entries_.at(++counted_up_to_).command.size();
   const bool is_long = applied_bytes_ > std::min(kLongLogBytes + snapshot_.size(), limits::kLogBytesMax / 4);
   if (snapshot_requested_ || (!is_long && applied < snapshot_.last.index + interval)) return false;
