@@ -5,8 +5,11 @@ import sys
 import traceback
 
 from v2 import nacos
+from v2.nacos.utils.net_util import NetUtils
 
 GROUP = "DEFAULT_GROUP"
+# The client does not work on a host that has only a loopback address.
+NetUtils.get_local_ip = lambda: "127.0.0.1"
 
 
 class Driven:
