@@ -110,6 +110,10 @@ inline constexpr auto kMutants = std::to_array<MutantDefinition>({
     {"partitions", "release_fence_early", "a hand-over ends while its source has unacked messages of the slots"},
     {"partitions", "accept_old_slot_map", "a partition accepts messages of slots that it has handed over"},
     {"partitions", "share_partition", "a partition delivers to a consumer while another one has unacked messages"},
+    {"quorum", "shrink_below_majority", "the in-sync set of a quorum queue shrinks below a majority of its members"},
+    {"quorum", "count_joining_member", "a new member counts as in sync before it has the messages"},
+    {"quorum", "read_uncommitted_offset", "a stream delivers messages that a majority does not have yet"},
+    {"quorum", "remove_delayed_early", "a delayed message is removed before its queues have confirmed it"},
     {"registry", "ignore_expected_md5", "a compare-and-set of a configuration value always wins"},
     {"registry", "keep_old_beats", "the leader expires instances whose beats it could not have received"},
 });

@@ -63,6 +63,8 @@ enum class CommandTag : std::uint8_t {
   move_slots = 42,
   end_hand_over = 43,
   move_partitions = 44,
+  set_member = 45,
+  convert_queue = 46,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

@@ -96,6 +96,8 @@ catalog_sources = files(
   'catalog/assignment/assigner.cpp',
   'catalog/assignment/assignment.cpp',
   'catalog/assignment/epoch_numbers.cpp',
+  'catalog/assignment/member_commands.cpp',
+  'catalog/assignment/members.cpp',
   'catalog/assignment/mirror_spec.cpp',
   'catalog/assignment/owner_commands.cpp',
   'catalog/assignment/partition_commands.cpp',

@@ -122,7 +122,9 @@ struct MirrorProgress {
   bool in_sync = false;
   // Set only in caught_up, when the mirror has every confirmed message. Any new version of the mirror list clears it.
   bool join_proposed = false;
-  bool must_catch_up = false;  // outlasts streams: catch up even if the policy leaves that to operators
+  bool removal_proposed = false;  // of a member from the in-sync set; cleared like join_proposed
+  bool is_offline = false;        // a member that is down or unreachable; then the state is disconnected
+  bool must_catch_up = false;     // outlasts streams: catch up even if the policy leaves that to operators
   // Names the stream. Replies with another id are ignored.
   ReplicationId current_replication_id = 0;
   // Messages from this position on are replicated as they arrive; catch-up concerns only lower ones.

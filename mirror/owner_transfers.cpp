@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/mutants.hpp"
+#include "broker/catalog/assignment/members.hpp"
 
 namespace warren::mirror {
 namespace {
@@ -17,6 +18,7 @@ constexpr Instant kTransferTimeout_ms = 2000;
 
 bool OwnerTransfers::is_possible(const broker::QueueDefinition& definition, NodeId to) const {
   const broker::NodeDefinition* node = catalog_.node(to);
+  if (definition.has_members() && !broker::has_majority(catalog_, definition)) return false;
   return warren::contains(definition.in_sync, to) && node != nullptr && node->running && !node->draining;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/mutants.hpp"
+#include "broker/catalog/assignment/members.hpp"
 
 namespace warren::mirror {
 
@@ -13,6 +14,8 @@ namespace {
 
 // How long a mirror may delay clients before its removal is proposed.
 constexpr Instant kRemovalDelay_ms = 5000;
+// A member leaves sooner, because the rest is still a majority.
+constexpr Instant kMemberRemovalDelay_ms = 600;
 // After this time events are sent and publishes are rejected without the mirror's ack: without a majority the
 // controller cannot remove a mirror.
 constexpr Instant kEventTimeout_ms = 10'000;
@@ -34,10 +37,35 @@ broker::AddressedEvent to_redelivery(broker::AddressedEvent addressed) {
   return addressed;
 }
 
+bool has_message(const broker::AddressedEvent& addressed) {
+  const auto* reply = std::get_if<broker::GetReply>(&addressed.event);
+  return std::holds_alternative<broker::Delivery>(addressed.event) || (reply != nullptr && reply->message);
+}
+
+// Empties the reply to a get. The session returns the message to the queue, like any delivery without a consumer.
+void take_back_message(broker::AddressedEvent& addressed, std::vector<broker::AddressedEvent>& events) {
+  auto* reply = std::get_if<broker::GetReply>(&addressed.event);
+  if (reply == nullptr || !reply->message || reply->no_ack) return;
+  events.push_back({addressed.to, broker::Delivery{.message = std::move(reply->message),
+                                                   .queue = reply->queue,
+                                                   .position = reply->position,
+                                                   .channel = reply->channel,
+                                                   .consumer = {}}});
+}
+
+// Whether the event has a message, or promises that all earlier deliveries have arrived.
+bool needs_majority(const broker::AddressedEvent& addressed) {
+  return has_message(addressed) || std::holds_alternative<broker::PauseOk>(addressed.event) ||
+         std::holds_alternative<broker::ActiveConsumer>(addressed.event);
+}
+
 }  // namespace
 
 void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_up) {
-  may_catch_up_ = may_catch_up || definition.syncing || definition.partitioning->destination;
+  may_catch_up_ =
+      may_catch_up || definition.syncing || definition.partitioning->destination || definition.has_members();
+  majority_ = definition.has_members() ? static_cast<std::uint8_t>(broker::majority_of(definition)) : 0;
+  has_lost_majority_ &= majority_ != 0;
   const std::uint64_t before = std::exchange(mirrors_version_, definition.mirrors_version);
   const bool changed = before != definition.mirrors_version;
   // After missed versions a mirror may have been removed and added again, with other contents. This cannot happen to an
@@ -51,8 +79,25 @@ void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_u
     // The mirror left the in-sync set: it must catch up again before it blocks confirms.
     if (!progress.in_sync && (was_in_set || missed)) progress.state = MirrorProgress::State::disconnected;
     // The proposal was committed, or rejected because it named an old version. A rejected one must be repeated.
-    if (changed) progress.join_proposed = false;
+    if (changed) progress.join_proposed = progress.removal_proposed = false;
+    progress.is_offline &= majority_ != 0;
   }
+}
+
+void Replicator::update_online(const broker::Catalog& catalog, broker::Majority majority) {
+  has_lost_majority_ = majority == broker::Majority::lost;
+  for (MirrorProgress& progress : mirrors_) {
+    progress.is_offline = broker::are_members_suspended(catalog) || !catalog.node_reachable(progress.node);
+    if (progress.is_offline) progress.state = MirrorProgress::State::disconnected;
+  }
+}
+
+bool Replicator::on_peer_found(NodeId node) {
+  MirrorProgress* progress = majority_ == 0 ? nullptr : find(node);
+  if (progress == nullptr) return false;
+  // The request may have gone to its former process.
+  if (progress->state == MirrorProgress::State::probing) progress->state = MirrorProgress::State::disconnected;
+  return true;
 }
 
 MirrorProgress* Replicator::find(NodeId node) {
@@ -82,10 +127,13 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
                            const Now& now, ReplicatorEffects effects) {
   pending_confirms_.on_wal_durable(durable_write);
   if (has_pending()) last_used_at_ = now.instant_ms;
+  // A redelivery has no record, but it too must show that this node is still the owner.
+  if (majority_ != 0 && records_.empty() && std::ranges::any_of(events_, has_message)) records().touch(queue_.id);
   hold_events(replicate(effects), now.instant_ms, effects);
   pending_confirms_.add(confirms_, next_write, batch_index_, now.instant_ms);
   for (MirrorProgress& progress : mirrors_) {
-    if (progress.state == MirrorProgress::State::disconnected && !contains(effects.stalled, progress.node))
+    if (progress.state == MirrorProgress::State::disconnected && !progress.is_offline &&
+        !contains(effects.stalled, progress.node))
       start_replication(progress, queue, effects);
     if (progress.state == MirrorProgress::State::catching_up) catch_up(progress, queue, now, effects);
   }
@@ -189,12 +237,14 @@ std::uint64_t Replicator::received_by_all() const {
 }
 
 void Replicator::release_acked(ReplicatorEffects& effects) {
-  const std::uint64_t durable_batch = broker::durable_on_mirrors(mirrors_, batch_index_);
-  confirmed_index_ = std::max(confirmed_index_, pending_confirms_.release(durable_batch, effects.events));
-  const std::uint64_t received_everywhere = received_by_all();
-  while (!pending_events_.empty() && pending_events_.front().index <= received_everywhere)
-    effects.events.push_back(pending_events_.pop_front().event);
-  if (!effects.stalled.empty()) release_stalled(effects);
+  if (broker::is_majority_in_sync(mirrors_, majority_)) {
+    const std::uint64_t durable_batch = broker::durable_on_mirrors(mirrors_, batch_index_);
+    confirmed_index_ = std::max(confirmed_index_, pending_confirms_.release(durable_batch, effects.events));
+    const std::uint64_t received_everywhere = received_by_all();
+    while (!pending_events_.empty() && pending_events_.front().index <= received_everywhere)
+      effects.events.push_back(pending_events_.pop_front().event);
+  }
+  if (!effects.stalled.empty() || has_lost_majority_) release_stalled(effects);
 }
 
 // The controller has not removed a mirror that does not respond; it may have no majority. The publishes cannot be
@@ -203,9 +253,21 @@ void Replicator::release_stalled(ReplicatorEffects& effects) {
   const bool waits_for_stalled = std::ranges::any_of(mirrors_, [&](const MirrorProgress& one) {
     return broker::blocks_confirms(one) && contains(effects.stalled, one.node);
   });
-  if (!waits_for_stalled) return;
-  while (!pending_events_.empty()) effects.events.push_back(to_redelivery(pending_events_.pop_front().event));
+  if (!waits_for_stalled && !has_lost_majority_) return;
+  release_overdue(kNever, effects);
   while (!pending_confirms_.empty()) effects.events.push_back(to_rejection(pending_confirms_.pop()));
+}
+
+void Replicator::release_overdue(Instant until, ReplicatorEffects& effects) {
+  if (pending_events_.empty() || pending_events_.front().since > until) return;
+  for (std::size_t left = pending_events_.size(); left > 0; --left) {
+    PendingEvent one = pending_events_.pop_front();
+    if (one.since <= until && majority_ != 0) take_back_message(one.event, effects.events);
+    if (one.since > until || (majority_ != 0 && needs_majority(one.event)))
+      pending_events_.push_back(std::move(one));
+    else
+      effects.events.push_back(to_redelivery(std::move(one.event)));
+  }
 }
 
 void Replicator::propose_joins(ReplicatorEffects& effects) {
@@ -218,10 +280,12 @@ void Replicator::propose_joins(ReplicatorEffects& effects) {
   }
 }
 
+Instant Replicator::removal_delay_ms() const { return majority_ == 0 ? kRemovalDelay_ms : kMemberRemovalDelay_ms; }
+
 Instant Replicator::removal_due_at() const {
   Instant since = pending_confirms_.empty() ? kNever : pending_confirms_.front().since;
   if (!pending_events_.empty()) since = std::min(since, pending_events_.front().since);
-  return since == kNever ? kNever : std::max(since, removals_proposed_at_) + kRemovalDelay_ms;
+  return since == kNever ? kNever : std::max(since, removals_proposed_at_) + removal_delay_ms();
 }
 
 Instant Replicator::deadline() const {
@@ -231,12 +295,12 @@ Instant Replicator::deadline() const {
   return due;
 }
 
-// Whether a confirm or event has waited for this mirror longer than kRemovalDelay_ms.
+// Whether a confirm or event has waited for this mirror longer than the removal delay.
 bool Replicator::is_behind(const MirrorProgress& progress, Instant now) const {
   const bool delays_confirms = !pending_confirms_.empty() &&
-                               pending_confirms_.front().since + kRemovalDelay_ms <= now &&
+                               pending_confirms_.front().since + removal_delay_ms() <= now &&
                                pending_confirms_.is_delayed_by(progress);
-  const bool delays_events = !pending_events_.empty() && pending_events_.front().since + kRemovalDelay_ms <= now &&
+  const bool delays_events = !pending_events_.empty() && pending_events_.front().since + removal_delay_ms() <= now &&
                              progress.received_batch() < pending_events_.front().index;
   return broker::blocks_confirms(progress) && (delays_confirms || delays_events);
 }
@@ -245,10 +309,11 @@ bool Replicator::is_behind(const MirrorProgress& progress, Instant now) const {
 void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
   if (removal_due_at() > now) return;
   removals_proposed_at_ = now;
-  while (!pending_events_.empty() && pending_events_.front().since + kEventTimeout_ms <= now)
-    effects.events.push_back(to_redelivery(pending_events_.pop_front().event));
+  release_overdue(now - kEventTimeout_ms, effects);
+  const bool can_spare_one = broker::is_majority_in_sync(mirrors_, majority_ + 1u);
   for (MirrorProgress& progress : mirrors_) {
-    if (!is_behind(progress, now)) continue;
+    if (!is_behind(progress, now) || (progress.in_sync && !can_spare_one) || progress.removal_proposed) continue;
+    progress.removal_proposed = progress.in_sync && majority_ != 0;
     if (progress.in_sync)
       effects.proposals.push_back(
           {{}, {}, broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, false}});
@@ -260,7 +325,7 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
     return broker::blocks_confirms(one) && pending_confirms_.is_delayed_by(one);
   };
   while (!pending_confirms_.empty() && pending_confirms_.front().since + kEventTimeout_ms <= now &&
-         std::ranges::any_of(mirrors_, delays))
+         (std::ranges::any_of(mirrors_, delays) || !broker::is_majority_in_sync(mirrors_, majority_)))
     effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }
 

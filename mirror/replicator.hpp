@@ -12,7 +12,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/catalog/catalog.hpp"
 #include "broker/queue/confirms.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/queue/storage/position_set.hpp"
@@ -42,6 +42,7 @@ struct ReplicatorEffects {
 // - A mirror blocks confirms as soon as it has caught up. The owner proposes it for the in-sync set when it also has
 //   all messages that were confirmed before. An in-sync mirror blocks confirms until the controller has committed its
 //   removal.
+// - A queue with members confirms and delivers only while a majority is in sync. No time limit releases its deliveries.
 class Replicator {
  public:
   // `last_replication_id` is shared by all queues of the shard and outlives this object. `catch_up_max_bytes_per_s`
@@ -51,6 +52,11 @@ class Replicator {
 
   // Applies the queue's definition. `may_catch_up`: new mirrors catch up without a request by an operator.
   void set_mirrors(const broker::QueueDefinition& definition, bool may_catch_up);
+
+  // For a queue with members, before each end_batch(): replication to the members that are offline rests.
+  void update_online(const broker::Catalog& catalog, broker::Majority majority);
+  // The node is online again. Returns whether end_batch() should be called soon.
+  bool on_peer_found(NodeId node);
 
   // From now on a catch-up ends with the table of senders. Requires: all nodes have kNumberedPublishes.
   void send_senders() { sends_senders_ = true; }
@@ -122,6 +128,9 @@ class Replicator {
             ReplicatorEffects& effects);
   void release_acked(ReplicatorEffects& effects);
   void release_stalled(ReplicatorEffects& effects);
+  // Sends the events that have waited since `until` or longer, without the acks of the mirrors.
+  void release_overdue(Instant until, ReplicatorEffects& effects);
+  Instant removal_delay_ms() const;
   Instant removal_due_at() const;
   std::uint64_t catch_up_rate(const MirrorProgress& progress, Instant now) const;
   bool is_behind(const MirrorProgress& progress, Instant now) const;
@@ -132,6 +141,8 @@ class Replicator {
   QueueRef queue_;
   ReplicationId& last_replication_id_;
   std::uint64_t mirrors_version_ = 0;  // QueueDefinition::mirrors_version
+  std::uint8_t majority_ = 0;          // of the members; 0: a classic queue
+  bool has_lost_majority_ = false;
   bool may_catch_up_ = true;
   bool sends_senders_ = false;
   std::vector<MirrorProgress> mirrors_;

@@ -335,8 +335,12 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
 CatalogActions CatalogReplica::start_generation(std::uint64_t id, ControllerHost& host, Instant now) {
   CatalogActions actions;
   const cluster::Controller& controller = host.controller();
-  broker::CatalogChanges applied = catalog_.start_generation(
-      {self_, id, controller.unreported_epochs(), controller.excluded_nodes(), std::exchange(certain_, {})});
+  broker::CatalogChanges applied = catalog_.start_generation({.founder = self_,
+                                                              .id = id,
+                                                              .unreported_epoch = controller.unreported_epochs(),
+                                                              .excluded_nodes = controller.excluded_nodes(),
+                                                              .certain = std::exchange(certain_, {}),
+                                                              .is_by_operator = controller.is_recovery_by_operator()});
   host.replies().on_applied(kControllerShard, catalog_.revision());
   host.on_generation_started();
   on_committed(applied, host, now, actions);

@@ -17,6 +17,8 @@ shard_sources = files(
   'queues/dead_letter_publisher.cpp',
   'queues/divergent_messages.cpp',
   'queues/divergent_replay.cpp',
+  'queues/local_queue.cpp',
+  'queues/member_publishes.cpp',
   'queues/order_barriers.cpp',
   'queues/ownership.cpp',
   'queues/queue_host.cpp',

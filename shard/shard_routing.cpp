@@ -50,7 +50,8 @@ void Shard::on_batch(ShardAddress from, ShardBatch& batch) {
 bool Shard::route_all() {
   // The queues process nothing while this node may not be their owner any more.
   const bool may_serve = replica_.queues_run() && !replica_.lists_former_process() &&
-                         !(controller_ && controller_->controller().may_be_replaced(now_.instant_ms));
+                         !(controller_ && (controller_->controller().may_be_replaced(now_.instant_ms) ||
+                                           controller_->controller().wants_forced_recovery()));
   if (may_serve) {
     shard_sender_.return_credit();
     for (auto& [from, message] : std::exchange(pending_.inbound_replication, {}))

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/nodes.hpp"
@@ -48,6 +49,9 @@ Result<CatalogChanges, ClientError> Catalog::apply(const Command& command) {
           return applied;
         } else if constexpr (requires(PartitionCommands commands) { commands.execute(known); }) {
           if (CheckError error = PartitionCommands(*this, applied.changes).execute(known)) return *std::move(error);
+          return applied;
+        } else if constexpr (requires(MemberCommands commands) { commands.execute(known); }) {
+          if (CheckError error = MemberCommands(*this, applied.changes).execute(known)) return *std::move(error);
           return applied;
         } else {
           return execute(known);

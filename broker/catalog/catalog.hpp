@@ -53,7 +53,7 @@ class Catalog {
   void reset();
 
   // The last identities assigned.
-  CatalogCounters counters() const { return counters_; }
+  const CatalogCounters& counters() const { return counters_; }
 
   struct NewGeneration {
     NodeId founder;
@@ -63,6 +63,7 @@ class Catalog {
     // The counters before the entries that only the forced recovery has committed, if a majority may have committed
     // others in their place.
     std::optional<CatalogCounters> certain = {};
+    bool is_by_operator = false;  // queues with members do not wait for a majority of the nodes
   };
   // Starts a new generation after a forced recovery: this node continues with a log of its own, and other nodes may do
   // the same. From now on this node assigns epochs and queue ids that no other generation assigns, because messages on
@@ -123,8 +124,8 @@ class Catalog {
   // Returns whether the policy wants mirrors for the queue, even if no node is available for one.
   bool has_mirror_policy(QueueId queue) const;
   bool has_mirror_policy(const QueueRecord& queue) const;
-  // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes or the
-  // partition moves. None: the owner keeps it.
+  // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes, the
+  // partition moves or the owner leaves the members. None: the owner keeps it.
   NodeId preferred_owner(QueueId queue) const;
   const Exchange* find_exchange(VhostId vhost, std::string_view name) const { return topology_.exchange(vhost, name); }
   const Exchange* exchange(ExchangeId id) const { return topology_.exchange(id); }
@@ -211,6 +212,7 @@ class Catalog {
   class Assigner;           // assignment/assigner.hpp
   class PolicyCommands;     // policies/policy_commands.hpp
   class PartitionCommands;  // assignment/partition_commands.hpp
+  class MemberCommands;     // assignment/member_commands.hpp
   class NodeCommands;       // nodes.hpp
   class TopologyCommands;   // topology_commands.hpp
 

@@ -138,7 +138,7 @@ struct OwnerChanged {
   NodeId from;
   NodeId to;
 };
-// The mirrors, the in-sync set or `syncing` changed. May accompany OwnerChanged.
+// The mirrors, the in-sync set, `syncing`, `group` or the type changed. May accompany OwnerChanged.
 struct MirrorsChanged {
   QueueId queue;
   // The former values.
@@ -157,13 +157,18 @@ struct PartitionsChanged {
   QueueId queue;
 };
 
+// GenerationHistory::joined has got this node.
+struct GenerationJoined {
+  NodeId node;
+};
+
 using Change =
     std::variant<QueueCreated, QueueDeleted, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted,
                  VhostCreated, VhostDeleted, UserChanged, UserDeleted, PermissionSet, PermissionCleared, NodeAdded,
-                 NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining, ClusterNameChanged, TopicPermissionSet,
-                 TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
-                 VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged,
-                 NodeLeaving, PartitionsChanged>;
+                 NodeWentUp, NodeWentDown, NodeEnded, GenerationJoined, NodeRemoved, NodeDraining, ClusterNameChanged,
+                 TopicPermissionSet, TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged,
+                 MirrorsChanged, VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared,
+                 ReassignmentChanged, NodeLeaving, PartitionsChanged>;
 
 // Changes in the order in which they happened. A command without effect has no changes.
 struct CatalogChanges {

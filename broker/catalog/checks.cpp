@@ -220,7 +220,9 @@ bool needs_partitions(const Command& command) {
 // Has a line for each command, or value in a command, that a lower level does not have.
 CheckError check_feature(const Catalog& catalog, const Command& command) {
   const auto* declare = std::get_if<DeclareQueue>(&command);
-  if (declare != nullptr && declare->queue.type != QueueType::classic) return check_feature(catalog, kStoredQueueType);
+  if ((declare != nullptr && declare->queue.type != QueueType::classic) || std::holds_alternative<SetMember>(command) ||
+      std::holds_alternative<ConvertQueue>(command))
+    return check_feature(catalog, kQuorumQueues);
   const auto* put = std::get_if<PutUser>(&command);
   const auto* set = std::get_if<SetPassword>(&command);
   if ((put != nullptr && is_slow_hash(put->user.password_hash)) || (set != nullptr && is_slow_hash(set->password_hash)))

@@ -215,6 +215,7 @@ struct SetInSync {
       0;  // QueueDefinition::mirrors_version as known to the owner; no effect if the mirrors have changed since
   NodeId node;
   bool in_sync = false;
+  bool has_lost_messages = false;  // a member leaves the set even if the rest is no majority
 };
 
 // Makes an in-sync mirror the owner, and the owner of that epoch a mirror.
@@ -269,12 +270,25 @@ struct MovePartitions {
   std::vector<NodeId> to;
 };
 
+// Begins to add or remove a member of one queue or partition. QueueDefinition::group shows what is left to do.
+struct SetMember {
+  QueueId queue;
+  NodeId node;
+  bool is_member = false;
+};
+
+// Turns a classic queue into a quorum queue or back, with all its partitions. Messages and consumers stay.
+struct ConvertQueue {
+  QueueId queue;
+  QueueType type = QueueType::classic;
+};
+
 using Command =
     std::variant<AddVhost, DeleteVhost, PutUser, DeleteUser, SetPermission, DeclareExchange, DeleteExchange,
                  DeclareQueue, DeleteQueue, DeleteExclusiveQueues, Bind, Unbind, ClearPermission, SetUserTags,
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
-                 MoveSlots, EndHandOver, MovePartitions>;
+                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue>;
 
 }  // namespace warren::broker

@@ -168,6 +168,15 @@ struct Partitioning {
   std::shared_ptr<const SlotMap> slots = {};  // names only these
 };
 
+// Changes of the members of a queue that are in progress (assignment/members.hpp).
+struct MemberGroup {
+  std::vector<NodeId> joining = {};  // mirrors that become members once they are in sync; until then they do not count
+  std::vector<NodeId> leaving = {};  // members that go once a majority of the rest is in sync; never all copies
+  bool is_converted = false;         // the queue has had another type, which clients may still declare
+  std::uint8_t initial_size = 0;     // only in DeclareQueue, unless an argument has it; zero: the default of the type
+  friend bool operator==(const MemberGroup&, const MemberGroup&) = default;
+};
+
 struct QueueDefinition {
   QueueRef ref;
   VhostId vhost;
@@ -178,14 +187,20 @@ struct QueueDefinition {
   amqp::Table arguments;
   NodeId owner;
   ShardIndex declared_on = 0;           // shard of the declaring session; the owner uses the same shard
-  QueueType type = QueueType::classic;  // set by the declaration, and never changed
+  QueueType type = QueueType::classic;  // set by the declaration, and changed only by ConvertQueue
   bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
-  std::vector<NodeId> mirrors = {};     // oldest first, without the owner; only running nodes, unless the owner is down
-  std::vector<NodeId> in_sync = {};     // mirrors that have every confirmed message, in the order in which they joined
-  std::uint64_t mirrors_version = 0;    // grows with every change of owner, mirrors or in_sync
+  // Oldest first, without the owner. Only running nodes, unless the owner is down or the queue has members.
+  std::vector<NodeId> mirrors = {};
+  std::vector<NodeId> in_sync = {};   // mirrors that have every confirmed message, in the order in which they joined
+  std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors or in_sync
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};
+  Sparse<MemberGroup> group = {};
 
+  // Whether the owner and the mirrors are fixed nodes, of which a majority must have each message.
+  bool has_members() const {
+    return type == QueueType::quorum || type == QueueType::stream || type == QueueType::delayed;
+  }
   bool is_partition() const { return static_cast<bool>(partitioning->first); }
   // Whether this is a partition that clients cannot name.
   bool is_hidden() const { return partitioning->number != 0; }
@@ -231,6 +246,7 @@ struct GenerationStart {
   QueueId queue = {};  // the last id assigned up to `revision`
   std::uint64_t epoch_offset = 0;
   Revision revision = {};  // the last one that every log of that generation has with the same contents, if at all
+  std::uint64_t members_version = 0;  // at `revision`
   friend bool operator==(const GenerationStart&, const GenerationStart&) = default;
 
   template <class Self, class Visitor>
@@ -239,6 +255,7 @@ struct GenerationStart {
     visit.number(2, self.queue.value);
     visit.number(3, self.epoch_offset);
     visit.number(4, self.revision.value);
+    visit.number(5, self.members_version);
   }
 };
 
@@ -248,6 +265,8 @@ struct GenerationHistory {
   Epoch floor = {};                          // epochs above it with this log's offset began in this generation
   QueueId queues = {};                       // queues with higher ids were declared in this generation
   std::vector<GenerationStart> starts = {};  // of the last ids, in their order; an older version did not record them
+  // The nodes that have come up in this generation, until they are a majority; then empty (are_members_suspended).
+  std::vector<NodeId> joined = {};
   friend bool operator==(const GenerationHistory&, const GenerationHistory&) = default;
 
   bool has_own_generation() const { return !ids.empty(); }
@@ -268,6 +287,9 @@ struct CatalogCounters {
   Epoch epoch_floor = {};
   GenerationHistory generations = {};
   FeatureLevel feature_level = 0;  // committed: all members have announced it. It never falls.
+  // Grows with each change of the owner or the mirrors of a queue with members, unless they are suspended. Of two
+  // generations, the one with the higher version knows where the confirmed messages are.
+  std::uint64_t members_version = 0;
 };
 
 // A whole catalog as plain values. Each list is in order of identity, without duplicates.

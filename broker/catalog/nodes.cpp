@@ -7,6 +7,7 @@
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
 
 namespace warren::broker {
@@ -79,7 +80,10 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
       return precondition_failed("node '" + command.name + "' is already a member and has run before");
   }
   if (CheckError error = check_new_node(catalog_, command)) return error;
+  MemberCommands members(catalog_, changes_);
+  std::vector<QueueRecord*> memberships;
   if (known != catalog_.nodes_.end()) {
+    memberships = members.shared_with((*known)->id);
     // The node rejoins without its data. Durable queues that only it had stay defined, but have no node.
     NodeRemoved lost{std::move(**known)};
     catalog_.nodes_.erase(known);
@@ -96,6 +100,7 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
                                                                             .cluster_port = command.cluster_port,
                                                                             .feature_level = command.feature_level}));
   changes_.push_back(NodeAdded{id});
+  members.readmit(id, memberships);
   raise_feature_level();
   return {};
 }
@@ -108,7 +113,11 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   if (CheckError error = check_level(catalog_, node->name, command.feature_level)) return error;
   const bool another = node->incarnation != command.incarnation;
   const bool moved = node->host != command.host || node->cluster_port != command.cluster_port;
-  if (!another && !moved && node->running && !command.last_epoch) return {};
+  MemberCommands members(catalog_, changes_);
+  if (!another && !moved && node->running && !command.last_epoch) {
+    members.on_generation_joined(node->id);
+    return {};
+  }
   const bool restarted = another && node->incarnation != 0;
   // The former process ends first, in parts. Without another node no client waits.
   if (restarted && !command.last_epoch && node->running && leave_some_queues(*node, NodeExit::failure)) return {};
@@ -133,6 +142,8 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   else if (command.last_epoch)  // the node has messages of another generation: new epochs must be higher
     Assigner(catalog_, changes_).bump_epochs(node->id);
   if (another || !counted) Assigner(catalog_, changes_).add_node(node->id);
+  members.on_node_up(node->id);
+  members.on_generation_joined(node->id);
   return {};
 }
 
@@ -224,6 +235,7 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
                                    changes_);
   catalog_.topology_.delete_unused(changes_);
   changes_.push_back(std::move(removed));
+  MemberCommands(catalog_, changes_).resume_with_majority();
   raise_feature_level();
   return {};
 }

@@ -128,6 +128,7 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
 QueueSettings settings_of(const QueueDefinition& definition, const Table* policy) {
   QueueSettings settings;
   settings.auto_delete = definition.auto_delete;
+  settings.has_members = definition.has_members();
   settings.durable = definition.durable && !definition.exclusive();
   if (!definition.arguments.empty()) add_arguments(definition, settings);
   if (policy != nullptr) add_policy(*policy, definition.arguments, settings);

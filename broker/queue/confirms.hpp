@@ -6,6 +6,8 @@
 //   the local fsync            the message has a WAL record
 //   every mirror that counts   the queue has mirrors (blocks_confirms)
 //
+// A queue with members records every message, and its in-sync copies must be a majority (is_majority_in_sync).
+//
 // A queue collects the confirms of a batch (BatchConfirms). Those that wait (PendingConfirms) are kept with the WAL, or
 // with the replicator if the queue has mirrors. A message that went to several queues is confirmed to the client when
 // all of them have confirmed it (session/channel).
@@ -75,6 +77,13 @@ bool blocks_confirms(const Mirror& mirror) {
   return mirror.in_sync              // It may become the owner until the controller has committed its removal.
          || mirror.join_proposed     // The controller may have committed it as in sync, and this node not know it yet.
          || mirror.has_caught_up();  // Otherwise it would lack messages that are confirmed before it is proposed.
+}
+
+// Whether the owner and its in-sync mirrors are at least `majority` copies. They are fewer only after a disk was lost.
+template <class Mirrors>
+bool is_majority_in_sync(const Mirrors& mirrors, std::size_t majority) {
+  const auto in_sync = std::ranges::count_if(mirrors, [](const auto& mirror) { return mirror.in_sync; });
+  return 1 + static_cast<std::size_t>(in_sync) >= majority || mutant("shrink_below_majority");
 }
 
 // Returns the last batch that is durable on every mirror that counts. `last_batch`: the last one that was sent.

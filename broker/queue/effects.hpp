@@ -42,6 +42,10 @@ struct QueueUnused {
   QueueRef queue;
 };
 
+// Whether most members of a queue are online. While they are not, the queue must neither hand out messages nor expire.
+// It gets end_batch() when they return.
+enum class Majority : std::uint8_t { not_needed, online, lost };
+
 // Requires: the referenced objects outlive the call. The queue only appends to them.
 struct QueueEffects {
   std::vector<AddressedEvent>& events;
@@ -58,6 +62,7 @@ struct QueueEffects {
   WalRecordWriter* replication = nullptr;
   // The shard has too many unconfirmed dead letters, so the queue must not send more.
   bool dead_letters_full = false;
+  Majority majority = Majority::not_needed;
   // Set by a queue that has dead letters to send as soon as the shard has room for them.
   bool has_blocked_dead_letters = false;
   // Takes the messages of a purged or deleted queue. Null: the queue frees them within the call.

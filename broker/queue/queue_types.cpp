@@ -18,7 +18,7 @@ struct QueueTypeRow {
 // The last row stands for all types that have none.
 constexpr QueueTypeRow kQueueTypeRows[] = {
     {QueueType::classic, kClassicType, &kClassicQueue},
-    {QueueType::quorum, "quorum", &kUnavailableQueue},
+    {QueueType::quorum, "quorum", &kClassicQueue},
     {QueueType::stream, "stream", &kUnavailableQueue},
     {QueueType::unknown, "unknown", &kUnavailableQueue},
 };

@@ -49,6 +49,7 @@ struct QueueSettings {
   bool single_active_consumer = false;
   bool auto_delete = false;  // from the declaration, not from arguments
   bool durable = false;      // durable and not exclusive: persistent messages survive a restart
+  bool has_members = false;  // see QueueDefinition
   std::shared_ptr<const PartitionRole> partition = {};  // null: the queue is not partitioned
 
   // The number of priority levels.

@@ -29,8 +29,10 @@ void Controller::propose(broker::CatalogProposal proposal, Instant now) {
   constexpr Instant kSilent_ms = 2000;
   if (const auto* change = std::get_if<broker::SetInSync>(&proposal.command);
       change != nullptr && !change->in_sync && parts_.handling.every_partition_runs() &&
-      detector().is_silent_since(change->node, now - kSilent_ms))
-    return;
+      detector().is_silent_since(change->node, now - kSilent_ms)) {
+    const broker::QueueDefinition* queue = parts_.catalog.queue(change->queue);
+    if (queue == nullptr || !queue->has_members()) return;
+  }
   if (auto admitted = parts_.announcements.admit(std::move(proposal), view()))
     dispatcher_.step(parts_.proposals, *std::move(admitted), now);
 }
@@ -125,6 +127,8 @@ void Controller::on_snapshot_taken(raft::Index index, raft::SnapshotBytes snapsh
 
 // ---- forced recovery ----
 
-void Controller::force_recovery(Instant now) { dispatcher_.step(parts_.recovery, BeginRecovery{}, now); }
+void Controller::force_recovery(Instant now) {
+  dispatcher_.step(parts_.recovery, BeginRecovery{.is_by_operator = true}, now);
+}
 
 }  // namespace warren::cluster

@@ -84,6 +84,7 @@ class Controller {
   // This node must continue without the other members. It treats its whole log as committed and emits it. When that
   // is applied and the catalog has a new generation, call start_generation with the resulting snapshot.
   bool wants_forced_recovery() const { return parts_.recovery.is_pending(); }
+  bool is_recovery_by_operator() const { return parts_.recovery.is_by_operator(); }
   // Nodes that the catalog lists as running and that will not follow this node's new generation.
   std::vector<NodeId> excluded_nodes() const { return cluster::excluded_nodes(peers(), view()); }
   void start_generation(raft::SnapshotBytes snapshot, Instant now) {

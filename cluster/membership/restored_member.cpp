@@ -14,7 +14,12 @@ constexpr std::size_t kHandoverCommandsMax = 256;
 void hand_over(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId self,
                RoleHandover& handover) {
   const auto set_in_sync = [&](NodeId node, bool in_sync) {
-    handover.commands.push_back(broker::SetInSync{queue.ref.id, queue.ref.epoch, queue.mirrors_version, node, in_sync});
+    handover.commands.push_back(broker::SetInSync{.queue = queue.ref.id,
+                                                  .epoch = queue.ref.epoch,
+                                                  .mirrors_version = queue.mirrors_version,
+                                                  .node = node,
+                                                  .in_sync = in_sync,
+                                                  .has_lost_messages = !in_sync && queue.has_members()});
   };
   if (queue.owner != self) return set_in_sync(self, false);
   if (queue.in_sync.empty() && !broker::allows_unsynced_owner(catalog.policy_of(queue.ref.id).get(), false)) {

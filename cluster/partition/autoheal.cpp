@@ -10,6 +10,7 @@ namespace {
 
 struct PartitionWeight {
   bool has_disc = false;
+  std::uint64_t members_version = 0;
   std::uint64_t connections = 0;
   std::size_t nodes = 0;
   std::string first;  // lowest node name
@@ -21,6 +22,7 @@ std::map<std::uint64_t, PartitionWeight> group_by_generation(const std::vector<H
     if (!member.is_serving) continue;  // it will follow a settled node
     PartitionWeight& side = sides[member.generation];
     side.has_disc |= member.is_disc;
+    side.members_version = std::max(side.members_version, member.members_version);
     side.connections += member.connections;
     if (side.nodes++ == 0 || member.name < side.first) side.first = member.name;
   }
@@ -41,8 +43,9 @@ bool is_coordinator(NodeId self, const std::vector<HealMember>& members) {
 std::uint64_t choose_winner(const std::vector<HealMember>& members) {
   const std::map<std::uint64_t, PartitionWeight> sides = group_by_generation(members);
   const auto better = [](const auto& one, const auto& other) {
-    return std::tie(one.second.has_disc, one.second.connections, one.second.nodes, other.second.first) <
-           std::tie(other.second.has_disc, other.second.connections, other.second.nodes, one.second.first);
+    return std::tie(one.second.has_disc, one.second.members_version, one.second.connections, one.second.nodes,
+                    other.second.first) < std::tie(other.second.has_disc, other.second.members_version,
+                                                   other.second.connections, other.second.nodes, one.second.first);
   };
   const auto best = std::max_element(sides.begin(), sides.end(), better);
   return best == sides.end() ? 0 : best->first;

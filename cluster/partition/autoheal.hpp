@@ -21,11 +21,12 @@ struct HealMember {
   bool is_partitioned = false;      // from at least one node
   std::vector<NodeId> unreachable;  // unreachable nodes, sorted
   bool is_disc = true;
+  std::uint64_t members_version = 0;  // see CatalogCounters
 };
 
-// Returns the generation of the partition with the most connections, then the most nodes, then the first node name.
-// A partition without a disc node loses, because it could not add the other nodes again. Returns 0 if no member is
-// settled.
+// Returns the generation of the partition in which the queues with members have changed last, then with the most
+// connections, then the most nodes, then the first node name. A partition without a disc node loses, because it could
+// not add the other nodes again. Returns 0 if no member is settled.
 std::uint64_t choose_winner(const std::vector<HealMember>& members);
 
 class Autoheal {

@@ -50,10 +50,11 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
   effects.forces_recovery = now >= isolated_since_ + kRecoverAfter_ms || other_voters_ended(view);
 }
 
-void ForcedRecovery::step(const BeginRecovery&, const ClusterView& view, Instant, StepEffects& effects) {
+void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, Instant, StepEffects& effects) {
   // The other nodes would follow the new generation, and lose their definitions.
   if (!view.has_definitions() || view.identity.kind == broker::NodeKind::witness) return;
   if (std::exchange(is_pending_, true)) return;
+  is_by_operator_ = input.is_by_operator;
   effects.output.log_lines.push_back({"raft: forced recovery: continuing as the only member, in a new generation",
                                       LogLevel::warning, LogCategory::raft});
   effects.commits_log = true;

@@ -12,7 +12,9 @@
 namespace warren::cluster {
 
 // An operator or partition handling decides that this node must continue alone.
-struct BeginRecovery {};
+struct BeginRecovery {
+  bool is_by_operator = false;
+};
 // Tells the peers that are not members of the Raft group about this node's generation. Both may have forced a recovery,
 // and neither would notice without this message.
 struct AnnounceGeneration {
@@ -42,6 +44,7 @@ class ForcedRecovery {
 
   // The whole log is emitted as committed. When it is applied, start_generation must follow.
   bool is_pending() const { return is_pending_; }
+  bool is_by_operator() const { return is_by_operator_; }
   const LogGeneration& generation() const { return generation_; }
   // For a member id that the dropped log does not have.
   std::uint64_t next_incarnation(const ClusterView& view);
@@ -52,6 +55,7 @@ class ForcedRecovery {
   LogGeneration generation_;
   bool is_durable_ = true;  // on this disk; peers may follow only a durable generation
   bool is_pending_ = false;
+  bool is_by_operator_ = false;      // of the last recovery
   Instant isolated_since_ = kNever;  // since when the other node of a cluster of two is unreachable
   std::uint64_t dropped_logs_ = 0;
 };

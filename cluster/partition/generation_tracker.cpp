@@ -92,7 +92,12 @@ std::optional<LogGeneration> GenerationTracker::preferred_generation(const Local
       continue;
     if (peer.is_partitioned) continue;
     const LogGeneration& other = peer.status.generation;
-    if (only_preferred && !takes_precedence(other, own.generation)) continue;
+    // A disc node keeps the log that knows where the messages of queues with members are, and its peers follow it.
+    const std::uint64_t theirs = peer.status.members_version;
+    const std::uint64_t ours = own.members_version.value_or(theirs);
+    if (theirs < ours && own.is_disc) continue;
+    const bool is_ahead = theirs > ours && peer.is_disc;
+    if (only_preferred && !is_ahead && !takes_precedence(other, own.generation)) continue;
     if (!best || takes_precedence(other, *best)) best = other;
   }
   return best;

@@ -29,6 +29,9 @@ struct LocalView {
   bool has_lost_majority = false;   // too few members of its generation are reachable for a majority
   bool has_no_leader = false;       // there is no leader, for any reason
   raft::LogId last = {};            // end of its log
+  // See CatalogCounters. It is none in the modes in which no minority forces a recovery.
+  std::optional<std::uint64_t> members_version = {};
+  bool is_disc = true;
 };
 
 struct PartitionAction {

@@ -107,6 +107,7 @@ PartitionStatus PartitionHandler::local_status(const PartitionSurvey& survey, co
   status.is_serving = is_serving(view);
   status.is_voter = view.is_voter();
   status.last = view.raft.last;
+  status.members_version = view.catalog.counters().members_version;
   status.connections = connections_;
   status.partitioned = tracker_.partitioned();
   for (const MemberView& member : survey.members)
@@ -126,6 +127,8 @@ LocalView PartitionHandler::local_view(const ClusterView& view) const {
   own.has_lost_majority = !view.is_majority_reachable();
   own.has_no_leader = !view.raft.leader;
   own.last = view.raft.last;
+  if (view.handling.every_partition_runs()) own.members_version = view.catalog.counters().members_version;
+  own.is_disc = view.identity.kind == broker::NodeKind::disc;
   return own;
 }
 
@@ -246,7 +249,8 @@ void PartitionHandler::run_autoheal(const PartitionSurvey& survey, const Cluster
                            status->connections,
                            !status->partitioned.empty(),
                            status->unreachable,
-                           member.kind == broker::NodeKind::disc};
+                           member.kind == broker::NodeKind::disc,
+                           status->members_version};
     std::erase_if(heal_member.unreachable,
                   [&](NodeId node) { return std::ranges::find(common, node, &MemberView::id) == common.end(); });
     std::ranges::sort(heal_member.unreachable);

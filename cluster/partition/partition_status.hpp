@@ -26,6 +26,7 @@ struct PartitionStatus {
   std::uint64_t stamp = 0;          // time of sending by the sender's clock
   std::uint64_t last_stamp = 0;     // the last stamp that the sender received from the receiver
   std::vector<NodeInfo> members;    // ids and names, for autoheal; empty unless it reaches a node of another generation
+  std::uint64_t members_version = 0;  // of its catalog
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -40,6 +41,7 @@ struct PartitionStatus {
     visit.number(9, self.stamp);
     visit.number(10, self.last_stamp);
     visit.records(11, self.members, limits::kMembersMax);
+    visit.number(12, self.members_version);
   }
 };
 

@@ -61,7 +61,8 @@ void FlowControl::pause_for_mirrors(const broker::AddressedCommand& addressed) {
   const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   const broker::QueueDefinition* queue = enqueue == nullptr ? nullptr : parts_.catalog.queue(addressed.to.id);
   if (queue == nullptr) return;
-  for (const NodeId mirror : queue->mirrors)
+  // A slow member must not hold up the majority.
+  for (const NodeId mirror : queue->has_members() ? queue->in_sync : queue->mirrors)
     if (const ShardAddress window{mirror, queue->declared_on}; parts_.windows.full(window))
       parts_.sessions.pause_publisher(enqueue->publisher, window);
 }

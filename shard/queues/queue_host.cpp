@@ -5,9 +5,11 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/catalog/assignment/members.hpp"
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "shard/queues/member_publishes.hpp"
 
 namespace warren::shard {
 namespace {
@@ -29,6 +31,11 @@ CommitPath through_mirrors(mirror::Replicator& replicator) {
   return {.events = replicator.events(), .confirms = replicator.confirms(), .mirror_records = &replicator.records()};
 }
 
+broker::Majority majority_state(const broker::Catalog& catalog, QueueId id) {
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  return queue != nullptr && has_majority(catalog, *queue) ? broker::Majority::online : broker::Majority::lost;
+}
+
 void propose_deletions(std::vector<broker::QueueUnused>& queues, HostEffects effects) {
   for (const broker::QueueUnused& unused : queues)
     effects.proposals.push_back({{}, {}, broker::DeleteQueue{unused.queue.id}});
@@ -39,6 +46,7 @@ void propose_deletions(std::vector<broker::QueueUnused>& queues, HostEffects eff
 bool apply_peer_change(const PeerChange& change, broker::Queue& queue, mirror::Replicator* replicator,
                        broker::QueueEffects& out) {
   if (change.kind == PeerChange::Kind::ended) return queue.on_node_ended(change.node, out);
+  if (change.kind == PeerChange::Kind::found) return replicator != nullptr && replicator->on_peer_found(change.node);
   const bool is_reset = change.kind == PeerChange::Kind::reset;
   const bool touched = is_reset && queue.on_node_down(change.node, change.now, out, change.has_ended);
   if (replicator == nullptr) return touched;
@@ -47,26 +55,6 @@ bool apply_peer_change(const PeerChange& change, broker::Queue& queue, mirror::R
 }
 
 }  // namespace
-
-QueueHost::LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
-                                  const Now& now)
-    : ref(definition.ref),
-      queue(broker::queue_type_info(definition.type).make(definition.ref, settings, now)),
-      paged(queue->messages()) {
-  set_dead_letter_target(settings.dead_letter);
-}
-
-void QueueHost::LocalQueue::set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target) {
-  dead_letter_target = target ? std::make_unique<broker::DeadLetterTarget>(*target) : nullptr;
-}
-
-void QueueHost::LocalQueue::load(broker::QueueContents contents, Epoch contested) {
-  broker::mark_redelivered(contents, paged.messages.levels(), contested);
-  if (contents.storage != nullptr && contents.storage->senders() != nullptr)
-    contents.storage->senders()->contest(contested);
-  copied_end = contents.next_position;
-  paged.messages.load(std::move(contents));
-}
 
 broker::QueueSettings hosted_settings(const broker::Catalog& catalog, const StorageSettings& storage,
                                       const broker::QueueDefinition& definition,
@@ -148,7 +136,7 @@ void QueueHost::erase(LocalQueue& hosted) {
   queues_.erase(hosted.ref.id);
 }
 
-QueueHost::LocalQueue* QueueHost::find(QueueId id) {
+LocalQueue* QueueHost::find(QueueId id) {
   if (last_found_ != nullptr && last_found_->ref.id == id) return last_found_;
   std::unique_ptr<LocalQueue>* found = queues_.find(id);
   if (found != nullptr) last_found_ = found->get();
@@ -165,6 +153,7 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
           .dead_letters_full = dead_letter_publisher_.full(),
+          .majority = hosted.has_members ? majority_state(catalog_, hosted.ref.id) : broker::Majority::not_needed,
           .dropped = &dropped_,
           .counts = &statistics_.begin_call(hosted.traffic.get()),
           .host_counts = &statistics_.host_counts(),
@@ -185,6 +174,8 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
   if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
   broker::QueueEffects out = queue_effects(*hosted, effects);
+  if (hosted->has_members)
+    commands = admit_publishes(commands, out.majority == broker::Majority::online, effects.session_events);
   hosted->queue->step(commands, now, out);
   hosted->last_used = statistics_.interval();
   if (hosted->traffic == nullptr) statistics_.end_call(hosted->traffic, *hosted->queue);
@@ -220,7 +211,7 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     hosted->queue->end_batch(now, out);
     statistics_.end_call(hosted->traffic, *hosted->queue);
     if (out.has_blocked_dead_letters) blocked_dead_letters_.push_back(id);
-    finish_replication(*hosted, now, effects);
+    finish_replication(*hosted, out.majority, now, effects);
     if (!transfers_.empty()) transfers_.step(hosted->ref, hosted->replicator.get(), now, effects.of_transfers());
     schedule(*hosted);
     paging_.lists().update(hosted->paged);

@@ -22,6 +22,7 @@
 #include "mirror/verification.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
 #include "shard/queues/divergent_messages.hpp"
+#include "shard/queues/local_queue.hpp"
 #include "shard/queues/queue_paging.hpp"
 #include "shard/queues/queue_statistics.hpp"
 #include "shard/queues/queue_sweep.hpp"
@@ -139,6 +140,8 @@ class QueueHost {
   // Interrupts replication to the mirrors on that node, from the next input of a queue or call of apply_policies() on.
   // The end_batch after that starts replication again, unless the node is stalled.
   void restart_replication(NodeId node);
+  // The node is online again: the queues of which it is a member replicate to it, and may have their majority.
+  void on_peer_found(NodeId node) { sweep_.add(PeerChange{PeerChange::Kind::found, node}); }
   // Handles a message between an owner and a mirror.
   void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);
   // More WAL writes are durable.
@@ -216,31 +219,6 @@ class QueueHost {
   std::size_t size() const { return queues_.size(); }
 
  private:
-  struct LocalQueue {
-    LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
-    void set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target);
-    // `contested`: see EpochHistory.
-    void load(broker::QueueContents contents, Epoch contested);
-
-    QueueRef ref;
-    std::unique_ptr<broker::Queue> queue;
-    broker::PagedMessages paged;
-    broker::PolicyList::EffectivePolicyPtr policy;                 // null: none
-    std::unique_ptr<broker::DeadLetterTarget> dead_letter_target;  // null: dead messages are dropped
-    std::unique_ptr<mirror::Replicator> replicator;                // null: it has no mirrors
-    std::unique_ptr<mirror::Verification> verification;            // null: none
-    std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
-    Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
-    Instant scheduled_ms = kNever;
-    Position copied_end = 0;
-    std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
-    std::uint32_t seen_changes = 0;  // see QueueSweep::changes_after()
-    broker::StatsInterval last_used = 0;
-    bool dirty = false;           // has had input in this batch
-    bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
-    bool is_pending = false;      // is in pending_
-  };
-
   LocalQueue* find(QueueId id);
   const LocalQueue* find(QueueId id) const {
     const std::unique_ptr<LocalQueue>* found = queues_.find(id);
@@ -257,7 +235,7 @@ class QueueHost {
   void erase(LocalQueue& hosted);
 
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition);
-  void finish_replication(LocalQueue& hosted, const Now& now, HostEffects effects);
+  void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
   bool on_verify_reply(LocalQueue& hosted, NodeId from, mirror::ReplicationBody& content);
   // The messages of the queue or mirror here; null: neither is.

@@ -72,8 +72,12 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   hosted = find(id);
   if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
   update_replicator(*hosted, definition);
-  hosted->lacks_settings |= definition.is_partition();  // its role may have changed
-  if (definition.is_partition()) apply_policy(*hosted, now, effects);
+  // Its type, or its role among the partitions.
+  const bool may_have_changed =
+      std::exchange(hosted->has_members, definition.has_members()) != definition.has_members() ||
+      definition.is_partition();
+  hosted->lacks_settings |= may_have_changed;
+  if (may_have_changed) apply_policy(*hosted, now, effects);
   check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
 }
@@ -120,10 +124,11 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
 }
 
 // Sends the changes of this batch to the mirrors, and then continues the comparison with them.
-void QueueHost::finish_replication(LocalQueue& hosted, const Now& now, HostEffects effects) {
+void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects) {
   const broker::QueueMessages& messages = hosted.paged.messages;
   if (hosted.replicator != nullptr) {
     const std::uint64_t write = effects.wal.empty() ? 0 : effects.next_write;
+    if (hosted.has_members) hosted.replicator->update_online(catalog_, majority);
     hosted.replicator->end_batch(messages, write, effects.durable_write, now, replicator_effects(effects));
     if (hosted.replicator->has_pending() && !std::exchange(hosted.is_pending, true)) pending_.push_back(hosted.ref.id);
   }

@@ -25,6 +25,7 @@ struct PeerChange {
     reset,        // everything on its way to or from the node is lost
     ended,        // the process of a node that was lost has ended
     interrupted,  // replication to the node must start again
+    found,        // the node is online again
   };
   Kind kind = Kind::reset;
   NodeId node;

@@ -41,6 +41,7 @@ struct Divergence {
   EpochSpan common = {};  // this log's epochs of the last common generation
   // How the generations that only the other log has began, the latest first.
   std::vector<broker::GenerationStart> other = {};
+  std::uint64_t shared_members_version = 0;
 };
 
 // Returns how the generations of `history` after the last one that `other` has too began, the latest first.
@@ -58,15 +59,19 @@ Divergence compare_generations(const broker::CatalogCounters& former, Epoch last
                                const broker::GenerationHistory& next) {
   Divergence found{{}, former.queue};
   std::uint64_t offset = former.epoch_offset;
+  found.shared_members_version = former.members_version;
   for (const broker::GenerationStart& start : starts_since_common(former.generations, next)) {
     found.epochs.push_back({start.epoch, last, offset});
     found.last_shared_queue = start.queue;
+    found.shared_members_version = start.members_version;
     last = start.epoch;
     offset = start.epoch_offset;
   }
   found.common = {{}, last, offset};
   found.other = starts_since_common(next, former.generations);
-  if (!found.other.empty()) found.last_shared_queue = std::min(found.last_shared_queue, found.other.back().queue);
+  if (found.other.empty()) return found;
+  found.last_shared_queue = std::min(found.last_shared_queue, found.other.back().queue);
+  found.shared_members_version = std::min(found.shared_members_version, found.other.back().members_version);
   return found;
 }
 
@@ -134,6 +139,8 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
       DivergentQueue queue{vhost.name, definition, last,
                            divergent_epochs(found, definition, winner.queue(definition.ref.id)),
                            definition.ref.id > found.last_shared_queue};
+      // The winner knows the members that have confirmed in this log, so they keep their messages.
+      if (definition.has_members() && !queue.is_new && counters.members_version <= found.shared_members_version) return;
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
       if (!queue.is_new && queue.epochs.empty()) return;

@@ -6,6 +6,7 @@
 #include "base/limits.hpp"
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 
 namespace warren::broker {
@@ -63,11 +64,14 @@ bool Catalog::has_mirror_policy(QueueId queue) const {
 }
 
 bool Catalog::has_mirror_policy(const QueueRecord& queue) const {
-  return !queue.definition.exclusive() && policies_of(queue.definition.vhost).sets_mirrors() &&
-         is_mirrored(policy_of(queue));
+  return !queue.definition.exclusive() && !queue.definition.has_members() &&
+         policies_of(queue.definition.vhost).sets_mirrors() && is_mirrored(policy_of(queue));
 }
 
 void Catalog::Assigner::assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const {
+  count_change(definition);
+  if (definition.has_members()) return choose_members(catalog_, definition);
+  definition.group = {};
   QueueAssignment assignment{definition.owner};
   if (!definition.exclusive() && is_mirrored(policy)) {
     const MirrorSpec spec = mirror_spec(catalog_, policy);
@@ -84,6 +88,7 @@ void Catalog::Assigner::assign_new(QueueDefinition& definition, const EffectiveP
 }
 
 void Catalog::Assigner::reassign(QueueRecord& queue) {
+  if (queue.definition.has_members()) return MemberCommands(catalog_, changes_).update(queue);
   const QueueAssignment current = assignment_of(queue.definition);
   QueueAssignment next = preferred_assignment(catalog_, queue.definition, spec_for(catalog_, queue), current);
   if (next.owner != current.owner && catalog_.node_running(current.owner)) next = until_transferred(current, next);
@@ -100,6 +105,7 @@ NodeId Catalog::preferred_owner(QueueId id) const {
   const QueueRecord* queue = topology_.queue(id);
   if (queue == nullptr || queue->definition.in_sync.empty()) return {};
   if (const NodeId to = queue->definition.partitioning->destination; contains(queue->definition.in_sync, to)) return to;
+  if (queue->definition.has_members()) return successor_of_leaving_owner(*this, queue->definition);
   if (!has_mirror_policy(*queue)) return {};
   const MirrorSpec spec = mirror_spec(*this, policy_of(*queue));
   const NodeId owner = queue->definition.owner;
@@ -140,6 +146,11 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
                                     definition.syncing});
   definition.syncing &= definition.in_sync.size() < definition.mirrors.size();
   ++definition.mirrors_version;
+  count_change(definition);
+}
+
+void Catalog::Assigner::count_change(const QueueDefinition& queue) const {
+  if (queue.has_members() && !are_members_suspended(catalog_)) ++catalog_.counters_.members_version;
 }
 
 void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
@@ -148,6 +159,7 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   epoch = next_epoch(std::max(epoch, catalog_.counters_.epoch_floor), catalog_.counters_.epoch_offset);
   queue.definition.history.edit().epoch_revision = next_revision();
   ++queue.definition.mirrors_version;
+  count_change(queue.definition);
   changes_.push_back(OwnerChanged{queue.definition.ref.id, from, to});
 }
 
@@ -175,6 +187,7 @@ bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
   if (!catalog_.changes_in_parts()) return false;
   const auto loses_node = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
+    if (definition.has_members()) return MemberCommands(catalog_, changes_).loses(definition, node);
     if (definition.owner != node)
       return contains(definition.mirrors, node) || may_be_taken_over(catalog_, definition, node, reason);
     return !definition.in_sync.empty() || (!definition.mirrors.empty() && may_elect_unsynced(queue, reason));
@@ -191,6 +204,11 @@ bool Catalog::Assigner::may_elect_unsynced(const QueueRecord& queue, NodeExit re
 }
 
 void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit reason) {
+  if (queue.definition.has_members()) {
+    MemberRoles roles(queue.definition);
+    if (reason == NodeExit::removal) roles.forget(node);
+    return MemberCommands(catalog_, changes_).apply(queue, std::move(roles));
+  }
   QueueAssignment assignment = assignment_of(queue.definition);
   drop(assignment, node);
   if (assignment.owner == node) elect_owner(assignment, may_elect_unsynced(queue, reason));
@@ -206,7 +224,8 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
 
 void Catalog::Assigner::remove_mirrors(const std::vector<NodeId>& nodes) {
   const auto is_orphaned = [&](const QueueRecord& queue) {
-    return !queue.definition.mirrors.empty() && contains(nodes, queue.definition.owner);
+    return !queue.definition.mirrors.empty() && !queue.definition.has_members() &&
+           contains(nodes, queue.definition.owner);
   };
   for (QueueRecord* queue : queues(is_orphaned)) {
     QueueAssignment assignment = assignment_of(queue->definition);
@@ -224,20 +243,23 @@ void Catalog::Assigner::bump_epochs(NodeId node) {
   };
   for (QueueRecord* queue : queues(owned)) {
     bump_epoch(*queue, node);
+    if (queue->definition.has_members()) continue;
     QueueAssignment assignment = assignment_of(queue->definition);
     assignment.in_sync.clear();
     apply(*queue, std::move(assignment));
   }
 }
 
-void Catalog::Assigner::fork_epochs(Revision certain) {
+void Catalog::Assigner::fork_epochs(Revision certain, bool is_by_operator) {
   const auto mirrored = [&](const QueueRecord& queue) {
-    return queue.definition.mirrors_version != 0 || catalog_.has_mirror_policy(queue);
+    return queue.definition.mirrors_version != 0 || queue.definition.has_members() || catalog_.has_mirror_policy(queue);
   };
   for (QueueRecord* queue : queues(mirrored)) {
     QueueDefinition& definition = queue->definition;
     // Also without mirrors: the other side may not know that its copy has been removed.
-    if (!mutant("hide_deliveries_of_other_side")) definition.history.edit().contested = definition.ref.epoch;
+    const bool serves_on_both_sides = !definition.has_members() || is_by_operator;
+    if (serves_on_both_sides && !mutant("hide_deliveries_of_other_side"))
+      definition.history.edit().contested = definition.ref.epoch;
     std::vector<Epoch>& forks = definition.history.edit().fork_epochs;
     if (forks.size() == kGenerationsMax) forks.erase(forks.begin());
     forks.push_back(definition.history->epoch_revision <= certain ? definition.ref.epoch : kFirstEpoch);

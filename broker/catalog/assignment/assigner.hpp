@@ -9,7 +9,8 @@
 namespace warren::broker {
 
 // Lives for one command. Invariant: the owner and the in-sync mirrors of a queue have every confirmed message. The
-// owner proposes additions to the in-sync set; nodes that go down are removed from it.
+// owner proposes additions to the in-sync set; nodes that go down are removed from it. MemberCommands decides for
+// queues with members.
 class Catalog::Assigner {
  public:
   Assigner(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
@@ -22,6 +23,8 @@ class Catalog::Assigner {
   void reassign_later(VhostDefinition& vhost, QueueId from);
   // Sets owner and mirrors. A new owner begins a new epoch.
   void apply(QueueRecord& queue, QueueAssignment assignment);
+  // Begins a new epoch with this owner.
+  void bump_epoch(QueueRecord& queue, NodeId to);
 
   // Removes the node from the mirrors. An in-sync mirror takes over the queues that it owns. Requires: the node is no
   // longer marked as running.
@@ -36,7 +39,7 @@ class Catalog::Assigner {
   void bump_epochs(NodeId node);
   // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay. `certain`: other
   // logs may have given another meaning to the epochs that began after this revision.
-  void fork_epochs(Revision certain);
+  void fork_epochs(Revision certain, bool is_by_operator);
   // Makes the node a mirror wherever the policy wants one more; of many queues, later.
   void add_node(NodeId node);
 
@@ -47,7 +50,7 @@ class Catalog::Assigner {
  private:
   void remove_node(QueueRecord& queue, NodeId node, NodeExit reason);
   bool may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const;
-  void bump_epoch(QueueRecord& queue, NodeId to);
+  void count_change(const QueueDefinition& queue) const;
   // The revision that this command begins; zero while a member would not record it.
   Revision next_revision() const;
   template <class Wanted>

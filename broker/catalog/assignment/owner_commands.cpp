@@ -3,6 +3,7 @@
 
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
+#include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
@@ -13,14 +14,19 @@ Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
   if (queue == nullptr || queue->definition.ref.epoch != command.epoch) return applied;
   if (queue->definition.mirrors_version != command.mirrors_version && !mutant("apply_outdated_in_sync_set"))
     return applied;
-  QueueAssignment assignment = assignment_of(queue->definition);
+  MemberRoles roles(queue->definition);
+  QueueAssignment& assignment = roles.assignment;
   if (!contains(assignment.mirrors, command.node) || contains(assignment.in_sync, command.node) == command.in_sync)
     return applied;
   if (command.in_sync)
     assignment.in_sync.push_back(command.node);
+  else if (queue->definition.has_members() && !command.has_lost_messages)
+    roles.leave_in_sync_set(command.node);
   else
     std::erase(assignment.in_sync, command.node);
+  // The owner waits for a new version, even if the member is down by now and leaves the set again.
   Assigner(*this, applied.changes).apply(*queue, std::move(assignment));
+  if (queue->definition.has_members()) MemberCommands(*this, applied.changes).update(*queue);
   return applied;
 }
 
@@ -43,7 +49,8 @@ Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
   Assigner assigner(*this, applied.changes);
   assigner.apply(*queue, std::move(assignment));
   // The policy may not name the former owner.
-  if (has_mirror_policy(command.queue) || definition.is_partition()) assigner.reassign(*queue);
+  if (has_mirror_policy(command.queue) || definition.is_partition() || definition.has_members())
+    assigner.reassign(*queue);
   return applied;
 }
 

@@ -89,6 +89,7 @@ void Catalog::PartitionCommands::add_partition(QueueRecord& first) {
   added.durable = model.durable;
   added.arguments = model.arguments;
   added.type = model.type;
+  if (model.has_members()) added.group.edit().initial_size = static_cast<std::uint8_t>(model.mirrors.size() + 1);
   added.owner = choose_owner(model);
   if (!added.owner) added.owner = model.owner;
   added.declared_on = static_cast<ShardIndex>(model.declared_on + partitions_on(catalog_, model, added.owner));

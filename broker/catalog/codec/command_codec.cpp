@@ -238,6 +238,7 @@ void fields(IsCommand<SetInSync> auto& command, auto& visit) {
   visit.number(3, command.node.value);
   visit.flag(4, command.in_sync);
   visit.number(5, command.mirrors_version);
+  visit.flag(6, command.has_lost_messages);
 }
 
 void fields(IsCommand<SyncMirrors> auto& command, auto& visit) {
@@ -280,6 +281,17 @@ void fields(IsCommand<EndHandOver> auto& command, auto& visit) {
 void fields(IsCommand<MovePartitions> auto& command, auto& visit) {
   visit.numbers(1, command.partitions, limits::kReassignedPerCommandMax);
   visit.numbers(2, command.to, limits::kReassignedPerCommandMax);
+}
+
+void fields(IsCommand<SetMember> auto& command, auto& visit) {
+  visit.number(1, command.queue.value);
+  visit.number(2, command.node.value);
+  visit.flag(3, command.is_member);
+}
+
+void fields(IsCommand<ConvertQueue> auto& command, auto& visit) {
+  visit.number(1, command.queue.value);
+  visit.choice(2, command.type, QueueType::delayed);
 }
 
 // ---- validation that does not need the catalog ----
@@ -338,6 +350,8 @@ constexpr CommandTag tag_of(const SetPartitions&) { return CommandTag::set_parti
 constexpr CommandTag tag_of(const MoveSlots&) { return CommandTag::move_slots; }
 constexpr CommandTag tag_of(const EndHandOver&) { return CommandTag::end_hand_over; }
 constexpr CommandTag tag_of(const MovePartitions&) { return CommandTag::move_partitions; }
+constexpr CommandTag tag_of(const SetMember&) { return CommandTag::set_member; }
+constexpr CommandTag tag_of(const ConvertQueue&) { return CommandTag::convert_queue; }
 
 template <class Kind>
 bool read(std::string_view record, Command& command) {

@@ -130,11 +130,20 @@ void fields(IsOne<EpochHistory> auto& history, Visitor& visit) {
   visit.number(19, history.epoch_revision.value);
   visit.number(20, history.reduced_revision.value);
 }
-void history_fields(const Sparse<EpochHistory>& history, CatalogFieldWriter& visit) { fields(*history, visit); }
-void history_fields(Sparse<EpochHistory>& history, CatalogFieldReader& visit) {
-  EpochHistory read = *history;
+
+template <class Visitor>
+void fields(IsOne<MemberGroup> auto& group, Visitor& visit) {
+  visit.numbers(28, group.joining, limits::kNodesMax);
+  visit.numbers(29, group.leaving, limits::kNodesMax);
+  visit.flag(30, group.is_converted);
+  visit.number(31, group.initial_size);
+}
+
+void sparse_fields(const auto& sparse, CatalogFieldWriter& visit) { fields(*sparse, visit); }
+void sparse_fields(auto& sparse, CatalogFieldReader& visit) {
+  auto read = *sparse;
   fields(read, visit);
-  if (read != *history) history.edit() = std::move(read);
+  if (read != *sparse) sparse.edit() = std::move(read);
 }
 
 template <class Visitor>
@@ -182,8 +191,9 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(14, queue.mirrors_version);
   visit.flag(15, queue.syncing);
   type_field(16, queue.type, visit);
-  history_fields(queue.history, visit);
+  sparse_fields(queue.history, visit);
   partitioning_fields(queue.partitioning, visit);
+  sparse_fields(queue.group, visit);
 }
 
 void kind_field(FieldNumber field, const DestinationKind& kind, CatalogFieldWriter& visit) {
@@ -220,6 +230,8 @@ void fields(IsOne<CatalogCounters> auto& counters, Visitor& visit) {
   visit.number(11, counters.generations.queues.value);
   visit.number(12, counters.feature_level);
   visit.records(13, counters.generations.starts, kGenerationsMax);
+  visit.numbers(14, counters.generations.joined, limits::kNodesMax);
+  visit.number(15, counters.members_version);
 }
 
 template <class Definition>

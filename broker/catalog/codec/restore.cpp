@@ -150,6 +150,8 @@ class Catalog::Restorer {
         mirrors.push_back(node);
     for (const NodeId node : queue.in_sync)
       if (contains(mirrors, node) && !contains(in_sync, node)) in_sync.push_back(node);
+    if (!queue.group->joining.empty())
+      std::erase_if(queue.group.edit().joining, [&](NodeId node) { return !contains(mirrors, node); });
     if (mirrors == queue.mirrors && in_sync == queue.in_sync) return;
     add_warning(warnings_, "recovery: queue " + in_quotes(queue.name) + " had invalid mirrors, which were removed");
     queue.mirrors = std::move(mirrors);

@@ -18,7 +18,7 @@ enum class PolicyKind : std::uint8_t { user, operators };
 enum class ApplyTo : std::uint8_t { all, queues, exchanges, classic_queues, quorum_queues, streams };
 
 // The values are on disk. A stored one may be missing here, or have no implementation (queue/queue_types.hpp).
-enum class QueueType : std::uint8_t { classic, quorum, stream, unknown = 255 };
+enum class QueueType : std::uint8_t { classic, quorum, stream, delayed, unknown = 255 };
 
 struct PolicyDefinition {
   VhostId vhost;

@@ -19,7 +19,8 @@ std::uint32_t as_count(std::size_t size) { return static_cast<std::uint32_t>(siz
 }  // namespace
 
 void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
-  if (closed_) return confirms_.accept(enqueue, false);
+  if (closed_)
+    return effects.majority == Majority::not_needed ? confirms_.accept(enqueue, false) : confirms_.reject(enqueue);
   if (held_during_delete_ != nullptr) return held_during_delete_->push_back(std::move(enqueue));
   if (enqueue.is_numbered() && !admit(enqueue, effects)) return;
   if (partition_ != nullptr && !partition_->accepts(enqueue)) return nack(enqueue);
@@ -44,9 +45,9 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
                                           (partition_ == nullptr || partition_->is_open(*consumers_))
                                       ? consumers_->next(effects.deferred_consumers, messages_.ref().id)
                                       : nullptr;
-  // A no-ack delivery is final, so the message needs neither the WAL nor a mirror.
-  const bool is_recorded =
-      (messages_.needs_wal(*enqueue.message) || messages_.is_mirrored()) && !(consumer != nullptr && consumer->no_ack);
+  // A no-ack delivery is final, so the message needs neither the WAL nor a mirror, unless a majority must agree.
+  const bool is_final = consumer != nullptr && consumer->no_ack && effects.majority == Majority::not_needed;
+  const bool is_recorded = (messages_.needs_wal(*enqueue.message) || messages_.is_mirrored()) && !is_final;
   confirms_.accept(enqueue, is_recorded);
   QueuedMessage queued = messages_.accept(std::move(enqueue.message), enqueue.redelivered, deadline);
   effects.count(&MessageCounts::publish);
@@ -133,7 +134,7 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
   reply.no_ack = get.no_ack;
   reply.gone = closed_;
   const ConsumerChannel channel{get.session, get.channel};
-  if (messages_.ready().empty() ||
+  if (messages_.ready().empty() || effects.majority == Majority::lost ||
       (partition_ != nullptr && !(partition_->may_serve(channel, {}) && partition_->park_waiting()))) {
     effects.count(&MessageCounts::get_empty);
     reply.remaining = as_count(ready_count());
@@ -268,6 +269,7 @@ void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueE
 }
 
 void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most) {
+  has_requeued_ |= effects.majority == Majority::lost;  // each end_batch() tries again
   if (has_requeued_ || consumers_ == nullptr) return;
   consumers_->begin_deliveries(now.instant_ms);
   if (partition_ != nullptr && !partition_->may_serve(consumers_->active())) return;

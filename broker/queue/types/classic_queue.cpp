@@ -88,6 +88,7 @@ void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
 void ClassicQueue::tick(const Now& now, QueueEffects& effects) {
   if (closed_) return;
   discard_expired(now.instant_ms, effects);
+  if (effects.majority == Majority::lost) touch(now.instant_ms);
   const bool expired = limits_ != nullptr && consumers() == 0 && limits_->expiry() <= now.instant_ms;
   if (expired || (is_awaiting_consumers() && await_consumers_until_ <= now.instant_ms)) report_unused(effects);
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/assignment/members.hpp"
 #include "cluster/controller/members/resignation.hpp"
 
 namespace warren::cluster {
@@ -41,8 +42,10 @@ bool has_queues_to_transfer(const ClusterView& view) {
   if (!view.has_registered() || !view.self()->running || view.catalog.queues_of(self) == 0) return false;
   bool any = false;
   view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    view.catalog.for_each_queue_and_partition(
-        vhost.id, [&](const broker::QueueDefinition& queue) { any |= queue.owner == self && !queue.in_sync.empty(); });
+    view.catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+      any |=
+          queue.owner == self && !queue.in_sync.empty() && (!queue.has_members() || has_majority(view.catalog, queue));
+    });
   });
   return any;
 }
@@ -89,7 +92,9 @@ void Announcements::announce_up(const ClusterView& view, Instant now, StepEffect
   // Only as a voter, because a running node counts towards quorums.
   if (!serves_ || is_shutting_down_ || view.self() == nullptr || !view.raft.leader || !view.is_voter()) return;
   if (view.is_paused || (view.handling.keeps_partitions_separate() && view.tracker.must_wait())) return;
-  if (view.has_registered() && view.self()->running && !unreported_epochs_) return;
+  const bool has_joined = !are_members_suspended(view.catalog) ||
+                          warren::contains(view.catalog.counters().generations.joined, view.identity.self);
+  if (view.has_registered() && view.self()->running && !unreported_epochs_ && has_joined) return;
   if (announced_at_ != 0 && now < announced_at_ + kAnnounceEach_ms) return;
   if (view.proposals.contains(up_) || is_losing_queues(view)) return;
   announced_at_ = std::max<Instant>(now, 1);

@@ -1,0 +1,223 @@
+#include "broker/catalog/assignment/member_commands.hpp"
+
+#include <string>
+#include <utility>
+
+#include "base/mutants.hpp"
+#include "broker/catalog/assignment/assigner.hpp"
+#include "broker/partitions/partitions.hpp"
+#include "broker/queue/arguments.hpp"
+#include "broker/queue/queue_types.hpp"
+
+namespace warren::broker {
+namespace {
+
+// A log in which the queues have resumed is ahead of every log from before, however many changes that one has.
+constexpr std::uint64_t kVersionsPerResumption = std::uint64_t{1} << 40;
+
+CheckError check_changeable(const Catalog& catalog, const QueueRecord* queue) {
+  if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
+  if (!are_members_suspended(catalog)) return {};
+  return precondition_failed("the members of queues cannot change until a majority of the nodes has rejoined");
+}
+
+// Leaves out the arguments that only tune the former type.
+amqp::Table converted_arguments(amqp::Table arguments, QueueType type) {
+  for (const std::string_view name : {"x-queue-mode", "x-queue-version", "x-queue-master-locator",
+                                      "x-quorum-initial-group-size", "x-max-in-memory-length", "x-max-in-memory-bytes"})
+    arguments.erase(name);
+  arguments.set(std::string(kQueueTypeArgument), amqp::Value(queue_type_name(type)));
+  return arguments;
+}
+
+CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queue, QueueType type) {
+  const std::string& vhost = catalog.vhost(queue.vhost)->name;
+  const auto refusal = [&](const std::string& reason) {
+    return precondition_failed("cannot convert " + describe_queue(queue.name, vhost) + ": " + reason);
+  };
+  const auto is_convertible = [](QueueType one) { return one == QueueType::classic || one == QueueType::quorum; };
+  if (!is_convertible(queue.type) || !is_convertible(type))
+    return refusal("only classic and quorum queues can be converted into each other");
+  if (!queue.survives_restart() || queue.auto_delete)
+    return refusal("a quorum queue is durable, and neither exclusive nor auto-delete");
+  if (auto checked = check_arguments(queue.name, vhost, converted_arguments(queue.arguments, type)); !checked)
+    return refusal(checked.error().text);
+  bool is_down = false;
+  for_each_partition(catalog, queue, [&](const QueueDefinition& one) { is_down |= !catalog.node_running(one.owner); });
+  return is_down ? CheckError(refusal("its owner is down")) : CheckError();
+}
+
+}  // namespace
+
+CheckError Catalog::MemberCommands::execute(const SetMember& command) {
+  QueueRecord* queue = catalog_.topology_.queue(command.queue);
+  if (CheckError error = check_changeable(catalog_, queue)) return error;
+  const QueueDefinition& definition = queue->definition;
+  const std::string phrase = describe_queue(definition.name, catalog_.vhost(definition.vhost)->name);
+  if (!definition.has_members()) return precondition_failed(phrase + " is a classic queue, and has no members");
+  MemberRoles roles(definition);
+  const NodeId node = command.node;
+  const bool has_copy = definition.owner == node || definition.mirrored_by(node);
+  if (command.is_member && has_copy) {
+    std::erase(roles.group.leaving, node);
+  } else if (command.is_member) {
+    if (!catalog_.node_running(node) || catalog_.node(node)->kind == NodeKind::witness)
+      return precondition_failed("a new member of " + phrase + " must be a running node, and no witness");
+    roles.assignment.mirrors.push_back(node);
+    (mutant("count_joining_member") ? roles.assignment.in_sync : roles.group.joining).push_back(node);
+  } else if (contains(roles.group.joining, node)) {
+    roles.forget(node);
+  } else if (has_copy && !contains(roles.group.leaving, node)) {
+    if (members_of(definition).size() <= roles.group.leaving.size() + 1)
+      return precondition_failed("that node is the last member of " + phrase);
+    roles.group.leaving.push_back(node);
+  }
+  apply(*queue, std::move(roles));
+  return {};
+}
+
+CheckError Catalog::MemberCommands::execute(const ConvertQueue& command) {
+  QueueRecord* queue = catalog_.topology_.queue(command.queue);
+  if (CheckError error = check_changeable(catalog_, queue)) return error;
+  const QueueDefinition& first = *catalog_.queue(queue->definition.whole_id());
+  if (first.type == command.type) return {};
+  if (CheckError error = check_convertible(catalog_, first, command.type)) return error;
+  for_each_partition(catalog_, first,
+                     [&](const QueueDefinition& one) { convert(*catalog_.topology_.queue(one.ref.id), command.type); });
+  ++catalog_.counters_.members_version;
+  return {};
+}
+
+// The owner and the in-sync mirrors have the confirmed messages under both types, so the epoch continues.
+void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
+  const std::size_t first = changes_.size();
+  QueueDefinition& definition = queue.definition;
+  definition.type = type;
+  definition.arguments = converted_arguments(std::move(definition.arguments), type);
+  definition.group.edit() = {.is_converted = true};
+  queue.policy = {};
+  MemberRoles roles(definition);
+  QueueAssignment& next = roles.assignment;
+  if (definition.has_members()) {
+    for (const NodeId node : further_members(catalog_, definition, members_of(definition)))
+      next.mirrors.push_back(node);
+    roles.group.joining = next.mirrors;
+    apply(queue, std::move(roles));
+  } else {
+    for (std::vector<NodeId>* nodes : {&next.mirrors, &next.in_sync})
+      std::erase_if(*nodes, [this](NodeId node) { return !catalog_.node_running(node); });
+    Assigner assigner(catalog_, changes_);
+    assigner.apply(queue, std::move(next));
+    assigner.reassign(queue);
+  }
+  report(definition, first);
+}
+
+void Catalog::MemberCommands::apply(QueueRecord& queue, MemberRoles roles) {
+  roles.update(catalog_);
+  const std::size_t first = changes_.size();
+  Assigner(catalog_, changes_).apply(queue, std::move(roles.assignment));
+  if (roles.group == *queue.definition.group) return;
+  queue.definition.group.edit() = std::move(roles.group);
+  report(queue.definition, first);
+}
+
+void Catalog::MemberCommands::report(const QueueDefinition& queue, std::size_t first) {
+  if (changes_.size() == first)
+    changes_.push_back(MirrorsChanged{queue.ref.id, queue.mirrors, queue.in_sync, queue.syncing});
+}
+
+void Catalog::MemberCommands::update(QueueRecord& queue) {
+  const QueueDefinition& definition = queue.definition;
+  MemberRoles roles(definition);
+  // A destination that is no member replaces the owner.
+  if (const NodeId to = definition.partitioning->destination; to && !definition.mirrored_by(to)) {
+    roles.assignment.mirrors.push_back(to);
+    roles.group.joining.push_back(to);
+    if (!contains(roles.group.leaving, definition.owner)) roles.group.leaving.push_back(definition.owner);
+  }
+  apply(queue, std::move(roles));
+}
+
+bool Catalog::MemberCommands::loses(const QueueDefinition& queue, NodeId node) const {
+  if (queue.owner != node && !contains(queue.in_sync, node)) return false;
+  MemberRoles roles(queue);
+  roles.update(catalog_);
+  return roles.assignment.owner != queue.owner || roles.assignment.in_sync != queue.in_sync;
+}
+
+std::vector<QueueRecord*> Catalog::MemberCommands::queues_where(const Topology::QueueFilter& wanted) const {
+  const Topology& topology = catalog_.topology_;
+  return topology.oldest_queues(topology.record_count(), [&](const QueueRecord& queue) {
+    return queue.definition.has_members() && wanted(queue);
+  });
+}
+
+void Catalog::MemberCommands::on_node_up(NodeId node) {
+  if (catalog_.counters_.members_version == 0) return;
+  const auto is_affected = [&](const QueueRecord& queue) {
+    return queue.definition.owner == node || contains(queue.definition.in_sync, node);
+  };
+  for (QueueRecord* queue : queues_where(is_affected)) update(*queue);
+}
+
+std::vector<QueueRecord*> Catalog::MemberCommands::shared_with(NodeId node) const {
+  return queues_where([node](const QueueRecord& record) {
+    const QueueDefinition& queue = record.definition;
+    return queue.owner == node ? !queue.mirrors.empty() : queue.mirrored_by(node);
+  });
+}
+
+void Catalog::MemberCommands::readmit(NodeId node, const std::vector<QueueRecord*>& queues) {
+  for (QueueRecord* queue : queues) {
+    MemberRoles roles(queue->definition);
+    roles.assignment.mirrors.push_back(node);
+    apply(*queue, std::move(roles));
+  }
+}
+
+// ---- forced recovery ----
+
+void Catalog::MemberCommands::on_generation_joined(NodeId node) {
+  std::vector<NodeId>& joined = catalog_.counters_.generations.joined;
+  if (!joined.empty() && !contains(joined, node)) {
+    std::erase_if(joined, [this](NodeId one) { return catalog_.node(one) == nullptr; });
+    joined.push_back(node);
+    changes_.push_back(GenerationJoined{node});
+  }
+  resume_with_majority();
+}
+
+void Catalog::MemberCommands::resume_with_majority() {
+  const auto running = std::ranges::count_if(catalog_.counters_.generations.joined,
+                                             [this](NodeId node) { return catalog_.node_running(node); });
+  if (2 * static_cast<std::size_t>(running) > catalog_.node_count()) resume();
+}
+
+// The new epochs are above all that the nodes have reported from their former generations.
+void Catalog::MemberCommands::resume() {
+  catalog_.counters_.generations.joined.clear();
+  const std::vector<QueueRecord*> queues = queues_where([](const QueueRecord&) { return true; });
+  if (!queues.empty()) catalog_.counters_.members_version += kVersionsPerResumption;
+  for (QueueRecord* queue : queues) {
+    const NodeId owner = queue->definition.owner;
+    update(*queue);
+    if (queue->definition.owner == owner) Assigner(catalog_, changes_).bump_epoch(*queue, owner);
+  }
+}
+
+void Catalog::MemberCommands::resume_alone(NodeId node) {
+  for (QueueRecord* queue : shared_with(node)) {
+    const QueueDefinition& definition = queue->definition;
+    const auto running = std::ranges::count_if(members_of(definition),
+                                               [&](NodeId one) { return one == node || catalog_.node_running(one); });
+    if (static_cast<std::size_t>(running) >= majority_of(definition)) continue;
+    if (definition.owner != node && !contains(definition.in_sync, node)) continue;
+    MemberRoles roles(definition);
+    roles.reduce_to(node);
+    apply(*queue, std::move(roles));
+  }
+  resume();
+}
+
+}  // namespace warren::broker

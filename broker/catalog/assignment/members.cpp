@@ -1,0 +1,143 @@
+#include "broker/catalog/assignment/members.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "base/limits.hpp"
+#include "base/mutants.hpp"
+#include "broker/catalog/catalog.hpp"
+
+namespace warren::broker {
+namespace {
+
+bool keeps_its_queues(const Catalog& catalog, NodeId id) {
+  const NodeDefinition* node = catalog.node(id);
+  return node != nullptr && node->running && node->leaving == NodeExit::none;
+}
+
+bool is_good_owner(const Catalog& catalog, const MemberGroup& group, NodeId node) {
+  return keeps_its_queues(catalog, node) && !catalog.node(node)->draining && !contains(group.leaving, node);
+}
+
+template <class Wanted>
+NodeId first_node(const std::vector<NodeId>& nodes, const Wanted& wanted) {
+  const auto found = std::ranges::find_if(nodes, wanted);
+  return found == nodes.end() ? NodeId() : *found;
+}
+
+std::size_t initial_size_of(const QueueDefinition& queue) {
+  const bool is_stream = queue.type == QueueType::stream;
+  const amqp::Value* argument =
+      queue.arguments.find(is_stream ? "x-initial-cluster-size" : "x-quorum-initial-group-size");
+  if (const std::int64_t size = argument == nullptr ? 0 : amqp::as_integer(*argument).value_or(0); size > 0)
+    return static_cast<std::size_t>(size);
+  if (queue.group->initial_size != 0) return queue.group->initial_size;
+  return is_stream ? limits::kNodesMax : kDefaultGroupSize;
+}
+
+}  // namespace
+
+std::vector<NodeId> members_of(const QueueDefinition& queue) {
+  std::vector<NodeId> members{queue.owner};
+  for (const NodeId node : queue.mirrors)
+    if (!contains(queue.group->joining, node)) members.push_back(node);
+  return members;
+}
+
+std::vector<NodeId> online_members(const Catalog& catalog, const QueueDefinition& queue) {
+  std::vector<NodeId> members = members_of(queue);
+  std::erase_if(members, [&](NodeId node) { return !catalog.node_reachable(node); });
+  return members;
+}
+
+bool has_majority(const Catalog& catalog, const QueueDefinition& queue) {
+  if (are_members_suspended(catalog)) return false;
+  if (catalog.node_count() != 0 && !catalog.node_reachable(queue.owner)) return false;
+  const auto online = std::ranges::count_if(queue.mirrors, [&](NodeId node) {
+    return catalog.node_reachable(node) && !contains(queue.group->joining, node);
+  });
+  return 1 + static_cast<std::size_t>(online) >= majority_of(queue);
+}
+
+bool are_members_suspended(const Catalog& catalog) { return !catalog.counters().generations.joined.empty(); }
+
+std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinition& queue,
+                                    const std::vector<NodeId>& copies) {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const NodeDefinition& node) {
+    if (node.kind != NodeKind::witness && !contains(copies, node.id)) nodes.push_back(node.id);
+  });
+  nodes = preferred_order(queue.ref.id, std::move(nodes));
+  std::ranges::stable_sort(nodes, {}, [&](NodeId node) {
+    return std::pair(!keeps_its_queues(catalog, node), catalog.node(node)->draining);
+  });
+  nodes.resize(std::min(nodes.size(), std::max(initial_size_of(queue), copies.size()) - copies.size()));
+  return nodes;
+}
+
+void choose_members(const Catalog& catalog, QueueDefinition& queue) {
+  queue.in_sync = queue.mirrors = further_members(catalog, queue, {queue.owner});
+  queue.group = {};
+  MemberRoles roles(queue);
+  roles.update(catalog);
+  queue.owner = roles.assignment.owner;
+  queue.mirrors = std::move(roles.assignment.mirrors);
+  queue.in_sync = std::move(roles.assignment.in_sync);
+  queue.mirrors_version = queue.mirrors.empty() ? 0 : 1;
+}
+
+NodeId successor_of_leaving_owner(const Catalog& catalog, const QueueDefinition& queue) {
+  if (!contains(queue.group->leaving, queue.owner) || queue.partitioning->destination) return {};
+  return first_node(queue.in_sync, [&](NodeId node) { return is_good_owner(catalog, *queue.group, node); });
+}
+
+void MemberRoles::update(const Catalog& catalog) {
+  std::vector<NodeId>& in_sync = assignment.in_sync;
+  std::erase_if(group.joining, [&](NodeId node) { return contains(in_sync, node); });
+  if (are_members_suspended(catalog)) return;
+  const auto runs = [&](NodeId node) { return keeps_its_queues(catalog, node); };
+  if (!runs(assignment.owner)) {
+    NodeId next = first_node(in_sync, [&](NodeId node) { return is_good_owner(catalog, group, node); });
+    if (!next) next = first_node(in_sync, runs);
+    if (!next) return;
+    promote(next);
+  }
+  for (const NodeId node : std::vector(group.leaving)) {
+    const std::size_t complete_copies = in_sync.size() + (contains(in_sync, node) ? 0 : 1);
+    if (node != assignment.owner && 2 * complete_copies > member_count() - 1) forget(node);
+  }
+  for (const NodeId node : std::vector(in_sync))
+    if (!runs(node)) leave_in_sync_set(node);
+}
+
+void MemberRoles::leave_in_sync_set(NodeId node) {
+  if (2 * assignment.in_sync.size() > member_count() || mutant("shrink_below_majority"))
+    std::erase(assignment.in_sync, node);
+}
+
+void MemberRoles::forget(NodeId node) {
+  if (node == assignment.owner && !assignment.mirrors.empty())
+    promote(assignment.in_sync.empty() ? assignment.mirrors.front() : assignment.in_sync.front());
+  for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync, &group.joining, &group.leaving})
+    std::erase(*nodes, node);
+  if (group.leaving.size() > assignment.mirrors.size()) std::erase(group.leaving, assignment.owner);
+}
+
+void MemberRoles::reduce_to(NodeId node) {
+  if (node != assignment.owner) promote(node);
+  assignment.in_sync.clear();
+  group.joining = assignment.mirrors;
+  group.leaving.clear();
+}
+
+void MemberRoles::promote(NodeId mirror) {
+  for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync}) {
+    std::erase(*nodes, mirror);
+    nodes->push_back(assignment.owner);
+  }
+  std::erase(group.joining, mirror);
+  assignment.owner = mirror;
+}
+
+}  // namespace warren::broker

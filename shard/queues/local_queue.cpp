@@ -1,0 +1,29 @@
+#include "shard/queues/local_queue.hpp"
+
+#include <utility>
+
+#include "broker/queue/queue_types.hpp"
+
+namespace warren::shard {
+
+LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now)
+    : ref(definition.ref),
+      queue(broker::queue_type_info(definition.type).make(definition.ref, settings, now)),
+      paged(queue->messages()),
+      has_members(settings.has_members) {
+  set_dead_letter_target(settings.dead_letter);
+}
+
+void LocalQueue::set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target) {
+  dead_letter_target = target ? std::make_unique<broker::DeadLetterTarget>(*target) : nullptr;
+}
+
+void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
+  broker::mark_redelivered(contents, paged.messages.levels(), contested);
+  if (contents.storage != nullptr && contents.storage->senders() != nullptr)
+    contents.storage->senders()->contest(contested);
+  copied_end = contents.next_position;
+  paged.messages.load(std::move(contents));
+}
+
+}  // namespace warren::shard

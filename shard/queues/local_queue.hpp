@@ -1,0 +1,43 @@
+// A queue that this shard owns, with everything that its host keeps about it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/counts/queue_traffic.hpp"
+#include "broker/queue/queue.hpp"
+#include "broker/queue/storage/paging_list.hpp"
+#include "mirror/replicator.hpp"
+#include "mirror/verification.hpp"
+
+namespace warren::shard {
+
+struct LocalQueue {
+  LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
+  void set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target);
+  // `contested`: see EpochHistory.
+  void load(broker::QueueContents contents, Epoch contested);
+
+  QueueRef ref;
+  std::unique_ptr<broker::Queue> queue;
+  broker::PagedMessages paged;
+  broker::PolicyList::EffectivePolicyPtr policy;                 // null: none
+  std::unique_ptr<broker::DeadLetterTarget> dead_letter_target;  // null: dead messages are dropped
+  std::unique_ptr<mirror::Replicator> replicator;                // null: it has no mirrors
+  std::unique_ptr<mirror::Verification> verification;            // null: none
+  std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
+  Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
+  Instant scheduled_ms = kNever;
+  Position copied_end = 0;
+  std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
+  std::uint32_t seen_changes = 0;  // see QueueSweep::changes_after()
+  broker::StatsInterval last_used = 0;
+  bool dirty = false;           // has had input in this batch
+  bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
+  bool is_pending = false;      // is in QueueHost::pending_
+  bool has_members;
+};
+
+}  // namespace warren::shard
