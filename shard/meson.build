@@ -18,7 +18,7 @@ shard_sources = files(
   'queues/divergent_messages.cpp',
   'queues/divergent_replay.cpp',
   'queues/local_queue.cpp',
-  'queues/member_publishes.cpp',
+  'flow/member_publishes.cpp',
   'queues/order_barriers.cpp',
   'queues/ownership.cpp',
   'queues/queue_host.cpp',

@@ -9,7 +9,7 @@
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "shard/queues/member_publishes.hpp"
+#include "shard/flow/member_publishes.hpp"
 
 namespace warren::shard {
 namespace {

@@ -25,10 +25,11 @@ SIMULATORS = {
     "failovers": "cluster-sim --mix failovers",
     "partitions": "cluster-sim --mix partitions",
     "registry": "cluster-sim --mix registry",
+    "quorum": "cluster-sim --mix quorum",
 }
 # The simulator for each group of mutants, and how many seeds it may need.
 SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
-SEARCHES |= {"partitions": "partitions", "registry": "registry"}
+SEARCHES |= {"partitions": "partitions", "registry": "registry", "quorum": "quorum"}
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 

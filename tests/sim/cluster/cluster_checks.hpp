@@ -34,7 +34,8 @@ struct Entity {
   RequestState deleted = RequestState::none;
   std::optional<std::size_t> dead_letters = {};  // of a queue with expiry: the queue that gets its dead letters
   bool gets_dead_letters = false;
-  std::uint64_t created_in = 0;  // generation of the log that committed it
+  bool requeues_to_tail = false;  // at times a quorum queue without a delivery limit
+  std::uint64_t created_in = 0;   // generation of the log that committed it
   std::uint64_t deleted_in = 0;
   std::uint64_t requested_in = 0;  // of a client's queue: catalog_generation() of its node when it was declared
   Revision created_at = {};        // of the catalog that reported the commit

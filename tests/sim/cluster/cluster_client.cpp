@@ -20,6 +20,7 @@ constexpr std::uint16_t kPrefetch = 3;
 constexpr std::uint64_t kPaddingMax = 300;
 constexpr char kPadding = '.';
 constexpr std::uint64_t kExpiryMsMax = 400;
+constexpr std::int32_t kUnreachedDeliveryLimit = 1'000'000;
 
 }  // namespace
 
@@ -158,7 +159,8 @@ void ClusterClient::declare(const Member& server) {
   Entity queue;
   queue.type = EntityType::queue;
   // Mirrored always ("m") or at times ("g"), see mirrors/mirror_work.cpp.
-  const char* kind = mirrors_ != nullptr && rng_.one_in(2) ? "m" : "g";
+  char kind = mirrors_ != nullptr && rng_.one_in(2) ? 'm' : 'g';
+  if (quorum_ != nullptr && !rng_.one_in(3)) kind = kQuorumPrefix;
   queue.name = fmt::format("{}{}q{}", kind, number_, ++declared_);
   queue.owner = server.identity.self;
   queue.of_client = true;
@@ -166,6 +168,12 @@ void ClusterClient::declare(const Member& server) {
   queue.created = RequestState::sent;
   amqp::Table arguments;
   if (rng_.one_in(3)) queue.dead_letters = choose_dead_letter_target(arguments);
+  queue.requeues_to_tail = quorum_ != nullptr && (kind != kQuorumPrefix || rng_.one_in(3));
+  if (kind == kQuorumPrefix) {
+    arguments.set("x-queue-type", std::string_view("quorum"));
+    if (rng_.one_in(3)) arguments.set("x-quorum-initial-group-size", static_cast<std::int32_t>(1 + rng_.below(5)));
+    if (!queue.requeues_to_tail) arguments.set("x-delivery-limit", kUnreachedDeliveryLimit);
+  }
   requested_queue_ = checks_.entities().size();
   declaring_ = true;
   checks_.entities().push_back(queue);
@@ -204,7 +212,8 @@ void ClusterClient::publish_to(const Member& server, std::size_t queue) {
   const std::size_t message = checks_.publishes().size();
   const bool transient = mirrors_ != nullptr && rng_.one_in(3);
   const std::uint64_t sender = connections_ << 8 | number_;
-  checks_.publishes().push_back({.queue = queue, .transient = transient, .sender = sender});
+  const bool stores_all = entities[queue].name.starts_with(kQuorumPrefix);
+  checks_.publishes().push_back({.queue = queue, .transient = transient && !stores_all, .sender = sender});
   if (mirrors_ != nullptr) mirrors_->published(message, server);
   unconfirmed_.emplace(++published_, Unconfirmed{message, sim_.now});
   std::string body = fmt::format("{}", message);
@@ -363,6 +372,7 @@ void ClusterClient::confirm(std::uint64_t tag, bool multiple, bool good) {
     const std::size_t message = first->second.message;
     checks_.publishes()[message].confirmed = good;
     if (mirrors_ != nullptr && good) mirrors_->confirmed(message, *server_);
+    if (quorum_ != nullptr && good) quorum_->on_confirmed(message);
     if (mirrors_ != nullptr && !good) mirrors_->nacked(message);
     sim_.log("g{}: message {} is {}", number_, message, good ? "kept" : "nacked");
     ++checks_.counts[good ? "messages confirmed" : "messages nacked"];

@@ -15,14 +15,16 @@
 #include "tests/sim/cluster/cluster_checks.hpp"
 #include "tests/sim/cluster/connection.hpp"
 #include "tests/sim/cluster/mirrors/mirror_checks.hpp"
+#include "tests/sim/cluster/quorum/quorum_work.hpp"
 
 namespace warren::sim::multi_node {
 
 class ClusterClient final : public Connection, WireListener {
  public:
-  // `mirrors`: null in the mix without mirrored queues.
-  ClusterClient(SimContext& sim, ClusterChecks& checks, MirrorChecks* mirrors, std::uint32_t number, std::uint64_t seed)
-      : sim_(sim), checks_(checks), mirrors_(mirrors), number_(number), rng_(seed) {}
+  // `mirrors`: null in the mix without mirrored queues. `quorum`: null without quorum queues.
+  ClusterClient(SimContext& sim, ClusterChecks& checks, MirrorChecks* mirrors, std::uint32_t number, std::uint64_t seed,
+                QuorumWork* quorum)
+      : sim_(sim), checks_(checks), mirrors_(mirrors), quorum_(quorum), number_(number), rng_(seed) {}
 
   void connect(MemberIndex at, SessionId session) override;
   void on_disconnect() override;
@@ -83,6 +85,7 @@ class ClusterClient final : public Connection, WireListener {
   SimContext& sim_;
   ClusterChecks& checks_;
   MirrorChecks* mirrors_;
+  QuorumWork* quorum_;
   const Member* server_ = nullptr;            // during on_bytes()
   const broker::Catalog* catalog_ = nullptr;  // likewise
   Micros disc_seen_at_ = 0;

@@ -30,7 +30,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
       burst_rng_(seed),
       thread_rng_(Rng(~seed).next()),
       restart_rng_(Rng(seed).next()),
-      mix_(mix == Mix::failovers ? Mix::mirrors : mix),
+      mix_(mix == Mix::failovers || mix == Mix::quorum ? Mix::mirrors : mix),
       with_story_(with_story),
       sim_(with_story),
       checks_(sim_),
@@ -53,10 +53,11 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   plan_triggered_faults();
   if (mix_ == Mix::mirrors) plan_mirror_faults();
   if (mix == Mix::failovers) scenario_ = Scenario::failovers;
+  if (mix == Mix::quorum) quorum_.emplace(*this, rng_.next());
   const bool two = scenario_ == Scenario::split;
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
-  if (!is_for_counting) nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(6);
+  if (!is_for_counting) nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(quorum_ ? 4 : 6);
   create_members(nodes);
   if (is_for_counting) return;
   if (mix == Mix::partitions) {
@@ -71,7 +72,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
   for (std::uint32_t number = clients; number > 0; --number)
     clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,
-                                                       number, rng_.next()));
+                                                       number, rng_.next(), quorum_ ? &*quorum_ : nullptr));
   for (const auto& client : clients_) connections_.push_back(client.get());
 }
 

@@ -1,4 +1,4 @@
-// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions|registry] [--story]:
+// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions|registry|quorum] [--story]:
 // simulates one cluster per seed. Exits with 1 if a check fails. With --count-messages NODES it counts the messages
 // between nodes.
 #include <fmt/core.h>
@@ -48,6 +48,8 @@ std::optional<Options> read_options(int count, char** arguments) {
       options.mix = warren::sim::multi_node::Mix::partitions;
     else if (argument == "--mix" && std::string_view(value) == "registry")
       options.mix = warren::sim::multi_node::Mix::registry;
+    else if (argument == "--mix" && std::string_view(value) == "quorum")
+      options.mix = warren::sim::multi_node::Mix::quorum;
     else if (argument != "--mutant" || !warren::enable_mutant(value))
       return std::nullopt;
   }
@@ -63,7 +65,7 @@ int main(int count, char** arguments) {
   const std::optional<Options> options = read_options(count, arguments);
   if (!options) {
     fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
-    fmt::print("MIX: mirrors, failovers, membership, partitions or registry\n");
+    fmt::print("MIX: mirrors, failovers, membership, partitions, registry or quorum\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
     return 64;

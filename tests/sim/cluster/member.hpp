@@ -52,6 +52,7 @@ struct Member {
   bool serving = false;                            // accepts clients
   bool busy = false;                               // its steps do little, and the next one comes late
   Instant clock_offset_ms = 0;
+  Micros wall_offset = 0;  // the error of its wall clock
   Micros frozen_until = 0;
   Micros thawed_at = 0;
   Micros started_at = 0;

@@ -20,6 +20,7 @@ sim_sources += files(
   'partitions/key_checks.cpp',
   'partitions/key_client.cpp',
   'partitions/partition_work.cpp',
+  'quorum/quorum_work.cpp',
   'restarts.cpp',
   'threads.cpp',
   'traffic.cpp',

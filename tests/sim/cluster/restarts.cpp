@@ -95,8 +95,14 @@ void World::end_partition() {
   const auto is_partitioned = [](const Member& member) {
     return member.up() && !member.controller()->view().tracker.partitioned().empty();
   };
-  const auto found =
-      std::ranges::find_if(members_, [&](const auto& one) { return is_partitioned(*one) && one->leads(); });
+  // No disc node gives up the log in which queues with members have changed last.
+  const auto version_of = [](const Member& member) { return member.shard->catalog().counters().members_version; };
+  const auto can_win = [&](const auto& one) {
+    return is_partitioned(*one) && one->leads() && std::ranges::none_of(members_, [&](const auto& other) {
+             return other->up() && other->disc() && knows(*one, *other) && version_of(*other) > version_of(*one);
+           });
+  };
+  const auto found = std::ranges::find_if(members_, can_win);
   if (found == members_.end()) return;
   const Member& winner = **found;
   sim_.log("an operator ends the partition in favour of {}", winner.identity.name);

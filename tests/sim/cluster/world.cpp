@@ -88,7 +88,7 @@ void World::note_disc_nodes() {
 
 Now World::clock(const Member& member) const {
   // The registry takes the times of its lists from wall clocks, so there these differ, by up to 100 ms.
-  const Micros wall = sim_.now + (registry_ ? member.clock_offset_ms : 0);
+  const Micros wall = sim_.now + (registry_ ? member.clock_offset_ms : member.wall_offset);
   return {sim_.now / kMilli + member.clock_offset_ms, kWallStart + wall / kSecond,
           static_cast<std::int32_t>(wall / kMilli % (kSecond / kMilli))};
 }
@@ -129,13 +129,21 @@ void World::feed_pending(Member& member, ShardIndex index) {
 void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   if (!member.up() || sim_.failed()) return;
   effects_.clear();
+  const broker::Catalog& catalog = member.threads[index].shard->catalog();
+  const broker::CatalogVersion version = catalog.version();
+  const bool is_routine =
+      std::holds_alternative<shard::ControlReceived>(input) || std::holds_alternative<shard::Tick>(input);
   member.threads[index].shard->step(std::move(input), clock(member), effects_);
   const bool has_controller = index == shard::kControllerShard;
   if (has_controller && trigger_each_ != 0) on_member_changed(member);
+  // Most steps are heartbeats, which change no queue.
+  const bool is_quiet =
+      is_routine && catalog.version() == version && effects_.wal_writes.empty() && effects_.peer_batches.empty();
+  if (quorum_) quorum_->observe(member, index, effects_);
   apply_effects(member, index, effects_);
   has_controller ? checks_.observe(member) : checks_.observe_copy(member, index);
   if (mix_ != Mix::mirrors) return;
-  mirrors_.observe(member, index);
+  if (!is_quiet) mirrors_.observe(member, index);
   inject_mirror_faults();
 }
 

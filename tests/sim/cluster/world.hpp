@@ -24,7 +24,9 @@
 #include "tests/sim/cluster/network.hpp"
 #include "tests/sim/cluster/outcome.hpp"
 #include "tests/sim/cluster/partitions/key_client.hpp"
+#include "tests/sim/cluster/quorum/quorum_work.hpp"
 #include "tests/sim/cluster/registry/registry_work.hpp"
+#include "tests/sim/cluster/world_events.hpp"
 
 namespace warren::sim::multi_node {
 
@@ -38,68 +40,11 @@ class World {
   Outcome count_messages();
 
  private:
+  friend class QuorumWork;
   friend class RegistryWork;
-  struct Control {
-    MemberIndex from = 0;
-    std::uint64_t to_process = 0;
-    NodeId sender;
-    std::string bytes;
-  };
-  struct BatchDue {
-    MemberIndex from = 0;
-  };
-  struct PostDue {  // a thread takes the oldest of what was posted to it
-    ShardIndex shard = 0;
-    std::uint64_t process = 0;
-  };
-  struct Wake {
-    ShardIndex shard = 0;
-  };
-  struct Restart {};        // the node restarts
-  struct CheckShutdown {};  // checks whether a stopping node may end
-  struct StreamReset {      // this node has reset its batch stream with another one
-    MemberIndex with = 0;
-    NodeId node;
-    std::uint64_t process = 0;
-  };
-  struct ProcessEnded {  // a process was killed: its host refuses connections
-    NodeId node;
-    std::uint64_t process = 0;
-  };
-  struct Fault {};
-  struct OperatorTurn {};
-  struct ClientTurn {
-    std::size_t client = 0;
-  };
-  struct Burst {  // a client publishes several messages at once to a queue that changes its owner
-    std::size_t client = 0;
-    std::size_t entity = 0;
-  };
-  struct ProcessCrash {
-    std::uint64_t process = 0;
-    CrashKind kind = CrashKind::process;
-    Micros down_for = 0;
-  };
-  struct HealNetwork {};
-  struct CheckTimeouts {};
-  struct NodeCrash {  // whatever process runs then
-    CrashKind kind = CrashKind::process;
-    Micros down_for = 0;
-  };
-  struct Deferred {  // an action of a process, unless it has ended by then; 0: of the world
-    std::uint64_t process = 0;
-    std::function<void()> run;
-  };
   struct Removal {  // a node that operators have removed from a cluster
     std::uint64_t generation = 0;
     NodeId node;
-  };
-  using WorldEvent =
-      std::variant<Control, BatchDue, PostDue, Wake, Restart, CheckShutdown, StreamReset, ProcessEnded, Fault,
-                   OperatorTurn, ClientTurn, ProcessCrash, HealNetwork, CheckTimeouts, NodeCrash, Burst, Deferred>;
-  struct ScheduledEvent {
-    MemberIndex index = 0;
-    WorldEvent event;
   };
   struct OperatorRequest {  // by an operator, to a node
     std::size_t entity = 0;
@@ -360,6 +305,7 @@ class World {
   std::vector<std::unique_ptr<KeyClient>> key_clients_;
   std::vector<Connection*> connections_;  // clients_ or key_clients_
   std::optional<RegistryWork> registry_;
+  std::optional<QuorumWork> quorum_;
   std::multimap<Micros, ScheduledEvent> schedule_;
   std::map<std::pair<MemberIndex, cluster::AdminRequestId>, OperatorRequest> pending_requests_;
   cluster::AdminRequestId requests_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/cluster/mirrors/restart_check.hpp"
+#include "tests/sim/cluster/quorum/quorum_work.hpp"
 
 namespace warren::sim::multi_node {
 namespace {
@@ -272,7 +273,7 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
   const Publish& publish = checks_.publishes()[number];
   const std::string& name = checks_.entities()[publish.queue].name;
   // Divergent messages are republished to the owner, and once more if the first result is unknown.
-  const bool replayed = replayed_.contains(number);
+  const bool replayed = replayed_.contains(number) && (!name.starts_with(kQuorumPrefix) || republished_.contains(name));
   if (replayed) ++checks_.counts["divergent messages replayed"];
   if (replayed && (redelivered || !publish.seen)) return;
   if (publish.seen) sim_.fail("a message is stored once", "message {} of {} was drained twice", number, name);
@@ -280,6 +281,7 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
     sim_.fail("unacked messages come back as redelivered", "message {} of {} is not", number, name);
   // A rejected message may still be on its way over a cut link, and arrive when the link is restored.
   if (!confirmed_.contains(number) || out_of_order_.contains(number)) return;
+  if (redelivered && checks_.entities()[publish.queue].requeues_to_tail) return;
   const std::size_t last = std::exchange(last_drained_[{publish.queue, publish.sender}], number);
   if (last > number) sim_.fail("publishers keep their order", "{} has {} before {}", name, last, number);
 }
@@ -310,6 +312,8 @@ void MirrorChecks::on_log_line(std::string_view line) {
   const std::size_t begin = line.find('\'') + 1;
   const std::string_view queue = line.substr(begin, line.find('\'', begin) - begin);
   if (line.find("messages republished to") != line.npos) replayed_late_.emplace(queue);
+  if (line.ends_with("be republished") && republished_.emplace(queue).second && queue.starts_with(kQuorumPrefix))
+    ++checks_.counts["quorum queues republished"];
 }
 
 void MirrorChecks::allow_loss_of_unknown(const broker::Catalog& catalog) {

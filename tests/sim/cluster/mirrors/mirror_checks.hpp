@@ -137,6 +137,7 @@ class MirrorChecks {
   std::map<std::size_t, std::uint64_t> published_in_;
   std::map<std::size_t, Micros> published_at_;
   std::set<std::string, std::less<>> replayed_late_;  // queues that got divergent messages after note_contents()
+  std::set<std::string, std::less<>> republished_;    // queues of which a node has found divergent messages
   std::set<std::size_t> replayed_;                    // publishes that may come from an abandoned generation
   std::set<std::size_t> out_of_order_;  // publishes that were republished, or outlasted the pause after a transfer
   std::map<std::size_t, broker::PositionSet> contents_;  // by entity

@@ -30,7 +30,7 @@ RegistryWork::RegistryWork(World& world, std::uint64_t seed)
 // ---- clients and operators ----
 
 void RegistryWork::take_turn(std::size_t number) {
-  world_.schedule(1 + random(250 * kMilli), 0, World::ClientTurn{number});
+  world_.schedule(1 + random(250 * kMilli), 0, ClientTurn{number});
   RegistryClient& client = clients_[number];
   const bool has_faults = !world_.faults_off_;
   Member& node = client.node() != nullptr ? *client.node() : *world_.members_[rng_.below(world_.members_.size())];
@@ -59,7 +59,7 @@ void RegistryWork::close(RegistryClient& client) {
   const auto arrive = [this, &node, process = node.identity.incarnation, gone = registry::ClientGone{client.id()}] {
     if (node.identity.incarnation == process) world_.feed(node, shard::RegistryInputs{{gone}});
   };
-  world_.schedule(1 + random(50 * kMilli), node.index, World::Deferred{0, arrive});
+  world_.schedule(1 + random(50 * kMilli), node.index, Deferred{0, arrive});
   client.disconnect();
 }
 

@@ -73,7 +73,9 @@ class Disk {
   // Decides the result of a change that fails once in `error_each`. Requires: alive().
   Fault next_fault(std::uint64_t error_each);
   bool read_fails() { return settings_.read_error_each != 0 && rng_.one_in(settings_.read_error_each); }
-  bool has_room(std::uint64_t bytes) const { return bytes <= free_bytes(); }
+  bool has_room(std::uint64_t bytes) const {
+    return settings_.capacity_bytes == kUnlimitedBytes || bytes <= free_bytes();
+  }
   Rng& rng() { return rng_; }
   SimValues& mutable_values() { return values_; }
 

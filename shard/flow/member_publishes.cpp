@@ -1,4 +1,4 @@
-#include "shard/queues/member_publishes.hpp"
+#include "shard/flow/member_publishes.hpp"
 
 #include <utility>
 #include <variant>
