@@ -69,6 +69,7 @@ class Reader {
   }
 
   std::uint16_t flags() const { return flags_; }
+  std::string_view rest() const { return left_; }
 
   // Returns the first error; trailing bytes are one.
   std::optional<DecodeError> finish() {
@@ -171,6 +172,28 @@ Result<Properties, DecodeError> decode_properties(std::string_view raw) {
 void encode_properties(const Properties& properties, ByteBuffer& out) {
   PropertiesWriter writer(out, flags_of(properties));
   each_property(properties, writer);
+}
+
+void copy_with_header(std::string_view raw, std::string_view name, std::int64_t value, ByteBuffer& out) {
+  Reader reader(raw);
+  store_big<std::uint16_t>(out.extend(sizeof(std::uint16_t)), reader.flags() | bit_of(Property::headers));
+  const std::string_view values = reader.rest();
+  std::string_view skipped;
+  reader(Property::content_type, skipped);
+  reader(Property::content_encoding, skipped);
+  out.append(values.substr(0, values.size() - reader.rest().size()));
+
+  std::string_view headers;
+  reader(Property::headers, headers);
+  out.extend(sizeof(std::uint32_t));
+  const std::size_t start = out.size();
+  copy_entries_except(headers, name, out);
+  *out.extend(1) = static_cast<char>(name.size());
+  out.append(name);
+  *out.extend(1) = 'l';
+  store_big(out.extend(sizeof value), value);
+  store_big(out.data() + start - sizeof(std::uint32_t), static_cast<std::uint32_t>(out.size() - start));
+  out.append(reader.rest());
 }
 
 }  // namespace warren::amqp

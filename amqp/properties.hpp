@@ -105,4 +105,8 @@ Result<Properties, DecodeError> decode_properties(std::string_view raw);
 // Appends flags and values, with reserved bits cleared. Requires: strings of at most 255 bytes, encodable headers.
 void encode_properties(const Properties& properties, ByteBuffer& out);
 
+// Appends the raw properties with an integer header, which replaces all headers of that name. Decodes no value.
+// Requires: valid properties, a name of at most 255 bytes.
+void copy_with_header(std::string_view raw, std::string_view name, std::int64_t value, ByteBuffer& out);
+
 }  // namespace warren::amqp

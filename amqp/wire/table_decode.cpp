@@ -46,6 +46,11 @@ class TableParser {
     return std::nullopt;
   }
 
+  void copy_except(std::string_view unwanted, ByteBuffer& out) {
+    for (std::string_view name, rest = left_; short_bytes(name) && any_value(nullptr, 0); rest = left_)
+      if (name != unwanted) out.append(rest.substr(0, rest.size() - left_.size()));
+  }
+
   DecodeError error() const { return error_; }
 
  private:
@@ -179,6 +184,10 @@ bool validate_table(std::string_view body, int depth) { return TableParser(body)
 
 std::optional<Value> find_in_table(std::string_view body, std::string_view name) {
   return TableParser(body).find(name);
+}
+
+void copy_entries_except(std::string_view body, std::string_view name, ByteBuffer& out) {
+  TableParser(body).copy_except(name, out);
 }
 
 }  // namespace warren::amqp

@@ -188,6 +188,9 @@ inline std::int64_t delivery_window_bytes(const Message& message) {
   return static_cast<std::int64_t>(message.body_bytes()) + limits::kDeliveryOverheadBytes;
 }
 
+// The header in which the session tells the client the counter of a delivery.
+enum class CounterKind : std::uint8_t { none, delivery_count, stream_offset };
+
 struct Delivery {
   MessageRef message;
   QueueRef queue;
@@ -195,6 +198,8 @@ struct Delivery {
   ChannelRef channel;
   ConsumerId consumer;
   bool redelivered = false;
+  CounterKind counter_kind = CounterKind::none;
+  std::uint64_t counter = 0;
 };
 
 // The queue has accepted the publishes first..last of the channel. One event covers a run of consecutive publishes.
@@ -242,6 +247,8 @@ struct GetReply {
   bool redelivered = false;
   bool no_ack = false;
   bool gone = false;  // the queue no longer exists
+  CounterKind counter_kind = CounterKind::none;
+  std::uint64_t counter = 0;
 };
 
 struct InspectReply {

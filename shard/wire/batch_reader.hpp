@@ -51,6 +51,14 @@ class BatchReader {
     value = byte != 0;
     if (byte > 1) reader_.mark_invalid();
   }
+  void flag_and_counter(bool& value, broker::CounterKind& kind, std::uint64_t& counter) {
+    const std::uint8_t byte = reader_.octet();
+    value = (byte & 1) != 0;
+    kind = static_cast<broker::CounterKind>(byte >> 1);
+    if (kind == broker::CounterKind::none) return;
+    if (kind > broker::CounterKind::stream_offset) return reader_.mark_invalid();
+    number(counter);
+  }
   template <class Choice>
   void choice(Choice& value, Choice last) {
     value = static_cast<Choice>(reader_.octet());

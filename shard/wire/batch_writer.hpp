@@ -49,6 +49,11 @@ class BatchWriter {
     at_ = broker::put_varint(at_, number < 0 ? ~shifted : shifted);
   }
   void flag(bool value) { *at_++ = value ? 1 : 0; }
+  // Without a counter this is a flag, which is all that nodes without quorum queues and streams can read.
+  void flag_and_counter(bool value, broker::CounterKind kind, std::uint64_t counter) {
+    *at_++ = static_cast<char>(static_cast<int>(kind) << 1 | (value ? 1 : 0));
+    if (kind != broker::CounterKind::none) number(counter);
+  }
   template <class Choice>
   void choice(Choice value, Choice /*last*/) {
     *at_++ = static_cast<char>(value);

@@ -175,7 +175,7 @@ void message_fields(Of<broker::Delivery> auto& item, auto& visit) {
   visit.number(item.position);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
-  visit.flag(item.redelivered);
+  visit.flag_and_counter(item.redelivered, item.counter_kind, item.counter);
 }
 
 constexpr WireTag tag_of(const broker::PublishConfirmed&) { return WireTag::publish_confirmed; }
@@ -223,7 +223,7 @@ void message_fields(Of<broker::GetReply> auto& item, auto& visit) {
   visit.number(item.position);
   visit.channel(item.channel);
   visit.number(item.remaining);
-  visit.flag(item.redelivered);
+  visit.flag_and_counter(item.redelivered, item.counter_kind, item.counter);
   visit.flag(item.no_ack);
   visit.flag(item.gone);
 }

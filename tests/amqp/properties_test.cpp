@@ -142,4 +142,19 @@ TEST_CASE("String properties may contain any bytes") {
 
 TEST_CASE("New properties are empty") { CHECK(encoded(Properties{}) == kNoProperties); }
 
+TEST_CASE("a copy with a header replaces that header and keeps all other properties") {
+  Properties forged = all_properties();
+  forged.headers.entries.insert(forged.headers.entries.begin(), 2, {"count", "forged"});
+  for (Properties properties : {Properties{}, Properties{.delivery_mode = 2}, all_properties(), forged}) {
+    ByteBuffer raw, copy, expected;
+    encode_properties(properties, raw);
+    copy_with_header(raw.view(), "count", 7, copy);
+    properties.has_headers = true;
+    properties.headers.erase("count");
+    properties.headers.set("count", std::int64_t{7});
+    encode_properties(properties, expected);
+    CHECK(copy.view() == expected.view());
+  }
+}
+
 }  // namespace warren::properties_test

@@ -65,6 +65,9 @@ MethodError on_reply_consumer_status(MethodContext& ctx, const ReplyConsumerStat
 void on_delivery(MethodContext& ctx, Delivery& delivery);
 // Sends a delivery that the prefetch limits allow.
 void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery);
+// Returns the message's properties, with the counter as a header if there is one. Valid until the next call.
+std::string_view delivered_properties(MethodContext& ctx, const Message& message, CounterKind kind,
+                                      std::uint64_t counter);
 // A queue has confirmed or rejected these publishes. Their confirms are sent at the end of the step.
 void record_confirms(MethodContext& ctx, std::uint64_t first, std::uint64_t last, bool rejected);
 void on_pause_ok(MethodContext& ctx, const PauseOk& paused);

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "amqp/frame_writer.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/channel/consumers.hpp"
@@ -201,7 +202,9 @@ MethodError on_get_reply(MethodContext& ctx, GetReply& answer) {
                              .exchange = answer.message->exchange(),
                              .routing_key = answer.message->routing_key(),
                              .message_count = answer.remaining});
-  write_content(ctx.session, channel.ref.number, answer.message);
+  amqp::append_content_header_frame(ctx.session.output.bytes(), channel.ref.number, answer.message->body_bytes(),
+                                    delivered_properties(ctx, *answer.message, answer.counter_kind, answer.counter));
+  write_body(ctx.session, channel.ref.number, answer.message);
   if (is_traced(ctx)) trace_delivery(ctx, *answer.message, answer.queue.id, answer.redelivered);
   return {};
 }

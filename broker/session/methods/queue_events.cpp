@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "amqp/frame_writer.hpp"
+#include "amqp/properties.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
@@ -35,6 +36,20 @@ void on_delivery(MethodContext& ctx, Delivery& delivery) {
     write_delivery(ctx, *consumer, delivery);
 }
 
+std::string_view delivered_properties(MethodContext& ctx, const Message& message, CounterKind kind,
+                                      std::uint64_t counter) {
+  if (kind == CounterKind::none) [[likely]]
+    return message.properties();
+  ByteBuffer& properties = ctx.step.properties;
+  properties.clear();
+  amqp::copy_with_header(message.properties(),
+                         kind == CounterKind::delivery_count ? "x-delivery-count" : "x-stream-offset",
+                         static_cast<std::int64_t>(counter), properties);
+  // A content header cannot be split, and a client closes the connection on a frame that is too large.
+  const bool fits = amqp::kContentHeadBytes + properties.size() <= ctx.session.body_frame_bytes();
+  return fits ? properties.view() : message.properties();
+}
+
 void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery) {
   Channel& channel = ctx.channel;
   if (!consumer.no_ack)
@@ -47,7 +62,9 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
   if (delivery.redelivered) ctx.count(&MessageCounts::redeliver);
   const Message& message = *delivery.message;
   amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, consumer.tag, ++channel.delivery_tag,
-                       delivery.redelivered, message.encoded_names(), message.properties(), message.body_bytes());
+                       delivery.redelivered, message.encoded_names(),
+                       delivered_properties(ctx, message, delivery.counter_kind, delivery.counter),
+                       message.body_bytes());
   write_body(ctx.session, channel.ref.number, delivery.message);
   if (is_traced(ctx)) [[unlikely]]
     trace_delivery(ctx, message, delivery.queue.id, delivery.redelivered);

@@ -29,6 +29,12 @@ class BatchPrinter {
   void number(std::uint64_t number) { text_ += fmt::format(" {}", number); }
   void signed_number(std::int64_t number) { text_ += fmt::format(" {}", number); }
   void flag(bool value) { text_ += value ? " yes" : " no"; }
+  void flag_and_counter(bool value, broker::CounterKind kind, std::uint64_t counter) {
+    flag(value);
+    if (kind == broker::CounterKind::none) return;
+    choice(kind, kind);
+    number(counter);
+  }
   template <class Choice>
   void choice(Choice value, Choice /*last*/) {
     text_ += fmt::format(" {}", static_cast<int>(value));
