@@ -123,6 +123,8 @@ Result<Table, DecodeError> decode_table(std::string_view body, int depth = 0);
 
 // Returns the first value of that name in the body of a table, and decodes no other one. None for an invalid table.
 std::optional<Value> find_in_table(std::string_view body, std::string_view name);
+// Does the same for a long string, without a copy. None also if the value has another type.
+std::optional<std::string_view> find_text_in_table(std::string_view body, std::string_view name);
 
 // Appends the entries in the body of a table, except those of that name. Requires: a valid table.
 void copy_entries_except(std::string_view body, std::string_view name, ByteBuffer& out);

@@ -35,13 +35,19 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
 }
 
 // The state from before the start of the stream that a mirror needs beside messages: the positions up to which
-// the queue has delivered, and the table of senders. Null: nothing.
+// the queue has delivered, its offsets, and the table of senders. Null: nothing.
 std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue, bool with_senders) {
-  const std::vector<Position> marks = queue.meta().delivered;
+  const broker::QueueMeta meta = queue.meta();
+  const std::vector<Position>& marks = meta.delivered;
   broker::WalRecordWriter writer;
   writer.begin({});
   for (std::size_t level = 0; level < marks.size(); ++level)
     if (marks[level] != 0) writer.delivered(queue.ref().id, static_cast<Level>(level), marks[level]);
+  if (meta.offsets) {
+    ByteBuffer encoded;
+    meta.offsets->encode(encoded);
+    writer.offsets(meta.queue, encoded.view());
+  }
   const broker::SenderTable none(queue.ref().epoch);
   if (with_senders) writer.senders(queue.ref().id, queue.senders() == nullptr ? none : *queue.senders());
   return writer.empty() ? nullptr : std::make_shared<const ByteBuffer>(writer.take());

@@ -17,7 +17,7 @@ namespace {
 
 // More than the publishes that one node can have on their way (limits::kPublishWindowBytes).
 constexpr std::size_t kDeferredBytesMax = 16 << 20;
-// With this many chunks, new messages count as a backlog.
+// With this many chunks, new messages count as a backlog. Those of a stream always do.
 constexpr std::size_t kBacklogChunksMin = 16;
 
 // Returns the chunks that are not stale yet, and mark a message of these batches as removed.
@@ -181,6 +181,12 @@ bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effe
         if ((has_caught_up_ || senders() != nullptr) && !storage().senders(ref_.epoch).decode(record->value))
           return false;
         break;
+      case broker::RecordTag::offsets:
+        if (!storage().track_offsets().merge(record->value)) return false;
+        // The ack also waits for the removals before this record: a surplus message that came back would get an offset.
+        if (durable_) effects.wal.offsets(ref_.id, record->value);
+        wrote_wal_ |= durable_;
+        break;
       default: return false;
     }
   }
@@ -215,7 +221,7 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   if (!inserted || stale) return true;
   if (!durable_ || !last_message_->traits().persistent) return true;
   const WallMs deadline = to_wall(entry->second.deadline, now);
-  if (gets_new_positions_ && storage().chunks().size() >= kBacklogChunksMin)
+  if (gets_new_positions_ && (storage().chunks().size() >= kBacklogChunksMin || storage().offsets() != nullptr))
     effects.wal.enqueue_backlog(ref_.id, position, entry->second.message, deadline);
   else
     effects.wal.enqueue(ref_.id, position, entry->second.message, deadline);

@@ -72,7 +72,7 @@ void Mirror::take_changed_chunks(std::vector<broker::ChunkMeta>& changed, std::v
 }
 
 broker::QueueMeta Mirror::meta() const {
-  return {ref_.id, next_position_, storage_ == nullptr ? std::vector<Position>() : storage_->delivered_positions()};
+  return storage_ == nullptr ? broker::QueueMeta{ref_.id, next_position_} : storage_->meta(ref_.id, next_position_);
 }
 
 void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks,

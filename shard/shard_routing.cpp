@@ -169,6 +169,8 @@ bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
   if (to == broker::kResenderSession) {
     resender_.on_reply(event, now_.instant_ms);
     flow_.check_paused_publishers();
+  } else if (to == broker::kCommitSession) {
+    queues_.on_commit_reply(event, now_);
   } else if (to == DivergentReplay::kPublisher) {
     reconciler_.replay().on_reply(event, now_.instant_ms);
   } else if (to == OrderBarriers::kRequester) {

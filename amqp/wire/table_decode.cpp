@@ -36,14 +36,15 @@ class TableParser {
   }
 
   std::optional<Value> find(std::string_view wanted) {
-    for (std::string_view name; short_bytes(name);) {
-      if (name == wanted) {
-        Value value;
-        return any_value(&value, 0) ? std::optional(std::move(value)) : std::nullopt;
-      }
-      if (!any_value(nullptr, 0)) break;
-    }
-    return std::nullopt;
+    if (!skip_to(wanted)) return std::nullopt;
+    Value value;
+    return any_value(&value, 0) ? std::optional(std::move(value)) : std::nullopt;
+  }
+
+  std::optional<std::string_view> find_text(std::string_view wanted) {
+    char tag = 0;
+    std::string_view text;
+    return skip_to(wanted) && integer(tag) && tag == 'S' && long_bytes(text) ? std::optional(text) : std::nullopt;
   }
 
   void copy_except(std::string_view unwanted, ByteBuffer& out) {
@@ -54,6 +55,15 @@ class TableParser {
   DecodeError error() const { return error_; }
 
  private:
+  // Stops before the value of the first entry with this name.
+  bool skip_to(std::string_view wanted) {
+    for (std::string_view name; short_bytes(name);) {
+      if (name == wanted) return true;
+      if (!any_value(nullptr, 0)) break;
+    }
+    return false;
+  }
+
   bool fail(DecodeError error) {
     error_ = error;
     return false;
@@ -188,6 +198,10 @@ std::optional<Value> find_in_table(std::string_view body, std::string_view name)
 
 void copy_entries_except(std::string_view body, std::string_view name, ByteBuffer& out) {
   TableParser(body).copy_except(name, out);
+}
+
+std::optional<std::string_view> find_text_in_table(std::string_view body, std::string_view name) {
+  return TableParser(body).find_text(name);
 }
 
 }  // namespace warren::amqp

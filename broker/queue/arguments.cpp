@@ -8,6 +8,7 @@
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/state/argument_table.hpp"
 #include "broker/queue/storage/contents.hpp"
+#include "broker/queue/stream/stream_type.hpp"
 
 namespace warren::broker {
 namespace {
@@ -131,7 +132,10 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
   settings.has_members = definition.has_members();
   settings.durable = definition.durable && !definition.exclusive();
   if (!definition.arguments.empty()) add_arguments(definition, settings);
-  if (policy != nullptr) add_policy(*policy, definition.arguments, settings);
+  if (policy != nullptr && definition.type == QueueType::stream)
+    add_stream_policy(*policy, settings);
+  else if (policy != nullptr)
+    add_policy(*policy, definition.arguments, settings);
   // No positions are left: the queue rejects every publish, and consumers take the messages that it has.
   if (definition.ref.epoch > kLastEpochWithPositions) {
     settings.max_length = 0;

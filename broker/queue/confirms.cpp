@@ -23,6 +23,22 @@ void BatchConfirms::add_to_older_or_new(const Enqueue& publish, Answer answer) {
   runs_.push_back(Run{publish.publisher, publish.channel, publish.sequence, publish.sequence, answer});
 }
 
+bool BatchConfirms::admit(const Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable,
+                          QueueEffects& effects) {
+  using enum SenderTable::Verdict;
+  switch (senders.admit(publish, queue.epoch)) {
+    case is_new: return true;
+    case is_accepted:
+      // The first copy may not be durable yet.
+      if (is_durable) effects.wal.touch(queue.id);
+      accept(publish, is_durable || effects.replication != nullptr);
+      break;
+    case is_doubtful: reject(publish); break;
+    case is_early: effects.events.push_back({publish.publisher, PublishRejected{publish.channel}}); break;
+  }
+  return false;
+}
+
 void BatchConfirms::drop_node(NodeId node) {
   std::erase_if(runs_, [&](const Run& run) { return run.session.node == node; });
 }

@@ -39,6 +39,8 @@ class BatchConfirms {
   }
   // Rejections wait for nothing: there is no message to lose.
   void reject(const Enqueue& publish) { add(publish, Answer::reject); }
+  // Returns whether a numbered publish is new to the queue. Answers all others.
+  bool admit(const Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable, QueueEffects& effects);
   // The sessions of that node are gone.
   void drop_node(NodeId node);
   // Appends the collected PublishConfirmed and PublishRejected events.

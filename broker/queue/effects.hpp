@@ -14,6 +14,7 @@
 namespace warren::broker {
 
 struct CatalogProposal;
+struct StreamContext;
 class DroppedMessages;
 class DeferredConsumers;
 class WindowReserve;
@@ -76,6 +77,8 @@ struct QueueEffects {
   DeferredConsumers* deferred_consumers = nullptr;
   // For the controller. Requires: not null for a partition.
   std::vector<CatalogProposal>* proposals = nullptr;
+  // The shard's. Requires: not null for a stream.
+  StreamContext* streams = nullptr;
 
   void count(MessageCounter counter, std::uint64_t number = 1) {
     if (counts != nullptr) counts->*counter += number;

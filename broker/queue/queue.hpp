@@ -21,6 +21,7 @@ namespace warren::broker {
 
 struct QueueConsumer;
 class Partition;
+class StreamQueue;
 
 struct QueueStats {
   std::uint64_t ready = 0;
@@ -104,6 +105,8 @@ class Queue {
   virtual const QueueConsumer* active_consumer() const = 0;
   // Null: the queue is not a partition.
   virtual const Partition* partition() const { return nullptr; }
+  // Null: the queue is not a stream.
+  virtual const StreamQueue* stream() const { return nullptr; }
 };
 
 }  // namespace warren::broker

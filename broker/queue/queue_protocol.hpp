@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -29,13 +30,20 @@ using ConsumerId = Id<struct ConsumerKind, std::uint32_t>;
 // A consumer's number, assigned by its queue in ConsumeOk. The session uses it from then on.
 using ConsumerSlot = Id<struct ConsumerSlotKind, std::uint64_t>;
 
+// Several consumers of a channel may have the same message of a stream. So its deliveries and acks have a *receipt* in
+// the place of a position: the consumer's slot, which has 32 bits, and the number of its earlier deliveries.
+constexpr Position stream_receipt(ConsumerSlot slot, std::uint32_t number) { return slot.value << 32 | number; }
+constexpr ConsumerSlot slot_of_receipt(Position receipt) { return ConsumerSlot(receipt >> 32); }
+
 // ---- commands ----
 
 // The session that numbers the publishes of a shard's clients to mirrored queues, and sends them again after a failover
 // (decision 58). The generation of its channel names a stream of publishes to one queue, with consecutive sequences.
 inline constexpr SessionId kResenderSession{~std::uint64_t{4}};
+// The session to which a stream confirms its own batches (stream/commits.hpp).
+inline constexpr SessionId kCommitSession{~std::uint64_t{5}};
 // The ids from this one on belong to the broker itself.
-inline constexpr SessionId kFirstInternalSession = kResenderSession;
+inline constexpr SessionId kFirstInternalSession = kCommitSession;
 
 struct Enqueue {
   MessageRef message;
@@ -222,6 +230,7 @@ struct ConsumeOk {
   ChannelRef channel;
   ConsumerId consumer;
   ConsumerSlot slot;
+  std::optional<std::uint64_t> offset = {};  // where the consumer of a stream starts, unless it has named a time
 };
 
 struct ConsumeRefused {

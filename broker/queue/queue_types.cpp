@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "broker/queue/stream/stream_type.hpp"
 #include "broker/queue/types/classic_queue.hpp"
 #include "broker/queue/types/unavailable_queue.hpp"
 
@@ -19,7 +20,7 @@ struct QueueTypeRow {
 constexpr QueueTypeRow kQueueTypeRows[] = {
     {QueueType::classic, kClassicType, &kClassicQueue},
     {QueueType::quorum, "quorum", &kClassicQueue},
-    {QueueType::stream, "stream", &kUnavailableQueue},
+    {QueueType::stream, "stream", &kStreamQueue},
     {QueueType::unknown, "unknown", &kUnavailableQueue},
 };
 

@@ -42,6 +42,8 @@ struct QueueSettings {
   std::optional<std::int64_t> expires_ms = {};
   std::optional<std::int64_t> max_length = {};        // ready messages
   std::optional<std::int64_t> max_length_bytes = {};  // bodies of ready messages
+  std::optional<std::int64_t> max_age_ms = {};        // of the messages of a stream
+  std::optional<std::int64_t> segment_bytes = {};     // limits the size of the chunks of a stream
   std::optional<std::uint8_t> max_priority = {};      // none: no priorities; otherwise at least 1
   std::optional<DeadLetterTarget> dead_letter = {};
   bool dead_letters_at_most_once = false;  // publish dead letters once, without waiting for confirms

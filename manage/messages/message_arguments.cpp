@@ -99,6 +99,12 @@ Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, Wa
   read_number("count", "a positive number", 1, INT64_MAX, query.count);
   read_number("rate", "a positive number", 1, UINT32_MAX, query.rate);
   read("after", "the cursor of a message", [&](auto text) { return parse_cursor(text, query); });
+  read_number("offset", "a number from 0 on", 0, INT64_MAX, query.from_offset);
+  read("since", "an age such as 15m, or seconds since 1970", [&](auto text) {
+    std::uint32_t time_s = 0;
+    if (!parse_whole(text, time_s)) return parse_age(text, now_s, query.arrived_since_s);
+    return query.arrived_since_s = time_s, true;
+  });
   read_number("truncate", "a number of up to 1048576", 0, kShownPayloadBytesMax, query.payload_bytes);
   if (!error.empty()) return invalid_argument(std::move(error));
   return query;

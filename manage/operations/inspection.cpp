@@ -77,6 +77,11 @@ Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& ar
     return AdminError{error->text, kUnavailable, "unsupported", {}};
   if (queue->exclusive() && !context.user.empty())
     return AdminError{fmt::format("queue '{}' is exclusive to its connection", name), kUnavailable, "refused", {}};
+  const bool is_stream = queue->type == broker::QueueType::stream;
+  if (is_stream && kind == QueryKind::job_start)
+    return invalid_argument(fmt::format("'{}' is a stream: only retention removes its messages", name));
+  if (!is_stream && (arguments.contains("offset") || arguments.contains("since")))
+    return invalid_argument(fmt::format("'offset' and 'since' are for streams, and '{}' is none", name));
   Result<std::vector<QueueId>, AdminError> partitions = selected_partitions(*queue, arguments, context.catalog);
   if (!partitions) return std::move(partitions.error());
   Result<MessageQuery, AdminError> messages = read_message_query(arguments, context.now_s);
@@ -211,6 +216,13 @@ const Operation kInspectionOperations[] = {
                   .meaning = "at most this many messages (20)",
                   .type = ValueType::integer},
                  {.name = "after", .value = "cursor", .meaning = "continue behind the message with this cursor"},
+                 {.name = "offset",
+                  .value = "number",
+                  .meaning = "begin at this offset of a stream",
+                  .type = ValueType::integer},
+                 {.name = "since",
+                  .value = "time",
+                  .meaning = "begin at this time of arrival in a stream: an age, or seconds since 1970"},
                  {.name = "truncate",
                   .value = "bytes",
                   .meaning = "show only the first bytes of each payload (4096)",

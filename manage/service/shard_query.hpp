@@ -85,8 +85,10 @@ struct MessageQuery {
 
   // For `browsing`.
   std::uint8_t after_level = 0;
-  Position after_position = 0;      // 0: from the start
-  std::uint32_t payload_bytes = 0;  // longer bodies are cut
+  Position after_position = 0;        // 0: from the start
+  std::uint32_t payload_bytes = 0;    // longer bodies are cut
+  std::uint64_t from_offset = 0;      // of a stream
+  std::uint64_t arrived_since_s = 0;  // of a stream; seconds since 1970
 
   // For `job_start`.
   JobAction action = JobAction::move;
@@ -107,6 +109,8 @@ struct MessageQuery {
     visit.number(8, self.rate);
     visit.flag(9, self.is_dry_run);
     visit.number(10, self.shown_id);
+    visit.number(11, self.from_offset);
+    visit.number(12, self.arrived_since_s);
   }
 };
 

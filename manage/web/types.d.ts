@@ -85,7 +85,7 @@ interface Permission { user: string; vhost: string; configure: string; write: st
 interface Policy extends Named { pattern: string; "apply-to": string; priority: number; definition: Table }
 interface Message {
   exchange: string; routing_key: string; redelivered: boolean; properties: Table; payload: string;
-  payload_bytes: number; payload_encoding: string;
+  payload_bytes: number; payload_encoding: string; offset?: number; arrived_ms?: number;
 }
 interface Service extends Named { group: string; instances: number; healthy: number; ephemeral: boolean }
 interface Instance { ip: string; port: number; cluster: string; weight: number; enabled: boolean; healthy: boolean; metadata: Table }

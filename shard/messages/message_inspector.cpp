@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/queue/stream/stream_queue.hpp"
 #include "manage/listings/columns.hpp"
 #include "manage/listings/message_rows.hpp"
 
@@ -22,6 +23,25 @@ manage::JsonMap query_error(std::string_view text) { return {{manage::kQueryErro
 
 const broker::Queue* queue_in_epoch(const QueueHost& queues, QueueRef ref) {
   return queues.has(ref.id) && queues.queue(ref.id).messages().ref() == ref ? &queues.queue(ref.id) : nullptr;
+}
+
+WallMs arrived_since(const manage::MessageQuery& query) { return static_cast<WallMs>(query.arrived_since_s * 1000); }
+
+broker::ScanCursor browsing_start(const manage::MessageQuery& query, const broker::Queue& queue, const Now& now) {
+  if (query.after_position != 0) return {query.after_level, query.after_position};
+  if (queue.stream() == nullptr) return {};
+  const broker::StreamLog& log = queue.stream()->log();
+  return {0, std::max(log.offsets().position_of(query.from_offset), log.seek(arrived_since(query), now)) - 1};
+}
+
+// The offset and arrival of a stream's message; empty for other queues. None: the query does not want the message.
+std::optional<manage::JsonMap> stream_cells(const manage::MessageQuery& query, const broker::Queue& queue,
+                                            const broker::FoundMessage& found, const Now& now) {
+  if (queue.stream() == nullptr) return manage::JsonMap();
+  const std::optional<broker::Offset> offset = queue.stream()->log().offsets().offset_of(found.place.position);
+  const WallMs arrival = broker::arrival_of(std::min(to_wall(found.deadline, now), found.stored_deadline));
+  if (!offset || arrival < arrived_since(query)) return std::nullopt;
+  return manage::JsonMap{{"offset", *offset}, {"arrived_ms", arrival}};
 }
 
 auto is_job_of(QueueId queue) {
@@ -119,8 +139,7 @@ void MessageInspector::take_results(std::vector<QueryResult>& results) {
 
 void MessageInspector::start_browsing(const RunQuery& input, const broker::Queue& queue, const Now& now) {
   const manage::MessageQuery& query = input.query.messages;
-  const broker::ScanCursor after =
-      query.after_position == 0 ? broker::ScanCursor() : broker::ScanCursor{query.after_level, query.after_position};
+  const broker::ScanCursor after = browsing_start(query, queue, now);
   const std::uint64_t id = next_id(now);
   browsings_.push_back({input.query_id,
                         id,
@@ -140,9 +159,12 @@ std::optional<manage::JsonMap> MessageInspector::step(Browsing& browsing, const 
     return manage::JsonMap{{"messages", std::move(browsing.messages)}, {"scanned", scan.scanned()}, {"next", next}};
   };
   for (std::optional<broker::FoundMessage> found; !work.spent() && (found = scan.take());) {
+    const std::optional<manage::JsonMap> of_stream = stream_cells(browsing.query, *queue, *found, context.now);
+    if (!of_stream) continue;
     const broker::Message& message = *found->message;
     const manage::JsonValue cursor(fmt::format("{}.{}", found->place.level, found->place.position));
     manage::JsonMap cells = manage::message_cells(message, found->redelivered, browsing.query.payload_bytes);
+    cells.insert(of_stream->begin(), of_stream->end());
     cells["cursor"] = cursor;
     browsing.messages.emplace_back(std::move(cells));
     browsing.bytes += message.properties().size() + std::min(message.body_bytes(), browsing.query.payload_bytes);

@@ -159,7 +159,8 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
           .host_counts = &statistics_.host_counts(),
           .window_reserve = &window_reserve_,
           .deferred_consumers = deferred_consumers_,
-          .proposals = &effects.proposals};
+          .proposals = &effects.proposals,
+          .streams = &streams_};
 }
 
 bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {

@@ -16,6 +16,7 @@
 #include "broker/queue/queue.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/queue/state/window_reserve.hpp"
+#include "broker/queue/stream/stream_context.hpp"
 #include "mirror/mirror_host.hpp"
 #include "mirror/owner_transfers.hpp"
 #include "mirror/replicator.hpp"
@@ -77,6 +78,7 @@ class QueueHost {
         divergent_(paging_.lists()),
         transfers_(catalog),
         window_reserve_(self),
+        streams_{{broker::kCommitSession, self, shard}},
         deferred_consumers_(deferred_consumers),
         dead_letter_publisher_(catalog, router),
         statistics_(catalog) {}
@@ -146,6 +148,8 @@ class QueueHost {
   void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);
   // More WAL writes are durable.
   void on_wal_durable(HostEffects effects);
+  // An event for kCommitSession. end_batch must follow.
+  void on_commit_reply(const broker::QueueEvent& event, const Now& now);
   const mirror::MirrorHost& mirrors() const { return mirrors_; }
   // Null: the queue is not here, or has no mirrors.
   const mirror::Replicator* replicator(QueueId id) const;
@@ -260,6 +264,7 @@ class QueueHost {
   DivergentMessages divergent_;
   mirror::OwnerTransfers transfers_;
   broker::WindowReserve window_reserve_;           // outlives the queues
+  broker::StreamContext streams_;                  // outlives the queues
   broker::DeferredConsumers* deferred_consumers_;  // null: none is deferred
   FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;
   LocalQueue* last_found_ = nullptr;  // by find()

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/mutants.hpp"
+#include "broker/queue/stream/stream_queue.hpp"
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
@@ -171,6 +172,14 @@ void QueueHost::on_wal_durable(HostEffects effects) {
     if (transfers_.contains(id)) mark_dirty(*hosted);
     if (hosted->replicator->has_pending() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }
+}
+
+void QueueHost::on_commit_reply(const broker::QueueEvent& event, const Now& now) {
+  const broker::CommitReply reply = broker::to_commit_reply(event);
+  LocalQueue* hosted = find(reply.stream);
+  if (hosted == nullptr || hosted->queue->stream() == nullptr) return;
+  static_cast<broker::StreamQueue&>(*hosted->queue).on_commit(reply, now);
+  mark_dirty(*hosted);
 }
 
 // ---- transfers ----

@@ -92,6 +92,7 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
         hosted != nullptr && hosted->queue->take_chunk_requests(ahead, loads, !paging_is_behind))
       recheck_chunks_.push_back(id);
   may_need_chunks_.clear();
+  streams_.cache.trim(storage_.ready_bytes / 2);
 }
 
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {

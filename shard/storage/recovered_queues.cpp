@@ -82,6 +82,9 @@ bool RecoveredQueues::apply(const broker::WalRecord& record) {
     case broker::RecordTag::enqueue_direct:
       queue.meta.next_position = std::max(queue.meta.next_position, record.first + 1);
       break;
+    case broker::RecordTag::offsets:
+      if (!queue.meta.offsets) queue.meta.offsets.emplace();
+      return queue.meta.offsets->merge(record.value);
     case broker::RecordTag::senders:
     case broker::RecordTag::queue:
     case broker::RecordTag::definition: break;

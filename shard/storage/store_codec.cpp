@@ -6,6 +6,7 @@
 #include "broker/queue/browse/message_filter.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 #include "broker/queue/storage/varint.hpp"
+#include "broker/queue/storage/wal_records.hpp"
 
 namespace warren::shard {
 namespace {
@@ -40,6 +41,13 @@ bool read_bodies(VarintReader& reader, broker::ChunkMeta& meta) {
     before = body;
   }
   return reader.at_end();
+}
+
+bool read_optional_part(VarintReader& reader, broker::QueueMeta& meta) {
+  switch (static_cast<broker::RecordTag>(reader.octet())) {
+    case broker::RecordTag::offsets: return meta.offsets.emplace().merge(reader.bytes(reader.varint()));
+    default: return false;
+  }
 }
 
 }  // namespace
@@ -94,6 +102,14 @@ ByteBuffer encode(const broker::QueueMeta& meta) {
   append_varint(value, meta.next_position);
   append_varint(value, meta.delivered.size());
   for (const Position position : meta.delivered) append_varint(value, position);
+  // Optional parts begin with the tag of their WAL record.
+  if (meta.offsets) {
+    ByteBuffer encoded;
+    meta.offsets->encode(encoded);
+    append_varint(value, static_cast<std::uint64_t>(broker::RecordTag::offsets));
+    append_varint(value, encoded.size());
+    value.append(encoded.view());
+  }
   return value;
 }
 
@@ -102,7 +118,7 @@ ByteBuffer encode(const broker::ChunkMeta& meta) {
   append_varint(value, meta.last - meta.key.first);
   append_varint(value, meta.messages);
   append_varint(value, meta.body_bytes);
-  append_varint(value, meta.has_deadlines ? 1 : 0);
+  append_varint(value, broker::encode_deadline(meta.earliest_deadline));
   append_varint(value, meta.removed.size());
   for (const std::uint64_t word : meta.removed) store_big(value.extend(sizeof word), word);
   if (meta.bodies.empty()) return value;
@@ -150,7 +166,9 @@ std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::st
   const std::uint64_t levels = reader.varint();
   if (!reader.ok() || levels > kLevelsMax) return std::nullopt;
   for (std::uint64_t i = 0; i < levels; ++i) meta.delivered.push_back(reader.varint());
-  if (!reader.ok() || !reader.at_end()) return std::nullopt;
+  while (reader.ok() && !reader.at_end())
+    if (!read_optional_part(reader, meta)) return std::nullopt;
+  if (!reader.ok()) return std::nullopt;
   return meta;
 }
 
@@ -174,7 +192,7 @@ std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::st
   const std::uint64_t span = reader.varint();
   const std::uint64_t messages = reader.varint();
   meta.body_bytes = reader.varint();
-  meta.has_deadlines = reader.varint() != 0;
+  meta.earliest_deadline = broker::decode_deadline(reader.varint());
   const std::uint64_t words = reader.varint();
   if (!reader.ok() || span > kChunkPositionsMax || messages == 0 || messages > span + 1 || words > span / 64 + 1)
     return std::nullopt;

@@ -113,6 +113,10 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedEvent>& items) 
     case WireTag::publish_confirmed: return read_as<broker::PublishConfirmed>(reader, to, items);
     case WireTag::publish_rejected: return read_as<broker::PublishRejected>(reader, to, items);
     case WireTag::consume_ok: return read_as<broker::ConsumeOk>(reader, to, items);
+    case WireTag::consume_ok_at_offset:
+      if (!read_as<broker::ConsumeOk>(reader, to, items)) return false;
+      reader.number(std::get<broker::ConsumeOk>(items.back().event).offset.emplace());
+      return reader.ok();
     case WireTag::consume_refused: return read_as<broker::ConsumeRefused>(reader, to, items);
     case WireTag::cancel_ok: return read_as<broker::CancelOk>(reader, to, items);
     case WireTag::get_reply: return read_as<broker::GetReply>(reader, to, items);

@@ -32,6 +32,7 @@ enum class WireTag : std::uint8_t {
   publish_confirmed = 33,
   publish_rejected = 34,
   consume_ok = 35,
+  consume_ok_at_offset = 48,
   consume_refused = 36,
   cancel_ok = 37,
   get_reply = 38,
@@ -192,12 +193,15 @@ void message_fields(Of<broker::PublishRejected> auto& item, auto& visit) {
   visit.number(item.last);
 }
 
-constexpr WireTag tag_of(const broker::ConsumeOk&) { return WireTag::consume_ok; }
+constexpr WireTag tag_of(const broker::ConsumeOk& item) {
+  return item.offset ? WireTag::consume_ok_at_offset : WireTag::consume_ok;
+}
 void message_fields(Of<broker::ConsumeOk> auto& item, auto& visit) {
   visit.queue(item.queue);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
   visit.number(item.slot.value);
+  if (item.offset) visit.number(*item.offset);
 }
 
 constexpr WireTag tag_of(const broker::ConsumeRefused&) { return WireTag::consume_refused; }

@@ -80,6 +80,8 @@ broker_tests = files(
   'queue/storage/queue_storage_test.cpp',
   'queue/storage/sender_table_test.cpp',
   'queue/storage/wal_records_test.cpp',
+  'queue/stream/offset_map_test.cpp',
+  'queue/stream/stream_queue_test.cpp',
   'queue/types/classic_commands_test.cpp',
   'queue/types/classic_dead_letters_test.cpp',
   'queue/types/classic_messages_test.cpp',

@@ -61,6 +61,11 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
       return fmt::format("{} dropped its chunk {} to {} of level {}", queue, record.first, record.last, record.level);
     case RecordTag::delivered:
       return fmt::format("{} delivered up to {} of level {}", queue, record.last, record.level);
+    case RecordTag::offsets: {
+      broker::OffsetMap offsets;
+      if (!offsets.merge(record.value)) return queue + ": undecodable offsets";
+      return fmt::format("{} has committed the offsets below {}", queue, offsets.committed());
+    }
     case RecordTag::enqueue_direct: return fmt::format("{} position {}: written to the store", queue, record.first);
     case RecordTag::enqueue:
     case RecordTag::enqueue_same: {

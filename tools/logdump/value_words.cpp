@@ -187,7 +187,7 @@ bool print_chunk(std::string_view key, std::string_view value, const Print& prin
   for (const std::uint64_t word : meta->removed) removed += static_cast<std::size_t>(__builtin_popcountll(word));
   std::string words = fmt::format("chunks: {} to {}, {} messages, bodies of {} bytes, {} positions removed",
                                   chunk_text(meta->key), meta->last, meta->messages, meta->body_bytes, removed);
-  if (meta->has_deadlines) words += ", with deadlines";
+  if (meta->earliest_deadline != kNever) words += ", with deadlines";
   for (const BodyId body : meta->bodies) words += fmt::format(", body {:#x}", body.value);
   print(words);
   return true;

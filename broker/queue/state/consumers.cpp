@@ -120,12 +120,7 @@ void Consumers::on_delivered(QueueConsumer& consumer, const Message& message, Wi
                              bool is_mirrored) {
   Ring<ConsumerSlot>& line = groups_[first_group_].line;
   WARREN_CHECK(line.front() == consumer.slot, "a delivery goes to the consumer whose turn it is");
-  consumer.window_bytes -= delivery_window_bytes(message);
-  if (consumer.window_bytes <= 0 && reserve != nullptr && !consumer.loan) {
-    consumer.loan = reserve->borrow(consumer.session, is_mirrored);
-    if (consumer.loan) consumer.window_bytes += limits::kWindowLoanBytes;
-  }
-  if (!consumer.no_ack) ++consumer.unacked;
+  consumer.on_delivered(message, reserve, is_mirrored);
   ++in_batch_;
   if (!consumer.can_receive()) {
     consumer.is_in_line = false;
@@ -160,12 +155,7 @@ void Consumers::add_window(ConsumerSlot slot, std::int64_t bytes) {
   if (mutant("ignore_window_updates") && ++window_updates_ % 4 == 0) return;
   QueueConsumer* consumer = find(slot);
   if (consumer == nullptr) return;
-  consumer->is_deferred = false;
-  consumer->window_bytes += bytes;
-  if (consumer->loan && consumer->window_bytes > limits::kWindowLoanBytes) {
-    consumer->window_bytes -= limits::kWindowLoanBytes;
-    consumer->loan.reset();
-  }
+  consumer->add_window(bytes);
   make_eligible(*consumer);
 }
 

@@ -38,6 +38,23 @@ struct QueueConsumer {
     return !paused && !is_deferred && window_bytes > 0 &&
            unacked < std::uint64_t{unacked_max} + (mutant("exceed_prefetch") ? 1 : 0);
   }
+  // Counts a delivery. A consumer that has used up its window borrows from `reserve`, if there is one.
+  void on_delivered(const Message& message, WindowReserve* reserve, bool is_mirrored) {
+    window_bytes -= delivery_window_bytes(message);
+    if (window_bytes <= 0 && reserve != nullptr && !loan) {
+      loan = reserve->borrow(session, is_mirrored);
+      if (loan) window_bytes += limits::kWindowLoanBytes;
+    }
+    if (!no_ack) ++unacked;
+  }
+  // See Consumers::add_window().
+  void add_window(std::int64_t bytes) {
+    is_deferred = false;
+    window_bytes += bytes;
+    if (!loan || window_bytes <= limits::kWindowLoanBytes) return;
+    window_bytes -= limits::kWindowLoanBytes;
+    loan.reset();
+  }
 };
 
 // Delivers in turn to the consumers that can receive, higher priorities first. A consumer that cannot receive leaves

@@ -16,7 +16,7 @@ void ChunkIndex::put(const ChunkWrite& write) {
     for (; expected < stored.position; ++expected) chunk.removed.set(expected - first, span);
     ++expected;
     chunk.body_bytes += stored.message->body_bytes();
-    chunk.has_deadlines |= stored.deadline != kNever;
+    chunk.earliest_deadline = std::min(chunk.earliest_deadline, stored.deadline);
     if (!stored.message->traits().persistent && !mutant("keep_transient_after_restart"))
       chunk.transient.set(stored.position - first, span);
   }
@@ -31,7 +31,7 @@ void ChunkIndex::put(const ChunkMeta& meta) {
   chunk.last = meta.last;
   chunk.messages = meta.messages;
   chunk.body_bytes = meta.body_bytes;
-  chunk.has_deadlines = meta.has_deadlines;
+  chunk.earliest_deadline = meta.earliest_deadline;
   chunk.stored = true;
   chunk.dirty = meta.changed;
   chunk.removed.assign(meta.removed);
@@ -132,7 +132,7 @@ ChunkMeta ChunkIndex::meta(const ChunkKey& key) const {
   const auto found = chunks_.find(ChunkStart{key.level, key.first});
   WARREN_CHECK(found != chunks_.end(), "chunk metadata is requested only for an existing chunk");
   const Chunk& chunk = found->second;
-  ChunkMeta meta{key, chunk.last, chunk.messages, chunk.body_bytes, chunk.has_deadlines, chunk.removed.words()};
+  ChunkMeta meta{key, chunk.last, chunk.messages, chunk.body_bytes, chunk.earliest_deadline, chunk.removed.words()};
   const std::vector<std::uint64_t>& volatiles = chunk.transient.words();
   meta.removed.resize(std::max(meta.removed.size(), volatiles.size()));
   for (std::size_t i = 0; i < volatiles.size(); ++i) meta.removed[i] |= volatiles[i];

@@ -40,11 +40,11 @@ class ChunkIndex {
     std::uint32_t messages = 0;
     std::uint32_t live = 0;
     std::uint64_t body_bytes = 0;
-    bool has_deadlines = false;
-    bool stored = false;       // the store has written it
-    bool dirty = false;        // messages were removed that the store does not know of
-    PositionBitmap removed;    // messages that left the queue, and positions without a message
-    PositionBitmap transient;  // messages that must not survive a restart
+    WallMs earliest_deadline = kNever;  // see ChunkMeta
+    bool stored = false;                // the store has written it
+    bool dirty = false;                 // messages were removed that the store does not know of
+    PositionBitmap removed;             // messages that left the queue, and positions without a message
+    PositionBitmap transient;           // messages that must not survive a restart
   };
 
   bool empty() const { return chunks_.empty(); }

@@ -34,6 +34,7 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
   contents.storage = std::make_unique<QueueStorage>();
   QueueStorage& storage = *contents.storage;
   storage.restore_delivered(std::move(recovered.meta.delivered));
+  if (recovered.meta.offsets) storage.track_offsets() = *std::move(recovered.meta.offsets);
   for (const ChunkMeta& meta : recovered.chunks) {
     // The number of levels of a queue never changes, so a chunk of a higher level belongs to an earlier queue.
     if (meta.key.level < levels) storage.chunks().put(meta);

@@ -67,12 +67,13 @@ template <class Wanted>
 void append_live_positions(const ChunkIndex& chunks, const Wanted& wanted, std::vector<PositionRange>& ranges) {
   chunks.for_each([&](Level level, Position first, const ChunkIndex::Chunk& chunk) {
     if (!wanted(level, first)) return;
-    for (Position position = first; position <= chunk.last; ++position) {
+    const Position step = chunk.live == chunk.last - first + 1 ? chunk.live : 1;
+    for (Position position = first; position <= chunk.last; position += step) {
       if (chunk.removed.test(position - first)) continue;
       if (!ranges.empty() && ranges.back().last + 1 == position)
-        ranges.back().last = position;
+        ranges.back().last += step;
       else
-        ranges.push_back({position, position});
+        ranges.push_back({position, position + step - 1});
     }
   });
 }

@@ -26,6 +26,12 @@ void QueueStorage::on_delivered(Level level, Position position, bool in_wal) {
   if (mirrored_) mark(delivered_for_mirrors_);
 }
 
+QueueMeta QueueStorage::meta(QueueId queue, Position next_position) const {
+  QueueMeta meta{queue, next_position, delivered_};
+  if (offsets_ != nullptr) meta.offsets = *offsets_;
+  return meta;
+}
+
 void QueueStorage::flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* replication) {
   for (const Level level : newly_delivered_)
     if (!mutant("omit_deliveries_from_wal")) wal.delivered(queue, level, delivered_[level]);

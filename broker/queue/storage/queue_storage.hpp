@@ -46,7 +46,6 @@ class QueueStorage {
   bool was_delivered(Level level, Position position) const {
     return level < delivered_.size() && position <= delivered_[level];
   }
-  const std::vector<Position>& delivered_positions() const { return delivered_; }
   void restore_delivered(std::vector<Position> marks) { delivered_ = std::move(marks); }
   // Null: nothing is known of the numbered publishes that these messages come from.
   SenderTable* senders() const { return senders_.get(); }
@@ -56,6 +55,15 @@ class QueueStorage {
     return *senders_;
   }
   void forget_senders() { senders_.reset(); }
+  // Null: the queue is not a stream, or this copy has not got its offsets yet.
+  const OffsetMap* offsets() const { return offsets_.get(); }
+  // Begins a map if there is none.
+  OffsetMap& track_offsets() {
+    if (offsets_ == nullptr) offsets_ = std::make_unique<OffsetMap>();
+    return *offsets_;
+  }
+  // What the store keeps beside the chunks.
+  QueueMeta meta(QueueId queue, Position next_position) const;
   std::size_t heap_bytes() const { return sizeof(QueueStorage) + chunks_.heap_bytes(); }
 
  private:
@@ -81,6 +89,7 @@ class QueueStorage {
   std::vector<Level> newly_delivered_;  // levels with a new position
   std::vector<Level> delivered_for_mirrors_;
   std::vector<Run> removed_for_mirrors_;
+  std::unique_ptr<OffsetMap> offsets_;
   std::unique_ptr<SenderTable> senders_;
   bool mirrored_ = false;
 };

@@ -3,12 +3,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/stream/offset_map.hpp"
 
 namespace warren::broker {
 
@@ -49,9 +51,9 @@ inline std::size_t footprint_bytes(const ChunkWrite& write) {
 struct ChunkMeta {
   ChunkKey key;
   Position last = 0;
-  std::uint32_t messages = 0;    // number when the chunk was written
-  std::uint64_t body_bytes = 0;  // of these messages
-  bool has_deadlines = false;    // some messages have one
+  std::uint32_t messages = 0;         // number when the chunk was written
+  std::uint64_t body_bytes = 0;       // of these messages
+  WallMs earliest_deadline = kNever;  // of these messages; older versions stored 0 for any
   std::vector<std::uint64_t> removed = {};
   std::vector<BodyId> bodies = {};  // shared bodies of its messages; ascending, each once
   bool changed = false;             // in recovery: `removed` has bits that the store does not have; not stored
@@ -78,7 +80,8 @@ struct ChunkRequest {
 struct QueueMeta {
   QueueId queue;
   Position next_position = 1;
-  std::vector<Position> delivered = {};  // by level: messages up to this position were delivered
+  std::vector<Position> delivered = {};   // by level: messages up to this position were delivered
+  std::optional<OffsetMap> offsets = {};  // of a stream
 };
 
 // A queue as recovery found it in the store and the WAL.

@@ -74,6 +74,13 @@ void WalRecordWriter::senders(QueueId queue, const SenderTable& table) {
   store_big(out_.data() + size_at, static_cast<std::uint16_t>(out_.size() - size_at - sizeof(std::uint16_t)));
 }
 
+void WalRecordWriter::offsets(QueueId queue, std::string_view encoded) {
+  select_queue(queue, 0);
+  tag(RecordTag::offsets);
+  append_varint(out_, encoded.size());
+  out_.append(encoded);
+}
+
 void WalRecordWriter::removed(QueueId queue, Position first, Position last) {
   WARREN_CHECK(first <= last, "a removed range is not empty");
   select_queue(queue, 0);
@@ -149,6 +156,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       record_.value = reader_.bytes(high << 8 | reader_.octet());
       return static_cast<bool>(record_.queue);
     }
+    case RecordTag::offsets: record_.value = reader_.bytes(reader_.varint()); return static_cast<bool>(record_.queue);
     case RecordTag::definition:
       record_.erased = reader_.octet() != 0;
       record_.key = reader_.bytes(reader_.varint());

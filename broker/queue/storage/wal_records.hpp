@@ -12,6 +12,7 @@
 //   7 chunk_dropped  level (1 octet), first position, distance to the last one; messages left in it follow as enqueue
 //   8 senders        size (2 octets), a SenderTable (only for other nodes)
 //   9 enqueue_direct nothing: the message goes to a chunk at once, and is lost if the store does not have it
+//  12 offsets        size, the OffsetMap of a stream or its last run
 //
 // Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
 // between nodes.
@@ -46,6 +47,7 @@ enum class RecordTag : std::uint8_t {
   chunk_dropped = 7,
   senders = 8,
   enqueue_direct = 9,
+  offsets = 12,
 };
 
 // The clock for to_wall() and to_instant() in records between nodes: a deadline is the time left, in milliseconds.
@@ -108,6 +110,8 @@ class WalRecordWriter {
   void chunk_dropped(QueueId queue, Level level, Position first, Position last);
   void definition(std::string_view key, std::string_view value, bool erased);
   void senders(QueueId queue, const SenderTable& table);
+  // `encoded`: by OffsetMap::encode().
+  void offsets(QueueId queue, std::string_view encoded);
   // Makes sure that there is a write, for which a confirm can wait.
   void touch(QueueId queue) { select_queue(queue, 0); }
 
@@ -140,7 +144,7 @@ struct WalRecord {
   std::string_view message;  // the encoded message of enqueue and enqueue_same
   bool erased = false;
   std::string_view key;
-  std::string_view value;  // of definition and senders
+  std::string_view value;  // of definition, senders and offsets
 };
 
 // Reads the records of one batch.

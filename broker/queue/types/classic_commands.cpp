@@ -22,7 +22,9 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (closed_)
     return effects.majority == Majority::not_needed ? confirms_.accept(enqueue, false) : confirms_.reject(enqueue);
   if (held_during_delete_ != nullptr) return held_during_delete_->push_back(std::move(enqueue));
-  if (enqueue.is_numbered() && !admit(enqueue, effects)) return;
+  if (enqueue.is_numbered() &&
+      !confirms_.admit(enqueue, messages_.track_senders(), messages_.ref(), messages_.is_durable(), effects))
+    return;
   if (partition_ != nullptr && !partition_->accepts(enqueue)) return nack(enqueue);
   std::int64_t ttl_ms = kUnlimited;
   bool is_dead_lettered = false;
@@ -64,21 +66,6 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   discard_expired(now.instant_ms, effects);
   // A message of a higher priority can be delivered while the chunk of the head is being read.
   if (head_is_cold) deliver_ready(now, effects);
-}
-
-bool ClassicQueue::admit(const Enqueue& enqueue, QueueEffects& effects) {
-  using enum SenderTable::Verdict;
-  switch (messages_.track_senders().admit(enqueue, messages_.ref().epoch)) {
-    case is_new: return true;
-    case is_accepted:
-      // The first copy may not be durable yet.
-      if (messages_.is_durable()) effects.wal.touch(messages_.ref().id);
-      confirms_.accept(enqueue, messages_.is_durable() || messages_.is_mirrored());
-      break;
-    case is_doubtful: confirms_.reject(enqueue); break;
-    case is_early: effects.events.push_back({enqueue.publisher, PublishRejected{enqueue.channel}}); break;
-  }
-  return false;
 }
 
 void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effects) {

@@ -155,7 +155,7 @@ PositionSet ClassicMessages::positions() const {
 }
 
 QueueMeta ClassicMessages::meta() const {
-  return {ref_.id, next_position_, storage_ == nullptr ? std::vector<Position>() : storage_->delivered_positions()};
+  return storage_ == nullptr ? QueueMeta{ref_.id, next_position_} : storage_->meta(ref_.id, next_position_);
 }
 
 MemoryUse ClassicMessages::memory() const {

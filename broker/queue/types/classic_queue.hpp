@@ -84,8 +84,6 @@ class ClassicQueue final : public Queue {
   // Whether a get must wait for a chunk.
   bool is_next_paged_out();
   std::size_t consumers() const { return consumers_ == nullptr ? 0 : consumers_->size(); }
-  // Returns whether a numbered publish is new. Answers all others.
-  bool admit(const Enqueue& enqueue, QueueEffects& effects);
   // `is_recorded`: the WAL or a mirror may have a record of the message.
   void deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded = true);
   // Delivers at most `most` ready messages to consumers that can receive.

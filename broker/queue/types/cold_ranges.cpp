@@ -12,7 +12,7 @@ ColdRange range_of_chunk(Position first, const ChunkIndex::Chunk& chunk) {
   ColdRange run;
   run.chunk = run.first = first;
   run.last = chunk.last;
-  run.has_deadlines = chunk.has_deadlines;
+  run.has_deadlines = chunk.earliest_deadline != kNever;
   if (!chunk.stored) {
     // The messages are in memory until the store has written the chunk. The caller adds them.
     run.state = ColdRange::State::in_memory;

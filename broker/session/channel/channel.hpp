@@ -29,6 +29,13 @@
 
 namespace warren::broker::session {
 
+// How far a consumer has read its stream (stream_consumers.hpp).
+struct StreamCursor {
+  std::optional<std::uint64_t> next_offset;  // none until the stream has named it
+  std::optional<amqp::Value> start;          // until then, replaces the client's x-stream-offset
+  std::uint32_t received = 0;                // deliveries for the present slot; wraps
+};
+
 struct ChannelConsumer {
   ConsumerId id;
   std::string tag;
@@ -50,6 +57,7 @@ struct ChannelConsumer {
   std::int32_t priority = 0;
   std::uint16_t prefetch = 0;
   amqp::Table arguments;
+  std::shared_ptr<StreamCursor> stream;  // null: the queue is not a stream
   // Unless none, this is the subscription of a PartitionedConsumer to one partition, and that to partition 0 has this
   // id.
   ConsumerId first;

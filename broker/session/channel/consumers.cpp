@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "broker/session/channel/partitioned_consumers.hpp"
+#include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/handlers.hpp"
 
@@ -28,6 +29,7 @@ Consume consume_request(const MethodContext& ctx, const ChannelConsumer& consume
   request.consumer = consumer.id;
   request.tag = consumer.tag;
   request.arguments = consumer.arguments;
+  if (consumer.stream) set_stream_start(*consumer.stream, request.arguments);
   request.priority = consumer.priority;
   request.prefetch = consumer.prefetch;
   request.no_ack = consumer.no_ack;
@@ -123,6 +125,7 @@ bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
 bool on_consume_ok(MethodContext& ctx, const ConsumeOk& accepted) {
   ChannelConsumer* consumer = find_waiting(ctx.channel, accepted.consumer, accepted.queue);
   if (consumer == nullptr) return false;
+  if (consumer->stream && !accept_stream_start(*consumer->stream, accepted)) return false;
   consumer->slot = accepted.slot;
   if (!consumer->first) follow_partitions(ctx, accepted.consumer);
   // The shared limit may have room by now.

@@ -5,6 +5,7 @@
 
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
+#include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/methods/handlers.hpp"
 
 namespace warren::broker::session {
@@ -53,6 +54,7 @@ void return_refused(MethodContext& ctx, const ChannelConsumer& consumer) {
 bool accept_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery) {
   // The queue needs no ack.
   if (consumer.no_ack) return true;
+  if (consumer.stream) return accept_stream_delivery(ctx, consumer, delivery);
   SharedPrefetch& shared = ctx.channel.shared_prefetch;
   const bool waits = consumer.paused && shared.turn_holder != consumer.id;
   // Even if there is room again, later messages must not overtake those that return to the queue.
@@ -116,7 +118,7 @@ void enter_shared_prefetch(MethodContext& ctx, ChannelConsumer& consumer) {
   consumer.refused_bytes = 0;
   if (shared.turn_holder == consumer.id) shared.turn_holder = {};
   std::erase(shared.waiting_consumers, consumer.id);
-  consumer.paused = consumer.pause_acked = shared.limit != 0;
+  consumer.paused = consumer.pause_acked = shared.limit != 0 && !consumer.stream;
   if (consumer.paused) shared.waiting_consumers.push_back(consumer.id);
 }
 

@@ -12,6 +12,7 @@
 #include "broker/queue/arguments.hpp"
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
+#include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
@@ -61,6 +62,7 @@ void open_consumer(MethodContext& ctx, const amqp::BasicConsume& method, const Q
   consumer.priority = parsed.priority;
   consumer.prefetch = ctx.channel.prefetch;
   consumer.arguments = method.arguments;
+  if (queue.type == QueueType::stream) open_stream_cursor(consumer, ctx.step.now);
   if (!queue.is_partition()) return subscribe(ctx, std::move(consumer), queue);
   subscribe_to_partitions(ctx, std::move(consumer), queue);
   if (!method.nowait) ctx.reply(amqp::BasicConsumeOk{.consumer_tag = tag});
@@ -89,6 +91,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   Result<ConsumerArguments, ClientError> arguments =
       check_consumer_arguments(**queue, ctx.session.vhost_name, method.arguments);
   if (!arguments) return arguments.error();
+  if (MethodError failure = check_stream_consumer(ctx, method, **queue)) return failure;
   if (MethodError failure = check_partitioned_consumer(ctx, method, **queue, *arguments)) return failure;
   open_consumer(ctx, method, **queue, tag, *arguments);
   return {};
@@ -168,6 +171,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
   if (!name) return name.error();
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);
   if (!queue) return queue.error();
+  if (MethodError failure = refuse_for_stream(ctx, **queue, "basic.get")) return failure;
   if ((*queue)->is_partition()) {
     GetReply none;
     return get_from_partitions(ctx, **queue, method.no_ack) ? MethodError() : on_get_reply(ctx, none);

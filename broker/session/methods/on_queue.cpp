@@ -6,6 +6,7 @@
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/access.hpp"
@@ -252,6 +253,7 @@ MethodError on(MethodContext& ctx, const amqp::QueuePurge& method) {
   if (MethodError failure = check_queue_permission(ctx, Permission::read, *name)) return failure;
   Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, *name);
   if (!queue) return queue.error();
+  if (MethodError failure = refuse_for_stream(ctx, **queue, "queue.purge")) return failure;
   if (!(*queue)->is_partition()) return ctx.request(**queue, Purge{ctx.session.self, ctx.channel.ref}), MethodError();
   if (MethodError failure = check_all_owners_up(ctx, **queue)) return failure;
   const std::optional<PartitionTotals> totals = purge_partitions(ctx, **queue);

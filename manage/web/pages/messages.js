@@ -33,10 +33,12 @@ export function publishForm(vhost, exchange, routingKey) {
 function messageView(message) {
   const isBinary = message.payload_encoding === "base64";
   return m("details.message",
-    m("summary", badge(message.routing_key || "no key"), message.redelivered && badge("redelivered", "warning"),
+    m("summary", message.offset !== undefined && badge(`offset ${message.offset}`),
+      badge(message.routing_key || "no key"), message.redelivered && badge("redelivered", "warning"),
       m("code", isBinary ? `${bytes(message.payload_bytes)} of binary data` : text(message.payload.slice(0, 200)))),
     facts({
       Exchange: name(message.exchange || "amq.default"),
+      ...(message.arrived_ms ? { Arrived: new Date(message.arrived_ms).toLocaleString() } : {}),
       Properties: pairs(message.properties),
       Payload: [bytes(message.payload_bytes), isBinary && ", in base64", message.payload_bytes > SHOWN_BYTES && `; the first ${bytes(SHOWN_BYTES)}`],
     }),
@@ -45,6 +47,9 @@ function messageView(message) {
 
 /** @param {Fields} fields */
 const filterOf = ({ headers, routing_key, body, older_than, newer_than }) => filled({ headers, routing_key, body, older_than, newer_than });
+
+const contentInputs = () =>
+  [input("Header", "headers", { placeholder: "name=value" }), input("Routing key", "routing_key"), input("Body contains", "body")];
 
 export class MessageTools {
   /** @type {{messages: Message[], scanned: number, next: string | null} | null} */ found = null;
@@ -91,9 +96,7 @@ export class MessageTools {
         Move: (fields) => this.start("move", fields),
         "Purge matching": (fields) => this.start("purge", fields),
       },
-      input("Header", "headers", { placeholder: "name=value" }),
-      input("Routing key", "routing_key"),
-      input("Body contains", "body"),
+      contentInputs(),
       input("Older than", "older_than", { placeholder: "2h" }),
       input("Newer than", "newer_than", { placeholder: "15m" }),
       m("details.wide", m("summary.muted", "Options of redrive, move and purge"), m(".fields",
@@ -103,12 +106,20 @@ export class MessageTools {
         checkbox("Dry run: only count", "dry_run"))));
   }
 
-  view() {
+  streamFormView() {
+    return form({ Browse: (fields) => this.browse(filled(fields)) },
+      input("From offset", "offset", { type: "number", min: 0 }),
+      input("Arrived since", "since", { placeholder: "15m" }),
+      contentInputs());
+  }
+
+  view(isStream = false) {
     const { found, job } = this;
     const cancel = async () => void (await send("DELETE", path("message-jobs", ...this.names)));
     return section("Messages",
-      m("p.muted", "Browsing shows ready messages and changes nothing. Redrive returns dead letters to the queues in which they died."),
-      this.formView(),
+      m("p.muted", "Browsing shows ready messages and changes nothing.",
+        !isStream && " Redrive returns dead letters to the queues in which they died."),
+      isStream ? this.streamFormView() : this.formView(),
       job && m("p.toolbar[role=status]", m("span", `Job ${text(job.message)}`), job.state === "running" && [
         m("progress", { max: job.total || 1, value: job.scanned }), m("button", { onclick: () => act(cancel) }, "Cancel"),
       ]),

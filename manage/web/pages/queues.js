@@ -92,7 +92,7 @@ export function queuePage(vhost, queueName) {
         Memory: bytes(queue.memory),
       }),
       partitions.length > 0 && partitionsView(partitions),
-      messages.view(),
+      messages.view(queue.type === "stream"),
       range.view(),
       messageCharts(queue, queue.message_stats),
       detailsView(queue),

@@ -208,7 +208,7 @@ TEST_CASE("data of unknown queues is erased") {
   DiskNode node;
   persist::StoreBatch batch;
   const broker::ChunkKey key{QueueId(77), 0, 1};
-  batch.puts.push_back({StoreTable::chunks, chunk_key(key), encode(broker::ChunkMeta{key, 1, 1, 0, false, {}})});
+  batch.puts.push_back({StoreTable::chunks, chunk_key(key), encode(broker::ChunkMeta{key, 1, 1, 0, kNever, {}})});
   batch.puts.push_back({StoreTable::bodies, chunk_key(key), encode(std::vector<broker::StoredMessage>{})});
   batch.puts.push_back({StoreTable::queues, queue_meta_key(key.queue), encode(broker::QueueMeta{key.queue, 2, {}})});
   REQUIRE(node.store.commit(batch));

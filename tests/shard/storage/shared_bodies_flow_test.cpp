@@ -277,7 +277,7 @@ TEST_CASE("messages with shared bodies, and chunks that refer to them, have thei
   CHECK(read.size() == 1);
 
   const broker::ChunkKey key{QueueId(1), 2, 3};
-  const broker::ChunkMeta note{key, 6, 4, 100, false, {}, {BodyId(300), BodyId(302)}};
+  const broker::ChunkMeta note{key, 6, 4, 100, kNever, {}, {BodyId(300), BodyId(302)}};
   const ByteBuffer value = encode(note);
   CHECK(value.view() == std::string_view("\x03\x04\x64\x00\x00\x02\xac\x02\x02", 9));
   const auto again = decode_chunk_meta(chunk_key(key), value.view());

@@ -192,8 +192,8 @@ TEST_CASE("each shard gives its own ids, above those that recovery found") {
 TEST_CASE("recovered references count, and pinned bodies are never erased") {
   SharedBodies bodies(0);
   bodies.restore(RecoveredBodies{9, {BodyId(8)}});
-  bodies.restore(broker::ChunkMeta{{QueueId(1), 0, 1}, 1, 1, 0, false, {}, {BodyId(8), BodyId(9)}});
-  bodies.restore(broker::ChunkMeta{{QueueId(2), 0, 1}, 1, 1, 0, false, {}, {BodyId(9)}});
+  bodies.restore(broker::ChunkMeta{{QueueId(1), 0, 1}, 1, 1, 0, kNever, {}, {BodyId(8), BodyId(9)}});
+  bodies.restore(broker::ChunkMeta{{QueueId(2), 0, 1}, 1, 1, 0, kNever, {}, {BodyId(9)}});
   bodies.restore(broker::ChunkMeta{{QueueId(3), 0, 1}, 1, 1});
   CHECK(chunk_meta(bodies, {QueueId(2), 0, 1}).bodies == std::vector<BodyId>{BodyId(9)});
   StoreJob one = erase_job({{QueueId(1), 0, 1}, {QueueId(3), 0, 1}});

@@ -40,7 +40,7 @@ TEST_CASE("keys and values have the documented format") {
         literal("\x00\x00\x00\x00\x00\x00\x00\x01\x09\x00\x00\x00\x00\x00\x00\x01\x2c"));
   CHECK(encoded(Checkpoint{1, 300, 5}) == literal("\xac\x02\x05"));
   CHECK(encoded(QueueMeta{QueueId(1), 300, {0, 7}}) == literal("\xac\x02\x02\x00\x07"));
-  CHECK(encoded(ChunkMeta{{QueueId(1), 0, 10}, 13, 4, 300, true, {0x0102}}) ==
+  CHECK(encoded(ChunkMeta{{QueueId(1), 0, 10}, 13, 4, 300, 0, {0x0102}}) ==
         literal("\x03\x04\xac\x02\x01\x01\x00\x00\x00\x00\x00\x00\x01\x02"));
   const broker::MessageRef message = broker::make_message("", "k", literal("\x00\x00"), "b", {.persistent = true});
   const std::string record = literal("\x01\x00\x02\x01\x00\x01k\x00\x00") + "b";
@@ -79,12 +79,12 @@ TEST_CASE("encoded values are decoded to the same") {
     note.last = note.key.first + rng.below(5000);
     note.messages = 1 + static_cast<std::uint32_t>(rng.below(note.last - note.key.first + 1));
     note.body_bytes = rng.next();
-    note.has_deadlines = rng.one_in(2);
+    note.earliest_deadline = rng.one_in(2) ? kNever : 12345;
     if (rng.one_in(2)) note.removed.assign((note.last - note.key.first) / 64 + 1, rng.next());
     const auto note_again = decode_chunk_meta(chunk_key(note.key), encoded(note));
     REQUIRE(note_again);
     CHECK((note_again->key == note.key && note_again->last == note.last && note_again->messages == note.messages &&
-           note_again->body_bytes == note.body_bytes && note_again->has_deadlines == note.has_deadlines &&
+           note_again->body_bytes == note.body_bytes && note_again->earliest_deadline == note.earliest_deadline &&
            note_again->removed == note.removed));
   }
 }
@@ -115,7 +115,7 @@ TEST_CASE("messages of a chunk are decoded to the same") {
 TEST_CASE("truncated or extended keys and values are rejected") {
   const std::string checkpoint = encoded(Checkpoint{3, 300, 300});
   const std::string queue = encoded(QueueMeta{QueueId(1), 300, {1, 300}});
-  const std::string chunk = encoded(ChunkMeta{{QueueId(1), 2, 100}, 200, 3, 300, true, {1, 2}});
+  const std::string chunk = encoded(ChunkMeta{{QueueId(1), 2, 100}, 200, 3, 300, 0, {1, 2}});
   CHECK(decode_checkpoint(kCheckpointKey, checkpoint));
   CHECK(decode_queue_meta(kQueueKey, queue));
   CHECK(decode_chunk_meta(kChunkKey, chunk));

@@ -225,7 +225,7 @@ TEST_CASE("the metadata of a chunk has a bit per position") {
   index.put(write);
   index.mark_removed(2, 3);
   const ChunkMeta note = index.meta({kQueue, 2, 3});
-  CHECK(note.has_deadlines);
+  CHECK(note.earliest_deadline != kNever);
   REQUIRE(note.removed.size() == 2);
   // Removed messages, transient ones and positions without a message.
   CHECK(note.removed[0] == ~(std::uint64_t{1} << 3));

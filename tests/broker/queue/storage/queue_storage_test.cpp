@@ -80,7 +80,7 @@ TEST_CASE("delivered positions only rise, one per level") {
   CHECK(take_wal_records(storage) == "delivered 2:9 delivered 0:4");
   storage.on_delivered(2, 9);
   CHECK(take_wal_records(storage) == "");
-  CHECK(storage.delivered_positions() == std::vector<Position>{4, 0, 9});
+  CHECK(storage.meta({}, 1).delivered == std::vector<Position>{4, 0, 9});
 }
 
 TEST_CASE("a cold range is removed message by message, without other levels in between") {

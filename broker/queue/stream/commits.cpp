@@ -1,0 +1,50 @@
+#include "broker/queue/stream/commits.hpp"
+
+#include <variant>
+
+namespace warren::broker {
+namespace {
+
+constexpr Instant kCommitRetry_ms = 200;
+
+}  // namespace
+
+CommitReply to_commit_reply(const QueueEvent& event) {
+  if (const auto* confirmed = std::get_if<PublishConfirmed>(&event))
+    return {QueueId(confirmed->first), confirmed->last, true};
+  const auto& rejected = std::get<PublishRejected>(event);
+  return {QueueId(rejected.first), rejected.last, false};
+}
+
+void StreamCommits::end_batch(StreamLog& log, const Now& now, QueueEffects& effects) {
+  if (retry_at_ <= now.instant_ms) {
+    retry_at_ = kNever;
+    requested_.reset();
+    if (effects.majority == Majority::lost) return;
+  }
+  const Bounds bounds{log.offsets().first(), log.end()};
+  if (requested_ == bounds) return;
+  requested_ = bounds;
+  retry_at_ = kNever;
+  open_.push_back(bounds);
+  log.record_offsets(is_established(), effects);
+  (log.is_recorded() ? effects.events_when_durable : effects.events)
+      .push_back({effects.streams->commit_session, PublishConfirmed{{}, log.ref().id.value, next_ticket_++}});
+}
+
+void StreamCommits::on_reply(const CommitReply& reply, StreamLog& log, const Now& now) {
+  const std::uint64_t later = next_ticket_ - 1 - reply.ticket;
+  if (later >= open_.size()) return;
+  Bounds bounds;
+  while (open_.size() > later) bounds = open_.pop_front();
+  if (!reply.is_committed) {
+    if (open_.empty()) retry_at_ = now.instant_ms + kCommitRetry_ms;
+    return;
+  }
+  log.offsets().set_committed(bounds.end);
+  if (committed_first_ == bounds.first) return;
+  committed_first_ = bounds.first;
+  if (has_removed(log)) log.remove(1, log.first_readable());
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,85 @@
+#include "broker/queue/stream/offset_map.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <span>
+
+#include "broker/queue/storage/contents.hpp"
+#include "broker/queue/storage/varint.hpp"
+
+namespace warren::broker {
+
+void OffsetMap::set_first(Offset first) {
+  first_ = first;
+  runs_.erase(runs_.begin(), std::prev(std::ranges::upper_bound(runs_, first, {}, &Run::offset)));
+}
+
+std::optional<Position> OffsetMap::unknown_from() const {
+  if (runs_.empty()) return std::nullopt;
+  return first_position(Epoch(epoch_of(runs_.back().position).value + 1));
+}
+
+void OffsetMap::append(Run run) {
+  while (!runs_.empty() && (runs_.back().offset >= run.offset || runs_.back().position >= run.position))
+    runs_.pop_back();
+  if (runs_.empty() || run.position - runs_.back().position != run.offset - runs_.back().offset) runs_.push_back(run);
+}
+
+Position OffsetMap::take_over(const PositionSet& present, Position next) {
+  const Position tail = runs_.empty()          ? 1
+                        : committed_ == first_ ? position_of(first_)
+                                               : position_of(committed_ - 1) + 1;
+  Offset offset = committed_;
+  for (const PositionRange& range : present.ranges()) {
+    if (range.last < tail) continue;
+    const Position first = std::max(range.first, tail);
+    append({first, offset});
+    offset += range.last - first + 1;
+  }
+  next = std::max(next, tail);
+  append({next, offset});
+  return next;
+}
+
+Position OffsetMap::position_of(Offset offset) const {
+  offset = std::max(offset, first_);
+  const Run& run = *std::prev(std::ranges::upper_bound(runs_, offset, {}, &Run::offset));
+  return run.position + (offset - run.offset);
+}
+
+std::optional<Offset> OffsetMap::offset_of(Position position) const {
+  const auto next = std::ranges::upper_bound(runs_, position, {}, &Run::position);
+  if (next == runs_.begin()) return std::nullopt;
+  const Offset offset = std::prev(next)->offset + (position - std::prev(next)->position);
+  return next == runs_.end() || offset < next->offset ? std::optional(offset) : std::nullopt;
+}
+
+Offset OffsetMap::offset_from(Position position) const {
+  if (const std::optional<Offset> offset = offset_of(position)) return *offset;
+  return std::ranges::upper_bound(runs_, position, {}, &Run::position)->offset;
+}
+
+void OffsetMap::encode(ByteBuffer& out, Part part) const {
+  append_varint(out, first_);
+  append_varint(out, committed_);
+  for (const Run& run : std::span(runs_).last(part == Part::last_run ? 1 : runs_.size())) {
+    append_varint(out, run.position);
+    append_varint(out, run.offset);
+  }
+}
+
+bool OffsetMap::merge(std::string_view bytes) {
+  VarintReader reader(bytes);
+  const Offset first = reader.varint();
+  const Offset committed = reader.varint();
+  do {
+    const Run run{reader.varint(), reader.varint()};
+    if (reader.ok()) append(run);
+  } while (reader.ok() && !reader.at_end());
+  if (runs_.empty()) return false;
+  set_first(std::max(first, runs_.front().offset));
+  committed_ = std::max(committed, first_);
+  return reader.ok();
+}
+
+}  // namespace warren::broker

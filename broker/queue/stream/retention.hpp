@@ -1,0 +1,37 @@
+// Decides which messages a stream gives up, by size and by age. It takes whole chunks, and only committed messages.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "broker/queue/settings.hpp"
+#include "broker/queue/stream/stream_log.hpp"
+
+namespace warren::broker {
+
+class StreamRetention {
+ public:
+  StreamRetention(const QueueSettings& settings, const Now& now) : appended_at_(now.instant_ms) {
+    apply_settings(settings);
+  }
+
+  void apply_settings(const QueueSettings& settings);
+  void on_appended(const Now& now) { appended_at_ = now.instant_ms; }
+  void on_committed(const Now& now);
+  // When apply() has work.
+  Instant deadline() const { return max_bytes_ || max_age_ms_ ? due_at_ : kNever; }
+  // Advances the log's first offset, by a bounded number of messages. Requires: all below it are removed.
+  void apply(StreamLog& log, const Now& now);
+
+ private:
+  // Both return the position of the first message that stays, at most `end` or the end of its chunk.
+  Position cut_by_size(const StreamLog& log, Position end) const;
+  Position cut_by_age(const StreamLog& log, Position end, const Now& now);
+
+  std::optional<std::int64_t> max_bytes_;
+  std::optional<std::int64_t> max_age_ms_;
+  Instant appended_at_;  // no message has arrived later
+  Instant due_at_ = 0;
+};
+
+}  // namespace warren::broker

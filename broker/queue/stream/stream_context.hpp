@@ -1,0 +1,16 @@
+// What the streams of one shard share.
+#pragma once
+
+#include "base/ids.hpp"
+#include "broker/queue/stream/chunk_cache.hpp"
+
+namespace warren::broker {
+
+// Requires: it outlives the streams.
+struct StreamContext {
+  SessionRef commit_session;  // kCommitSession of the shard
+  ChunkCache cache = {};
+  ByteBuffer encoded_offsets = {};  // keeps its memory from batch to batch
+};
+
+}  // namespace warren::broker

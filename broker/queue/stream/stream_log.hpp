@@ -1,0 +1,146 @@
+// The messages of a stream, in memory or in chunks. They are appended at the end and removed at the front.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "base/ring.hpp"
+#include "broker/queue/effects.hpp"
+#include "broker/queue/settings.hpp"
+#include "broker/queue/storage/queue_messages.hpp"
+#include "broker/queue/stream/offset_map.hpp"
+#include "broker/queue/stream/stream_context.hpp"
+
+namespace warren::broker {
+
+// The deadline of a stream's message is its arrival plus a century. So the WAL, chunks and mirrors carry the time of
+// arrival, and the clocks of the nodes need not agree.
+inline constexpr std::int64_t kStreamDeadline_ms = std::int64_t{100} * 365 * 24 * 3600 * 1000;
+constexpr WallMs arrival_of(WallMs deadline) { return deadline - kStreamDeadline_ms; }
+
+// A message in memory, or a stored chunk.
+struct LogPiece {
+  PositionRange range;                       // the visited part of it
+  const QueuedMessage* queued = nullptr;     // null: a chunk
+  const ChunkIndex::Chunk* chunk = nullptr;  // null: a message
+  Position first = 0;                        // of the whole piece; it names a chunk
+
+  std::uint64_t messages() const { return chunk == nullptr ? 1 : chunk->live; }
+  // An estimate if messages were removed from the chunk.
+  std::uint64_t body_bytes() const {
+    return chunk == nullptr ? queued->message->body_bytes() : chunk->body_bytes * chunk->live / chunk->messages;
+  }
+  // Of its oldest message.
+  WallMs arrival(const Now& now) const {
+    return arrival_of(chunk == nullptr ? to_wall(queued->deadline, now) : chunk->earliest_deadline);
+  }
+};
+
+class StreamLog final : public QueueMessages {
+ public:
+  StreamLog(QueueRef ref, const QueueSettings& settings);
+
+  OffsetMap& offsets() { return offsets_; }
+  const OffsetMap& offsets() const { return offsets_; }
+  // The offset of the next new message.
+  Offset end() const { return *offsets_.offset_of(next_position_); }
+  // Readers see the positions from first_readable() on and below readable_end().
+  Position first_readable() const { return offsets_.position_of(offsets_.first()); }
+  Position readable_end() const;
+  // Returns a position before which all messages have arrived earlier than `time`. It is at most one chunk too low.
+  Position seek(WallMs time, const Now& now) const;
+  // Calls visit(const LogPiece&) for the positions from `from` on and below `end`, ascending. Returns false as soon as
+  // it does.
+  template <class Function>
+  bool visit(Position from, Position end, Function&& visit) const;
+
+  // Sum of LogPiece::body_bytes().
+  std::uint64_t body_bytes() const { return body_bytes_; }
+  std::size_t messages_in_memory() const { return in_memory_.size(); }
+  std::size_t heap_bytes() const;
+  bool is_durable() const { return is_durable_; }
+  // Whether changes have records for the WAL or for mirrors, for which a confirm waits.
+  bool is_recorded() const { return is_durable_ || is_mirrored_; }
+  SenderTable& track_senders() { return storage_->senders(ref_.epoch); }
+
+  void append(MessageRef message, const Now& now, QueueEffects& effects);
+  // Removes the messages at from..end-1.
+  void remove(Position from, Position end);
+  // Records the offsets. `mirrors_have_map`: all in-sync mirrors have caught up with this owner.
+  void record_offsets(bool mirrors_have_map, QueueEffects& effects);
+  // Writes the other records of this batch and the erased chunks to the effects.
+  void flush(QueueEffects& effects);
+  // Removes everything for good.
+  void clear(QueueEffects& effects);
+  // Moves all messages out.
+  QueueContents take_contents();
+
+  void set_mirrored(bool on) { storage_->set_mirrored(is_mirrored_ = on); }
+  void apply_settings(const QueueSettings& settings);
+  // Messages that leave memory go to this cache. Null: nobody reads. `now`: for their deadlines.
+  void set_cache(ChunkCache* cache, const Now& now);
+
+  std::size_t levels() const override { return 1; }
+  void load(QueueContents contents) override;
+  PositionSet positions() const override;
+  void for_each_in_memory(const Visit& visit) const override;
+  const ChunkIndex* chunks() const override { return &storage_->chunks(); }
+  QueueMeta meta() const override { return storage_->meta(ref_.id, next_position_); }
+  const SenderTable* senders() const override { return storage_->senders(); }
+  MemoryUse memory() const override { return {memory_bytes_, 0}; }
+  std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                       std::vector<ChunkWrite>& writes) override;
+  std::size_t page_out_unacked(std::size_t, std::size_t, const Now&, std::vector<ChunkWrite>&) override { return 0; }
+  bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                       std::vector<ChunkWrite>& writes) override;
+  void on_chunk_written(Level level, Position chunk) override;
+  void take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) override;
+
+ private:
+  // Of the first message in memory at or behind the position.
+  std::size_t index_of(Position position) const {
+    return in_memory_.partition_point([position](const QueuedMessage& one) { return one.position < position; });
+  }
+  // Of all pieces that overlap from..end-1.
+  std::uint64_t sum_body_bytes(Position from, Position end) const;
+  void drop_from_memory(Position from, Position end);
+
+  Ring<QueuedMessage> in_memory_;          // ascending; exactly the messages that are in no stored chunk
+  std::unique_ptr<QueueStorage> storage_;  // never null; has the offsets as they were last recorded
+  OffsetMap offsets_;
+  Position next_position_;
+  std::size_t memory_bytes_ = 0;  // footprints of in_memory_
+  std::uint64_t body_bytes_ = 0;
+  std::size_t chunk_bytes_max_ = 0;
+  ChunkCache* cache_ = nullptr;
+  Now cache_clock_;
+  bool is_durable_;
+  bool is_mirrored_ = false;
+};
+
+template <class Function>
+bool StreamLog::visit(Position from, Position end, Function&& visit) const {
+  if (from >= end) return true;
+  bool continues = true;
+  auto visit_memory = [&, at = index_of(from)](Position below) mutable {
+    for (; continues && at < in_memory_.size() && in_memory_[at].position < below; ++at) {
+      const Position position = in_memory_[at].position;
+      continues = visit(LogPiece{{position, position}, &in_memory_[at], nullptr, position});
+    }
+  };
+  chunks()->find_from(
+      {0, chunks()->find_spanning(0, from).value_or(from)}, [&](Level, Position first, const ChunkIndex::Chunk& chunk) {
+        if (first >= end) return true;
+        visit_memory(first);
+        if (continues && chunk.stored)
+          continues = visit(LogPiece{{std::max(first, from), std::min(chunk.last, end - 1)}, nullptr, &chunk, first});
+        return !continues;
+      });
+  visit_memory(end);
+  return continues;
+}
+
+}  // namespace warren::broker

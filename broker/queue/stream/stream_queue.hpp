@@ -1,0 +1,66 @@
+// The stream: a log that publishers append to, and that any number of consumers read without removing anything.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "broker/queue/confirms.hpp"
+#include "broker/queue/queue.hpp"
+#include "broker/queue/stream/commits.hpp"
+#include "broker/queue/stream/readers.hpp"
+#include "broker/queue/stream/retention.hpp"
+
+namespace warren::broker {
+
+// Requires: QueueEffects::streams is set.
+class StreamQueue final : public Queue {
+ public:
+  StreamQueue(QueueRef ref, const QueueSettings& settings, const Now& now);
+
+  const StreamLog& log() const { return log_; }
+  // Requires: end_batch() follows.
+  void on_commit(const CommitReply& reply, const Now& now);
+
+  void step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) override;
+  void end_batch(const Now& now, QueueEffects& effects) override;
+  void tick(const Now&, QueueEffects&) override {}  // end_batch() follows
+  Instant next_deadline() const override { return deadline_; }
+  void apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) override;
+  void on_deleted(QueueEffects& effects) override;
+  bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) override;
+  bool on_node_ended(NodeId, QueueEffects&) override { return false; }
+
+  QueueMessages& messages() override { return log_; }
+  const QueueMessages& messages() const override { return log_; }
+  void set_mirrored(bool on) override { log_.set_mirrored(on); }
+  QueueContents take_contents(std::vector<Enqueue>&) override { return log_.take_contents(); }
+  bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override;
+  std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
+                                QueueEffects& effects) override;
+  bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const override;
+  std::size_t remove_ready(Level, std::span<const Removal>, const Now&, QueueEffects&) override { return 0; }
+
+  QueueDepth depth() const override { return {log_.end() - log_.offsets().first(), 0}; }
+  QueueStats stats() const override;
+  const Message* next_message() const override { return nullptr; }
+  MessageBreakdown breakdown() const override;
+  bool can_deliver() const override { return readers_ != nullptr && readers_->can_receive(); }
+  const QueueConsumer* active_consumer() const override { return nullptr; }
+  const StreamQueue* stream() const override { return this; }
+
+ private:
+  void append(Enqueue& enqueue, const Now& now, QueueEffects& effects);
+  void on_request(QueueCommand& command, const Now& now, QueueEffects& effects);
+  StreamReaders& readers(const Now& now, QueueEffects& effects);
+  std::size_t reader_count() const { return readers_ == nullptr ? 0 : readers_->size(); }
+
+  StreamLog log_;
+  StreamCommits commits_;
+  StreamRetention retention_;
+  BatchConfirms confirms_;
+  std::unique_ptr<StreamReaders> readers_;  // null before the first command of a consumer
+  Instant deadline_;                        // as of the last end_batch()
+};
+
+}  // namespace warren::broker
