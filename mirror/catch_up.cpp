@@ -35,7 +35,7 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
 }
 
 // The state from before the start of the stream that a mirror needs beside messages: the positions up to which
-// the queue has delivered, its offsets, and the table of senders. Null: nothing.
+// the queue has delivered, its offsets or delivery counts, and the table of senders. Null: nothing.
 std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue, bool with_senders) {
   const broker::QueueMeta meta = queue.meta();
   const std::vector<Position>& marks = meta.delivered;
@@ -48,6 +48,7 @@ std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queu
     meta.offsets->encode(encoded);
     writer.offsets(meta.queue, encoded.view());
   }
+  for (const broker::CountRun& run : meta.delivery_counts) writer.delivery_count(queue.ref().id, run);
   const broker::SenderTable none(queue.ref().epoch);
   if (with_senders) writer.senders(queue.ref().id, queue.senders() == nullptr ? none : *queue.senders());
   return writer.empty() ? nullptr : std::make_shared<const ByteBuffer>(writer.take());

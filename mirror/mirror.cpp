@@ -173,6 +173,9 @@ bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effe
       case broker::RecordTag::removed:
         if (!mutant("omit_acks_from_mirrors")) remove_range(record->first, record->last, now, effects);
         break;
+      case broker::RecordTag::delivery_count:
+        storage().on_counted({record->first, record->last, record->count}, durable_);
+        break;
       case broker::RecordTag::delivered:
         if (record->level < levels_ && !mutant("omit_deliveries_from_mirrors"))
           storage().on_delivered(record->level, record->last, durable_);
@@ -256,6 +259,7 @@ void Mirror::remove_range(Position first, Position last, const Now& now, MirrorE
   for (auto at = messages_.lower_bound(first); at != messages_.end() && at->first <= last;) remove_message(at++);
   for (std::size_t level = 0; level < levels_; ++level)
     storage().on_range_removed(static_cast<Level>(level), first, last, durable_);
+  if (broker::DeliveryCounts* counts = storage().delivery_counts()) counts->erase(first, last);
   // A chunk disappears with its last message. Messages that replace those of a stale chunk must be in the WAL by then.
   if (!stale_chunks_.empty())
     drop_stale(

@@ -7,6 +7,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "broker/queue/settings.hpp"
 
 namespace warren::broker {
@@ -222,6 +223,9 @@ CheckError check_feature(const Catalog& catalog, const Command& command) {
   const auto* declare = std::get_if<DeclareQueue>(&command);
   if ((declare != nullptr && declare->queue.type != QueueType::classic) || std::holds_alternative<SetMember>(command) ||
       std::holds_alternative<ConvertQueue>(command))
+    return check_feature(catalog, kQuorumQueues);
+  const auto* vhost = std::get_if<SetVhostMetadata>(&command);
+  if (vhost != nullptr && default_type_of(vhost->metadata) != QueueType::classic)
     return check_feature(catalog, kQuorumQueues);
   const auto* put = std::get_if<PutUser>(&command);
   const auto* set = std::get_if<SetPassword>(&command);

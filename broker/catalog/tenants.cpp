@@ -58,7 +58,7 @@ CheckError check_vhost_metadata(const VhostMetadata& wanted) {
     return precondition_failed("the name of a queue type has at most 255 bytes");
   if (!is_supported(default_type_of(wanted)))
     return precondition_failed("the default queue type '" + wanted.default_queue_type +
-                               "' is not supported by this server; use 'classic' or none");
+                               "' is not supported by this server; use 'classic', 'quorum', 'stream' or none");
   return {};
 }
 

@@ -90,7 +90,7 @@ enum class DeadLetterStrategy : std::uint8_t { disabled, at_most_once, at_least_
 
 // Counters of all queues of a shard.
 struct QueueHostCounts {
-  std::array<std::array<std::uint64_t, 3>, 3> dead{};  // by DeadLetterStrategy and DeathReason
+  std::array<std::array<std::uint64_t, 4>, 3> dead{};  // by DeadLetterStrategy and DeathReason
   std::uint64_t dead_confirmed = 0;
   std::uint64_t disk_reads = 0;
   std::uint64_t disk_writes = 0;

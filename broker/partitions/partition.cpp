@@ -88,11 +88,12 @@ bool Partition::prepare_limits(QueueLimits& limits, const Message& added) {
 
 void Partition::await_former_consumer(const Now& now) { await_claim_until_ = now.instant_ms + kAwaitClaim_ms; }
 
-void Partition::elect(Consumers* consumers, const Now& now) {
+void Partition::elect(Consumers* consumers, const Now& now, bool awaits_reclaims) {
   elect_at_ = kNever;
   if (consumers == nullptr || consumers->size() == 0 || consumers->active() != nullptr) return;
   const ReadyMessages& ready = messages_.ready();
-  const bool may_be_in_use = !ready.empty() && (!ready.available() || ready.head().redelivered != 0);
+  const bool may_be_in_use =
+      (!ready.empty() && (!ready.available() || ready.head().redelivered != 0)) || awaits_reclaims;
   if (may_be_in_use && now.instant_ms < await_claim_until_) return void(elect_at_ = await_claim_until_);
   // Rendezvous hashing spreads the partitions of a consumer that has left.
   std::pair<std::uint64_t, ConsumerSlot> best;

@@ -55,8 +55,9 @@ class Partition {
   // Messages may have been requeued while their consumer still processes them. For a short time only a consumer that
   // claims the partition becomes active, so that they do not go to another one.
   void await_former_consumer(const Now& now);
-  // Activates a consumer if none is active. The consumers then even out their shares with claims.
-  void elect(Consumers* consumers, const Now& now);
+  // Activates a consumer if none is active. The consumers then even out their shares with claims. `awaits_reclaims`:
+  // see Takeover.
+  void elect(Consumers* consumers, const Now& now, bool awaits_reclaims);
   void on(const Claim& claim, Consumers* consumers, const Now& now, QueueEffects& effects);
   // Names the active consumer to this one.
   void announce_to(const QueueConsumer& consumer, const Consumers& consumers, QueueEffects& effects) const;

@@ -54,8 +54,8 @@ bool is_classic_type(std::string_view name, const Value* value) {
 std::optional<ClientError> compare_arguments(std::string_view name, const std::string& where, const Value* received,
                                              const Value* current) {
   // A queue without x-queue-type is classic.
-  if (is_classic_type(name, received)) received = nullptr;
   if (is_classic_type(name, current)) current = nullptr;
+  if (is_classic_type(name, received) && current == nullptr) received = nullptr;
   if (received == nullptr && current == nullptr) return {};
   const auto alone = [](const Value* value) {
     if (value == nullptr) return std::string("none");
@@ -78,10 +78,24 @@ std::optional<ClientError> check_queue_type(const std::string& where, const Tabl
 // The stored type counts, not the argument: the vhost's default may have chosen it.
 std::optional<ClientError> compare_types(const std::string& where, const QueueDefinition& wanted,
                                          const QueueDefinition& existing) {
+  if (existing.group->is_converted && (wanted.type == QueueType::classic || wanted.type == QueueType::quorum))
+    return {};
   const Value* given = wanted.arguments.find(kQueueTypeArgument);
   const Value by_default(queue_type_name(wanted.type));
   const Value current(queue_type_name(existing.type));
-  return compare_arguments(kQueueTypeArgument, where, given == nullptr ? &by_default : given, &current);
+  return compare_arguments(kQueueTypeArgument, where,
+                           given == nullptr && wanted.type != QueueType::classic ? &by_default : given, &current);
+}
+
+// Compares the arguments that a client which knows only classic queues can get right.
+std::optional<ClientError> compare_relaxed(const std::string& where, const QueueDefinition& wanted,
+                                           const QueueDefinition& existing) {
+  for (const std::string_view name :
+       {"x-expires", "x-message-ttl", "x-dead-letter-exchange", "x-dead-letter-routing-key", "x-max-length",
+        "x-max-length-bytes", "x-single-active-consumer"})
+    if (auto error = compare_arguments(name, where, wanted.arguments.find(name), existing.arguments.find(name)))
+      return error;
+  return {};
 }
 
 // An exclusive queue is deleted with its connection, so its durability has no effect.
@@ -114,6 +128,7 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
   if (std::optional<ClientError> error = check_queue_type(where, arguments, declared)) return std::move(*error);
   const QueueTypeInfo& type = queue_type_info(declared);
   QueueSettings settings;
+  if (declared == QueueType::quorum) settings.quorum.emplace();
   for (const ArgumentSpec& row : type.arguments) {
     const Value* value = arguments.find(row.name);
     if (value == nullptr) continue;
@@ -126,8 +141,19 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
   return settings;
 }
 
+std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost) {
+  if (auto settings = check_arguments(wanted.name, vhost, wanted.arguments, wanted.type); !settings)
+    return settings.error();
+  if (!wanted.has_members() || (effectively_durable(wanted) && !wanted.auto_delete)) return {};
+  const std::string property = wanted.auto_delete   ? "auto-delete"
+                               : wanted.exclusive() ? "exclusive-owner"
+                                                    : "non-durable";
+  return precondition_failed("invalid property '" + property + "' for " + resource(wanted.name, vhost));
+}
+
 QueueSettings settings_of(const QueueDefinition& definition, const Table* policy) {
   QueueSettings settings;
+  if (definition.type == QueueType::quorum) settings.quorum.emplace();
   settings.auto_delete = definition.auto_delete;
   settings.has_members = definition.has_members();
   settings.durable = definition.durable && !definition.exclusive();
@@ -136,6 +162,10 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
     add_stream_policy(*policy, settings);
   else if (policy != nullptr)
     add_policy(*policy, definition.arguments, settings);
+  if (settings.quorum) add_quorum_rules(policy == nullptr ? Table() : *policy, definition.arguments, settings);
+  // As in RabbitMQ. But a conversion must not make a queue drop the messages that it has confirmed.
+  if (settings.quorum && settings.overflow == Overflow::reject_publish_dlx && !definition.group->is_converted)
+    settings.overflow = Overflow::drop_head;
   // No positions are left: the queue rejects every publish, and consumers take the messages that it has.
   if (definition.ref.epoch > kLastEpochWithPositions) {
     settings.max_length = 0;
@@ -151,7 +181,7 @@ std::optional<ClientError> check_type_supported(const QueueDefinition& queue, st
 }
 
 std::optional<ClientError> check_equivalence(const QueueDefinition& existing, const QueueDefinition& wanted,
-                                             std::string_view vhost) {
+                                             std::string_view vhost, bool is_relaxed) {
   if (is_same_without_arguments(existing, wanted)) return {};
   const std::string where = resource(existing.name, vhost);
   if (existing.exclusive_owner != wanted.exclusive_owner)
@@ -160,15 +190,19 @@ std::optional<ClientError> check_equivalence(const QueueDefinition& existing, co
         "cannot obtain exclusive access to locked " + where +
             ". It could be originally declared on another connection or the exclusive property value does "
             "not match that of the original declaration."};
+  if (is_relaxed && existing.type == QueueType::quorum && wanted.type == QueueType::classic)
+    return compare_relaxed(where, wanted, existing);
   if (auto error = compare_flags("durable", where, effectively_durable(wanted), effectively_durable(existing)))
     return error;
   if (auto error = compare_flags("auto_delete", where, wanted.auto_delete, existing.auto_delete)) return error;
-  for (const ArgumentSpec& row : queue_type_info(existing.type).arguments)
+  for (const ArgumentSpec& row : queue_type_info(existing.type).arguments) {
+    if (existing.group->is_converted && std::ranges::count(kTuningArguments, row.name) != 0) continue;
     if (auto error = row.name == kQueueTypeArgument
                          ? compare_types(where, wanted, existing)
                          : compare_arguments(row.name, where, wanted.arguments.find(row.name),
                                              existing.arguments.find(row.name)))
       return error;
+  }
   return {};
 }
 

@@ -19,6 +19,9 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
                                                    const amqp::Table& arguments,
                                                    QueueType default_type = QueueType::classic);
 
+// Checks a queue that a declaration would create: its arguments, and the properties that its type requires.
+std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost);
+
 // Returns the settings of a declared queue under its effective policy (null: none). Arguments that would fail the
 // checks have no effect. After kLastEpochWithPositions the settings reject all publishes.
 QueueSettings settings_of(const QueueDefinition& definition, const amqp::Table* policy);
@@ -27,9 +30,9 @@ QueueSettings settings_of(const QueueDefinition& definition, const amqp::Table* 
 std::optional<ClientError> check_type_supported(const QueueDefinition& queue, std::string_view vhost);
 
 // Returns an error if declaring `wanted` is not equivalent to `existing`. `wanted.exclusive_owner` is the declaring
-// session if it asks for an exclusive queue, else none.
+// session if it asks for an exclusive queue, else none. `is_relaxed`: a quorum queue may be declared as a classic one.
 std::optional<ClientError> check_equivalence(const QueueDefinition& existing, const QueueDefinition& wanted,
-                                             std::string_view vhost);
+                                             std::string_view vhost, bool is_relaxed = false);
 
 struct ConsumerArguments {
   std::int32_t priority = 0;

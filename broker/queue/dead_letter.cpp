@@ -23,6 +23,7 @@ std::string_view name_of(DeathReason reason) {
     case DeathReason::rejected: return "rejected";
     case DeathReason::expired: return "expired";
     case DeathReason::maxlen: return "maxlen";
+    case DeathReason::delivery_limit: return "delivery_limit";
   }
   return "";
 }

@@ -24,7 +24,7 @@ struct AddressedEvent {
   QueueEvent event;
 };
 
-enum class DeathReason : std::uint8_t { rejected, expired, maxlen };
+enum class DeathReason : std::uint8_t { rejected, expired, maxlen, delivery_limit };
 
 // The session that publishes dead letters. Each shard has one for its own queues. A queue delivers dead messages to it
 // on the channel whose number is the DeathReason, and gets an ack when all target queues have confirmed.

@@ -8,12 +8,14 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "amqp/table.hpp"
 #include "base/hash.hpp"
 #include "base/ids.hpp"
 #include "base/limits.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/storage/position_set.hpp"
 
 namespace warren::broker {
 
@@ -97,6 +99,13 @@ enum class AckOutcome : std::uint8_t {
   undelivered,  // never reached the client: marked only if a later message was delivered meanwhile
 };
 
+// Why messages are requeued. Only quorum queues are told, so older nodes never see another value than the first.
+enum class RequeueCause : std::uint8_t {
+  nack,  // or basic.recover
+  reject,
+  channel_end,  // the range may include messages of other channels
+};
+
 // Applies an outcome to the unacked messages of the channel at positions first..last.
 struct Ack {
   SessionRef session;
@@ -104,6 +113,18 @@ struct Ack {
   Position first = 0;
   Position last = 0;
   AckOutcome outcome = AckOutcome::acked;
+  RequeueCause cause = RequeueCause::nack;
+};
+
+// Tells the new owner of a quorum queue which messages of earlier epochs the channel has not acked. Follows the
+// Consume.
+struct Reclaim {
+  static constexpr std::size_t kRangesMax = 1024;
+
+  SessionRef session;
+  ChannelRef channel;
+  ConsumerId consumer;                     // none: delivered by basic.get
+  std::vector<PositionRange> ranges = {};  // ascending
 };
 
 // Enlarges a consumer's window after this number of bytes was written to its socket.
@@ -174,7 +195,7 @@ struct RoutesFlushed {
 };
 
 using QueueCommand = std::variant<Enqueue, Consume, Cancel, Get, Ack, WindowUpdate, Pause, Inspect, Purge, Delete,
-                                  AbortDelete, Claim, RoutesFlushed>;
+                                  AbortDelete, Claim, RoutesFlushed, Reclaim>;
 
 // A command for a queue on any node.
 struct AddressedCommand {

@@ -19,7 +19,7 @@ struct QueueTypeRow {
 // The last row stands for all types that have none.
 constexpr QueueTypeRow kQueueTypeRows[] = {
     {QueueType::classic, kClassicType, &kClassicQueue},
-    {QueueType::quorum, "quorum", &kClassicQueue},
+    {QueueType::quorum, "quorum", &kQuorumQueue},
     {QueueType::stream, "stream", &kStreamQueue},
     {QueueType::unknown, "unknown", &kUnavailableQueue},
 };
@@ -39,10 +39,12 @@ bool is_supported(QueueType type) { return &queue_type_info(type) != &kUnavailab
 
 const QueueTypeInfo& queue_type_info(QueueType type) { return *queue_type_row(type, &QueueTypeRow::type).info; }
 
-QueueType default_type_of(const VhostMetadata& vhost) {
+QueueType default_type_of(const VhostMetadata& vhost, QueueType otherwise) {
   const std::string_view name = vhost.default_queue_type;
   // RabbitMQ exports "undefined" for a vhost without a default, and accepts the name of its module for a type.
-  if (name.empty() || name == "undefined" || name == kClassicQueue.erlang_name) return QueueType::classic;
+  if (name.empty() || name == "undefined") return otherwise;
+  for (const QueueType type : {QueueType::classic, QueueType::quorum, QueueType::stream})
+    if (name == queue_type_info(type).erlang_name) return type;
   return queue_type_named(name);
 }
 

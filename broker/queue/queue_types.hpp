@@ -33,8 +33,8 @@ bool is_supported(QueueType type);
 // Returns the implementation of the type. Without one, that of types/unavailable_queue.hpp.
 const QueueTypeInfo& queue_type_info(QueueType type);
 
-// Returns the type of queues that are declared in the vhost without x-queue-type: classic, unless it names another.
-QueueType default_type_of(const VhostMetadata& vhost);
+// Returns the type of queues that are declared in the vhost without x-queue-type, if it names one.
+QueueType default_type_of(const VhostMetadata& vhost, QueueType otherwise = QueueType::classic);
 // Returns the type that a declaration with these arguments asks for.
 QueueType declared_type(const amqp::Table& arguments, QueueType default_type);
 

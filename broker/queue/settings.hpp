@@ -25,6 +25,21 @@ enum class Overflow : std::uint8_t { drop_head, reject_publish, reject_publish_d
 struct DeadLetterTarget {
   std::string exchange;                         // "": the default exchange
   std::optional<std::string> routing_key = {};  // none: the keys of the message
+  bool is_mandatory = false;  // a message whose dead letter reaches no queue stays, and is tried again
+};
+
+// The delay of a returned message: min_ms times its delivery count, at most max_ms.
+struct DelayedRetry {
+  bool after_failure = false;  // basic.reject, or the end of the channel
+  bool after_return = false;   // basic.nack or basic.recover
+  std::int64_t min_ms = 0;
+  std::int64_t max_ms = 0;  // below min_ms: the delay does not grow
+};
+
+// What only quorum queues have.
+struct QuorumSettings {
+  std::int64_t delivery_limit = -1;  // returns that a message survives; negative: any number
+  DelayedRetry retry = {};
 };
 
 // The place of a partition in its queue.
@@ -53,6 +68,7 @@ struct QueueSettings {
   bool durable = false;      // durable and not exclusive: persistent messages survive a restart
   bool has_members = false;  // see QueueDefinition
   std::shared_ptr<const PartitionRole> partition = {};  // null: the queue is not partitioned
+  std::optional<QuorumSettings> quorum = {};            // none: another type
 
   // The number of priority levels.
   std::size_t levels() const { return max_priority ? std::size_t{*max_priority} + 1 : 1; }

@@ -19,6 +19,7 @@
 #include "broker/counts/client_counts.hpp"
 #include "broker/exchange/router.hpp"
 #include "broker/session/channel/unconfirmed.hpp"
+#include "broker/session/checks/queue_defaults.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/ended_consumers.hpp"
@@ -45,6 +46,7 @@ struct SessionSettings {
   std::optional<std::uint32_t> channel_max_per_node = {};
   std::vector<std::string> auth_mechanisms = {"PLAIN", "AMQPLAIN"};
   std::string queue_master_locator = "client-local";  // a locator of checks/placement
+  QueueDefaults queue_defaults = {};
   std::set<std::string> loopback_users = {"guest"};
   bool passive_declare_needs_permission = true;
 };

@@ -19,6 +19,8 @@
 #include "broker/exchange/types.hpp"
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/queue_types.hpp"
+#include "broker/session/checks/queue_defaults.hpp"
 #include "manage/definitions/line_index.hpp"
 #include "manage/definitions/object_reader.hpp"
 #include "manage/protocol/limits.hpp"
@@ -208,7 +210,7 @@ class ImportReader::Reader {
     if (metadata.default_queue_type.empty()) metadata.default_queue_type = type_beside;
     if (object.has("metadata") && !nested.error().empty()) object.fail(nested.error());
     fail_if(object, broker::check_vhost_metadata(metadata));
-    vhosts_.insert(name);
+    vhosts_[name] = broker::default_type_of(metadata);
     if (existing == nullptr) {
       (void)new_vhosts_.apply(broker::AddVhost{name});
       add(ImportStage::vhosts, broker::AddVhost{name});
@@ -305,6 +307,12 @@ class ImportReader::Reader {
     add(ImportStage::exchanges, broker::DeclareExchange{std::move(exchange)}, std::move(vhost));
   }
 
+  broker::QueueType default_type_in(const std::string& vhost) const {
+    if (const auto found = vhosts_.find(vhost); found != vhosts_.end()) return found->second;
+    const broker::VhostDefinition* existing = catalog_.find_vhost(vhost);
+    return existing == nullptr ? broker::QueueType::classic : broker::default_type_of(existing->metadata);
+  }
+
   void read_queue(ObjectReader& object) {
     std::string vhost = read_vhost_of(object);
     broker::QueueDefinition queue;
@@ -315,8 +323,8 @@ class ImportReader::Reader {
     queue.arguments = object.table("arguments");
     ObjectKey key{vhost, queue.name};
     if (queue_exists(key) || !queues_.insert(std::move(key)).second) return;
-    if (const auto checked = broker::check_arguments(queue.name, vhost, queue.arguments); !checked)
-      object.fail(checked.error().text);
+    queue.type = broker::session::wanted_type(queue, default_type_in(vhost));
+    fail_if(object, broker::check_new_queue(queue, vhost));
     if (object.has("partitions")) {
       const amqp::Value count(object.number("partitions", 0));
       queue.partitioning.edit().count = broker::partition_count(&count);
@@ -367,7 +375,7 @@ class ImportReader::Reader {
   broker::Catalog new_vhosts_;  // has the predeclared exchanges of the vhosts that the import creates
   // In the file.
   std::set<std::string> users_;
-  std::set<std::string> vhosts_;
+  std::map<std::string, broker::QueueType> vhosts_;  // with their default types
   std::map<ObjectKey, const broker::ExchangeTypeInfo*> exchanges_;
   std::set<ObjectKey> queues_;
   std::array<std::deque<ImportCommand>, kImportStages> commands_;  // by stage

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "manage/definitions/warnings.hpp"
@@ -64,7 +65,11 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
   if (auto* declare = std::get_if<broker::DeclareQueue>(&command.command)) {
     broker::QueueDefinition& queue = declare->queue;
     queue.vhost = vhost->id;
-    queue.type = broker::declared_type(queue.arguments, broker::default_type_of(vhost->metadata));
+    queue.type =
+        broker::session::wanted_type(queue, broker::default_type_of(vhost->metadata, placement_.defaults.type));
+    // The file was checked without the node's default type.
+    if (const auto error = broker::check_new_queue(queue, vhost->name)) return fail(error->text), false;
+    broker::session::add_defaults(catalog, placement_.defaults, queue);
     // Queues are spread over the shards, as those of many clients would be.
     next_shard_ = static_cast<ShardIndex>((next_shard_ + 1) % placement_.shards);
     const broker::session::QueuePlacement place = broker::session::place_queue(

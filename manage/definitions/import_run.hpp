@@ -11,6 +11,7 @@
 #include "base/rng.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/client_error.hpp"
+#include "broker/session/checks/queue_defaults.hpp"
 #include "manage/definitions/import.hpp"
 
 namespace warren::manage {
@@ -20,6 +21,7 @@ struct ImportPlacement {
   NodeId node;
   ShardIndex shards = 1;
   std::string locator = {};  // queue_master_locator
+  broker::session::QueueDefaults defaults = {};
 };
 
 class ImportRun {

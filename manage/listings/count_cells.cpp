@@ -101,7 +101,7 @@ JsonMap churn_counts(const std::vector<ChurnCounts>& clients, const std::vector<
 
 JsonMap dead_letter_counts(const QueueHostCounts& queues) {
   constexpr std::string_view kStrategies[] = {"disabled", "at_most_once", "at_least_once"};
-  constexpr std::string_view kReasons[] = {"rejected", "expired", "maxlen"};
+  constexpr std::string_view kReasons[] = {"rejected", "expired", "maxlen", "delivery_limit"};
   JsonMap cells;
   for (std::size_t strategy = 0; strategy < std::size(kStrategies); ++strategy) {
     JsonMap reasons;

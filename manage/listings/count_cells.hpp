@@ -42,8 +42,8 @@ JsonMap shard_counts(const std::vector<broker::MessageCounts>& clients,
                      const std::vector<broker::QueueHostCounts>& queues);
 JsonMap churn_counts(const std::vector<broker::ChurnCounts>& clients,
                      const std::vector<broker::QueueHostCounts>& queues);
-// By strategy ("disabled", "at_most_once", "at_least_once") and reason ("rejected", "expired", "maxlen"), and
-// "confirmed".
+// By strategy ("disabled", "at_most_once", "at_least_once") and reason ("rejected", "expired", "maxlen",
+// "delivery_limit"), and "confirmed".
 JsonMap dead_letter_counts(const broker::QueueHostCounts& queues);
 // {"counts":[...],"bytes":N}: a count for each of MessageSizes::kLimits_bytes, then one for larger messages.
 JsonMap size_counts(const broker::MessageSizes& sizes);

@@ -64,7 +64,7 @@ struct QueueTypeStats {
   std::string_view type;
 };
 struct DeadLetterStats {
-  const std::array<std::uint64_t, 3>& dead;  // by DeathReason
+  const std::array<std::uint64_t, 4>& dead;  // by DeathReason
   std::uint64_t confirmed = 0;
   std::string_view strategy;
 };

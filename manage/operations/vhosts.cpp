@@ -114,7 +114,9 @@ RequestStep list_vhosts(const JsonMap& arguments, const AdminContext& context) {
 const std::initializer_list<Option> kVhostMetadata = {
     {.name = "description", .value = "text", .meaning = "a text for people"},
     {.name = "tags", .value = "tags", .meaning = "words for tools, with commas in between"},
-    {.name = "default_queue_type", .value = "type", .meaning = "of queues declared without x-queue-type: classic"}};
+    {.name = "default_queue_type",
+     .value = "type",
+     .meaning = "of queues declared without x-queue-type: classic, quorum or stream"}};
 
 JsonValue type_or_undefined(const JsonValue& type) { return type == JsonValue("") ? JsonValue("undefined") : type; }
 JsonValue type_or_null(const JsonValue& type) { return type == JsonValue("") ? JsonValue() : type; }

@@ -135,7 +135,7 @@ void NodeAdmin::on(manage::ChangeCatalog& request, Requester& from) {
 
 void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
   manage::ImportPlacement placement{identity_.self, static_cast<ShardIndex>(threads_.size()),
-                                    settings_.session.queue_master_locator};
+                                    settings_.session.queue_master_locator, settings_.session.queue_defaults};
   continue_import(std::make_shared<Import>(
       Import{manage::ImportRun(std::move(request.commands), std::move(placement), random_identity()), std::move(from),
              std::move(request.registry_calls)}));

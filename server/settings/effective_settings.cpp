@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "broker/queue/queue_types.hpp"
 #include "server/settings/settings.hpp"
 
 namespace warren::server {
@@ -72,6 +73,10 @@ void add_sessions(const broker::session::SessionSettings& session, Lines& lines)
   else
     lines.add("consumer_max_per_channel", session.consumer_max_per_channel);
   lines.add("queue_master_locator", session.queue_master_locator);
+  const broker::session::QueueDefaults& queues = session.queue_defaults;
+  lines.add("default_queue_type", broker::queue_type_name(queues.type));
+  if (queues.quorum_members != 0) lines.add("quorum_queue.initial_cluster_size", unsigned{queues.quorum_members});
+  lines.add("quorum_queue.property_equivalence.relaxed_checks_on_redeclaration", queues.relaxes_redeclaration);
 }
 
 void add_cluster(const Settings& settings, Lines& lines) {

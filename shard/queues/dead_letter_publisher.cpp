@@ -27,12 +27,13 @@ constexpr std::size_t kSentPerConfirm = 2;
 }  // namespace
 
 template <class Visit>
-void DeadLetterPublisher::route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target,
+bool DeadLetterPublisher::route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target,
                                 const Now& now, Rng& rng, DeadLetterEffects effects, Visit&& visit) {
   const QueueDefinition* source = catalog_.queue(letter.queue);
   const broker::Exchange* exchange =
       source == nullptr ? nullptr : catalog_.find_exchange(source->vhost, target.exchange);
-  if (exchange == nullptr) return;
+  if (exchange == nullptr) return false;
+  bool is_routed = false;
   const std::vector<std::string> keys = broker::dead_letter_keys(*letter.message, target);
   const broker::MessageRef message =
       broker::make_dead_letter(*letter.message, source->name, letter.reason, target, now.wall_s);
@@ -44,8 +45,10 @@ void DeadLetterPublisher::route(const broker::DeadLetter& letter, const broker::
     const bool cycle = letter.reason != broker::DeathReason::rejected && to != nullptr &&
                        broker::is_dead_letter_cycle(*message, to->name);
     if (to != nullptr && !cycle) visit(message, *to);
+    is_routed |= to != nullptr;
   }
   for (const ExchangeId history : router_.history_exchanges()) effects.history.push_back({history, message});
+  return is_routed;
 }
 
 void DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target,
@@ -60,14 +63,18 @@ void DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead, co
   Letter letter{dead.queue, dead.position, dead.channel};
   std::vector<const QueueDefinition*> durable;
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
-  if (target != nullptr)
-    route({dead.message, dead.queue.id, reason}, *target, now, rng, effects,
+  const bool is_routed =
+      target != nullptr &&
+      route(
+          {dead.message, dead.queue.id, reason}, *target, now, rng, effects,
           [&](const broker::MessageRef& message, const QueueDefinition& to) {
             if (!to.survives_restart())
               return effects.queue_commands.push_back({to.ref, broker::Enqueue{message, {}, {}, 0, dead.redelivered}});
             letter.message = message;
             durable.push_back(&to);
           });
+  if (!is_routed && target != nullptr && target->is_mandatory)
+    return ack(letter, effects.queue_commands, broker::AckOutcome::undelivered);
   if (durable.empty()) return ack(letter, effects.queue_commands);
   letter.unconfirmed = static_cast<std::uint32_t>(durable.size());
   bytes_ += letter.message->footprint_bytes();
@@ -123,16 +130,17 @@ void DeadLetterPublisher::finish(LetterId id, bool complete, std::vector<Address
 }
 
 // Merges acks of adjacent positions.
-void DeadLetterPublisher::ack(const Letter& letter, std::vector<AddressedCommand>& queue_commands) {
+void DeadLetterPublisher::ack(const Letter& letter, std::vector<AddressedCommand>& queue_commands,
+                              broker::AckOutcome outcome) {
   constexpr SessionRef kSession{broker::kDeadLetterSession, {}, 0};
   auto* last = queue_commands.empty() ? nullptr : std::get_if<broker::Ack>(&queue_commands.back().command);
   if (last != nullptr && queue_commands.back().to == letter.source && last->session == kSession &&
-      last->last + 1 == letter.position) {
+      last->outcome == outcome && last->last + 1 == letter.position) {
     last->last = letter.position;
     return;
   }
-  queue_commands.push_back({letter.source, broker::Ack{kSession, letter.channel, letter.position, letter.position,
-                                                       broker::AckOutcome::acked}});
+  queue_commands.push_back(
+      {letter.source, broker::Ack{kSession, letter.channel, letter.position, letter.position, outcome}});
 }
 
 // ---- target queues that do not confirm ----

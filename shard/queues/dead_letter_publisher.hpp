@@ -90,8 +90,9 @@ class DeadLetterPublisher {
     Instant delay = 0;
   };
 
+  // Returns whether the dead letter matches a queue, even one that drops it to end a cycle.
   template <class Visit>
-  void route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
+  bool route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
              DeadLetterEffects effects, Visit&& visit);
   void send(LetterId id, const broker::QueueDefinition& target, bool repeated, Instant now,
             std::vector<broker::AddressedCommand>& queue_commands);
@@ -101,7 +102,8 @@ class DeadLetterPublisher {
                      std::vector<broker::AddressedCommand>& queue_commands);
   void on_confirmed(QueueId target, LetterId id, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
   void finish(LetterId id, bool complete, std::vector<broker::AddressedCommand>& queue_commands);
-  static void ack(const Letter& letter, std::vector<broker::AddressedCommand>& queue_commands);
+  static void ack(const Letter& letter, std::vector<broker::AddressedCommand>& queue_commands,
+                  broker::AckOutcome outcome = broker::AckOutcome::acked);
 
   const broker::Catalog& catalog_;
   broker::Router& router_;

@@ -55,6 +55,7 @@ void RecoveredQueues::add(ChunkMeta meta) {
 void RecoveredQueues::add(broker::QueueMeta meta) {
   Queue& queue = this->queue(meta.queue);
   meta.next_position = std::max(meta.next_position, queue.meta.next_position);
+  for (const broker::CountRun& run : meta.delivery_counts) queue.counts.set(run);
   queue.meta = std::move(meta);
 }
 
@@ -77,6 +78,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record) {
       marks[record.level] = std::max(marks[record.level], record.last);
       break;
     }
+    case broker::RecordTag::delivery_count: queue.counts.set({record.first, record.last, record.count}); break;
     case broker::RecordTag::chunk_dropped: drop_chunk(queue, record); break;
     // Later records may remove the position, so it must not be used again.
     case broker::RecordTag::enqueue_direct:
@@ -139,6 +141,7 @@ broker::MessageRef RecoveredQueues::message_of(const broker::WalRecord& record) 
 }
 
 void RecoveredQueues::remove_range(Queue& queue, Position first, Position last) {
+  queue.counts.erase(first, last);
   const auto drop = [](StoredMessage& one) { one.message = {}; };
   if (queue.ascending) {
     auto at = std::ranges::lower_bound(queue.messages, first, {}, &StoredMessage::position);
@@ -163,6 +166,7 @@ broker::RecoveredQueue RecoveredQueues::finish(QueueId id, Queue& queue) {
     queue.messages.erase(first, last);
   }
   queue.meta.queue = id;
+  queue.meta.delivery_counts = queue.counts.snapshot();
   return {std::move(queue.meta), std::move(queue.chunks), std::move(queue.messages)};
 }
 

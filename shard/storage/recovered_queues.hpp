@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "broker/queue/quorum/delivery_counts.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "broker/queue/storage/wal_records.hpp"
 
@@ -38,6 +39,7 @@ class RecoveredQueues {
     broker::QueueMeta meta;
     std::vector<broker::ChunkMeta> chunks;        // by level and first position
     std::vector<broker::StoredMessage> messages;  // without a message: removed
+    broker::DeliveryCounts counts;
     bool ascending = true;
   };
 

@@ -45,6 +45,12 @@ bool read_bodies(VarintReader& reader, broker::ChunkMeta& meta) {
 
 bool read_optional_part(VarintReader& reader, broker::QueueMeta& meta) {
   switch (static_cast<broker::RecordTag>(reader.octet())) {
+    case broker::RecordTag::delivery_count: {
+      const Position first = reader.varint();
+      const Position last = first + reader.varint();
+      meta.delivery_counts.push_back({first, last, static_cast<std::uint32_t>(reader.varint())});
+      return first != 0 && last >= first;
+    }
     case broker::RecordTag::offsets: return meta.offsets.emplace().merge(reader.bytes(reader.varint()));
     default: return false;
   }
@@ -109,6 +115,12 @@ ByteBuffer encode(const broker::QueueMeta& meta) {
     append_varint(value, static_cast<std::uint64_t>(broker::RecordTag::offsets));
     append_varint(value, encoded.size());
     value.append(encoded.view());
+  }
+  for (const broker::CountRun& run : meta.delivery_counts) {
+    *value.extend(1) = static_cast<char>(broker::RecordTag::delivery_count);
+    append_varint(value, run.first);
+    append_varint(value, run.last - run.first);
+    append_varint(value, run.count);
   }
   return value;
 }

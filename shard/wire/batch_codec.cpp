@@ -92,6 +92,11 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
     case WireTag::cancel: return read_as<broker::Cancel>(reader, to, items);
     case WireTag::get: return read_as<broker::Get>(reader, to, items);
     case WireTag::ack: return read_as<broker::Ack>(reader, to, items);
+    case WireTag::ack_with_cause:
+      if (!read_as<broker::Ack>(reader, to, items)) return false;
+      reader.choice(std::get<broker::Ack>(items.back().command).cause, broker::RequeueCause::channel_end);
+      return reader.ok();
+    case WireTag::reclaim: return read_as<broker::Reclaim>(reader, to, items);
     case WireTag::window_update: return read_as<broker::WindowUpdate>(reader, to, items);
     case WireTag::pause: return read_as<broker::Pause>(reader, to, items);
     case WireTag::inspect: return read_as<broker::Inspect>(reader, to, items);

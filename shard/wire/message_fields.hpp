@@ -28,6 +28,8 @@ enum class WireTag : std::uint8_t {
   enqueue_redelivered = 12,  // an enqueue of a message that a client may have seen
   claim = 13,
   routes_flushed = 14,
+  ack_with_cause = 15,
+  reclaim = 16,
   delivery = 32,
   publish_confirmed = 33,
   publish_rejected = 34,
@@ -104,13 +106,24 @@ void message_fields(Of<broker::Get> auto& item, auto& visit) {
   visit.flag(item.no_ack);
 }
 
-constexpr WireTag tag_of(const broker::Ack&) { return WireTag::ack; }
+constexpr WireTag tag_of(const broker::Ack& item) {
+  return item.cause == broker::RequeueCause::nack ? WireTag::ack : WireTag::ack_with_cause;
+}
 void message_fields(Of<broker::Ack> auto& item, auto& visit) {
   visit.session(item.session);
   visit.channel(item.channel);
   visit.number(item.first);
   visit.number(item.last);
   visit.choice(item.outcome, broker::AckOutcome::undelivered);
+  if (tag_of(item) == WireTag::ack_with_cause) visit.choice(item.cause, broker::RequeueCause::channel_end);
+}
+
+constexpr WireTag tag_of(const broker::Reclaim&) { return WireTag::reclaim; }
+void message_fields(Of<broker::Reclaim> auto& item, auto& visit) {
+  visit.session(item.session);
+  visit.channel(item.channel);
+  visit.number(item.consumer.value);
+  visit.ranges(item.ranges);
 }
 
 constexpr WireTag tag_of(const broker::WindowUpdate&) { return WireTag::window_update; }

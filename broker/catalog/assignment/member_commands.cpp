@@ -23,9 +23,7 @@ CheckError check_changeable(const Catalog& catalog, const QueueRecord* queue) {
 
 // Leaves out the arguments that only tune the former type.
 amqp::Table converted_arguments(amqp::Table arguments, QueueType type) {
-  for (const std::string_view name : {"x-queue-mode", "x-queue-version", "x-queue-master-locator",
-                                      "x-quorum-initial-group-size", "x-max-in-memory-length", "x-max-in-memory-bytes"})
-    arguments.erase(name);
+  for (const std::string_view name : kTuningArguments) arguments.erase(name);
   arguments.set(std::string(kQueueTypeArgument), amqp::Value(queue_type_name(type)));
   return arguments;
 }

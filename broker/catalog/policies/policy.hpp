@@ -58,6 +58,8 @@ constexpr bool applies_to_exchanges(ApplyTo apply_to) {
 
 inline constexpr std::string_view kAlternateExchangeKey = "alternate-exchange";
 inline constexpr std::string_view kMasterLocatorKey = "queue-master-locator";
+inline constexpr std::string_view kLeaderLocatorKey = "queue-leader-locator";
+inline constexpr std::string_view kGroupSizeKey = "target-group-size";
 inline constexpr std::string_view kPartitionsKey = "partitions";
 inline constexpr std::string_view kConsumerTimeoutKey = "consumer-timeout";
 

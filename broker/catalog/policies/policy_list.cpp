@@ -21,6 +21,7 @@ Value merged(std::string_view key, const Value& user, const Value& operators) {
   const std::optional<std::int64_t> theirs = amqp::as_integer(operators);
   if (!ours || !theirs || key == "queue-version") return operators;
   if (key == kDeliveryLimit && (*ours < 0 || *theirs < 0)) return Value(std::max(*ours, *theirs));
+  if (key == kGroupSizeKey) return Value(std::max(*ours, *theirs));
   return Value(std::min(*ours, *theirs));
 }
 

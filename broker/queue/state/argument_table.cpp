@@ -15,6 +15,7 @@ using amqp::Value;
 
 constexpr std::int64_t kPriorityMax = 255;
 constexpr std::string_view kStrategyArgument = "x-dead-letter-strategy";
+constexpr std::string_view kRetryMinArgument = "x-delayed-retry-min";
 
 // ---- error details, printed like RabbitMQ's Erlang terms ----
 
@@ -115,6 +116,22 @@ ArgumentError check_master_locator(const Value& value, const Table& all) {
   return "invalid_queue_locator_arg";
 }
 
+ArgumentError check_group_size(const Value& value, const Table& all) {
+  if (ArgumentError error = check_non_negative(value, all)) return error;
+  return *amqp::as_integer(value) == 0 ? ArgumentError(term("value_zero", 0)) : ArgumentError();
+}
+
+ArgumentError check_delivery_limit(const Value& value, const Table&) { return check_integer(value); }
+
+ArgumentError check_retry_type(const Value& value, const Table& all) {
+  if (ArgumentError error = check_text(value, all)) return error;
+  if (*value.text() == "disabled") return {};
+  if (!is_one_of(*value.text(), {"all", "failed", "returned"})) return "invalid_delayed_retry_type";
+  if (all.find(kPartitionsArgument) != nullptr) return quote_name("a partitioned queue keeps the order of its keys");
+  return all.find(kRetryMinArgument) == nullptr ? ArgumentError(quote_name("x-delayed-retry-min is missing"))
+                                                : ArgumentError();
+}
+
 // ---- effects; they require that the check has passed ----
 
 void no_effect(const Value&, QueueSettings&) {}
@@ -154,6 +171,22 @@ void set_single_active(const Value& value, QueueSettings& settings) {
   settings.single_active_consumer = *value.get<bool>();
 }
 
+void set_delivery_limit(const Value& value, QueueSettings& settings) {
+  settings.quorum->delivery_limit = *amqp::as_integer(value);
+}
+
+void set_retry_type(const Value& value, QueueSettings& settings) {
+  settings.quorum->retry.after_failure = is_one_of(*value.text(), {"all", "failed"});
+  settings.quorum->retry.after_return = is_one_of(*value.text(), {"all", "returned"});
+}
+
+void set_retry_min(const Value& value, QueueSettings& settings) {
+  settings.quorum->retry.min_ms = *amqp::as_integer(value);
+}
+void set_retry_max(const Value& value, QueueSettings& settings) {
+  settings.quorum->retry.max_ms = *amqp::as_integer(value);
+}
+
 // ---- tables ----
 
 // Arguments of classic queues.
@@ -182,6 +215,40 @@ constexpr std::string_view kForeign[] = {
     "x-max-in-memory-bytes",
     "x-quorum-initial-group-size",
     "x-delivery-limit",
+    "x-delayed-retry-type",
+    "x-max-age",
+    "x-stream-max-segment-size-bytes",
+    "x-initial-cluster-size",
+    "x-stream-filter-size-bytes",
+};
+
+constexpr ArgumentSpec kQuorumRows[] = {
+    {"x-expires", check_expires, set_expires},
+    {"x-message-ttl", check_ttl, set_ttl},
+    {kDeadLetterExchangeArgument, check_text, set_dead_letter_exchange},
+    {"x-dead-letter-routing-key", check_dead_letter_key, set_dead_letter_key},
+    {kStrategyArgument, check_strategy, set_strategy},
+    {"x-max-length", check_non_negative, set_length},
+    {"x-max-length-bytes", check_non_negative, set_bytes},
+    {"x-max-in-memory-length", check_non_negative, no_effect},
+    {"x-max-in-memory-bytes", check_non_negative, no_effect},
+    {"x-overflow", check_overflow, set_overflow},
+    {"x-single-active-consumer", check_single_active, set_single_active},
+    {kQueueTypeArgument, check_type, no_effect},
+    {"x-quorum-initial-group-size", check_group_size, no_effect},  // the catalog applies it
+    {"x-delivery-limit", check_delivery_limit, set_delivery_limit},
+    {"x-queue-leader-locator", check_leader_locator, no_effect},
+    {"x-delayed-retry-type", check_retry_type, set_retry_type},
+    {kRetryMinArgument, check_ttl, set_retry_min},
+    {"x-delayed-retry-max", check_ttl, set_retry_max},
+    {kPartitionsArgument, check_partitions, no_effect},
+};
+
+constexpr std::string_view kForeignToQuorum[] = {
+    "x-max-priority",
+    "x-queue-mode",
+    "x-queue-version",
+    kMasterLocatorArgument,
     "x-max-age",
     "x-stream-max-segment-size-bytes",
     "x-initial-cluster-size",
@@ -230,6 +297,10 @@ std::span<const ArgumentSpec> argument_specs() { return kRows; }
 
 std::span<const std::string_view> non_classic_arguments() { return kForeign; }
 
+std::span<const ArgumentSpec> quorum_argument_specs() { return kQuorumRows; }
+
+std::span<const std::string_view> non_quorum_arguments() { return kForeignToQuorum; }
+
 ArgumentError check_queue_type_name(const Value& value) {
   if (value.text() == nullptr) return unacceptable_type(value);
   if (queue_type_named(*value.text()) != QueueType::unknown) return {};
@@ -256,6 +327,21 @@ void add_policy(const Table& policy, const Table& arguments, QueueSettings& sett
   add_dead_letter(policy, arguments, settings);
   const std::string* overflow = text(policy, kOverflow);
   if (overflow != nullptr && arguments.find(kOverflowArgument) == nullptr) read_overflow(*overflow, settings);
+}
+
+void add_quorum_rules(const Table& policy, const Table& arguments, QueueSettings& settings) {
+  if (const Value* value = policy.find("delivery-limit")) {
+    const std::int64_t other = amqp::as_integer(*value).value_or(-1);
+    std::int64_t& limit = settings.quorum->delivery_limit;
+    limit = limit < 0 || other < 0 ? std::max(limit, other) : std::min(limit, other);
+  }
+  if (const std::string* overflow = text(policy, kOverflow)) read_overflow(*overflow, settings);
+  const bool names_strategy =
+      arguments.find(kStrategyArgument) != nullptr || policy.find("dead-letter-strategy") != nullptr;
+  // Only a queue that rejects publishes can bound the messages that it keeps.
+  if (settings.dead_letter)
+    settings.dead_letter->is_mandatory =
+        names_strategy && !settings.dead_letters_at_most_once && settings.overflow == Overflow::reject_publish;
 }
 
 }  // namespace warren::broker

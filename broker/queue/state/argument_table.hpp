@@ -1,4 +1,4 @@
-// The x-arguments of classic queues, each with its check and effect, and the effect of policies.
+// The x-arguments of classic and quorum queues, each with its check and effect, and the effect of policies.
 #pragma once
 
 #include <optional>
@@ -31,6 +31,15 @@ std::span<const ArgumentSpec> argument_specs();
 // Arguments that are valid only for quorum queues and streams.
 std::span<const std::string_view> non_classic_arguments();
 
+// The same two lists for quorum queues. Their effects require QueueSettings::quorum.
+std::span<const ArgumentSpec> quorum_argument_specs();
+std::span<const std::string_view> non_quorum_arguments();
+
+// Arguments that only tune classic or quorum queues. A conversion removes them, and clients may still declare them.
+inline constexpr std::string_view kTuningArguments[] = {"x-queue-mode",           "x-queue-version",
+                                                        kMasterLocatorArgument,   "x-quorum-initial-group-size",
+                                                        "x-max-in-memory-length", "x-max-in-memory-bytes"};
+
 // Checks the name of a queue type. Accepts types that only RabbitMQ supports, too.
 ArgumentError check_queue_type_name(const amqp::Value& value);
 
@@ -42,5 +51,9 @@ ArgumentError check_bool(const amqp::Value& value);
 // Adds the effect of a policy to the settings from the arguments. The smaller limit counts; for other keys an argument
 // precedes the policy. Ignores unknown keys and invalid values.
 void add_policy(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
+
+// Adds the rules of quorum queues: the policy's delivery limit and overflow, and the strategy at-least-once. Requires:
+// add_policy() has run, if there is a policy; otherwise the table is empty.
+void add_quorum_rules(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
 }  // namespace warren::broker

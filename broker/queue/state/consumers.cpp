@@ -205,6 +205,20 @@ void Consumers::activate(ConsumerSlot slot) {
   make_eligible(*find(slot));
 }
 
+bool Consumers::yield_to_priority() {
+  const QueueConsumer* present = active();
+  if (present == nullptr || is_chosen_outside_ || present->priority == groups_.front().priority) return true;
+  if (present->unacked != 0) return false;
+  clear_lines();
+  elect_active();
+  return true;
+}
+
+void Consumers::on_reclaimed(ConsumerSlot slot, std::uint32_t messages) {
+  find(slot)->unacked += messages;
+  if (single_active_ && !is_chosen_outside_) activate(slot);
+}
+
 void Consumers::clear_lines() {
   for (PriorityGroup& group : groups_)
     while (!group.line.empty())

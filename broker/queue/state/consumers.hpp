@@ -81,8 +81,14 @@ class Consumers {
   // Starts or ends the mode of a partition: only one consumer receives, and activate() alone chooses it. Requires: not
   // single_active.
   void set_chosen_outside(bool on);
-  // Requires: that mode, and the consumer exists.
+  // Requires: that mode or single_active, and the consumer exists.
   void activate(ConsumerSlot slot);
+  // With single_active: a consumer of a higher priority replaces the active one. Returns false while that one still has
+  // unacked messages; it must get no more then.
+  bool yield_to_priority();
+  // Counts messages that a former owner has delivered to the consumer. So it was the active one, and stays that.
+  // Requires: the consumer exists.
+  void on_reclaimed(ConsumerSlot slot, std::uint32_t messages);
   // Null: there is no such consumer. Visits all.
   const QueueConsumer* find(const SessionRef& session, ChannelRef channel, ConsumerId id) const;
 

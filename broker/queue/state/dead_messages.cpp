@@ -26,4 +26,16 @@ const DeadMessage* DeadMessages::send() {
   return sent_.insert(position, std::move(dead)).first;
 }
 
+void DeadMessages::on_unroutable(Position first, Position last, Instant now) {
+  if (unroutable_.empty()) postpone_retry(now);
+  for (Position position = first; position <= last && position - first < kSentMax; ++position)
+    if (sent_.contains(position)) unroutable_.push_back(Position{position});
+}
+
+const DeadMessage* DeadMessages::send_again(Instant now) {
+  while (retry_at() <= now)
+    if (const DeadMessage* dead = sent_.find(unroutable_.pop_front())) return dead;
+  return nullptr;
+}
+
 }  // namespace warren::broker

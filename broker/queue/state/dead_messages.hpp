@@ -38,6 +38,7 @@ class DeadMessages {
   // Limits for sent, unconfirmed messages. One message may always be sent.
   static constexpr std::size_t kSentMax = 1024;
   static constexpr std::size_t kSentBytesMax = 4 << 20;
+  static constexpr Instant kRetry_ms = 2000;
 
   bool empty() const { return waiting_.empty() && sent_.empty(); }
   // Number of waiting and sent messages.
@@ -45,6 +46,7 @@ class DeadMessages {
   std::size_t waiting() const { return waiting_.size(); }
   // Footprints of all waiting messages; hot_bytes() counts only those in memory.
   std::uint64_t waiting_bytes() const { return waiting_bytes_; }
+  std::size_t sent_bytes() const { return sent_bytes_; }
   std::size_t hot_bytes() const { return hot_bytes_; }
 
   // Requires: the message is in memory.
@@ -60,6 +62,12 @@ class DeadMessages {
   // Moves the next waiting message to the sent ones and returns it. Null if none waits, the next one is paged out, or
   // the limits are reached. The pointer is valid until the next call of a member.
   const DeadMessage* send();
+  // The dead letters of the sent messages at first..last have reached no queue. They are due again soon.
+  void on_unroutable(Position first, Position last, Instant now);
+  // Like send(), for those that are due.
+  const DeadMessage* send_again(Instant now);
+  Instant retry_at() const { return unroutable_.empty() ? kNever : retry_at_; }
+  void postpone_retry(Instant now) { retry_at_ = now + kRetry_ms; }
   // Removes the sent messages at first..last and calls visit(const DeadMessage&) for each.
   template <class Visit>
   void confirm(Position first, Position last, Visit&& visit);
@@ -99,6 +107,8 @@ class DeadMessages {
 
   Ring<DeadMessage> waiting_;
   FlatMap<Position, DeadMessage> sent_;
+  Ring<Position> unroutable_;  // of sent messages, in the order of their return
+  Instant retry_at_ = kNever;
   std::size_t sent_bytes_ = 0;
   std::uint64_t waiting_bytes_ = 0;
   std::size_t hot_bytes_ = 0;

@@ -13,9 +13,17 @@ void UnackedMessages::add(UnackedMessage delivery) {
   WARREN_CHECK((page->occupied >> index & 1) == 0, "a position is unacked on one channel at a time");
   ::new (static_cast<void*>(&page->at(index))) UnackedMessage(std::move(delivery));
   page->occupied |= std::uint32_t{1} << index;
+  ++size_;
+  if (!page->at(index).queued.message) [[unlikely]]
+    return;
   page->in_memory |= std::uint32_t{1} << index;
   if (page->next == nullptr) link(*page);
-  ++size_;
+}
+
+const UnackedMessage* UnackedMessages::find(Position position) const {
+  Page* const* page = pages_.find(page_key(position / kPagePositions));
+  const auto index = static_cast<unsigned>(position % kPagePositions);
+  return page == nullptr || ((*page)->occupied >> index & 1) == 0 ? nullptr : &(*page)->at(index);
 }
 
 void UnackedMessages::clear() {

@@ -48,8 +48,10 @@ class UnackedMessages {
   ~UnackedMessages() { clear(); }
 
   std::size_t size() const { return size_; }
-  // Requires: the position is free.
+  // Requires: the position is free. The message may be paged out.
   void add(UnackedMessage delivery);
+  // Null: the position is free.
+  const UnackedMessage* find(Position position) const;
   // Removes the holder's messages at first..last and calls visit(UnackedMessage&&) for each, by position. The visitor
   // must not use this object.
   template <class Visit>

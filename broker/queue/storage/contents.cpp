@@ -39,6 +39,12 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
     // The number of levels of a queue never changes, so a chunk of a higher level belongs to an earlier queue.
     if (meta.key.level < levels) storage.chunks().put(meta);
   }
+  // A mirror may have stored the count of a message that was removed before it arrived.
+  const Position oldest =
+      std::min(recovered.chunks.empty() ? contents.next_position : recovered.chunks.front().key.first,
+               recovered.messages.empty() ? contents.next_position : recovered.messages.front().position);
+  for (const CountRun& run : recovered.meta.delivery_counts)
+    if (run.last >= oldest) storage.on_counted(run, false);
   contents.messages.reserve(recovered.messages.size());
   for (const StoredMessage& one : recovered.messages) {
     const Level level = level_of(*one.message, levels);

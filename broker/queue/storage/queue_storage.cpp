@@ -26,13 +26,30 @@ void QueueStorage::on_delivered(Level level, Position position, bool in_wal) {
   if (mirrored_) mark(delivered_for_mirrors_);
 }
 
+void QueueStorage::on_counted(const CountRun& run, bool in_wal) {
+  if (counted_ == nullptr) counted_ = std::make_unique<Counted>();
+  counted_->counts.set(run);
+  const auto append = [&run](std::vector<CountRun>& runs) {
+    if (runs.empty() || !runs.back().extend(run)) runs.push_back(run);
+  };
+  if (in_wal) append(counted_->for_wal);
+  if (mirrored_) append(counted_->for_mirrors);
+}
+
 QueueMeta QueueStorage::meta(QueueId queue, Position next_position) const {
   QueueMeta meta{queue, next_position, delivered_};
   if (offsets_ != nullptr) meta.offsets = *offsets_;
+  if (counted_ != nullptr) meta.delivery_counts = counted_->counts.snapshot();
   return meta;
 }
 
 void QueueStorage::flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* replication) {
+  // Counts precede the removals that end them.
+  if (counted_ != nullptr) [[unlikely]] {
+    for (const CountRun& run : std::exchange(counted_->for_wal, {})) wal.delivery_count(queue, run);
+    for (const CountRun& run : std::exchange(counted_->for_mirrors, {}))
+      if (replication != nullptr) replication->delivery_count(queue, run);
+  }
   for (const Level level : newly_delivered_)
     if (!mutant("omit_deliveries_from_wal")) wal.delivered(queue, level, delivered_[level]);
   newly_delivered_.clear();

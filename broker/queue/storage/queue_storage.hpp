@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "broker/queue/quorum/delivery_counts.hpp"
 #include "broker/queue/storage/chunk_index.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "broker/queue/storage/wal_records.hpp"
@@ -33,6 +34,10 @@ class QueueStorage {
   }
   // A message was delivered. `in_wal` as above.
   void on_delivered(Level level, Position position, bool in_wal = true);
+  // Messages have another delivery count. `in_wal` as above.
+  void on_counted(const CountRun& run, bool in_wal);
+  // Null: no message ever had one.
+  DeliveryCounts* delivery_counts() const { return counted_ == nullptr ? nullptr : &counted_->counts; }
 
   // Starts or stops collecting records for mirrors. They cover all messages, also those that the WAL does not have.
   void set_mirrored(bool on) { mirrored_ = on; }
@@ -71,8 +76,15 @@ class QueueStorage {
     Position first;
     Position last;
   };
+  struct Counted {
+    DeliveryCounts counts;
+    std::vector<CountRun> for_wal;  // the changes of this batch
+    std::vector<CountRun> for_mirrors;
+  };
 
   void record_removed(Position first, Position last, bool in_wal) {
+    if (counted_ != nullptr) [[unlikely]]
+      counted_->counts.erase(first, last);
     if (in_wal) append_run(removed_, first, last);
     if (mirrored_) append_run(removed_for_mirrors_, first, last);
   }
@@ -84,6 +96,7 @@ class QueueStorage {
   }
 
   ChunkIndex chunks_;
+  std::unique_ptr<Counted> counted_;
   std::vector<Run> removed_;
   std::vector<Position> delivered_;     // the last position by level
   std::vector<Level> newly_delivered_;  // levels with a new position

@@ -76,12 +76,28 @@ struct ChunkRequest {
   std::shared_ptr<const MessageFilter> filter = {};  // other messages are left out; null: none is
 };
 
+// The delivery count of the messages at first..last.
+struct CountRun {
+  Position first = 0;
+  Position last = 0;
+  std::uint32_t count = 0;
+
+  // Appends a run that follows directly and has the same count. Returns whether it has.
+  bool extend(const CountRun& next) {
+    if (next.first != last + 1 || next.count != count) return false;
+    last = next.last;
+    return true;
+  }
+  friend constexpr bool operator==(const CountRun&, const CountRun&) = default;
+};
+
 // The store's metadata for a queue.
 struct QueueMeta {
   QueueId queue;
   Position next_position = 1;
-  std::vector<Position> delivered = {};   // by level: messages up to this position were delivered
-  std::optional<OffsetMap> offsets = {};  // of a stream
+  std::vector<Position> delivered = {};        // by level: messages up to this position were delivered
+  std::optional<OffsetMap> offsets = {};       // of a stream
+  std::vector<CountRun> delivery_counts = {};  // see DeliveryCounts::snapshot()
 };
 
 // A queue as recovery found it in the store and the WAL.

@@ -102,6 +102,14 @@ void WalRecordWriter::delivered(QueueId queue, Level level, Position up_to) {
   append_varint(out_, up_to);
 }
 
+void WalRecordWriter::delivery_count(QueueId queue, const CountRun& run) {
+  select_queue(queue, 0);
+  tag(RecordTag::delivery_count);
+  append_varint(out_, run.count);
+  append_varint(out_, run.first);
+  append_varint(out_, run.last - run.first);
+}
+
 void WalRecordWriter::chunk_dropped(QueueId queue, Level level, Position first, Position last) {
   WARREN_CHECK(first <= last, "a chunk is not empty");
   select_queue(queue, 0);
@@ -139,11 +147,9 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       return true;
     case RecordTag::enqueue: return read_enqueue();
     case RecordTag::enqueue_same: return read_enqueue_same(at);
-    case RecordTag::chunk_dropped: record_.level = reader_.octet(); [[fallthrough]];
-    case RecordTag::removed:
-      record_.first = reader_.varint();
-      record_.last = record_.first + reader_.varint();
-      return record_.queue && record_.first != 0 && record_.last >= record_.first;
+    case RecordTag::chunk_dropped: record_.level = reader_.octet(); return read_range();
+    case RecordTag::delivery_count: record_.count = static_cast<std::uint32_t>(reader_.varint()); return read_range();
+    case RecordTag::removed: return read_range();
     case RecordTag::delivered:
       record_.level = reader_.octet();
       record_.first = record_.last = reader_.varint();
@@ -164,6 +170,12 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       return true;
   }
   return false;
+}
+
+bool WalRecordReader::read_range() {
+  record_.first = reader_.varint();
+  record_.last = record_.first + reader_.varint();
+  return record_.queue && record_.first != 0 && record_.last >= record_.first;
 }
 
 bool WalRecordReader::read_enqueue() {

@@ -12,6 +12,7 @@
 //   7 chunk_dropped  level (1 octet), first position, distance to the last one; messages left in it follow as enqueue
 //   8 senders        size (2 octets), a SenderTable (only for other nodes)
 //   9 enqueue_direct nothing: the message goes to a chunk at once, and is lost if the store does not have it
+//  10 delivery_count count, first position, number of further positions
 //  12 offsets        size, the OffsetMap of a stream or its last run
 //
 // Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
@@ -47,6 +48,7 @@ enum class RecordTag : std::uint8_t {
   chunk_dropped = 7,
   senders = 8,
   enqueue_direct = 9,
+  delivery_count = 10,
   offsets = 12,
 };
 
@@ -105,6 +107,7 @@ class WalRecordWriter {
   // Removes all positions below `end` that are not `kept`.
   void removed_below(QueueId queue, Position end, const PositionSet& kept);
   void delivered(QueueId queue, Level level, Position up_to);
+  void delivery_count(QueueId queue, const CountRun& run);
   // Invalidates the chunk with these bounds. Requires: the same batch enqueues the messages of the level at first..last
   // that stay in the queue.
   void chunk_dropped(QueueId queue, Level level, Position first, Position last);
@@ -138,6 +141,7 @@ struct WalRecord {
   QueueId queue;
   Position first = 0;  // of an enqueue: the position; removed, chunk_dropped: the first; delivered: the last
   Position last = 0;
+  std::uint32_t count = 0;  // of delivery_count
   Level level = 0;
   WallMs deadline = kNever;
   MessageSummary summary;
@@ -158,6 +162,7 @@ class WalRecordReader {
 
  private:
   bool read_one(RecordTag tag, std::size_t at);
+  bool read_range();
   bool read_enqueue();
   bool read_enqueue_same(std::size_t at);
 

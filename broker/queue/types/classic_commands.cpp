@@ -16,6 +16,30 @@ constexpr Position kLostRequeuedEvery = 16;
 
 std::uint32_t as_count(std::size_t size) { return static_cast<std::uint32_t>(size); }
 
+// Whether the queue must reject the message. Dead letters that wait for a target count, or they would have no bound.
+bool is_full_for(const Message& message, const QueueLimits& limits, const ClassicMessages& messages,
+                 const QuorumParts* quorum, const DeadLettering& dead_lettering) {
+  std::size_t count = messages.ready().size();
+  std::uint64_t bytes = messages.ready().body_bytes();
+  if (quorum != nullptr) {
+    count += quorum->held_back();
+    bytes += quorum->held_back_bytes();
+  }
+  if (const DeadMessages* dead = dead_lettering.is_mandatory() ? messages.dead() : nullptr) {
+    count += dead->size();
+    bytes += dead->waiting_bytes() + dead->sent_bytes();
+  }
+  return limits.rejects(message, count, bytes);
+}
+
+// `event`: Delivery or GetReply. `quorum`: null for a classic queue.
+void set_delivery_count(auto& event, const QueuedMessage& queued, const QuorumParts* quorum) {
+  if (queued.redelivered == 0 || quorum == nullptr) [[likely]]
+    return;
+  event.counter = quorum->returned.delivery_count(queued);
+  if (event.counter != 0) event.counter_kind = CounterKind::delivery_count;
+}
+
 }  // namespace
 
 void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
@@ -32,11 +56,11 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
     ttl_ms = limits_->message_ttl_ms();
     if (partition_ != nullptr) has_requeued_ |= partition_->prepare_limits(*limits_, *enqueue.message);
     discard_expired(now.instant_ms, effects);
-    if (limits_->rejects(*enqueue.message, messages_.ready().size(), messages_.ready().body_bytes())) {
+    if (is_full_for(*enqueue.message, *limits_, messages_, quorum_.get(), dead_lettering_)) {
       // The dead-letter session repeats rejected publishes, and each time there would be another dead letter. So the
       // queue accepts the message and dead-letters it.
-      is_dead_lettered =
-          enqueue.publisher.id == kDeadLetterSession && has_dead_letter_ && limits_->dead_letters_rejected();
+      is_dead_lettered = enqueue.publisher.id == kDeadLetterSession && dead_lettering_.has_target() &&
+                         limits_->dead_letters_rejected();
       if (!is_dead_lettered) return reject_publish(enqueue, effects);
     }
   }
@@ -68,6 +92,18 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (head_is_cold) deliver_ready(now, effects);
 }
 
+void ClassicQueue::nack(const Enqueue& enqueue) {
+  confirms_.reject(enqueue);
+  if (enqueue.is_numbered()) messages_.track_senders().on_rejected(enqueue);
+}
+
+void ClassicQueue::reject_publish(Enqueue& enqueue, QueueEffects& effects) {
+  nack(enqueue);
+  if (!dead_lettering_.has_target() || !limits_->dead_letters_rejected()) return;
+  effects.count_dead(DeathReason::maxlen, DeadLetterStrategy::at_most_once);
+  effects.dead_letters.push_back({std::move(enqueue.message), messages_.ref().id, DeathReason::maxlen});
+}
+
 void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effects) {
   if (!closed_ && consumers_ == nullptr) consumers_ = std::make_unique<Consumers>(single_active_, first_slot_serial_);
   if (partition_ != nullptr) consumers_->set_chosen_outside(true);
@@ -79,7 +115,7 @@ void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effe
   const ConsumerSlot slot = consumers_->add(consume);
   effects.events.push_back({consume.session, ConsumeOk{messages_.ref(), consume.channel, consume.consumer, slot}});
   if (partition_ != nullptr) {
-    partition_->elect(consumers_.get(), now);
+    partition_->elect(consumers_.get(), now, takeover() != nullptr);
     partition_->announce_to(*consumers_->find(consume.session, consume.channel, consume.consumer), *consumers_,
                             effects);
   }
@@ -103,13 +139,14 @@ void ClassicQueue::on_consumers_removed(const Now& now, QueueEffects& effects) {
 void ClassicQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
   touch(now.instant_ms);
   discard_expired(now.instant_ms, effects);
-  if (is_next_paged_out() || (!messages_.ready().empty() && !pending_gets_.empty()))
+  if (must_get_wait(effects) || (!messages_.ready().empty() && !pending_gets_.empty()))
     pending_gets_.push_back(get);
   else
     reply_to_get(get, effects);
 }
 
-bool ClassicQueue::is_next_paged_out() {
+bool ClassicQueue::must_get_wait(const QueueEffects& effects) {
+  if (takeover() != nullptr) return effects.majority != Majority::lost;
   if (partition_ != nullptr) (void)partition_->park_waiting();
   return !messages_.ready().empty() && !messages_.ready().available();
 }
@@ -134,6 +171,7 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
     reply.redelivered = queued.redelivered;
     reply.remaining = as_count(ready_count());
     reply.message = queued.message;
+    set_delivery_count(reply, queued, quorum_.get());
     delivery_order_.on_delivered(messages_.level_of(queued), queued.position);
     if (get.no_ack) {
       messages_.remove(queued);
@@ -141,6 +179,7 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
       messages_.record_delivered(queued);
       messages_.unacked().add({std::move(queued), {}, channel});
     }
+    on_head_changed(effects);
   }
   effects.events.push_back({get.session, std::move(reply)});
 }
@@ -148,25 +187,30 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
 void ClassicQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   const bool goes_back = ack.outcome == AckOutcome::requeued || ack.outcome == AckOutcome::undelivered;
   const ConsumerChannel consumer_channel{ack.session, ack.channel};
+  if (ack.session.id == kDeadLetterSession) dead_lettering_.on_ack(messages_, ack, now.instant_ms, effects);
+  if (takeover() != nullptr) takeover()->prepare(ack);
   UnackedMessages& unacked = messages_.unacked();
   const std::size_t held_before = unacked.size();
   std::vector<UnackedMessage> undelivered;
   unacked.take(ack.first, ack.last, consumer_channel, [&](UnackedMessage&& delivery) {
     if (delivery.consumer) consumers_->on_acked(delivery.consumer);
+    if (ack.outcome == AckOutcome::requeued && delivery.queued.redelivered != 0)
+      effects.count(&MessageCounts::requeued_again);
     if (ack.outcome == AckOutcome::undelivered)
       undelivered.push_back(std::move(delivery));
+    else if (ack.outcome == AckOutcome::requeued && quorum_ != nullptr)
+      quorum_->returned.add(std::move(delivery));
     else
       finish_delivery(std::move(delivery), ack.outcome, effects);
   });
   // Last first: DeliveryOrder is exact only for descending positions.
   for (; !undelivered.empty(); undelivered.pop_back())
     finish_delivery(std::move(undelivered.back()), ack.outcome, effects);
-  if (unacked.size() == held_before) {
-    if (ack.session.id == kDeadLetterSession) confirm_dead(ack, effects);
-    return;
-  }
+  if (unacked.size() == held_before) return;
   if (ack.outcome == AckOutcome::acked) effects.count(&MessageCounts::ack, held_before - unacked.size());
   if (!goes_back) return deliver_ready(now, effects);
+  if (quorum_ != nullptr) quorum_->returned.requeue(ack.cause, now.instant_ms);
+  on_head_changed(effects);
   has_requeued_ = true;
   enforce_length_limit(effects);
 }
@@ -198,6 +242,7 @@ void ClassicQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effe
 
 void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {
   if (partition_ != nullptr) (void)partition_->return_parked();
+  if (quorum_ != nullptr) quorum_->release_all();
   discard_expired(now.instant_ms, effects);
   const std::uint32_t messages = as_count(messages_.ready().size());
   messages_.remove_ready(effects.dropped);
@@ -207,13 +252,13 @@ void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects)
 void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) {
   using Status = DeleteReply::DeleteStatus;
   discard_expired(now.instant_ms, effects);
-  DeleteReply reply{messages_.ref(), del.channel, Status::accepted, as_count(messages_.ready().size())};
+  DeleteReply reply{messages_.ref(), del.channel, Status::accepted, as_count(ready_count())};
   // RabbitMQ reports "in use" before "not empty".
   if (closed_ || held_during_delete_ != nullptr)
     reply.status = Status::gone;
   else if (del.if_unused && consumers() > 0)
     reply.status = Status::in_use;
-  else if (del.if_empty && !messages_.ready().empty())
+  else if (del.if_empty && reply.ready != 0)
     reply.status = Status::not_empty;
   effects.events.push_back({del.session, reply});
   // The queue keeps its messages until the controller has committed the deletion.
@@ -240,23 +285,27 @@ void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueE
   if (queued.redelivered != 0) effects.count(&MessageCounts::redeliver);
   consumers_->on_delivered(consumer, *queued.message, effects.window_reserve, effects.replication != nullptr);
   delivery_order_.on_delivered(messages_.level_of(queued), queued.position);
+  Delivery delivery{{}, messages_.ref(), queued.position, consumer.channel, consumer.id, queued.redelivered != 0};
+  set_delivery_count(delivery, queued, quorum_.get());
   if (consumer.no_ack) {
     if (is_recorded)
       messages_.remove(queued);
     else
       messages_.forget(queued);
-    effects.events.emplace_back(consumer.session, Delivery{std::move(queued.message), messages_.ref(), queued.position,
-                                                           consumer.channel, consumer.id, queued.redelivered != 0});
+    delivery.message = std::move(queued.message);
+    effects.events.emplace_back(consumer.session, std::move(delivery));
     return;
   }
   messages_.record_delivered(queued);
-  effects.events.emplace_back(consumer.session, Delivery{queued.message, messages_.ref(), queued.position,
-                                                         consumer.channel, consumer.id, queued.redelivered != 0});
+  delivery.message = queued.message;
+  effects.events.emplace_back(consumer.session, std::move(delivery));
   messages_.unacked().add({std::move(queued), consumer.slot, {consumer.session, consumer.channel}});
 }
 
 void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most) {
-  has_requeued_ |= effects.majority == Majority::lost;  // each end_batch() tries again
+  // Each end_batch() tries again.
+  has_requeued_ |=
+      effects.majority == Majority::lost || (quorum_ != nullptr && !quorum_->may_deliver(consumers_.get()));
   if (has_requeued_ || consumers_ == nullptr) return;
   consumers_->begin_deliveries(now.instant_ms);
   if (partition_ != nullptr && !partition_->may_serve(consumers_->active())) return;
@@ -268,16 +317,17 @@ void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uin
       discard(std::move(queued), DeathReason::expired, effects);
     else
       deliver(*consumer, std::move(queued), effects);
+    on_head_changed(effects);
   }
 }
 
 void ClassicQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
   QueuedMessage& queued = delivery.queued;
-  if (outcome == AckOutcome::requeued && queued.redelivered != 0) effects.count(&MessageCounts::requeued_again);
+  if (outcome == AckOutcome::rejected && quorum_ != nullptr) quorum_->returned.on_rejected(queued.position);
   if (!queued.message) return finish_paged_delivery(std::move(delivery), outcome, effects);
   switch (outcome) {
     case AckOutcome::acked: return messages_.remove(queued);
-    case AckOutcome::rejected: return reject(std::move(queued), effects);
+    case AckOutcome::rejected: return dead_lettering_.reject(messages_, std::move(queued), effects);
     case AckOutcome::requeued: queued.redelivered = 1; break;
     case AckOutcome::undelivered:
       if (delivery_order_.undo_delivery(messages_.level_of(queued), queued.position)) queued.redelivered = 1;
@@ -291,7 +341,7 @@ void ClassicQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome
 void ClassicQueue::finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
   QueuedMessage& queued = delivery.queued;
   const Position position = queued.position;
-  if (outcome == AckOutcome::rejected && has_dead_letter_)
+  if (outcome == AckOutcome::rejected && dead_lettering_.has_target())
     return messages_.add_rejected_paged(delivery.level, position);
   if (outcome == AckOutcome::rejected) effects.count_dead(DeathReason::rejected, DeadLetterStrategy::disabled);
   if (outcome == AckOutcome::acked || outcome == AckOutcome::rejected)
@@ -305,7 +355,7 @@ void ClassicQueue::reply_to_pending_gets(const Now& now, QueueEffects& effects) 
   std::size_t answered = 0;
   for (; answered < pending_gets_.size(); ++answered) {
     discard_expired(now.instant_ms, effects);
-    if (is_next_paged_out()) break;
+    if (must_get_wait(effects)) break;
     reply_to_get(pending_gets_[answered], effects);
   }
   pending_gets_.erase(pending_gets_.begin(), pending_gets_.begin() + static_cast<std::ptrdiff_t>(answered));

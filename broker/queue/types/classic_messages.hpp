@@ -35,7 +35,7 @@ class ClassicMessages final : public QueueMessages {
   UnackedMessages& unacked() { return unacked_; }
   const UnackedMessages& unacked() const { return unacked_; }
   // Messages whose dead letters are unconfirmed; null: none.
-  DeadMessages* dead() { return dead_.get(); }
+  DeadMessages* dead() const { return dead_.get(); }
   Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
   // The position of the next new message.
   Position next_position() const { return next_position_; }
@@ -62,6 +62,13 @@ class ClassicMessages final : public QueueMessages {
     const bool in_wal = needs_wal(*queued.message);
     if (in_wal || mirrored_) storage().on_delivered(level_of(queued), queued.position, in_wal);
   }
+  // For quorum queues, which have one level.
+  bool was_delivered(Position position) const { return storage_ != nullptr && storage_->was_delivered(0, position); }
+  void record_count(Position position, std::uint32_t count) {
+    storage().on_counted({position, position, count}, durable_);
+  }
+  // Null: no message ever had one.
+  const DeliveryCounts* delivery_counts() const { return storage_ == nullptr ? nullptr : storage_->delivery_counts(); }
   // Removes a message that is neither ready nor unacked any more.
   void remove(const QueuedMessage& queued) {
     forget(queued);

@@ -27,6 +27,29 @@ constexpr std::string_view kStreamArguments[] = {
     "x-stream-match-unfiltered",
 };
 
+// Counts only messages that dropping the head can reach. `quorum`: null for a classic queue.
+bool is_over_limit(const QueueLimits& limits, const ReadyMessages& ready, const QuorumParts* quorum) {
+  if (quorum == nullptr) return limits.is_over_limit(ready.size(), ready.body_bytes());
+  const HeldBack& tail = quorum->returned.tail();
+  return limits.is_over_limit(ready.size() + tail.size(), ready.body_bytes() + tail.body_bytes());
+}
+
+MessageBreakdown breakdown_of(const ClassicMessages& messages) {
+  const MessageTotals ready = messages.ready().in_memory();
+  MessageBreakdown found{.ready_in_memory = ready.messages,
+                         .persistent = ready.persistent + messages.ready().size() - ready.messages};
+  messages.unacked().for_each([&](const UnackedMessage& delivery) {
+    const Message* const message = delivery.queued.message.get();
+    const bool has_client = static_cast<bool>(delivery.channel.session.id);
+    (has_client ? found.unacked_in_memory : found.ready_in_memory) += message == nullptr ? 0 : 1;
+    if (has_client || delivery.channel == kParkingChannel)
+      found.unacked_body_bytes += message == nullptr ? delivery.body_bytes : message->body_bytes();
+    found.persistent += message == nullptr || message->traits().persistent ? 1 : 0;
+  });
+  if (!messages.is_durable()) found.persistent = 0;
+  return found;
+}
+
 std::unique_ptr<Queue> make_classic_queue(QueueRef ref, const QueueSettings& settings, const Now& now) {
   return std::make_unique<ClassicQueue>(ref, settings, now);
 }
@@ -39,15 +62,22 @@ const QueueTypeInfo kClassicQueue{.erlang_name = "rabbit_classic_queue",
                                   .not_consumer_arguments = kStreamArguments,
                                   .make = make_classic_queue};
 
+const QueueTypeInfo kQuorumQueue{.erlang_name = "rabbit_quorum_queue",
+                                 .arguments = quorum_argument_specs(),
+                                 .not_arguments = non_quorum_arguments(),
+                                 .not_consumer_arguments = kStreamArguments,
+                                 .make = make_classic_queue};
+
 ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const Now& now)
     : messages_(ref, settings),
       limits_(QueueLimits::make(settings, now.instant_ms)),
       first_slot_serial_(first_serial(ref.id, now)),
       auto_delete_(settings.auto_delete),
       single_active_(settings.single_active_consumer),
-      has_dead_letter_(settings.dead_letter.has_value()),
-      confirms_dead_letters_(!settings.dead_letters_at_most_once) {
+      dead_lettering_(settings) {
   set_partition(settings.partition, now);
+  set_quorum(settings);
+  if (quorum_ != nullptr && ref.epoch > Epoch(1)) quorum_->takeover = std::make_unique<Takeover>(messages_);
 }
 
 void ClassicQueue::set_partition(const std::shared_ptr<const PartitionRole>& role, const Now& now) {
@@ -60,12 +90,14 @@ void ClassicQueue::set_partition(const std::shared_ptr<const PartitionRole>& rol
 }
 
 void ClassicQueue::step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) {
+  on_head_changed(effects);  // contents may have been loaded
   for (AddressedCommand& addressed : commands)
     std::visit([&](auto& command) { on(command, now, effects); }, addressed.command);
 }
 
 void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
-  if (partition_ != nullptr) partition_->elect(consumers_.get(), now);
+  if (quorum_ != nullptr) end_quorum_batch(now, effects);
+  if (partition_ != nullptr) partition_->elect(consumers_.get(), now, takeover() != nullptr);
   if (has_requeued_ || partition_ != nullptr) {
     has_requeued_ = false;
     // Messages that expired while they were unacked must not be delivered again (docs/conformance.md, line 243).
@@ -77,7 +109,7 @@ void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
   discard_expired(now.instant_ms, effects);
   // These gets wait for a chunk. If messages were requeued or the queue is empty by now, they may need none.
   if (!pending_gets_.empty()) reply_to_pending_gets(now, effects);
-  send_dead_letters(effects);
+  dead_lettering_.send(messages_, now.instant_ms, effects);
   if (partition_ != nullptr) partition_->end_batch(consumers_.get(), now, effects);
   confirms_.flush(effects);
   messages_.flush(effects);
@@ -98,17 +130,19 @@ void ClassicQueue::apply_settings(const QueueSettings& settings, const Now& now,
   std::unique_ptr<QueueLimits> limits = QueueLimits::make(settings, now.instant_ms);
   if (limits != nullptr && limits_ != nullptr) limits->continue_from(*limits_);
   limits_ = std::move(limits);
-  has_dead_letter_ = settings.dead_letter.has_value();
-  confirms_dead_letters_ = !settings.dead_letters_at_most_once;
+  dead_lettering_ = DeadLettering(settings);
   set_partition(settings.partition, now);
+  set_quorum(settings);
+  on_head_changed(effects);
   discard_expired(now.instant_ms, effects);
   enforce_length_limit(effects);
 }
 
 Instant ClassicQueue::next_deadline() const {
-  const Instant head =
-      std::min({messages_.ready().next_deadline(), is_awaiting_consumers() ? await_consumers_until_ : kNever,
-                partition_ == nullptr ? kNever : partition_->deadline()});
+  const Instant head = std::min(
+      {messages_.ready().next_deadline(), is_awaiting_consumers() ? await_consumers_until_ : kNever,
+       partition_ == nullptr ? kNever : partition_->deadline(), quorum_ == nullptr ? kNever : quorum_->deadline(),
+       messages_.dead() == nullptr ? kNever : messages_.dead()->retry_at()});
   return limits_ == nullptr || consumers() > 0 ? head : std::min(head, limits_->expiry());
 }
 
@@ -125,15 +159,18 @@ void ClassicQueue::on_deleted(QueueEffects& effects) {
 
 void ClassicQueue::enforce_length_limit(QueueEffects& effects) {
   if (limits_ == nullptr) return;
-  while (messages_.ready().available() &&
-         limits_->is_over_limit(messages_.ready().size(), messages_.ready().body_bytes()))
+  while (messages_.ready().available() && is_over_limit(*limits_, messages_.ready(), quorum_.get())) {
     discard(messages_.ready().pop(), DeathReason::maxlen, effects);
+    on_head_changed(effects);
+  }
 }
 
 void ClassicQueue::discard_expired(Instant now, QueueEffects& effects) {
   if (messages_.ready().next_deadline() > now) return;
-  while (std::optional<QueuedMessage> dead = messages_.ready().pop_expired(now))
+  while (std::optional<QueuedMessage> dead = messages_.ready().pop_expired(now)) {
     discard(std::move(*dead), DeathReason::expired, effects);
+    on_head_changed(effects);
+  }
 }
 
 void ClassicQueue::close(QueueEffects& effects) {
@@ -142,7 +179,8 @@ void ClassicQueue::close(QueueEffects& effects) {
     for (Enqueue& enqueue : *waiting) confirms_.accept(enqueue, false);
   has_requeued_ = false;
   partition_.reset();
-  release_dead(effects);
+  quorum_.reset();
+  dead_lettering_.release(messages_, effects);
   messages_.clear(effects);
   limits_.reset();
   for (const Get& get : std::exchange(pending_gets_, {})) reply_to_get(get, effects);
@@ -162,10 +200,17 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
   // Remove the consumers first, so that they do not receive the requeued messages.
   const bool left = consumers_ != nullptr && consumers_->remove_node(node);
   const std::size_t held_before = messages_.unacked().size();
-  messages_.unacked().take_node(
-      node, [&](UnackedMessage&& delivery) { finish_delivery(std::move(delivery), AckOutcome::requeued, effects); });
+  if (takeover() != nullptr) takeover()->on_node_down(node);
+  // A broken link is not the fault of a message, and must not bring it to its delivery limit.
+  messages_.unacked().take_node(node, [&](UnackedMessage&& delivery) {
+    if (delivery.queued.redelivered != 0) effects.count(&MessageCounts::requeued_again);
+    if (quorum_ != nullptr && ended) return quorum_->returned.add(std::move(delivery));
+    finish_delivery(std::move(delivery), AckOutcome::requeued, effects);
+  });
   const bool came_back = messages_.unacked().size() != held_before;
   if (came_back) {
+    if (quorum_ != nullptr) quorum_->returned.requeue(RequeueCause::channel_end, now.instant_ms);
+    on_head_changed(effects);
     if (partition_ != nullptr && !ended) partition_->await_former_consumer(now);
     has_requeued_ = true;
     enforce_length_limit(effects);
@@ -193,12 +238,14 @@ QueueContents ClassicQueue::take_contents(std::vector<Enqueue>& waiting) {
   held_during_delete_.reset();
   closed_ = true;
   set_partition(nullptr, {});
+  quorum_.reset();
   return messages_.take_contents();
 }
 
 bool ClassicQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) {
-  const bool wanted = consumers() > 0 || !pending_gets_.empty();
-  return messages_.request_chunks({bytes_ahead, wanted, limits_ != nullptr, for_dead}, loads);
+  const bool wanted = consumers() > 0 || !pending_gets_.empty() || (takeover() != nullptr && takeover()->is_reading());
+  const bool limited = limits_ != nullptr || (quorum_ != nullptr && quorum_->returned.needs_head());
+  return messages_.request_chunks({bytes_ahead, wanted, limited, for_dead}, loads);
 }
 
 std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
@@ -208,6 +255,7 @@ std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const s
   const std::uint32_t lost = messages_.on_chunk_loaded(level, chunk, messages, now, [&](QueuedMessage rejected) {
     discard(std::move(rejected), DeathReason::rejected, effects);
   });
+  on_head_changed(effects);
   enforce_length_limit(effects);
   discard_expired(now.instant_ms, effects);
   reply_to_pending_gets(now, effects);
@@ -216,32 +264,23 @@ std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const s
 }
 
 bool ClassicQueue::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
+  if (quorum_ != nullptr) return quorum_->returned.visit_ready(after, visitor);
   return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, visitor);
 }
 
 std::size_t ClassicQueue::remove_ready(Level level, std::span<const Removal> removals, const Now& now,
                                        QueueEffects& effects) {
+  if (quorum_ != nullptr) quorum_->returned.release(removals);
   const std::vector<QueuedMessage> taken = messages_.ready().take(removals, {messages_.chunks(), level});
   for (const QueuedMessage& queued : taken)
     queued.message ? messages_.remove(queued) : messages_.remove_paged(level, queued.position);
+  on_head_changed(effects);
   // The next message may have been behind paged-out ones.
   deliver_ready(now, effects);
   return taken.size();
 }
 
-MessageBreakdown ClassicQueue::breakdown() const {
-  const MessageTotals ready = messages_.ready().in_memory();
-  MessageBreakdown found{.ready_in_memory = ready.messages,
-                         .persistent = ready.persistent + messages_.ready().size() - ready.messages};
-  messages_.unacked().for_each([&](const UnackedMessage& delivery) {
-    const Message* const message = delivery.queued.message.get();
-    found.unacked_in_memory += message == nullptr ? 0 : 1;
-    found.unacked_body_bytes += message == nullptr ? delivery.body_bytes : message->body_bytes();
-    found.persistent += message == nullptr || message->traits().persistent ? 1 : 0;
-  });
-  if (!messages_.is_durable()) found.persistent = 0;
-  return found;
-}
+MessageBreakdown ClassicQueue::breakdown() const { return breakdown_of(messages_); }
 
 QueueStats ClassicQueue::stats() const {
   QueueStats stats;
@@ -249,9 +288,10 @@ QueueStats ClassicQueue::stats() const {
   stats.unconfirmed_dead = messages_.unconfirmed_dead();
   stats.unacked = depth().unacked;
   stats.consumers = consumers();
-  stats.ready_body_bytes = messages_.ready().body_bytes();
+  stats.ready_body_bytes = messages_.ready().body_bytes() + (quorum_ == nullptr ? 0 : quorum_->held_back_bytes());
   stats.footprint_bytes = sizeof(ClassicQueue) + messages_.heap_bytes() + confirms_.heap_bytes() +
-                          (limits_ == nullptr ? 0 : sizeof(QueueLimits));
+                          (limits_ == nullptr ? 0 : sizeof(QueueLimits)) +
+                          (quorum_ == nullptr ? 0 : sizeof(QuorumParts));
   if (consumers_ != nullptr) stats.footprint_bytes += sizeof(Consumers) + consumers_->heap_bytes();
   return stats;
 }

@@ -14,15 +14,19 @@
 #include "broker/queue/queue.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "broker/queue/quorum/quorum_parts.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/queue/state/consumers.hpp"
 #include "broker/queue/state/delivery_order.hpp"
 #include "broker/queue/state/queue_limits.hpp"
+#include "broker/queue/types/classic_dead_letters.hpp"
 #include "broker/queue/types/classic_messages.hpp"
 
 namespace warren::broker {
 
 extern const QueueTypeInfo kClassicQueue;
+// The same class, with QueueSettings::quorum.
+extern const QueueTypeInfo kQuorumQueue;
 
 class ClassicQueue final : public Queue {
  public:
@@ -69,6 +73,7 @@ class ClassicQueue final : public Queue {
   void on(const Cancel& cancel, const Now& now, QueueEffects& effects);
   void on(const Get& get, const Now& now, QueueEffects& effects);
   void on(const Ack& ack, const Now& now, QueueEffects& effects);
+  void on(const Reclaim& reclaim, const Now& now, QueueEffects& effects);
   void on(const WindowUpdate& update, const Now& now, QueueEffects& effects);
   void on(const Pause& pause, const Now& now, QueueEffects& effects);
   void on(const Inspect& inspect, const Now& now, QueueEffects& effects);
@@ -78,11 +83,13 @@ class ClassicQueue final : public Queue {
   void on(const Claim& claim, const Now& now, QueueEffects& effects);
   void on(const RoutesFlushed& flushed, const Now& now, QueueEffects& effects);
 
-  std::size_t parked() const { return partition_ == nullptr ? 0 : partition_->parked(); }
+  std::size_t parked() const {
+    return (partition_ == nullptr ? 0 : partition_->parked()) + (quorum_ == nullptr ? 0 : quorum_->held_back());
+  }
   std::size_t ready_count() const { return messages_.ready().size() + parked(); }
   void set_partition(const std::shared_ptr<const PartitionRole>& role, const Now& now);
-  // Whether a get must wait for a chunk.
-  bool is_next_paged_out();
+  // Whether a get must wait for a chunk, or for the end of a takeover.
+  bool must_get_wait(const QueueEffects& effects);
   std::size_t consumers() const { return consumers_ == nullptr ? 0 : consumers_->size(); }
   // `is_recorded`: the WAL or a mirror may have a record of the message.
   void deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded = true);
@@ -102,17 +109,23 @@ class ClassicQueue final : public Queue {
   void close(QueueEffects& effects);
   void report_unused(QueueEffects& effects);
 
-  // ---- dead messages (classic_dead_letters.cpp) ----
-
-  void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects);
-  void reject(QueuedMessage queued, QueueEffects& effects);
+  void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects) {
+    dead_lettering_.discard(messages_, std::move(queued), reason, effects);
+  }
   void nack(const Enqueue& enqueue);
   void reject_publish(Enqueue& enqueue, QueueEffects& effects);
-  // Returns whether the message stays in the queue until its dead letter is confirmed.
-  bool awaits_dead_letter_confirm(const QueuedMessage& queued, DeathReason reason);
-  void send_dead_letters(QueueEffects& effects);
-  void release_dead(QueueEffects& effects);
-  void confirm_dead(const Ack& ack, QueueEffects& effects);
+
+  // ---- as a quorum queue (quorum/quorum_queue.cpp) ----
+
+  void set_quorum(const QueueSettings& settings);
+  Takeover* takeover() const { return quorum_ == nullptr ? nullptr : quorum_->takeover.get(); }
+  // Must follow each change of the first ready message.
+  void on_head_changed(QueueEffects& effects) {
+    if (quorum_ != nullptr) [[unlikely]]
+      advance_quorum(effects);
+  }
+  void advance_quorum(QueueEffects& effects);
+  void end_quorum_batch(const Now& now, QueueEffects& effects);
 
   ClassicMessages messages_;
   std::unique_ptr<Consumers> consumers_;  // null before the first consumer
@@ -121,13 +134,13 @@ class ClassicQueue final : public Queue {
   std::vector<Get> pending_gets_;           // the next message is paged out
   std::unique_ptr<QueueLimits> limits_;     // null: no limits
   std::unique_ptr<Partition> partition_;    // null: an ordinary or closed queue
+  std::unique_ptr<QuorumParts> quorum_;     // null: a classic or closed queue
   Instant await_consumers_until_ = kNever;  // until then an auto-delete queue waits for consumers of awaited_node_
   NodeId awaited_node_;
   std::uint32_t first_slot_serial_;
   bool auto_delete_;
   bool single_active_;
-  bool has_dead_letter_;
-  bool confirms_dead_letters_;  // dead messages stay until their dead letters are confirmed
+  DeadLettering dead_lettering_;
   bool closed_ = false;
   bool has_requeued_ = false;  // in this batch; deliveries wait for its end, so that they are in order
   std::unique_ptr<std::vector<Enqueue>> held_during_delete_;  // publishes while a deletion is pending; null: none is

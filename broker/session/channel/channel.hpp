@@ -25,6 +25,7 @@
 #include "broker/session/channel/transaction.hpp"
 #include "broker/session/channel/unacked.hpp"
 #include "broker/session/channel/unconfirmed.hpp"
+#include "broker/session/quorum/recent_acks.hpp"
 #include "broker/session/session_messages.hpp"
 
 namespace warren::broker::session {
@@ -184,6 +185,7 @@ struct Channel {
   std::string last_queue;                         // last declared queue, which an empty queue name stands for
   std::unique_ptr<ChannelPartitions> partitions;  // null: none was used
   std::unique_ptr<ReplyConsumer> reply_consumer;  // null: none
+  std::unique_ptr<RecentAcks> recent_acks;        // null: no quorum queue was used
 
   std::unique_ptr<Tracked<MessageCounts>> counts;  // null: no message yet
   StatsInterval opened_in = 0;

@@ -8,6 +8,7 @@
 #include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/handlers.hpp"
+#include "broker/session/quorum/reclaims.hpp"
 
 namespace warren::broker::session {
 namespace {
@@ -15,6 +16,7 @@ namespace {
 void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue,
                     bool is_available = true) {
   consumer.first ? reset_subscription(ctx, consumer, is_available) : enter_shared_prefetch(ctx, consumer);
+  if (!consumer.no_ack) expect_acks(ctx, queue, consumer.prefetch);
   consumer.queue = queue.ref;
   consumer.owner_node = queue.owner;
   consumer.slot = {};
@@ -140,12 +142,12 @@ bool on_resubscribe_reply(MethodContext& ctx, const QueueEvent& event) {
       refused == nullptr ? nullptr : find_waiting(ctx.channel, refused->consumer, refused->queue);
   if (consumer == nullptr) return false;
   // This node answers in the same way for an owner that it cannot reach.
-  const QueueDefinition* partition =
-      consumer->first && refused->gone ? ctx.step.catalog.queue(refused->queue.id) : nullptr;
-  if (partition == nullptr || is_available(ctx.step.catalog, partition->owner, ctx.session.self.node))
+  const QueueDefinition* queue = refused->gone ? ctx.step.catalog.queue(refused->queue.id) : nullptr;
+  const bool may_wait = queue != nullptr && (consumer->first || queue->has_members());
+  if (!may_wait || is_available(ctx.step.catalog, queue->owner, ctx.session.self.node))
     cancel_consumer(ctx, refused->consumer);
   else
-    suspend_consumer(ctx, *consumer, *partition);
+    suspend_consumer(ctx, *consumer, *queue);
   return true;
 }
 

@@ -31,6 +31,7 @@ struct BufferedAck {
 
   std::vector<std::uint64_t> tags;
   AckOutcome outcome = AckOutcome::acked;
+  RequeueCause cause = RequeueCause::nack;
 };
 
 // tx.commit removes entries as it processes them.

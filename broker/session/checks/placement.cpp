@@ -31,9 +31,12 @@ void keep_least_loaded(const Catalog& catalog, std::vector<Candidate>& nodes) {
 // The result is valid as long as `wanted`, `policy` and `fallback`.
 std::string_view locator_of(const QueueDefinition& wanted, const PolicyList::EffectivePolicyPtr& policy,
                             std::string_view fallback) {
-  const amqp::Value* locator = wanted.arguments.find(kMasterLocatorArgument);
-  if (locator == nullptr && policy != nullptr) locator = policy->settings.find(kMasterLocatorKey);
-  return locator == nullptr || locator->text() == nullptr ? fallback : std::string_view(*locator->text());
+  const bool has_leader = wanted.has_members();
+  const amqp::Value* locator = wanted.arguments.find(has_leader ? "x-queue-leader-locator" : kMasterLocatorArgument);
+  const amqp::Value* of_policy =
+      policy == nullptr ? nullptr : policy->settings.find(has_leader ? kLeaderLocatorKey : kMasterLocatorKey);
+  if (of_policy != nullptr && (locator == nullptr || has_leader)) locator = of_policy;
+  return locator == nullptr || locator->text() == nullptr ? fallback : locator_named(*locator->text());
 }
 
 }  // namespace

@@ -18,14 +18,19 @@ constexpr bool is_locator(std::string_view text) {
   return text == kClientLocal || text == kMinMasters || text == kRandomNode;
 }
 
+// Newer names of RabbitMQ stand for the strategy that balances queues.
+constexpr std::string_view locator_named(std::string_view name) {
+  return name == "balanced" || name == "least-leaders" ? kMinMasters : name;
+}
+
 struct QueuePlacement {
   NodeId owner;
   ShardIndex declared_on = 0;
 };
 
-// The argument of the queue takes precedence over its policy, and the policy over `locator`. Exclusive queues are
-// always local. Other locators choose among the nodes that are running, not draining and no witness; if there is none,
-// the queue is local.
+// The argument of the queue takes precedence over its policy, and the policy over `locator`; for a queue with members
+// the policy comes first. Exclusive queues are always local. Other locators choose among the nodes that are running,
+// not draining and no witness; if there is none, the queue is local.
 QueuePlacement place_queue(const Catalog& catalog, SessionRef self, const QueueDefinition& wanted,
                            std::string_view locator, Rng& rng);
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/session/methods/handlers.hpp"
+#include "broker/session/quorum/reclaims.hpp"
 
 #include "broker/session/channel/partitioned_consumers.hpp"
 
@@ -22,8 +23,8 @@ MethodError unknown_tag(std::uint64_t tag) {
 // missing.
 class AckRange {
  public:
-  AckRange(MethodContext& ctx, AckOutcome outcome, Position step_max = 1)
-      : ctx_(ctx), outcome_(outcome), step_max_(step_max) {}
+  AckRange(MethodContext& ctx, AckOutcome outcome, RequeueCause cause = RequeueCause::nack, Position step_max = 1)
+      : ctx_(ctx), outcome_(outcome), cause_(cause), step_max_(step_max) {}
   ~AckRange() {
     flush();
     if (outcome_ == AckOutcome::acked && acked_ != 0) ctx_.count(&MessageCounts::ack, acked_);
@@ -53,14 +54,24 @@ class AckRange {
   Position messages_max() const { return outcome_ == AckOutcome::rejected ? 128 : 4096; }
   std::uint64_t units_each() const { return outcome_ == AckOutcome::rejected ? 200 : 5; }
 
+  bool is_for_quorum_queue() const {
+    const QueueDefinition* queue = ctx_.step.catalog.queue(queue_.id);
+    return queue != nullptr && queue->type == QueueType::quorum;
+  }
+
   void flush() {
     if (!std::exchange(open_, false)) return;
-    ctx_.send(queue_, Ack{ctx_.session.self, ctx_.channel.ref, first_, last_, outcome_});
+    const bool names_cause = outcome_ == AckOutcome::requeued && is_for_quorum_queue();
+    ctx_.send(queue_, Ack{ctx_.session.self, ctx_.channel.ref, first_, last_, outcome_,
+                          names_cause ? cause_ : RequeueCause::nack});
+    if (ctx_.channel.recent_acks != nullptr && outcome_ != AckOutcome::requeued) [[unlikely]]
+      remember_ack(ctx_, {queue_, first_, last_, outcome_});
     ctx_.step.work.spend(kCommandUnits + (last_ - first_ + 1) * units_each());
   }
 
   MethodContext& ctx_;
   AckOutcome outcome_;
+  RequeueCause cause_;
   Position step_max_;
   std::uint64_t acked_ = 0;
   bool open_ = false;
@@ -91,11 +102,11 @@ bool requeue_part(MethodContext& ctx, std::uint64_t tag) {
 }
 
 // Buffers the acks until tx.commit. The client cannot use their tags again.
-void buffer_acks(MethodContext& ctx, std::uint64_t tag, bool multiple, AckOutcome outcome) {
+void buffer_acks(MethodContext& ctx, std::uint64_t tag, bool multiple, AckOutcome outcome, RequeueCause cause) {
   Ring<BufferedAck>& acks = ctx.channel.transaction->acks;
   std::size_t taken = 0;
   const auto take = [&](UnackedDelivery& entry) {
-    if (taken++ % BufferedAck::kTagsMax == 0) acks.push_back({{}, outcome});
+    if (taken++ % BufferedAck::kTagsMax == 0) acks.push_back({{}, outcome, cause});
     entry.buffered = true;
     acks.back().tags.push_back(entry.tag);
   };
@@ -112,18 +123,19 @@ MethodError ack_up_to(MethodContext& ctx, std::uint64_t tag, AckOutcome outcome)
   return continue_ack(ctx);
 }
 
-MethodError ack_deliveries(MethodContext& ctx, std::uint64_t tag, bool multiple, AckOutcome outcome) {
+MethodError ack_deliveries(MethodContext& ctx, std::uint64_t tag, bool multiple, AckOutcome outcome,
+                           RequeueCause cause = RequeueCause::nack) {
   Channel& channel = ctx.channel;
   const bool everything = tag == 0 && multiple;
   UnackedDelivery* entry = everything ? nullptr : channel.unacked.find(tag);
   if (!everything && entry == nullptr) return unknown_tag(tag);
   if (channel.mode == ChannelMode::transactional) {
-    buffer_acks(ctx, tag, multiple, outcome);
+    buffer_acks(ctx, tag, multiple, outcome, cause);
     return {};
   }
   if (multiple) return ack_up_to(ctx, tag, outcome);
   {
-    AckRange run(ctx, outcome);
+    AckRange run(ctx, outcome, cause);
     ack_one(ctx, run, *entry);
   }
   channel.unacked.remove_acked();
@@ -160,7 +172,7 @@ void requeue_all(MethodContext& ctx) {
   // this channel, and all of these are to be requeued.
   constexpr Position kStepMax = 16;
   {
-    AckRange run(ctx, AckOutcome::requeued, kStepMax);
+    AckRange run(ctx, AckOutcome::requeued, RequeueCause::channel_end, kStepMax);
     ctx.channel.unacked.for_each_ackable(0, [&](UnackedDelivery& entry) { ack_one(ctx, run, entry); });
   }
   ctx.channel.unacked.remove_acked();
@@ -169,7 +181,7 @@ void requeue_all(MethodContext& ctx) {
 
 void ack_buffered(MethodContext& ctx, const BufferedAck& buffered) {
   {
-    AckRange run(ctx, buffered.outcome);
+    AckRange run(ctx, buffered.outcome, buffered.cause);
     for (const std::uint64_t tag : buffered.tags)
       if (UnackedDelivery* entry = ctx.channel.unacked.find_buffered(tag)) ack_one(ctx, run, *entry);
   }
@@ -187,7 +199,8 @@ MethodError on(MethodContext& ctx, const amqp::BasicNack& method) {
 }
 
 MethodError on(MethodContext& ctx, const amqp::BasicReject& method) {
-  return ack_deliveries(ctx, method.delivery_tag, false, method.requeue ? AckOutcome::requeued : AckOutcome::rejected);
+  return ack_deliveries(ctx, method.delivery_tag, false, method.requeue ? AckOutcome::requeued : AckOutcome::rejected,
+                        RequeueCause::reject);
 }
 
 MethodError on(MethodContext& ctx, const amqp::BasicRecover& method) {

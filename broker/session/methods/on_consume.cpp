@@ -19,6 +19,7 @@
 #include "broker/session/methods/partition_walk.hpp"
 #include "broker/session/methods/tracing.hpp"
 #include "broker/session/methods/waiting_method.hpp"
+#include "broker/session/quorum/reclaims.hpp"
 
 namespace warren::broker::session {
 namespace {
@@ -51,13 +52,32 @@ MethodError check_new_consumer(MethodContext& ctx, const std::string& tag) {
   return {};
 }
 
+// Whether RabbitMQ's restrictions for quorum queues and streams apply. The clients of a converted queue do not expect
+// them.
+bool is_restricted(const QueueDefinition& queue) { return queue.has_members() && !queue.group->is_converted; }
+
+MethodError check_shared_prefetch(const MethodContext& ctx, const QueueDefinition& queue) {
+  if (!is_restricted(queue) || ctx.channel.shared_prefetch.limit == 0) return {};
+  return method_error(ReplyCode::not_implemented,
+                      describe_queue(queue.name, ctx.session.vhost_name) + " does not support global qos");
+}
+
+MethodError check_get(const MethodContext& ctx, const QueueDefinition& queue) {
+  const amqp::Value* single = is_restricted(queue) ? queue.arguments.find("x-single-active-consumer") : nullptr;
+  if (single == nullptr || *single != amqp::Value(true)) return {};
+  return method_error(ReplyCode::resource_locked,
+                      fmt::format("cannot obtain access to locked {}. basic.get operations are not supported by quorum "
+                                  "queues with single active consumer",
+                                  describe_queue(queue.name, ctx.session.vhost_name)));
+}
+
 void open_consumer(MethodContext& ctx, const amqp::BasicConsume& method, const QueueDefinition& queue,
                    const std::string& tag, const ConsumerArguments& parsed) {
   ChannelConsumer consumer;
   consumer.id = ConsumerId(++ctx.session.consumers_opened);
   consumer.tag = tag;
   consumer.no_ack = method.no_ack;
-  consumer.exclusive = method.exclusive;
+  consumer.exclusive = method.exclusive && !is_restricted(queue);
   consumer.cancel_on_failover = parsed.cancel_on_failover;
   consumer.priority = parsed.priority;
   consumer.prefetch = ctx.channel.prefetch;
@@ -93,6 +113,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   if (!arguments) return arguments.error();
   if (MethodError failure = check_stream_consumer(ctx, method, **queue)) return failure;
   if (MethodError failure = check_partitioned_consumer(ctx, method, **queue, *arguments)) return failure;
+  if (MethodError failure = check_shared_prefetch(ctx, **queue)) return failure;
   open_consumer(ctx, method, **queue, tag, *arguments);
   return {};
 }
@@ -172,6 +193,8 @@ MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);
   if (!queue) return queue.error();
   if (MethodError failure = refuse_for_stream(ctx, **queue, "basic.get")) return failure;
+  if (MethodError failure = check_get(ctx, **queue)) return failure;
+  if (!method.no_ack) expect_acks(ctx, **queue, 1);
   if ((*queue)->is_partition()) {
     GetReply none;
     return get_from_partitions(ctx, **queue, method.no_ack) ? MethodError() : on_get_reply(ctx, none);

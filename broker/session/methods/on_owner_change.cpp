@@ -5,6 +5,7 @@
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/partition_walk.hpp"
 #include "broker/session/methods/waiting_method.hpp"
+#include "broker/session/quorum/reclaims.hpp"
 
 namespace warren::broker::session {
 namespace {
@@ -34,7 +35,8 @@ bool has_new_epoch(const MethodContext& ctx, const QueueRef& ref) {
   return queue != nullptr && queue->ref != ref;
 }
 
-// The other partitions keep the consumer busy, so it waits for this one however long its owner is away.
+// The other partitions keep the consumer busy, so it waits for this one however long its owner is away. So does the
+// consumer of a queue with members.
 void update_subscription(MethodContext& ctx, ChannelConsumer& subscription) {
   const QueueDefinition* partition = ctx.step.catalog.queue(subscription.queue.id);
   const ConsumerId id = subscription.id;
@@ -49,12 +51,14 @@ void update_subscription(MethodContext& ctx, ChannelConsumer& subscription) {
 // Resubscribes, cancels or suspends consumers, except the one that the method in progress handles.
 template <class IsAffected>
 void update_consumers(MethodContext& ctx, const NodeLoss& lost, const IsAffected& is_affected) {
+  repeat_acks(ctx);
   const ConsumerId excluded = ctx.channel.pending_consumer();
   for (const ConsumerId id : consumers_where(ctx.channel, is_affected)) {
     // A subscription may have been cancelled with another one of its consumer.
     if (id == excluded || !ctx.channel.consumers.contains(id)) continue;
     ChannelConsumer& consumer = *ctx.channel.consumers.find(id);
-    if (consumer.first) {
+    if (const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
+        consumer.first || (queue != nullptr && queue->has_members())) {
       update_subscription(ctx, consumer);
       continue;
     }
@@ -67,6 +71,7 @@ void update_consumers(MethodContext& ctx, const NodeLoss& lost, const IsAffected
     else
       suspend_consumer(ctx, consumer, *unreachable);
   }
+  reclaim_deliveries(ctx);
 }
 
 // Detaches deliveries of lost queues: acks must not reach a queue with the same identity and other messages after a
@@ -81,7 +86,8 @@ void detach_deliveries(MethodContext& ctx, const NodeLoss& lost) {
     if (entry.queue.id != last) {
       last = entry.queue.id;
       const QueueDefinition* queue = ctx.step.catalog.queue(last);
-      last_lost = queue == nullptr || (queue->owner == lost.node && find_available(ctx, last, lost) == nullptr);
+      last_lost = queue == nullptr || (queue->owner == lost.node && !keeps_deliveries(*queue) &&
+                                       find_available(ctx, last, lost) == nullptr);
     }
     if (!last_lost) return;
     entry.queue_gone = true;

@@ -31,6 +31,11 @@ void reply_declared(MethodContext& ctx, const amqp::QueueDeclare& method, std::s
     ctx.reply(amqp::QueueDeclareOk{.queue = name, .message_count = ready, .consumer_count = consumers});
 }
 
+// A queue with members can be declared and deleted while it waits for an owner. `queue`: null if there is none.
+bool lacks_owner(const MethodContext& ctx, const QueueDefinition* queue) {
+  return queue != nullptr && queue->has_members() && check_owner_up(ctx, *queue).has_value();
+}
+
 // Asks for the counts of queue.declare-ok.
 void inspect(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& queue) {
   if (!queue.is_partition()) return ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, true});
@@ -80,8 +85,8 @@ QueueDefinition wanted_queue(const MethodContext& ctx, const amqp::QueueDeclare&
   if (method.exclusive) wanted.exclusive_owner = ctx.session.self;
   wanted.arguments = method.arguments;
   const VhostDefinition* vhost = ctx.step.catalog.vhost(wanted.vhost);
-  wanted.type =
-      declared_type(wanted.arguments, vhost == nullptr ? QueueType::classic : default_type_of(vhost->metadata));
+  const QueueType of_node = ctx.step.settings.queue_defaults.type;
+  wanted.type = wanted_type(wanted, vhost == nullptr ? of_node : default_type_of(vhost->metadata, of_node));
   return wanted;
 }
 
@@ -96,8 +101,11 @@ MethodError check_dead_letter_permissions(MethodContext& ctx, const QueueDefinit
 MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
   const SessionState& session = ctx.session;
   if (MethodError failure = check_dead_letter_permissions(ctx, wanted)) return failure;
-  if (auto settings = check_arguments(wanted.name, session.vhost_name, wanted.arguments, wanted.type); !settings)
-    return settings.error();
+  if (wanted.has_members() && !ctx.channel.generated_name.empty())
+    return precondition_failed("Cannot declare a server-named queue for type " +
+                               std::string(queue_type_info(wanted.type).erlang_name));
+  if (MethodError failure = check_new_queue(wanted, session.vhost_name)) return failure;
+  add_defaults(ctx.step.catalog, ctx.step.settings.queue_defaults, wanted);
   if (wanted.arguments.find(kPartitionsArgument) != nullptr)
     if (MethodError failure = check_partitionable(wanted, session.vhost_name)) return failure;
   if (MethodError failure = check_queue_limit(ctx.step.catalog, wanted)) return failure;
@@ -133,6 +141,8 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   if (method.passive) {
     if (MethodError failure = check_any_queue_permission(ctx, clean)) return failure;
     Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, clean);
+    if (!queue && lacks_owner(ctx, ctx.step.catalog.find_queue(session.vhost, clean)))
+      return reply_declared(ctx, method, clean, 0, 0), MethodError();
     if (!queue) return queue.error();
     inspect(ctx, method, **queue);
     return {};
@@ -151,10 +161,12 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
     }
     return declare_new(ctx, std::move(wanted));
   }
-  if (MethodError failure = check_owner_up(ctx, *existing)) return failure;
+  if (MethodError failure = existing->has_members() ? MethodError() : check_owner_up(ctx, *existing)) return failure;
   if (MethodError failure = check_type_supported(*existing, session.vhost_name)) return failure;
-  if (MethodError failure = check_equivalence(*existing, wanted, session.vhost_name)) return failure;
-  if (ctx.channel.catalog_reply == ProposalOutcome::changed)
+  if (MethodError failure = check_equivalence(*existing, wanted, session.vhost_name,
+                                              ctx.step.settings.queue_defaults.relaxes_redeclaration))
+    return failure;
+  if (ctx.channel.catalog_reply == ProposalOutcome::changed || lacks_owner(ctx, existing))
     reply_declared(ctx, method, *name, 0, 0);
   else
     inspect(ctx, method, *existing);
@@ -280,8 +292,14 @@ MethodError on(MethodContext& ctx, const amqp::QueueDelete& method) {
   // Deleting the direct reply-to queue does nothing.
   if (!name->starts_with(kReplyQueueName))
     if (MethodError failure = check_queue_permission(ctx, Permission::configure, *name)) return failure;
-  if (ctx.step.catalog.find_queue(ctx.session.vhost, *name) == nullptr) {
+  const QueueDefinition* existing = ctx.step.catalog.find_queue(ctx.session.vhost, *name);
+  if (existing == nullptr) {
     if (!method.nowait) ctx.reply(amqp::QueueDeleteOk{});
+    return {};
+  }
+  if (lacks_owner(ctx, existing) && !method.if_unused && !method.if_empty) {
+    channel.deleted_message_count = 0;
+    ctx.propose(DeleteQueue{existing->ref.id});
     return {};
   }
   Result<const QueueDefinition*, ClientError> queue = find_deletable_queue(ctx, *name);

@@ -3,6 +3,7 @@
 
 #include "base/limits.hpp"
 #include "base/password.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "broker/session/authentication.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "server/settings/rows/rows.hpp"
@@ -119,10 +120,17 @@ bool parse_timeout(std::string_view text, std::string_view never, std::int64_t n
   return parse_number<std::int64_t>(text, 1, kForever_ms, out);
 }
 
-// Newer names of RabbitMQ stand for the strategies that balance queues.
+bool parse_default_type(const SettingValue& value, Settings& settings) {
+  settings.session.queue_defaults.type = broker::default_type_of({.default_queue_type = std::string(value.text)});
+  return !value.text.empty() && broker::is_supported(settings.session.queue_defaults.type);
+}
+
+bool parse_quorum_members(const SettingValue& value, Settings& settings) {
+  return parse_number<std::uint8_t>(value.text, 1, 255, settings.session.queue_defaults.quorum_members);
+}
+
 bool parse_locator(const SettingValue& value, Settings& settings) {
-  const bool balances = value.text == "balanced" || value.text == "least-leaders";
-  const std::string_view locator = balances ? broker::session::kMinMasters : value.text;
+  const std::string_view locator = broker::session::locator_named(value.text);
   settings.session.queue_master_locator = locator;
   return broker::session::is_locator(locator);
 }
@@ -132,6 +140,7 @@ bool parse_limit(std::string_view text, std::optional<std::uint32_t>& out) {
   return parse_number(text, 0u, kMost, out.emplace());
 }
 
+constexpr std::string_view kNoRaftLog = "quorum queues have no Raft logs of their own";
 constexpr std::string_view kUnlimited = "Warren does not limit this number";
 
 constexpr SettingRow kSessionRows[] = {
@@ -156,10 +165,17 @@ constexpr SettingRow kSessionRows[] = {
     {"queue_master_locator", "client-local, min-masters or random", "default placement of new queues (client-local)",
      parse_locator},
     {"queue_leader_locator", "client-local or balanced", {}, parse_locator},
-    {"default_queue_type",
-     "classic: Warren has no quorum queues and no streams",
-     {},
-     [](V v, S) { return v.text == "classic" || v.text == "rabbit_classic_queue"; }},
+    {"default_queue_type", "classic, quorum or stream",
+     "of durable queues, unless they or their vhost name one (classic)", parse_default_type},
+    {"quorum_queue.initial_cluster_size", "integer", "members of a new quorum queue (3)", parse_quorum_members},
+    {"quorum_cluster_size", "integer", {}, parse_quorum_members},
+    {"quorum_queue.property_equivalence.relaxed_checks_on_redeclaration", "true or false",
+     "clients may declare an existing quorum queue as a classic one (false)",
+     [](V v, S s) { return parse_flag(v.text, s.session.queue_defaults.relaxes_redeclaration); }},
+    ignored("quorum_queue.continuous_membership_reconciliation.*", "members change only by commands, such as grow"),
+    ignored("quorum_queue.*", kNoRaftLog),
+    ignored("quorum_commands_soft_limit", kNoRaftLog),
+    ignored("raft.*", kNoRaftLog),
     ignored("initial_frame_max", "the first frames may have 4096 bytes"),
     ignored("channel_operation_timeout", "channels do not wait for other processes"),
     {"connection_max", "integer or 'infinity'", "connections of clients to this node (infinity)",

@@ -32,7 +32,6 @@ constexpr SettingRow kResourceRows[] = {
 
 constexpr std::string_view kErlang = "Warren does not run on Erlang";
 constexpr std::string_view kStorage = "Warren's storage has no such setting";
-constexpr std::string_view kQuorum = "Warren has no quorum queues";
 
 constexpr SettingRow kUnusedRows[] = {
     ignored("hipe_compile", kErlang),
@@ -47,10 +46,8 @@ constexpr SettingRow kUnusedRows[] = {
     ignored("message_store_shutdown_timeout", kStorage),
     ignored("queue_index_embed_msgs_below", kStorage),
     ignored("classic_queue.default_version", kStorage),
-    ignored("raft.*", kStorage),
     ignored("metadata_store.khepri.*", kStorage),
-    ignored("quorum_queue.*", kQuorum),
-    ignored("queue_types.NAME.enabled", "Warren has classic queues only"),
+    ignored("queue_types.NAME.enabled", "all queue types are enabled"),
     ignored("vhost_restart_strategy", "vhosts cannot fail separately"),
     ignored("prevent_startup_if_node_was_reset", "the identity in the data directory is checked always"),
     ignored("deprecated_features.permit.NAME", "Warren has the features of RabbitMQ 3.13"),

@@ -134,7 +134,7 @@ struct QueueFixture {
   }
   // Returns the routing keys and reasons of the dead letters since the last call: "a:maxlen b:expired".
   std::string take_dead_letters() {
-    static constexpr std::string_view kNames[] = {"rejected", "expired", "maxlen"};
+    static constexpr std::string_view kNames[] = {"rejected", "expired", "maxlen", "delivery_limit"};
     std::string keys;
     for (const DeadLetter& letter : std::exchange(dead_letters, {})) {
       append_key(keys, *letter.message, false);

@@ -1,0 +1,68 @@
+#include "broker/queue/quorum/takeover.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace warren::broker {
+namespace {
+
+// A lower bound if the message is paged out. Requires: the level is not empty.
+Position head_position(const PriorityLevel& level) {
+  if (level.requeued() != nullptr) return level.requeued()->head().queued.position;
+  return level.available() ? Position{level.head().position} : level.cold().front().first;
+}
+
+}  // namespace
+
+void Takeover::collect() {
+  ReadyMessages& ready = messages_.ready();
+  // Sessions give up the deliveries of a queue without mirrors.
+  for (; !is_collected_ && messages_.is_mirrored() && !ready.empty() && collected_ < kMessagesMax; ++collected_) {
+    const Position head = head_position(ready.level(0));
+    if (!messages_.was_delivered(head) || epoch_of(head) >= messages_.ref().epoch) break;
+    if (!ready.available()) return void(is_reading_ = true);
+    unclaimed_.add({ready.pop(), {}, {}});
+  }
+  is_collected_ = true;
+  is_reading_ = false;
+}
+
+std::size_t Takeover::assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerSlot slot) {
+  std::vector<UnackedMessage> taken;
+  for (const PositionRange& range : ranges)
+    unclaimed_.take(range.first, range.last, [&](UnackedMessage&& message) { taken.push_back(std::move(message)); });
+  for (UnackedMessage& message : taken)
+    messages_.unacked().add({std::move(message.queued), slot, channel, message.body_bytes});
+  return taken.size();
+}
+
+void Takeover::on(const Reclaim& reclaim, Consumers* consumers) {
+  if (is_reading_ || !early_.empty()) return early_.push_back({messages_.ref(), reclaim});
+  const QueueConsumer* consumer =
+      consumers == nullptr ? nullptr : consumers->find(reclaim.session, reclaim.channel, reclaim.consumer);
+  const ConsumerSlot slot = consumer == nullptr ? ConsumerSlot() : consumer->slot;
+  const std::size_t count = assign(reclaim.ranges, {reclaim.session, reclaim.channel}, slot);
+  if (slot && count != 0) consumers->on_reclaimed(slot, static_cast<std::uint32_t>(count));
+}
+
+void Takeover::prepare(const Ack& ack) {
+  if (is_reading_ || !early_.empty()) return early_.push_back({messages_.ref(), ack});
+  const PositionRange range{ack.first, ack.last};
+  if (ack.cause != RequeueCause::channel_end) (void)assign({&range, 1}, {ack.session, ack.channel}, {});
+}
+
+void Takeover::on_node_down(NodeId node) {
+  std::erase_if(early_, [node](const AddressedCommand& one) {
+    const auto* reclaim = std::get_if<Reclaim>(&one.command);
+    return reclaim != nullptr && reclaim->session.node == node;
+  });
+}
+
+std::vector<AddressedCommand> Takeover::take_early_commands(Instant now, bool has_majority) {
+  began_ = has_majority ? std::min(began_, now) : kNever;
+  is_collected_ |= deadline() <= now || early_.size() >= kMessagesMax;
+  collect();
+  return is_reading_ ? std::vector<AddressedCommand>() : std::exchange(early_, {});
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,29 @@
+#include "broker/session/checks/queue_defaults.hpp"
+
+#include <algorithm>
+
+#include "base/limits.hpp"
+#include "broker/catalog/checks.hpp"
+#include "broker/queue/queue_types.hpp"
+
+namespace warren::broker::session {
+
+QueueType wanted_type(const QueueDefinition& wanted, QueueType default_type) {
+  const bool may_have_members =
+      wanted.survives_restart() && !wanted.auto_delete && !wanted.name.starts_with(kReservedPrefix);
+  return declared_type(wanted.arguments, may_have_members ? default_type : QueueType::classic);
+}
+
+void add_defaults(const Catalog& catalog, const QueueDefaults& defaults, QueueDefinition& queue) {
+  if (!queue.has_members()) return;
+  queue.arguments.set(kQueueTypeArgument, queue_type_name(queue.type));
+  const bool is_quorum = queue.type == QueueType::quorum;
+  std::int64_t size = is_quorum ? defaults.quorum_members : 0;
+  if (const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(queue))
+    if (const amqp::Value* value = policy->settings.find(is_quorum ? kGroupSizeKey : "initial-cluster-size"))
+      size = amqp::as_integer(*value).value_or(size);
+  if (size > 0)
+    queue.group.edit().initial_size = static_cast<std::uint8_t>(std::min<std::int64_t>(size, limits::kNodesMax));
+}
+
+}  // namespace warren::broker::session

@@ -1,0 +1,23 @@
+// Completes the declaration of a queue with the defaults of its vhost, its policy and the node.
+#pragma once
+
+#include <cstdint>
+
+#include "broker/catalog/catalog.hpp"
+
+namespace warren::broker::session {
+
+// The node's settings.
+struct QueueDefaults {
+  QueueType type = QueueType::classic;  // unless the vhost names one
+  std::uint8_t quorum_members = 0;      // zero: kDefaultGroupSize
+  bool relaxes_redeclaration = false;   // see check_equivalence()
+};
+
+// Returns the type that the declaration asks for. A default gives way to classic if it does not allow such a queue.
+QueueType wanted_type(const QueueDefinition& wanted, QueueType default_type);
+
+// Gives a new queue with members its x-queue-type, and the number of members that counts if no argument names one.
+void add_defaults(const Catalog& catalog, const QueueDefaults& defaults, QueueDefinition& queue);
+
+}  // namespace warren::broker::session
