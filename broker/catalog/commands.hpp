@@ -275,6 +275,7 @@ struct SetMember {
   QueueId queue;
   NodeId node;
   bool is_member = false;
+  bool joins_again = false;  // with is_member: a mirror stops counting until it is in sync again
 };
 
 // Turns a classic queue into a quorum queue or back, with all its partitions. Messages and consumers stay.

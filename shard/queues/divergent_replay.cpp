@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "broker/catalog/assignment/members.hpp"
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 
@@ -104,7 +105,9 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
   messages_.remove(held, broker::PositionSet::from_ranges(std::exchange(replay.settled, {})), now,
                    effects.of_mirrors());
   if (held.count == 0) return kNever;
-  on_ended(replay, replay.publisher.take_sent_until(now.instant_ms - kConfirmTimeout_ms), now.instant_ms);
+  ConfirmedPublisher::EndedPublishes overdue = replay.publisher.take_sent_until(now.instant_ms - kConfirmTimeout_ms);
+  const bool is_stuck = !overdue.empty();
+  on_ended(replay, std::move(overdue), now.instant_ms);
   const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
   const broker::QueueDefinition* queue =
       vhost == nullptr ? nullptr : catalog_.find_queue(vhost->id, held.queue.definition.name);
@@ -116,6 +119,12 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
     held.obstacle = ReplayObstacle::owner_away;
     return now.instant_ms + kRetry_ms;
   }
+  // The mirror here cannot catch up while these messages have its positions, and the confirms may need that mirror.
+  if (is_stuck && queue->has_members() && queue->mirrored_by(self_.node) && has_majority(catalog_, *queue))
+    effects.proposals.push_back(
+        {{},
+         {},
+         broker::SetMember{.queue = queue->ref.id, .node = self_.node, .is_member = true, .joins_again = true}});
   if (held.obstacle != ReplayObstacle::rejected) held.obstacle = ReplayObstacle::none;
   return publish(replay, *queue, now.instant_ms, commands, effects.loads);
 }

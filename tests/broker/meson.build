@@ -3,6 +3,7 @@ broker_tests = files(
   'catalog/assignment/assigner_test.cpp',
   'catalog/assignment/assignment_test.cpp',
   'catalog/assignment/epoch_numbers_test.cpp',
+  'catalog/assignment/members_test.cpp',
   'catalog/assignment/mirror_spec_test.cpp',
   'catalog/assignment/owner_commands_test.cpp',
   'catalog/assignment/partition_commands_test.cpp',

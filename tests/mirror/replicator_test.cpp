@@ -40,6 +40,34 @@ TEST_CASE("an unreachable in-sync mirror delays confirms until the controller ha
   CHECK(pair.take_confirmed() == Sequences{1});
 }
 
+TEST_CASE("a queue with members confirms nothing until a majority is in sync") {
+  MirroredQueue pair(false);
+  pair.definition.type = broker::QueueType::quorum;
+  pair.set_in_sync(false);
+  pair.publish("a", 1);
+  pair.finish_wal_writes();
+  pair.deliver_all();
+  CHECK(pair.take_confirmed().empty());
+  pair.set_in_sync(true);
+  CHECK(pair.take_confirmed() == Sequences{1});
+}
+
+TEST_CASE("a queue with members answers a get without its message if the majority stays silent") {
+  MirroredQueue pair;
+  pair.definition.type = broker::QueueType::quorum;
+  pair.set_in_sync(true);
+  pair.publish("a", 0);
+  pair.deliver_all();
+  pair.run(broker::Get{});
+  CHECK(pair.events.empty());
+  pair.now.instant_ms += 60'000;
+  pair.end_batch();
+  REQUIRE(pair.events.size() == 2);
+  CHECK_FALSE(std::get<broker::Delivery>(pair.events[0].event).consumer);
+  CHECK_FALSE(std::get<broker::GetReply>(pair.events[1].event).message);
+  CHECK(pair.last_proposal() == nullptr);
+}
+
 TEST_CASE("a mirror that is not in sync delays no confirms, and is proposed as in sync when it has caught up") {
   MirroredQueue pair(false);
   pair.publish("a", 1);

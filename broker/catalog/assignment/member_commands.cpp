@@ -56,7 +56,12 @@ CheckError Catalog::MemberCommands::execute(const SetMember& command) {
   MemberRoles roles(definition);
   const NodeId node = command.node;
   const bool has_copy = definition.owner == node || definition.mirrored_by(node);
-  if (command.is_member && has_copy) {
+  if (command.joins_again) {
+    if (!definition.mirrored_by(node) || contains(roles.group.joining, node)) return {};
+    roles.forget(node);
+    roles.assignment.mirrors.push_back(node);
+    roles.group.joining.push_back(node);
+  } else if (command.is_member && has_copy) {
     std::erase(roles.group.leaving, node);
   } else if (command.is_member) {
     if (!catalog_.node_running(node) || catalog_.node(node)->kind == NodeKind::witness)

@@ -77,8 +77,12 @@ std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinitio
 }
 
 void choose_members(const Catalog& catalog, QueueDefinition& queue) {
-  queue.in_sync = queue.mirrors = further_members(catalog, queue, {queue.owner});
+  queue.mirrors = further_members(catalog, queue, {queue.owner});
+  queue.in_sync.clear();
   queue.group = {};
+  // A node that has never started may never do so.
+  for (const NodeId node : queue.mirrors)
+    (catalog.node(node)->incarnation == 0 ? queue.group.edit().joining : queue.in_sync).push_back(node);
   MemberRoles roles(queue);
   roles.update(catalog);
   queue.owner = roles.assignment.owner;

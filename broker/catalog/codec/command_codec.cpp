@@ -287,6 +287,7 @@ void fields(IsCommand<SetMember> auto& command, auto& visit) {
   visit.number(1, command.queue.value);
   visit.number(2, command.node.value);
   visit.flag(3, command.is_member);
+  visit.flag(4, command.joins_again);
 }
 
 void fields(IsCommand<ConvertQueue> auto& command, auto& visit) {

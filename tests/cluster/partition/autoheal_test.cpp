@@ -31,6 +31,12 @@ TEST_CASE("the partition with the most clients wins, then the largest, then the 
   CHECK(choose_winner(voices) == kOne);
 }
 
+TEST_CASE("the partition in which queues with members have changed last wins, although it has fewer clients") {
+  std::vector<HealMember> voices = partitioned_members();
+  voices[0].members_version = 1;
+  CHECK(choose_winner(voices) == kOne);
+}
+
 TEST_CASE("a partition without a disc node loses, although it has more clients") {
   std::vector<HealMember> voices = partitioned_members();
   voices[1].is_disc = voices[2].is_disc = false;

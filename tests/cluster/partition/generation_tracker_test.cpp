@@ -61,6 +61,19 @@ TEST_CASE(
   CHECK_FALSE(one.tracker.partitioned(NodeId(2)));
 }
 
+TEST_CASE("a starting disc node follows no generation that has missed a change of the members of a queue") {
+  for (const std::uint64_t theirs : {4, 5}) {
+    TrackerFixture one;
+    one.local.is_serving = false;
+    one.local.members_version = 5;
+    PartitionStatus status = status_of(kOfB);
+    status.members_version = theirs;
+    one.on_status(2, status);
+    one.on_status(3, status);
+    CHECK(one.update(100).type == (theirs == 5 ? ActionType::follow : ActionType::none));
+  }
+}
+
 TEST_CASE("nodes with the same generation are not partitioned, however long they were unreachable") {
   TrackerFixture one;
   one.tracker.on_unreachable(NodeId(2), one.now);

@@ -34,6 +34,7 @@ struct Entity {
   RequestState deleted = RequestState::none;
   std::optional<std::size_t> dead_letters = {};  // of a queue with expiry: the queue that gets its dead letters
   bool gets_dead_letters = false;
+  bool is_converted = false;      // an operator has asked for that
   bool requeues_to_tail = false;  // at times a quorum queue without a delivery limit
   std::uint64_t created_in = 0;   // generation of the log that committed it
   std::uint64_t deleted_in = 0;

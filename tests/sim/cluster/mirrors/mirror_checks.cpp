@@ -190,7 +190,8 @@ void MirrorChecks::on_crash(const Member& member, bool power) {
   if (power) power_lost_.emplace(member.identity.self, member.identity.incarnation);
   for (auto& [entity, watched] : watched_) {
     watched.holders.erase({member.identity.self, member.identity.incarnation});
-    if (watched.holders.empty()) allow_loss_of_transient(entity);
+    // A member may stay in the in-sync set across a restart, without the transient messages from before a conversion.
+    if (watched.holders.empty() || checks_.entities()[entity].is_converted) allow_loss_of_transient(entity);
   }
   // The holders of messages are tracked for the newest generation only.
   if (member.seen_generation == generation_) return;
@@ -313,7 +314,9 @@ void MirrorChecks::on_log_line(std::string_view line) {
   const std::string_view queue = line.substr(begin, line.find('\'', begin) - begin);
   if (line.find("messages republished to") != line.npos) replayed_late_.emplace(queue);
   if (line.ends_with("be republished") && republished_.emplace(queue).second && queue.starts_with(kQuorumPrefix))
-    ++checks_.counts["quorum queues republished"];
+    ++checks_.counts[checks_.counts["forced recoveries"] + checks_.counts["recoveries on an outdated mirror"] == 0
+                         ? "quorum queues republished"
+                         : "republished after force_boot"];
 }
 
 void MirrorChecks::allow_loss_of_unknown(const broker::Catalog& catalog) {
@@ -349,6 +352,7 @@ bool MirrorChecks::equal(const broker::QueueDefinition& queue, const std::string
   const broker::PositionSet has = owner->host_of(queue).queue(id).messages().positions();
   for (const NodeId node : queue.mirrors) {
     const Member* mirror = running(node);
+    if (mirror == nullptr && contains(queue.group->joining, node)) continue;  // it has never started
     if (mirror == nullptr) return *why = fmt::format("{} has a mirror that does not run", name), false;
     if (!contains(queue.in_sync, node))
       return *why = fmt::format("{} is not in sync at {}{}", name, node.value,
@@ -371,7 +375,7 @@ void MirrorChecks::note_contents(const broker::Catalog& catalog) {
   replayed_late_.clear();
   for (std::size_t number = 0; number < checks_.entities().size(); ++number) {
     const Entity& entity = checks_.entities()[number];
-    const bool lasts = !entity.dead_letters && !entity.gets_dead_letters;
+    const bool lasts = !entity.dead_letters && !entity.gets_dead_letters && !entity.is_converted;
     const broker::QueueDefinition* queue = entity.of_client && lasts ? find(catalog, entity) : nullptr;
     const Member* owner = queue == nullptr ? nullptr : running(queue->owner);
     if (owner != nullptr && !queue->in_sync.empty())

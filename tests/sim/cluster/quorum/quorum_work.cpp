@@ -46,6 +46,7 @@ void QuorumWork::operate(Member& at) {
   broker::Command command = change;
   if (converts) {
     using broker::QueueType;
+    for (Entity& entity : world_.checks_.entities()) entity.is_converted |= entity.name == queue.name;
     command = broker::ConvertQueue{queue.ref.id, queue.has_members() ? QueueType::classic : QueueType::quorum};
     world_.sim_.log("{} is asked to convert {} to {}", at.identity.name, queue.name,
                     queue.has_members() ? "classic" : "quorum");

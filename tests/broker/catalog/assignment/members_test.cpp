@@ -1,0 +1,160 @@
+#include "broker/catalog/assignment/members.hpp"
+
+#include "tests/broker/catalog/assignment/mirrored_world.hpp"
+
+namespace warren::broker {
+namespace {
+
+// The nodes a, b and c, and the queue "q", which a owns.
+struct MembersFixture {
+  explicit MembersFixture(QueueType type = QueueType::quorum, std::uint8_t size = 0, amqp::Table arguments = {}) {
+    apply(AddVhost{"/"});
+    for (const char node : std::string_view("abc")) add_node(node);
+    QueueDefinition wanted;
+    wanted.vhost = catalog.find_vhost("/")->id;
+    wanted.name = "q";
+    wanted.durable = true;
+    wanted.arguments = std::move(arguments);
+    wanted.owner = node_id('a');
+    wanted.type = type;
+    wanted.group.edit().initial_size = size;
+    apply(DeclareQueue{wanted});
+  }
+
+  void apply(const Command& command) { REQUIRE(catalog.apply(command).ok()); }
+  void add_node(char node) {
+    apply(AddNode{std::string(1, node), NodeKind::disc, "h", 1, 0, kFeatureLevel});
+    start(node);
+  }
+  void start(char node) { apply(NodeUp{node_id(node), ++last_incarnation, "h", 1, {}, kFeatureLevel}); }
+  void kill(char node) { apply(NodeDown{node_id(node), catalog.node(node_id(node))->incarnation}); }
+  void set_in_sync(char node, bool on = true) {
+    apply(SetInSync{queue().ref.id, queue().ref.epoch, queue().mirrors_version, node_id(node), on});
+  }
+  SetMember member(char node, bool on) const { return {queue().ref.id, node_id(node), on}; }
+  void recover_on_c(bool is_by_operator) {
+    catalog.start_generation({.founder = node_id('c'),
+                              .id = 7,
+                              .excluded_nodes = {node_id('a'), node_id('b')},
+                              .is_by_operator = is_by_operator});
+  }
+
+  const QueueDefinition& queue() const { return *catalog.find_queue(catalog.find_vhost("/")->id, "q"); }
+  bool serves() const { return has_majority(catalog, queue()); }
+  // "a:Bc+" means: owned by a; b is in sync; c is joining.
+  std::string roles() const {
+    std::string text{node_letter(queue().owner), ':'};
+    for (const char node : std::string_view("abcd")) {
+      if (!queue().mirrored_by(node_id(node))) continue;
+      text += contains(queue().in_sync, node_id(node)) ? static_cast<char>(std::toupper(node)) : node;
+      if (contains(queue().group->joining, node_id(node))) text += '+';
+    }
+    return text;
+  }
+
+  Catalog catalog;
+  std::uint64_t last_incarnation = 0;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(MembersFixture, "the in-sync set of members never shrinks below a majority") {
+  kill('c');
+  CHECK(roles() == "a:Bc");
+  set_in_sync('b', false);
+  kill('b');
+  CHECK(roles() == "a:Bc");
+  CHECK_FALSE(serves());
+  start('c');
+  CHECK(serves());
+  set_in_sync('c');
+  CHECK(roles() == "a:bC");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a member that has missed messages waits for one that has them") {
+  for (const char node : std::string_view("cba")) kill(node);
+  start('c');
+  CHECK(roles() == "a:Bc");
+  start('b');
+  CHECK(roles() == "b:Ac");
+  CHECK(serves());
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a member that is down when it joins the in-sync set gives the owner a new version") {
+  kill('c');
+  const std::uint64_t before = queue().mirrors_version;
+  set_in_sync('c');
+  CHECK(roles() == "a:Bc");
+  CHECK(queue().mirrors_version > before);
+}
+
+TEST_CASE("a new member counts once it is in sync, and the last one cannot leave") {
+  MembersFixture world(QueueType::quorum, 1);
+  world.apply(world.member('b', true));
+  CHECK(majority_of(world.queue()) == 1);
+  CHECK_FALSE(world.catalog.apply(world.member('a', false)).ok());
+  world.set_in_sync('b');
+  CHECK(majority_of(world.queue()) == 2);
+  world.apply(world.member('a', false));
+  REQUIRE(world.catalog.preferred_owner(world.queue().ref.id) == node_id('b'));
+  world.apply(TransferOwner{world.queue().ref.id, world.queue().ref.epoch, node_id('b')});
+  CHECK(world.roles() == "b:");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a member leaves only when a majority of the rest is in sync") {
+  set_in_sync('c', false);
+  apply(member('b', false));
+  CHECK(roles() == "a:Bc");
+  set_in_sync('c');
+  CHECK(roles() == "a:C");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a member that is down is not replaced, and one with a new disk must catch up") {
+  kill('c');
+  SUBCASE("another node") {
+    add_node('d');
+    CHECK(roles() == "a:Bc");
+  }
+  SUBCASE("the same name") {
+    apply(AddNode{"c", NodeKind::disc, "h", 1, catalog.node(node_id('c'))->incarnation, kFeatureLevel});
+    CHECK(roles() == "a:Bd");
+  }
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "after a forced recovery the members stay until a majority of the nodes has joined") {
+  const std::uint64_t version = catalog.counters().members_version;
+  recover_on_c(false);
+  CHECK(roles() == "a:BC");
+  CHECK_FALSE(catalog.apply(member('a', false)).ok());
+  CHECK(catalog.counters().members_version == version);
+  start('a');
+  CHECK(roles() == "a:bC");
+  CHECK(serves());
+  CHECK(catalog.counters().members_version > version);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "force_boot lets a member continue alone only if it is in sync") {
+  bool is_in_sync = true;
+  SUBCASE("in sync") {}
+  SUBCASE("behind") { set_in_sync('c', is_in_sync = false); }
+  recover_on_c(true);
+  CHECK(roles() == (is_in_sync ? "c:a+b+" : "a:Bc"));
+  CHECK(serves() == is_in_sync);
+}
+
+TEST_CASE("a conversion keeps owner and epoch") {
+  MembersFixture world(QueueType::classic, 0, table({{"x-queue-mode", "lazy"}}));
+  const QueueRef before = world.queue().ref;
+  world.apply(ConvertQueue{before.id, QueueType::quorum});
+  CHECK(world.roles() == "a:b+c+");
+  world.apply(ConvertQueue{before.id, QueueType::classic});
+  CHECK(world.roles() == "a:");
+  CHECK(world.queue().ref == before);
+}
+
+TEST_CASE("a queue with an argument that the other type lacks is not converted") {
+  MembersFixture world(QueueType::classic, 0, table({{"x-max-priority", std::int64_t{3}}}));
+  CHECK_FALSE(world.catalog.apply(ConvertQueue{world.queue().ref.id, QueueType::quorum}).ok());
+}
+
+}  // namespace warren::broker
