@@ -49,7 +49,7 @@ class Mirror final : public broker::QueueMessages {
 
   void on(const StartReplication& start, MirrorEffects& effects);
   void on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects);
-  // Removes messages without a record from an owner: divergent ones that this node has republished.
+  // Removes messages without a record from an owner: divergent ones that this node has republished, or unreadable ones.
   void discard(const broker::PositionSet& positions, const Now& now, MirrorEffects& effects);
   // Acknowledges received and durable batches. To be called after each batch of input and after each WAL sync.
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);

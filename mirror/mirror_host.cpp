@@ -23,6 +23,14 @@ void MirrorHost::drop(QueueId id, MirrorHostEffects effects, const broker::Posit
   erase(*hosted);
 }
 
+void MirrorHost::discard(QueueId id, const broker::PositionSet& positions, const Now& now, MirrorHostEffects effects) {
+  LocalMirror& hosted = *find_local(id);
+  std::vector<ReplicationMessage> replies;
+  MirrorEffects out{effects.wal, effects.next_write, replies, effects.erased_chunks};
+  hosted.mirror.discard(positions, now, out);
+  paging_.update(hosted.paged);
+}
+
 broker::QueueContents MirrorHost::take(QueueId id) {
   LocalMirror& hosted = *find_local(id);
   broker::QueueContents contents = hosted.mirror.take_contents();

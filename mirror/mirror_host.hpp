@@ -41,6 +41,8 @@ class MirrorHost {
   void on_dropped(QueueId id) { dropped_.insert(id); }
   // Moves the contents out and erases the mirror. Requires: it is here.
   broker::QueueContents take(QueueId id);
+  // Removes unreadable messages, so that the next catch-up brings them again. Requires: the mirror is here.
+  void discard(QueueId id, const broker::PositionSet& positions, const Now& now, MirrorHostEffects effects);
 
   // Null: it is not here.
   Mirror* find(QueueId id) {

@@ -182,6 +182,9 @@ void Shard::on(ChunkReply& input) {
   if (input.error && !damaged) return store_scheduler_.on_read_failed(input.load);
   if (input.load.for_scan != 0) return queries_.messages().on_chunk_loaded(input, queues_);
   if (input.load.for_replay) return reconciler_.replay().on_chunk_loaded(input.load, input.messages);
+  if (damaged && queues_.on_chunk_damaged(input.load, now_))
+    return pending_.warn(fmt::format("store: queue '{}': {}; another member takes over",
+                                     catalog().queue(input.load.queue.id)->name, input.error->message));
   const std::uint32_t lost = queues_.on_chunk_loaded(input, now_, host_effects());
   if (damaged && lost != 0) pending_.log.push_back(loss_line(catalog().queue(input.load.queue.id), lost, *input.error));
 }

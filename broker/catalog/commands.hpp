@@ -161,6 +161,7 @@ struct NodeUp {
   // Highest epoch of the messages that the node has from another generation. None: it has no unreported ones.
   Epoch last_epoch = {};
   FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
+  bool has_damaged_data = false;  // recovery has skipped some, so the node may lack confirmed messages
 };
 
 // The process with this incarnation has ended or is unreachable. No effect if the node runs another process.

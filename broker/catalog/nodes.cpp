@@ -135,6 +135,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   node->feature_level = command.feature_level;
   raise_feature_level();
   changes_.push_back(NodeWentUp{node->id, restarted});
+  if (restarted && command.has_damaged_data) members.on_data_damaged(node->id);
   if (command.last_epoch && command.last_epoch > catalog_.highest_epoch())
     catalog_.counters_.epoch_floor = std::max(catalog_.counters_.epoch_floor, command.last_epoch);
   if (restarted)

@@ -26,4 +26,14 @@ void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
   paged.messages.load(std::move(contents));
 }
 
+broker::PositionSet LocalQueue::damaged_positions() const {
+  const broker::ChunkIndex* chunks = paged.messages.chunks();
+  if (damaged_chunks == nullptr || chunks == nullptr) return {};
+  std::vector<broker::PositionRange> ranges;
+  for (const broker::ChunkRequest& chunk : *damaged_chunks)
+    if (const Position last = chunks->last_of(chunk.level, chunk.first); last != 0)
+      ranges.push_back({chunk.first, last});
+  return broker::PositionSet::from_ranges(std::move(ranges));
+}
+
 }  // namespace warren::shard

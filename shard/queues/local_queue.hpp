@@ -20,6 +20,9 @@ struct LocalQueue {
   // `contested`: see EpochHistory.
   void load(broker::QueueContents contents, Epoch contested);
 
+  // The positions that damaged_chunks span.
+  broker::PositionSet damaged_positions() const;
+
   QueueRef ref;
   std::unique_ptr<broker::Queue> queue;
   broker::PagedMessages paged;
@@ -28,6 +31,8 @@ struct LocalQueue {
   std::unique_ptr<mirror::Replicator> replicator;                // null: it has no mirrors
   std::unique_ptr<mirror::Verification> verification;            // null: none
   std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
+  // Chunks that only other members can read. The queue moves to one of them, and waits until then. Null: none.
+  std::unique_ptr<std::vector<broker::ChunkRequest>> damaged_chunks;
   Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
   Instant scheduled_ms = kNever;
   Position copied_end = 0;

@@ -199,6 +199,9 @@ class QueueHost {
   // Requests the chunks that queues with input since the last call will need soon. While paging is behind, chunks are
   // not read only to dead-letter their messages, which would fill the memory of other queues.
   void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
+  // Returns whether another member will serve the messages of this corrupt chunk; then on_chunk_loaded() must not
+  // follow.
+  bool on_chunk_damaged(const broker::ChunkRequest& load, const Now& now);
   // A requested chunk, possibly corrupt. Returns the number of lost messages.
   std::uint32_t on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects);
 

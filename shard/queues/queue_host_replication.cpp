@@ -52,10 +52,12 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   mirror::Mirror* mirror = mirrors_.find(id);
   if (definition.owner != self) {
     if (hosted != nullptr || (mirror == nullptr && (is_mirror || keeps_copy))) {
+      const broker::PositionSet damaged = hosted == nullptr ? broker::PositionSet() : hosted->damaged_positions();
       broker::QueueContents contents =
           hosted == nullptr ? first_contents(catalog_, definition, self) : take_contents(*hosted, definition, effects);
       mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
                    std::move(contents));
+      if (!damaged.empty()) mirrors_.discard(id, damaged, now, effects.of_mirrors());
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
       mirror->set_epoch(definition.ref);
     }
@@ -72,6 +74,9 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
     create(definition, now, take_contents(*hosted, definition, effects));
   hosted = find(id);
   if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
+  // The members that had a better copy may be gone.
+  if (const auto damaged = std::move(hosted->damaged_chunks))
+    std::ranges::copy(*damaged, std::back_inserter(effects.loads));
   update_replicator(*hosted, definition);
   // Its type, or its role among the partitions.
   const bool may_have_changed =
@@ -184,10 +189,12 @@ void QueueHost::on_commit_reply(const broker::QueueEvent& event, const Now& now)
 
 // ---- transfers ----
 
-// Starts a transfer if a policy wants another owner.
+// Starts a transfer if the catalog wants another owner, or a chunk is damaged.
 void QueueHost::check_preferred_owner(LocalQueue& hosted, const Now& now) {
   hosted.transfer_retry_ms = kNever;
-  const NodeId next = catalog_.preferred_owner(hosted.ref.id);
+  NodeId next = catalog_.preferred_owner(hosted.ref.id);
+  const broker::QueueDefinition* damaged = hosted.damaged_chunks == nullptr ? nullptr : catalog_.queue(hosted.ref.id);
+  if (!next && damaged != nullptr && !damaged->in_sync.empty()) next = damaged->in_sync.front();
   if (!next) return;
   hosted.transfer_retry_ms = now.instant_ms + kTransferRetry_ms;
   (void)transfer(hosted.ref.id, next, now);

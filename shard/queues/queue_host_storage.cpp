@@ -95,6 +95,21 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
   streams_.cache.trim(storage_.ready_bytes / 2);
 }
 
+bool QueueHost::on_chunk_damaged(const broker::ChunkRequest& load, const Now& now) {
+  LocalQueue* hosted = find(load.queue.id);
+  const broker::QueueDefinition* queue = catalog_.queue(load.queue.id);
+  if (hosted == nullptr || queue == nullptr || !queue->has_members() || queue->in_sync.empty()) return false;
+  // A chunk may have been erased while it was read.
+  const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
+  if (load.for_digest || load.for_mirror || chunks == nullptr || chunks->live_count(load.level, load.first) == 0)
+    return false;
+  if (hosted->damaged_chunks == nullptr) hosted->damaged_chunks = std::make_unique<std::vector<broker::ChunkRequest>>();
+  hosted->damaged_chunks->push_back(load);
+  check_preferred_owner(*hosted, now);
+  mark_dirty(*hosted);
+  return true;
+}
+
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {
   LocalQueue* hosted = find(read.load.queue.id);
   if (hosted == nullptr) {

@@ -38,6 +38,7 @@ class Recovery {
   persist::IoResult read();
   // Moves the result out. Nothing: the contents of the WALs must be moved to the store first.
   std::optional<RecoveredNode> result();
+  bool has_found_damage() const { return !undamaged_; }
   // Moves the contents of the WALs to the store.
   persist::IoResult move_wals_to_store();
   std::vector<std::string> take_log() { return std::move(log_); }
@@ -377,12 +378,15 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
 Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
                                        const StorageSettings& settings, const Now& now) {
   std::vector<std::string> log;
+  bool has_damaged_data = false;
   for (int attempt = 0;; ++attempt) {
     Recovery recovery(folder, store, shards, settings, now);
     if (persist::IoResult outcome = recovery.read(); !outcome) return std::move(outcome.error());
     std::optional<RecoveredNode> recovered = recovery.result();
     std::ranges::move(recovery.take_log(), std::back_inserter(log));
+    has_damaged_data |= recovery.has_found_damage();
     if (recovered) {
+      recovered->shards[kControllerShard].wal.has_damaged_data = has_damaged_data;
       recovered->log = std::move(log);
       return *std::move(recovered);
     }

@@ -22,6 +22,7 @@ void widen(SegmentRange& span, Position first, Position last) {
 
 void WalTracker::restore(RecoveredWal recovered) {
   definitions_seq_ = recovered.definitions_seq;
+  has_damaged_data_ = recovered.has_damaged_data;
   highest_epoch_ = recovered.highest_epoch;
   if (!recovered.has_segments) return;
   current_ranges_ = std::move(recovered.ranges);

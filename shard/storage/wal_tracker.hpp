@@ -38,6 +38,7 @@ struct RecoveredWal {
   std::vector<broker::DefinitionWrite> definitions;
   std::uint64_t definitions_seq = 0;  // of the last write with definitions
   Epoch highest_epoch = {};           // the highest epoch of a message on this disk; for the controller
+  bool has_damaged_data = false;      // anywhere on this disk; likewise
 };
 
 class WalTracker {
@@ -53,6 +54,7 @@ class WalTracker {
   void restore(RecoveredWal recovered);
   // See RecoveredWal.
   Epoch highest_epoch() const { return highest_epoch_; }
+  bool has_damaged_data() const { return has_damaged_data_; }
 
   // ---- writing ----
 
@@ -161,6 +163,7 @@ class WalTracker {
   std::size_t current_files_ = 1;
   std::size_t full_files_ = 0;  // of segments_; counts all recovered files, or short runs would grow the WAL forever
   std::uint64_t released_before_ = 0;
+  bool has_damaged_data_ = false;
   Epoch highest_epoch_;
   std::uint64_t definitions_seq_ = 0;
   bool has_definitions_seq_ = true;       // the current write has no definitions, or has its number already

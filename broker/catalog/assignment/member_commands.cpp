@@ -164,6 +164,16 @@ void Catalog::MemberCommands::on_node_up(NodeId node) {
   for (QueueRecord* queue : queues_where(is_affected)) update(*queue);
 }
 
+void Catalog::MemberCommands::on_data_damaged(NodeId node) {
+  for (QueueRecord* queue : shared_with(node)) {
+    if (queue->definition.in_sync.empty()) continue;
+    MemberRoles roles(queue->definition);
+    if (roles.assignment.owner == node) roles.promote(roles.assignment.in_sync.front());
+    std::erase(roles.assignment.in_sync, node);
+    apply(*queue, std::move(roles));
+  }
+}
+
 std::vector<QueueRecord*> Catalog::MemberCommands::shared_with(NodeId node) const {
   return queues_where([node](const QueueRecord& record) {
     const QueueDefinition& queue = record.definition;

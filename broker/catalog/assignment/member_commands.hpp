@@ -25,6 +25,9 @@ class Catalog::MemberCommands {
   bool loses(const QueueDefinition& queue, NodeId node) const;
   // The node takes over the queues for which it is in sync, and whose owner is down.
   void on_node_up(NodeId node);
+  // The node leaves every in-sync set that has another member. As an owner it would remove from the mirrors what it
+  // lacks.
+  void on_data_damaged(NodeId node);
   // The queues of which this node and others have copies.
   std::vector<QueueRecord*> shared_with(NodeId node) const;
   // A node that has lost its data is a member of these queues again, and must catch up.

@@ -52,6 +52,8 @@ struct MemberRoles {
   void forget(NodeId node);
   // Makes this node the owner and the only member; the other nodes join again. Requires: it is the owner or in sync.
   void reduce_to(NodeId node);
+  // The former owner becomes an in-sync mirror.
+  void promote(NodeId mirror);
 
   friend bool operator==(const MemberRoles&, const MemberRoles&) = default;
 
@@ -60,8 +62,6 @@ struct MemberRoles {
 
  private:
   std::size_t member_count() const { return 1 + assignment.mirrors.size() - group.joining.size(); }
-  // The former owner becomes an in-sync mirror.
-  void promote(NodeId mirror);
 };
 
 }  // namespace warren::broker

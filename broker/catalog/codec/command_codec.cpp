@@ -198,6 +198,7 @@ void fields(IsCommand<NodeUp> auto& command, auto& visit) {
   visit.number(4, command.cluster_port);
   visit.number(5, command.last_epoch.value);
   visit.level(6, command.feature_level);
+  visit.flag(7, command.has_damaged_data);
 }
 
 void fields(IsCommand<NodeDown> auto& command, auto& visit) {

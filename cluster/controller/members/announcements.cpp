@@ -23,13 +23,15 @@ constexpr Instant kLinger_ms = 300;
 // Limit for moving queues before the stop is announced. The remaining ones wait for the node's return.
 constexpr Instant kHandOverAtMost_ms = 2500;
 
-broker::NodeUp node_up(const NodeIdentity& self, Epoch epochs) {
+broker::NodeUp node_up(const ClusterView& view, Epoch epochs) {
+  const NodeIdentity& self = view.identity;
   return {.node = self.self,
           .incarnation = self.incarnation,
           .host = self.host,
           .cluster_port = self.cluster_port,
           .last_epoch = epochs,
-          .feature_level = self.feature_level};
+          .feature_level = self.feature_level,
+          .has_damaged_data = self.has_damaged_data && view.catalog.feature_level() >= kQuorumQueues.level};
 }
 
 // Whether a failover in parts has begun, which ends with this node marked as down.
@@ -99,7 +101,7 @@ void Announcements::announce_up(const ClusterView& view, Instant now, StepEffect
   if (view.proposals.contains(up_) || is_losing_queues(view)) return;
   announced_at_ = std::max<Instant>(now, 1);
   announced_epochs_ = unreported_epochs_;
-  up_ = effects.propose({node_up(view.identity, unreported_epochs_)});
+  up_ = effects.propose({node_up(view, unreported_epochs_)});
 }
 
 void Announcements::on_applied(ProposalSeq seq) {
@@ -111,7 +113,7 @@ void Announcements::step(const ProcessStalled&, const ClusterView& view, Instant
   if (!view.has_peers || !serves_ || is_shutting_down_ || !view.is_voter() || may_be_replaced(view.proposals, now))
     return;
   stall_check_until_ = now + kStallCheckAtMost_ms;
-  stall_check_ = effects.propose({node_up(view.identity, {})});
+  stall_check_ = effects.propose({node_up(view, {})});
 }
 
 // ---- stop ----

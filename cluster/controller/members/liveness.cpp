@@ -111,11 +111,6 @@ void Liveness::step(const ProcessStops&, const ClusterView& view, Instant, StepE
 void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
   update_quorum(view, now, effects);
   find_out_of_step(view, now);
-  // Queues with members wait until a silent member has left their in-sync sets, which needs a leader. The pre-vote
-  // fails unless most voters miss this one.
-  if (view.catalog.counters().members_version != 0 && view.raft.leader && !view.is_leader() &&
-      detector_.is_silent_since(view.raft.leader, now - detector_.settings().down_after_ms * 3 / 5))
-    effects.raft_inputs.emplace_back(raft::MemberEnded{view.raft.leader});
   for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
       effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});

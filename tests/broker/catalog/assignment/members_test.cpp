@@ -88,6 +88,12 @@ TEST_CASE_FIXTURE(MembersFixture, "a member that is down when it joins the in-sy
   CHECK(queue().mirrors_version > before);
 }
 
+TEST_CASE_FIXTURE(MembersFixture, "an owner that starts with damaged data waits for another in-sync member") {
+  for (const char node : std::string_view("cba")) kill(node);
+  apply(NodeUp{node_id('a'), ++last_incarnation, "h", 1, {}, kFeatureLevel, true});
+  CHECK(roles() == "b:ac");
+}
+
 TEST_CASE("a new member counts once it is in sync, and the last one cannot leave") {
   MembersFixture world(QueueType::quorum, 1);
   world.apply(world.member('b', true));

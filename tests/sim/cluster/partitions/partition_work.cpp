@@ -55,6 +55,7 @@ void World::declare_partitioned_queue(Member& at) {
   queue.vhost = at.shard->catalog().find_vhost("/")->id;
   queue.name = kKeyedQueue;
   queue.durable = true;
+  if (restart_rng_.one_in(3)) queue.type = broker::QueueType::quorum;
   queue.owner = at.identity.self;
   queue.arguments.set(broker::kPartitionsArgument, static_cast<std::int64_t>(1 + rng_.below(kPartitionsMost)));
   feed(at, shard::AdminProposal{++requests_, "operator", broker::DeclareQueue{std::move(queue)}});
