@@ -21,6 +21,8 @@ add_project_arguments(cpp.get_supported_arguments('-Wno-maybe-uninitialized', '-
 # Without these, ccache does not see the headers inside a precompiled one, and returns outdated objects.
 if cpp.get_id() == 'gcc'
   add_project_arguments('-fpch-preprocess', '-fpch-deps', language: 'cpp')
+  # GCC collects no garbage in its first GiB. The code is the same.
+  add_project_arguments('--param=ggc-min-heapsize=1048576', language: 'cpp')
 else
   add_project_arguments('-fpch-instantiate-templates', '-Xclang', '-fno-pch-timestamp', language: 'cpp')
 endif

@@ -4,7 +4,7 @@ foreach folder : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'mana
   subdir(folder)
 endforeach
 
-test_args = ['-DWARREN_SOURCE_DIR="' + meson.project_source_root() + '"']
+test_args = ['-DWARREN_SOURCE_DIR="' + meson.project_source_root() + '"', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS']
 # A test runs once, so optimising it costs more time than it saves.
 test_options = ['optimization=0']
 test_support_sources = files(

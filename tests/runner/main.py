@@ -18,7 +18,7 @@ def main():
     parser.add_argument("--list", action="store_true", help="print the steps with their commands, and exit")
     options = parser.parse_args()
     is_complete = options.ci or options.all
-    chosen = steps.basic()
+    chosen = steps.basic(avoids_repeats=options.ci and not options.all)
     chosen += steps.continuous() if is_complete or options.only else []
     chosen += steps.remaining() if options.all or options.only else []
     if options.only:

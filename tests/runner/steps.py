@@ -14,6 +14,7 @@ LANES = {
 SCENARIO_JOBS = 4
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
+LONG_PROGRAMS = [f"tests/{name}-tests" for name in ("broker", "cluster", "shard")]  # have the tests of the suite "long"
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
 # Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
 SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30, "registry": 30}
@@ -48,21 +49,26 @@ def first_fresh_seed():
     return 1_000_000 + int(commit[:7] or "0", 16)
 
 
-def basic():
-    """One build without sanitizers, which tools/run shares."""
+def basic(avoids_repeats):
+    """One build without sanitizers, which tools/run shares. `avoids_repeats`: less of what continuous() runs in another form."""
+    programs = LONG_PROGRAMS if avoids_repeats else UNIT_PROGRAMS
+    corpus = [
+        build("build-corpus", "release", "fuzz-replays"),
+        Step("corpus", "tests/fuzz/replay.sh build/release", "compute", ("build-corpus",)),
+    ]
     return [
         Step("install", "tools/install clang-format-14 node-typescript python3-pika procps iproute2 openssl", "install"),
         build("build", "release", "warren warrenctl"),
-        build("build-simulators", "release", f"{SIMULATORS} tests/bench/bench-stages fuzz-replays"),
-        build("build-units", "release", " ".join(UNIT_PROGRAMS)),
+        build("build-simulators", "release", f"{SIMULATORS} tests/bench/bench-stages"),
+        build("build-units", "release", " ".join(programs)),
         scenarios("mirror"),
         scenarios("cluster"),
         live("conformance", "tests/conformance/run.py --shards 3"),
         live("pika", "tests/clients/run.py --no-install --only '^pika$'"),
-        seeds("seeds", "release", "build-simulators", share=2, options="--chosen"),
-        units("units", "release", "build-units"),
+        seeds("seeds", "release", "build-simulators", share=1 if avoids_repeats else 2, options="--chosen"),
+        units("units", "release", "build-units", programs),
         Step("check", "tools/check", "compute", ("install",)),
-        Step("corpus", "tests/fuzz/replay.sh build/release", "compute", ("build-simulators",)),
+        *([] if avoids_repeats else corpus),
         Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-simulators",), tests=1),
     ]
 
