@@ -100,6 +100,8 @@ class Replicator {
   // Releases held events without waiting for mirrors.
   void release_events(std::vector<broker::AddressedEvent>& out);
   const std::vector<MirrorProgress>& mirrors() const { return mirrors_; }
+  // Counts the batches of changes since this object exists.
+  std::uint64_t last_batch_index() const { return batch_index_; }
   // Messages that the most advanced mirror in catch-up has received so far; none: no mirror catches up.
   std::optional<std::uint64_t> catch_up_progress() const;
   // Whether an in-sync mirror on this node has all batches durably.

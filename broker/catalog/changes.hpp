@@ -145,6 +145,8 @@ struct MirrorsChanged {
   std::vector<NodeId> mirrors = {};
   std::vector<NodeId> in_sync = {};
   bool syncing = false;
+
+  bool has_new_type = false;  // by ConvertQueue
 };
 
 // VhostDefinition::reassign_from changed.

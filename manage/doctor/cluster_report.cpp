@@ -6,12 +6,24 @@
 #include <algorithm>
 
 #include "broker/catalog/assignment/mirror_spec.hpp"
+#include "manage/members/member_state.hpp"
 
 namespace warren::manage {
 namespace {
 
+void count_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                   std::map<NodeId, NodeQueues>& all) {
+  NodeQueues& owner = all[queue.owner];
+  owner.durable += queue.in_sync.empty();
+  ++(is_quorum_critical(catalog, queue, queue.owner) ? owner.paused : owner.failing_over);
+  for (const NodeId node : queue.mirrors) all[node].needed_members += is_quorum_critical(catalog, queue, node);
+}
+
 void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                  std::map<NodeId, NodeQueues>& all) {
+  for (const NodeId node : queue.mirrors) ++all[node].mirrors;
+  for (const NodeId node : queue.in_sync) ++all[node].mirrors_in_sync;
+  if (queue.has_members()) return count_members(catalog, queue, all);
   const auto may_be_truncated = [&] {
     const auto policy = catalog.policy_of(queue.ref.id);
     return broker::allows_unsynced_owner(policy.get(), true) || broker::allows_unsynced_owner(policy.get(), false);
@@ -24,8 +36,6 @@ void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& 
     ++owner.truncated;
   else
     ++(queue.survives_restart() ? owner.unavailable : owner.deleted);
-  for (const NodeId node : queue.mirrors) ++all[node].mirrors;
-  for (const NodeId node : queue.in_sync) ++all[node].mirrors_in_sync;
   if (queue.in_sync.size() == 1) ++all[queue.in_sync.front()].only_mirrors;
 }
 
@@ -65,6 +75,7 @@ StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, 
   };
   add(false, held.truncated, "may lose messages, because no mirror is in sync");
   add(false, held.unavailable, "will be unavailable until the node is back, and will keep only persistent messages");
+  add(false, held.paused + held.needed_members, "will have no majority of in-sync members, and will not serve");
   add(false, held.deleted, "will be deleted (transient or exclusive)");
   add(true, held.failing_over,
       why == nullptr ? "will move to an in-sync mirror" : "may be unavailable despite an in-sync mirror");

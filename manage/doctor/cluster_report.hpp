@@ -15,13 +15,15 @@ struct NodeQueues {
   std::size_t truncated = 0;     // a mirror that is not in sync may take over
   std::size_t unavailable = 0;   // they wait for the node
   std::size_t deleted = 0;       // transient and exclusive ones
+  std::size_t paused = 0;        // their other members are no majority
 
-  std::size_t durable = 0;  // of all of these
+  std::size_t durable = 0;  // of all of these, unless another member is in sync
   std::size_t mirrors = 0;
   std::size_t mirrors_in_sync = 0;
-  std::size_t only_mirrors = 0;  // no other mirror of their queues is in sync
+  std::size_t only_mirrors = 0;    // no other mirror of their queues is in sync
+  std::size_t needed_members = 0;  // mirrors without which their queues have no majority
 
-  std::size_t queues() const { return failing_over + truncated + unavailable + deleted; }
+  std::size_t queues() const { return failing_over + truncated + unavailable + deleted + paused; }
 };
 
 // Has an entry for each member, and for former members that still own queues. Visits every queue.

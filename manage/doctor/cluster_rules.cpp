@@ -89,7 +89,8 @@ class ClusterRules {
       Problem problem{"Only one node is a disc node. Without it, definitions cannot be changed.",
                       {{"Add a disc node."}}};
       const auto spare = std::ranges::find_if(members, [&](const MemberStatus& one) {
-        return one.kind == "ram" && one.running && held_by(one).queues() + held_by(one).only_mirrors == 0;
+        return one.kind == "ram" && one.running &&
+               held_by(one).queues() + held_by(one).only_mirrors + held_by(one).needed_members == 0;
       });
       if (spare == members.end() || !std::ranges::all_of(members, &MemberStatus::running)) return problem;
       const std::string& node = spare->name;

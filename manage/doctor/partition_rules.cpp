@@ -1,10 +1,13 @@
 // Problems of partitioned queues.
 #include <fmt/format.h>
 
+#include <cctype>
+
 #include "broker/partitions/partition.hpp"
 #include "broker/partitions/partitions.hpp"
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/columns.hpp"
+#include "manage/members/member_state.hpp"
 
 namespace warren::manage {
 namespace {
@@ -93,9 +96,9 @@ class PartitionRules {
 }  // namespace
 
 std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
-  const std::string kind =
-      queue.is_partition() ? fmt::format("Partition {} of queue", queue.partitioning->number) : std::string("Queue");
-  return fmt::format("{} '{}' in vhost '{}'", kind, queue.name, vhost_name(catalog, queue.vhost));
+  std::string subject = queue_phrase(catalog, queue);
+  subject.front() = static_cast<char>(std::toupper(subject.front()));
+  return subject;
 }
 
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems) {

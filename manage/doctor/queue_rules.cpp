@@ -19,15 +19,6 @@ constexpr std::uint64_t kBacklogMin = 1000;
 constexpr broker::StatsInterval kStalledIntervals = 6;
 constexpr std::uint64_t kLoopRequeuesMin = 10;
 
-std::string exact_pattern(std::string_view name) {
-  std::string pattern = "^";
-  for (const char c : name) {
-    if (std::ispunct(static_cast<unsigned char>(c)) != 0 && c != '_' && c != '-') pattern += '\\';
-    pattern += c;
-  }
-  return pattern + '$';
-}
-
 Remedy remedy_for(const ExaminedReplay& replay) {
   switch (replay.obstacle) {
     case ReplayObstacle::owner_away: return {"Start the queue's owner, or repair the link to it."};
@@ -55,6 +46,7 @@ class QueueRules {
   }
 
   void examine_mirrors() {
+    if (queue_.has_members()) return;
     const amqp::Value* mode = policy_ ? policy_->settings.find("ha-sync-mode") : nullptr;
     const bool syncs =
         queue_.syncing || queue_.partitioning->destination || (mode != nullptr && *mode == amqp::Value("automatic"));
@@ -146,12 +138,7 @@ class QueueRules {
   // The text of the problem continues a sentence whose subject is the queue.
   template <class Describe>
   void add(std::string_view rule, Severity severity, const Describe& describe) {
-    problems_.add(rule, severity, [&] { return with_subject(describe()); });
-  }
-  Problem with_subject(Problem problem) const {
-    problem.text = fmt::format("{} {}", subject_of(catalog_, queue_), problem.text);
-    problem.vhost = vhost();
-    return problem;
+    problems_.add(rule, severity, [&] { return about_queue(catalog_, queue_, describe()); });
   }
 
   std::string_view vhost() const { return vhost_name(catalog_, queue_.vhost); }
@@ -229,6 +216,21 @@ class QueueRules {
 };
 
 }  // namespace
+
+std::string exact_pattern(std::string_view name) {
+  std::string pattern = "^";
+  for (const char c : name) {
+    if (std::ispunct(static_cast<unsigned char>(c)) != 0 && c != '_' && c != '-') pattern += '\\';
+    pattern += c;
+  }
+  return pattern + '$';
+}
+
+Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem) {
+  problem.text = fmt::format("{} {}", subject_of(catalog, queue), problem.text);
+  problem.vhost = vhost_name(catalog, queue.vhost);
+  return problem;
+}
 
 void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems) {
   problems.add("divergent_messages", Severity::warning, [&] {

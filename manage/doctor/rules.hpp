@@ -54,6 +54,7 @@ void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems);
 void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
 void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);
+void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, ProblemList& problems);
 void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);
 
 // Nine tenths are in use. A limit of zero is never near.
@@ -64,6 +65,10 @@ inline bool is_on_loopback(const Listener& one) {
 }
 // "Queue 'q' in vhost '/'", or "Partition 3 of queue ...".
 std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+// Puts subject_of() before the text of the problem, and limits it to the users of the queue's vhost.
+Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem);
+// Returns a regular expression that matches only this name.
+std::string exact_pattern(std::string_view name);
 // Returns the command that sets this policy.
 std::string set_policy_command(std::string_view vhost, const broker::PolicyDefinition& policy);
 // Returns a remedy that keeps the messages for an exchange, which may be missing, in a new queue.

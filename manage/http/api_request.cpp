@@ -139,7 +139,8 @@ Result<JsonMap, AdminError> arguments_of(const ApiRequest& request) {
       if (!typed) return std::move(typed.error());
       arguments[parameter.name] = std::move(*typed);
     } else if (parameter.is_required) {
-      missing += fmt::format("{}{{key_missing,{}}}", missing.empty() ? "" : ",", parameter.name);
+      missing += fmt::format("{}{{key_missing,{}}}", missing.empty() ? "" : ",",
+                             parameter.api_name.empty() ? parameter.name : parameter.api_name);
     }
   }
   if (!missing.empty()) return AdminError{fmt::format("[{}]", missing), kUsage, "key_missing", {}};

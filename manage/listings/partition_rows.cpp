@@ -46,6 +46,8 @@ void add_partition(JsonMap& sum, const JsonMap& partition) {
       add_counts(cell, value);
     } else if (name.starts_with("consumer") && value.is_number() && cell.is_number()) {
       if (value.to_number<double>() > cell.to_number<double>()) cell = value;
+    } else if (name == "state" && (value == JsonValue("minority")) != (cell == JsonValue("minority"))) {
+      cell = "degraded";
     } else if (name == "idle_since" && !cell.is_null()) {
       if (value.is_null() || value.get_string() > cell.get_string()) cell = value;
     } else if (name == "head_message_timestamp" && !value.is_null()) {

@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include "amqp/properties.hpp"
+#include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/state/consumers.hpp"
 #include "manage/listings/count_cells.hpp"
@@ -14,6 +15,7 @@
 #include "manage/listings/partition_rows.hpp"
 #include "manage/listings/policy_rows.hpp"
 #include "manage/listings/session_rows.hpp"
+#include "manage/members/member_rows.hpp"
 
 namespace warren::manage {
 namespace {
@@ -109,9 +111,13 @@ JsonValue pid_on(const QueueListing& listing, NodeId node) {
 
 JsonValue pid(const QueueListing& listing) { return pid_on(listing, listing.definition.owner); }
 
+bool is_mirrored_classic(const QueueListing& listing) {
+  return !listing.definition.has_members() && listing.catalog.has_mirror_policy(listing.definition.ref.id);
+}
+
 // The mirrors, the oldest first; an empty string if the queue is not mirrored.
 JsonValue mirrors(const QueueListing& listing) {
-  if (!listing.catalog.has_mirror_policy(listing.definition.ref.id)) return "";
+  if (!is_mirrored_classic(listing)) return "";
   JsonList pids;
   for (const NodeId node : listing.definition.mirrors) pids.push_back(pid_on(listing, node));
   return pids;
@@ -119,7 +125,7 @@ JsonValue mirrors(const QueueListing& listing) {
 
 // The in-sync mirrors, the newest first.
 JsonValue in_sync_mirrors(const QueueListing& listing) {
-  if (!listing.catalog.has_mirror_policy(listing.definition.ref.id)) return "";
+  if (!is_mirrored_classic(listing)) return "";
   JsonList pids;
   for (const NodeId node : std::views::reverse(listing.definition.in_sync)) pids.push_back(pid_on(listing, node));
   return pids;
@@ -128,7 +134,7 @@ JsonValue in_sync_mirrors(const QueueListing& listing) {
 // Null if the queue is not mirrored.
 template <std::vector<NodeId> broker::QueueDefinition::*nodes>
 JsonValue node_names(const QueueListing& listing) {
-  if (!listing.catalog.has_mirror_policy(listing.definition.ref.id)) return {};
+  if (!is_mirrored_classic(listing)) return {};
   JsonList names;
   for (const NodeId node : listing.definition.*nodes) names.emplace_back(node_name(listing.catalog, node));
   return names;
@@ -142,11 +148,13 @@ JsonValue owner_pid(const QueueListing& listing) {
 }
 
 JsonValue state(const QueueListing& listing) {
+  if (is_in_minority(listing)) return "minority";
   if (listing.stats == nullptr) return listing.unreachable ? "unreachable" : "down";
   if (!broker::is_supported(listing.definition.type)) return "unavailable";
   if (listing.definition.ref.epoch > broker::kLastEpochWithPositions) return "exhausted";
-  return listing.synced_messages ? JsonValue(fmt::format("{{syncing, {}}}", *listing.synced_messages))
-                                 : JsonValue("running");
+  return listing.synced_messages && !listing.definition.has_members()
+             ? JsonValue(fmt::format("{{syncing, {}}}", *listing.synced_messages))
+             : JsonValue("running");
 }
 
 broker::PolicyList::EffectivePolicyPtr effective_policy(const QueueListing& listing) {
@@ -158,7 +166,19 @@ JsonValue partitions(const QueueListing& listing) {
   return first == nullptr ? JsonValue() : JsonValue(first->partitioning->count);
 }
 
-JsonValue nothing(const QueueListing&) { return ""; }
+// Only quorum queues have it.
+JsonValue unconfirmed_dead(const QueueListing& listing) {
+  if (listing.definition.type != broker::QueueType::quorum) return {};
+  return count<&broker::QueueStats::unconfirmed_dead>(listing);
+}
+
+// Of argument and policies; null: there is none.
+JsonValue delivery_limit(const QueueListing& listing) {
+  if (listing.definition.type != broker::QueueType::quorum) return {};
+  const auto policy = effective_policy(listing);
+  const auto quorum = broker::settings_of(listing.definition, policy ? &policy->settings : nullptr).quorum;
+  return quorum && quorum->delivery_limit >= 0 ? JsonValue(quorum->delivery_limit) : JsonValue();
+}
 
 const Column<QueueListing> kColumns[] = {
     {"name", [](const QueueListing& listing) { return listing.definition.name; }},
@@ -207,10 +227,12 @@ const Column<QueueListing> kColumns[] = {
     {"garbage_collection", [](const QueueListing&) { return garbage_collection_cell(); }},
     {"recoverable_slaves", [](const QueueListing&) { return JsonValue(); }},
     {"storage_version", [](const QueueListing&) { return 1; }},
-    // Only quorum queues have these.
-    {"leader", nothing},
-    {"members", nothing},
-    {"online", nothing},
+    {"leader", leader_cell},
+    {"members", members_cell},
+    {"online", online_cell},
+    {kMemberProgress, member_progress},
+    {"delivery_limit", delivery_limit},
+    {"messages_dlx", unconfirmed_dead},
     {"slave_pids", mirrors},
     {"synchronised_slave_pids", in_sync_mirrors},
     {"slave_nodes", node_names<&broker::QueueDefinition::mirrors>},
@@ -232,6 +254,9 @@ bool needs_stats(std::string_view column) {
                                                     "exclusive",
                                                     "arguments",
                                                     "node",
+                                                    "leader",
+                                                    "members",
+                                                    "online",
                                                     "partitions",
                                                     "policy",
                                                     "operator_policy",

@@ -17,6 +17,13 @@
 
 namespace warren::manage {
 
+// The last of the owner's batches of this epoch that a node has received, and that it has written.
+struct CopyProgress {
+  NodeId node;
+  std::uint64_t received = 0;
+  std::uint64_t durable = 0;
+};
+
 struct QueueListing {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& definition;
@@ -30,6 +37,7 @@ struct QueueListing {
   const broker::Queue* queue = nullptr;     // null: not on this shard
   broker::MessageBreakdown breakdown = {};  // if needs_breakdown()
   LastUse use = {};
+  std::vector<CopyProgress> copies = {};  // for the column kMemberProgress; the owner comes first
 };
 
 std::span<const Column<QueueListing>> queue_columns();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/utf8.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "manage/protocol/utf8.hpp"
 
 namespace warren::manage {
@@ -46,6 +47,12 @@ void write_labels(const QueueListing& queue, std::string& out) {
   LabelWriter labels(out);
   labels.add("vhost", vhost_name(queue.catalog, queue.definition.vhost)).add("queue", queue.definition.name);
   if (queue.definition.is_partition()) labels.add("partition", std::to_string(queue.definition.partitioning->number));
+}
+
+// A delayed exchange may have the name of a queue.
+void write_labels(const MemberStats& queue, std::string& out) {
+  write_labels(QueueListing{queue.catalog, queue.definition, nullptr}, out);
+  LabelWriter(out += ',').add("type", broker::queue_type_name(queue.definition.type));
 }
 
 // RabbitMQ calls the process of a connection `channel`.

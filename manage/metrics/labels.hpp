@@ -30,6 +30,7 @@ inline void write_labels(const RegistryStats&, std::string&) {}
 void write_labels(const QueueListing& queue, std::string& out);
 void write_labels(const SessionListing& connection, std::string& out);
 void write_labels(const ChannelListing& channel, std::string& out);
+void write_labels(const MemberStats& queue, std::string& out);
 void write_labels(const QueueTypeStats& type, std::string& out);
 void write_labels(const DeadLetterStats& dead, std::string& out);
 void write_labels(const CertificateStats& certificate, std::string& out);

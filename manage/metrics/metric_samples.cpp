@@ -16,7 +16,7 @@ constexpr std::string_view endpoint_name(MetricRegistry registry) {
   return {};
 }
 
-// Types that only RabbitMQ has. Their series stay 0.
+// Sessions do not count by type, so these series stay 0, and that of classic queues has all messages.
 constexpr std::string_view kOtherQueueTypes[] = {"rabbit_quorum_queue", "rabbit_stream_queue"};
 
 // By broker::DeadLetterStrategy.
@@ -44,8 +44,9 @@ std::vector<CertificateStats> certificate_files(const ProcessStatus& process) {
 MetricSamples::MetricSamples(ScrapeRequest request) : request_(std::move(request)) {
   const bool is_detailed = request_.registry == MetricRegistry::detailed;
   for (const Metric& metric : info_metrics()) select(metric);
-  for (const Metric& metric : metrics())
-    if (!is_detailed || request_.wants_family(metric.family)) select(metric);
+  for (const std::span<const Metric> table : {metrics(), member_metrics()})
+    for (const Metric& metric : table)
+      if (!is_detailed || request_.wants_family(metric.family)) select(metric);
   for (const Metric& metric : cluster_metrics())
     if (is_detailed && request_.wants_family(metric.family)) select(metric);
 }

@@ -29,7 +29,8 @@ using SizeHistogram = const broker::MessageSizes& (*)(const NodeStats&);
 using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeStats>, MetricValue<QueueListing>,
                                   MetricValue<SessionListing>, MetricValue<ChannelListing>, MetricValue<QueueTypeStats>,
                                   MetricValue<DeadLetterStats>, MetricValue<VhostStats>, MetricValue<ExchangeStats>,
-                                  MetricValue<CertificateStats>, MetricValue<PeerStats>, MetricValue<RegistryStats>>;
+                                  MetricValue<CertificateStats>, MetricValue<PeerStats>, MetricValue<RegistryStats>,
+                                  MetricValue<MemberStats>>;
 
 struct Metric {
   std::string_view family;  // for which /metrics/detailed is asked; empty: that registry does not have it
@@ -46,6 +47,7 @@ struct Metric {
 // A metric of several families has a row in each.
 std::span<const Metric> info_metrics();     // in every registry
 std::span<const Metric> metrics();          // of this node and its objects
+std::span<const Metric> member_metrics();   // likewise, of queues with members
 std::span<const Metric> cluster_metrics();  // of definitions, in /metrics/detailed only
 
 }  // namespace warren::manage

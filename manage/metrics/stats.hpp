@@ -74,6 +74,12 @@ struct CertificateStats {
   std::string_view file;
   std::int64_t expires_at_s = 0;  // Unix time at which the first of them expires
 };
+// A queue with members, of which this node has a copy.
+struct MemberStats {
+  const broker::Catalog& catalog;
+  const broker::QueueDefinition& definition;
+  NodeId self;
+};
 struct VhostStats {
   const broker::VhostDefinition& definition;
 };

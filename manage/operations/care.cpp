@@ -6,6 +6,7 @@
 #include "manage/doctor/rules.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/members/member_state.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/service/catalog_scan.hpp"
 
@@ -29,11 +30,15 @@ RequestStep report_problems(ProblemList& problems, const AdminContext& context) 
   return AdminResult(JsonValue(problems.report(is_visible, sees_all)));
 }
 
-RequestStep examine_exchanges(const Rows& rows, const JsonMap&, const AdminContext& context) {
+RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminContext& context) {
   const auto problems = std::make_shared<ProblemList>();
   problems->add_rows(rows);
   CatalogScan scan;
   if (context.app_running) scan.exchanges = exchanges_in(context.catalog, {});
+  if (context.app_running) scan.queues = queues_with_members(context.catalog);
+  scan.on_queue = [problems](CatalogScan&, const broker::QueueDefinition& queue, const AdminContext& now) {
+    find_member_problems(now.catalog, queue, *problems);
+  };
   scan.on_exchange = [problems](CatalogScan&, const broker::Exchange& exchange, const AdminContext& now) {
     find_exchange_problems(now.catalog, exchange, *problems);
   };
@@ -42,7 +47,7 @@ RequestStep examine_exchanges(const Rows& rows, const JsonMap&, const AdminConte
 }
 
 RequestStep doctor(const JsonMap&, const AdminContext&) {
-  return ShardQueryStep{.query = {QueryKind::problems, {}, {}}, .next_step = examine_exchanges};
+  return ShardQueryStep{.query = {QueryKind::problems, {}, {}}, .next_step = examine_definitions};
 }
 
 RequestStep report_with_timeline(const Rows& rows, const JsonMap&, const AdminContext& context) {

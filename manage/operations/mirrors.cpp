@@ -4,14 +4,12 @@
 #include <optional>
 #include <utility>
 
-#include "broker/partitions/partitions.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/columns.hpp"
 #include "manage/listings/verify_text.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/protocol/limits.hpp"
-#include "manage/service/catalog_scan.hpp"
 
 namespace warren::manage {
 namespace {
@@ -27,17 +25,6 @@ AdminError failure(std::string sentence, std::string kind, int code = kUnavailab
   return {std::move(sentence), code, std::move(kind), {}};
 }
 
-const QueueDefinition* queue_in(const JsonMap& arguments, const AdminContext& context) {
-  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
-  const QueueDefinition* queue =
-      vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(arguments, "queue"));
-  const std::optional<std::int64_t> number = integer_of(arguments, "partition");
-  if (queue == nullptr || !number) return queue;
-  const std::vector<QueueId>& partitions = queue->partitioning->partitions;
-  const auto at = static_cast<std::size_t>(*number);
-  return at < partitions.size() ? context.catalog.queue(partitions[at]) : nullptr;
-}
-
 // Each partition has mirrors of its own.
 std::optional<AdminError> check_partition_named(const JsonMap& arguments, const QueueDefinition& queue) {
   if (!queue.is_partition() || arguments.contains("partition")) return std::nullopt;
@@ -49,6 +36,8 @@ std::optional<AdminError> check_mirrored_queue(const JsonMap& arguments, const A
   if (auto unknown = unknown_vhost(arguments, context)) return unknown;
   const QueueDefinition* queue = queue_in(arguments, context);
   if (queue == nullptr) return failure("not_found", "not_found");
+  if (queue->has_members())
+    return failure("the members of quorum queues and streams synchronise by themselves", "not_supported");
   if (!context.catalog.has_mirror_policy(queue->ref.id)) return failure("not_mirrored", "not_mirrored");
   return check_partition_named(arguments, *queue);
 }
@@ -80,7 +69,8 @@ RequestStep run_queue_action(const JsonMap& arguments, const AdminContext& conte
     return AdminResult(invalid_argument(fmt::format("unknown action '{}': use sync or cancel_sync", action)));
   // Scripts send the action to all queues. One without mirrors has none that are out of sync.
   const QueueDefinition* queue = queue_in(arguments, context);
-  if (queue != nullptr && !context.catalog.has_mirror_policy(queue->ref.id)) return AdminResult(JsonValue());
+  if (queue != nullptr && (queue->has_members() || !context.catalog.has_mirror_policy(queue->ref.id)))
+    return AdminResult(JsonValue());
   return action == "sync" ? sync_queue(arguments, context) : cancel_sync_queue(arguments, context);
 }
 
@@ -138,50 +128,6 @@ RequestStep verify_queue(const JsonMap& arguments, const AdminContext& context) 
   return ShardQueryStep{std::move(query), false, false, on_verified, arguments};
 }
 
-// `queues`: the result of the scan of check_mirror_sync_critical().
-AdminResult critical_queues(JsonList queues, std::string_view node) {
-  if (queues.empty())
-    return JsonValue(
-        fmt::format("Node {} reported no classic mirrored queues without online synchronised mirrors", node));
-  std::string lines;
-  for (const JsonValue& queue : queues)
-    lines += fmt::format("{}{} would lose its only synchronised replica (master) if node {} is stopped",
-                         lines.empty() ? "" : "\n", text_of(queue.get_object(), "readable_name"), node);
-  JsonMap details{{"reason", "There are classic mirrored queues without online synchronised mirrors"}};
-  details["queues"] = std::move(queues);
-  return AdminError{std::move(lines), kUnavailable, "mirror_sync_critical", std::move(details)};
-}
-
-// Fails if the node owns mirrored queues without an in-sync mirror.
-RequestStep check_mirror_sync_critical(const JsonMap&, const AdminContext& context) {
-  if (context.catalog.node_count() <= 1)
-    return AdminResult(JsonValue(fmt::format("Node {} {}", context.node, kCheckDoesNotApply)));
-  const NodeDefinition* self = context.catalog.find_node(context.node);
-  CatalogScan scan{queues_in(context.catalog, {})};
-  scan.on_queue = [here = self == nullptr ? NodeId() : self->id](CatalogScan& critical, const QueueDefinition& queue,
-                                                                 const AdminContext& now) {
-    bool is_critical = false;
-    broker::for_each_partition(now.catalog, queue, [&](const QueueDefinition& one) {
-      is_critical |= one.owner == here && one.in_sync.empty();
-    });
-    if (!is_critical || !now.catalog.has_mirror_policy(queue.ref.id)) return;
-    constexpr std::uint64_t kCriticalRowUnits = 150;
-    critical.work.spend(kCriticalRowUnits);
-    critical.rows.push_back({queue.name,
-                             {{"name", queue.name},
-                              {"readable_name", phrase(queue, now.catalog)},
-                              {"type", "classic"},
-                              {"virtual_host", vhost_name(now.catalog, queue.vhost)}}});
-  };
-  return and_then(run_scan(std::move(scan), context),
-                  [node = std::string(context.node)](AdminResult rows) -> RequestStep {
-                    if (!rows) return rows;
-                    const auto queues = std::make_shared<JsonList>(std::move(rows->as_array()));
-                    return compute_result(queues->size() > limits::kShortRowsMax,
-                                          [queues, node] { return critical_queues(std::move(*queues), node); });
-                  });
-}
-
 // ---- ownership ----
 
 // Whether the queue was transferred; none: no owner has tried.
@@ -195,6 +141,8 @@ std::optional<bool> transfer_outcome(const Rows& rows, QueueId queue) {
 
 // The commands of RabbitMQ answer with one word, for which scripts search. This command has no such scripts.
 std::optional<AdminError> check_transferable(const JsonMap& arguments, const AdminContext& context) {
+  if (const QueueDefinition* named = queue_in(arguments, context); named != nullptr && named->has_members())
+    return check_partition_named(arguments, *named);
   std::optional<AdminError> error = check_mirrored_queue(arguments, context);
   const std::string queue = fmt::format("queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments));
   if (error && error->kind == "not_found") error->message = "there is no " + queue;
@@ -229,7 +177,7 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
   if (queue.owner == node->id)
     return AdminResult(
         JsonValue(fmt::format("{} is owned by node {} already", phrase(queue, context.catalog), node->name)));
-  if (!contains(queue.in_sync, node->id))
+  if (!contains(queue.in_sync, node->id) || !node->running)
     return AdminResult(
         failure(fmt::format("node {} has no in-sync mirror of {}", node->name, phrase(queue, context.catalog)),
                 "not_synchronised"));
@@ -239,21 +187,18 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
   return ShardQueryStep{std::move(query), false, false, on_transferred, arguments};
 }
 
-constexpr Option kPartition{
-    .name = "partition", .value = "number", .meaning = "of a partitioned queue", .type = ValueType::integer};
-
 const Operation kMirrorOperations[] = {
     {.name = "sync_queue",
      .meaning = "Synchronises the mirrors of a queue, and waits until all are in sync",
      .arguments = {{"queue"}},
-     .options = {{.name = "no_wait", .meaning = "do not wait until the mirrors are in sync"}, kPartition},
+     .options = {{.name = "no_wait", .meaning = "do not wait until the mirrors are in sync"}, kPartitionOption},
      .takes_vhost = true,
      .banner = "Synchronising queue '{queue}' in vhost '{vhost}' ...",
      .run = sync_queue},
     {.name = "cancel_sync_queue",
      .meaning = "Stops the synchronisation of a queue's mirrors",
      .arguments = {{"queue"}},
-     .options = {kPartition},
+     .options = {kPartitionOption},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Stopping synchronising queue '{queue}' in vhost '{vhost}' ...",
@@ -261,7 +206,7 @@ const Operation kMirrorOperations[] = {
     {.name = "run_queue_action",
      .meaning = "Starts or stops the synchronisation of a queue's mirrors; action: sync or cancel_sync",
      .arguments = {{"queue"}, {"action"}},
-     .options = {kPartition},
+     .options = {kPartitionOption},
      .takes_vhost = true,
      .is_command = false,
      .run = run_queue_action,
@@ -272,7 +217,7 @@ const Operation kMirrorOperations[] = {
     {.name = "sync_state",
      .meaning = "Shows how many mirrors a queue has, and how many are in sync",
      .arguments = {{"queue"}},
-     .options = {kPartition},
+     .options = {kPartitionOption},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Asking for the mirrors of queue '{queue}' in vhost '{vhost}' ...",
@@ -285,28 +230,15 @@ const Operation kMirrorOperations[] = {
                   .value = "seconds",
                   .meaning = "time limit; further messages are compared by position only (10)",
                   .type = ValueType::integer},
-                 kPartition},
+                 kPartitionOption},
      .takes_vhost = true,
      .shape = ResultShape::report,
      .banner = "Comparing queue '{queue}' in vhost '{vhost}' with its mirrors ...",
      .run = verify_queue},
-    {.name = "check_if_node_is_mirror_sync_critical",
-     .meaning = "Fails if stopping the node would leave mirrored queues without an in-sync mirror",
-     .shape = ResultShape::text,
-     .banner = "Checking if node {node} is critical for data safety of any classic mirrored queues ...",
-     .run = check_mirror_sync_critical,
-     .required_tag = RequiredTag::management,
-     .routes = {{"GET", "/api/health/checks/node-is-mirror-sync-critical", respond_health}}},
-    {.name = "await_online_synchronized_mirror",
-     .meaning = "Waits until every mirrored queue of the node has an in-sync mirror",
-     .banner = "Will wait for a synchronised mirror be online for all classic mirrored queues, timeout: {timeout_s} "
-               "seconds...",
-     .timeout_s = 120,
-     .run = kRunByTool},
     {.name = "transfer_queue",
      .meaning = "Makes a node with an in-sync mirror the owner of a queue",
      .arguments = {{"queue"}, {"member"}},
-     .options = {kPartition},
+     .options = {kPartitionOption},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Transferring queue '{queue}' in vhost '{vhost}' to node {member} ...",

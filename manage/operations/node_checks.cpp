@@ -133,13 +133,6 @@ RequestStep check_virtual_hosts(const JsonMap&, const AdminContext& context) {
   return AdminResult(JsonValue(fmt::format("Node {} reported all vhosts as running", context.node)));
 }
 
-// Quorum queues cannot be declared, so no node is critical for one.
-RequestStep check_quorum_critical(const JsonMap&, const AdminContext& context) {
-  if (context.catalog.node_count() <= 1)
-    return AdminResult(JsonValue(fmt::format("Node {} {}", context.node, kCheckDoesNotApply)));
-  return AdminResult(JsonValue(fmt::format("Node {} reported no quorum queues with minimum quorum", context.node)));
-}
-
 // ---- the older check of all ----
 
 AdminResult check_member(const ClusterStatus& status, const JsonMap& arguments) {
@@ -227,13 +220,6 @@ const Operation kNodeCheckOperations[] = {
      .run = check_virtual_hosts,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/virtual-hosts", respond_health}}},
-    {.name = "check_if_node_is_quorum_critical",
-     .meaning = "Fails if stopping the node would leave quorum queues without a majority",
-     .shape = ResultShape::text,
-     .banner = "Checking if node {node} is critical for quorum of any quorum queues ...",
-     .run = check_quorum_critical,
-     .required_tag = RequiredTag::management,
-     .routes = {{"GET", "/api/health/checks/node-is-quorum-critical", respond_health}}},
     {.name = "check_if_metadata_store_is_initialized",
      .meaning = "Fails until the node has the definitions of its cluster",
      .shape = ResultShape::text,

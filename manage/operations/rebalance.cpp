@@ -1,4 +1,4 @@
-// Distributes the owners of mirrored queues evenly. Only nodes with an in-sync mirror become owners, so no message is
+// Distributes the owners of replicated queues evenly. Only nodes with an in-sync mirror become owners, so no message is
 // lost. Partitions need no mirror: they move with their messages, after the command has returned.
 #include <fmt/core.h>
 
@@ -7,8 +7,9 @@
 #include <utility>
 
 #include "base/limits.hpp"
-#include "base/regex.hpp"
+#include "broker/catalog/assignment/members.hpp"
 #include "broker/partitions/partitions.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/columns.hpp"
@@ -29,8 +30,9 @@ constexpr std::string_view kMessages = "messages";
 
 // A copy of parts of the catalog, so that another thread can plan and report.
 struct Rebalancing {
-  std::vector<OwnedQueue> queues;                                // the selected mirrored queues whose node runs
+  std::vector<OwnedQueue> queues;                                // the selected replicated queues whose node runs
   std::map<QueueId, std::pair<std::string, std::string>> names;  // their vhosts and names
+  std::map<QueueId, broker::QueueType> types;
   std::vector<NodeId> possible_owners;
   std::map<NodeId, std::string> node_names;
   Rows lengths;
@@ -81,17 +83,18 @@ std::map<QueueId, NodeId> new_owners(const Rows& rows) {
 }
 
 JsonList node_table(const std::map<QueueId, NodeId>& arrived, Rebalancing& state) {
-  std::map<NodeId, std::int64_t> owned;
-  for (const NodeId node : state.possible_owners) owned[node] = 0;
+  std::map<NodeId, std::map<broker::QueueType, std::int64_t>> owned;
+  for (const NodeId node : state.possible_owners) owned[node] = {};
   for (const OwnedQueue& queue : state.queues) {
     const auto at = arrived.find(queue.queue);
-    ++owned[at == arrived.end() ? queue.owner : at->second];
+    ++owned[at == arrived.end() ? queue.owner : at->second][state.types.at(queue.queue)];
   }
   JsonList rows;
-  for (const auto& [node, count] : owned)
+  for (auto& [node, counts] : owned)
     rows.emplace_back(JsonMap{{"Node name", state.node_names[node]},
-                              {"Number of quorum queues", 0},
-                              {"Number of replicated classic queues", count}});
+                              {"Number of quorum queues", counts[broker::QueueType::quorum]},
+                              {"Number of replicated classic queues", counts[broker::QueueType::classic]},
+                              {"Number of streams", counts[broker::QueueType::stream]}});
   return rows;
 }
 
@@ -155,19 +158,20 @@ void plan_partitions(const broker::Catalog& catalog, const QueueDefinition& firs
 RequestStep select_queues(Rows rows, const JsonMap& arguments, const AdminContext& context) {
   const auto state = std::make_shared<Rebalancing>();
   state->lengths = std::move(rows);
-  const auto pattern = [&](std::string_view name) {
-    return std::make_shared<const Regex>(std::move(*Regex::compile(text_of(arguments, name))));
-  };
   CatalogScan scan{queues_in(context.catalog, {})};
-  scan.on_queue = [state, vhosts = pattern("vhost_pattern"), queues = pattern("queue_pattern")](
+  scan.on_queue = [state, matches = QueuePatterns(arguments), type = text_in(arguments, "type")](
                       CatalogScan&, const QueueDefinition& queue, const AdminContext& now) {
-    const bool is_transferable = now.catalog.has_mirror_policy(queue.ref.id) && now.catalog.node_running(queue.owner);
-    if (!is_transferable && !queue.is_partition()) return;
-    const std::string_view vhost = vhost_name(now.catalog, queue.vhost);
-    if (!vhosts->matches(vhost) || !queues->matches(queue.name)) return;
+    if (type != "all" && type != broker::queue_type_name(queue.type)) return;
+    const bool is_transferable =
+        queue.has_members() ? broker::has_majority(now.catalog, queue)
+                            : now.catalog.has_mirror_policy(queue.ref.id) && now.catalog.node_running(queue.owner);
+    if ((!is_transferable && !queue.is_partition()) || !matches(now.catalog, queue)) return;
     if (queue.is_partition()) return plan_partitions(now.catalog, queue, *state);
-    state->queues.push_back({queue.ref.id, queue.owner, queue.in_sync});
-    state->names.try_emplace(queue.ref.id, vhost, queue.name);
+    std::vector<NodeId> targets = queue.in_sync;
+    std::erase_if(targets, [&](NodeId node) { return contains(queue.group->leaving, node); });
+    state->queues.push_back({queue.ref.id, queue.owner, std::move(targets)});
+    state->names.try_emplace(queue.ref.id, vhost_name(now.catalog, queue.vhost), queue.name);
+    state->types[queue.ref.id] = queue.type;
   };
   scan.finish = [state](Rows&, const AdminContext& now) {
     state->possible_owners = possible_owners(now.catalog);
@@ -181,9 +185,12 @@ RequestStep select_queues(Rows rows, const JsonMap& arguments, const AdminContex
 
 RequestStep rebalance(const JsonMap& arguments, const AdminContext&) {
   const std::string_view type = text_of(arguments, "type");
-  if (type != "all" && type != "classic")
-    return AdminResult(AdminError{
-        fmt::format("type {} is not supported. Try one of all, classic.", type), kUnavailable, "bad_argument", {}});
+  if (type != "all" && type != "classic" && type != "quorum" && type != "stream")
+    return AdminResult(
+        AdminError{fmt::format("type {} is not supported. Try one of all, quorum, classic, stream.", type),
+                   kUnavailable,
+                   "bad_argument",
+                   {}});
   if (auto failure = check_patterns(arguments, {"vhost_pattern", "queue_pattern"}))
     return AdminResult(std::move(*failure));
   ShardQuery query{QueryKind::queues, {}, {std::string(kName), std::string(kVhost), std::string(kMessages)}};
@@ -196,24 +203,18 @@ RequestStep post_upgrade(const JsonMap&, const AdminContext& context) {
 
 const Operation kRebalanceOperations[] = {
     {.name = "rebalance",
-     .meaning = "Distributes mirrored queues and partitions over the nodes; type: all or classic",
+     .meaning = "Distributes replicated queues and partitions over the nodes; type: all, classic, quorum or stream",
      .arguments = {{"type"}},
-     .options = {{.name = "vhost_pattern", .value = "pattern", .meaning = "only queues of these virtual hosts (.*)"},
-                 {.name = "queue_pattern", .value = "pattern", .meaning = "only queues of these names (.*)"}},
+     .options = {kVhostPatternOption, kQueuePatternOption},
      .shape = ResultShape::tables,
      .banner = "Re-balancing leaders of {type} queues...",
      .run = rebalance,
      .routes = {{.method = "POST", .path = "/api/rebalance/queues", .respond = respond_done, .preset = "type=all"}}},
     {.name = "post_upgrade",
-     .meaning = "Distributes the owners of mirrored queues over the nodes, as the last step of an upgrade",
+     .meaning = "Distributes the owners of replicated queues over the nodes, as the last step of an upgrade",
      .shape = ResultShape::tables,
      .banner = "Executing post upgrade checks...",
      .run = post_upgrade},
-    {.name = "await_online_quorum_plus_one",
-     .meaning = "Waits until the cluster would have a majority without the node",
-     .banner = "Will wait for a quorum + 1 of nodes to be online, timeout: {timeout_s} seconds...",
-     .timeout_s = 120,
-     .run = kRunByTool},
 };
 
 }  // namespace

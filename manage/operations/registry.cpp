@@ -8,6 +8,7 @@
 
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/listings/catalog_rows.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/registry/registry_rows.hpp"

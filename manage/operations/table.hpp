@@ -17,6 +17,14 @@ const Operation* find_operation(std::string_view name);
 // there is no such command, or its arguments are invalid.
 RequestStep first_step(const AdminRequest& request, const AdminContext& context);
 
+// Options of several files: for queue_in(), and for QueuePatterns.
+inline constexpr Option kPartitionOption{
+    .name = "partition", .value = "number", .meaning = "of a partitioned queue", .type = ValueType::integer};
+inline constexpr Option kVhostPatternOption{
+    .name = "vhost_pattern", .value = "pattern", .meaning = "only queues of these virtual hosts (.*)"};
+inline constexpr Option kQueuePatternOption{
+    .name = "queue_pattern", .value = "pattern", .meaning = "only queues of these names (.*)"};
+
 // The rows of each file.
 std::span<const Operation> cluster_operations();
 std::span<const Operation> health_operations();
@@ -28,6 +36,9 @@ std::span<const Operation> limit_operations();
 std::span<const Operation> policy_operations();
 std::span<const Operation> definition_operations();
 std::span<const Operation> mirror_operations();
+std::span<const Operation> member_operations();
+std::span<const Operation> member_status_operations();
+std::span<const Operation> critical_node_operations();
 std::span<const Operation> partition_operations();
 std::span<const Operation> rebalance_operations();
 std::span<const Operation> listing_operations();

@@ -53,6 +53,7 @@ struct Argument {
   std::string_view name;
   Presence presence = Presence::required;
   ValueType type = ValueType::text;
+  std::string_view api_name = {};  // in the HTTP API, if it differs
 };
 
 struct Option {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "manage/listings/columns.hpp"
 #include "manage/protocol/limits.hpp"
 
 namespace warren::manage {
@@ -77,6 +78,14 @@ std::vector<ExchangeId> exchanges_in(const broker::Catalog& catalog, std::string
                                 [&](const broker::Exchange& exchange) { ids.push_back(exchange.definition.id); });
   });
   return ids;
+}
+
+QueuePatterns::QueuePatterns(const JsonMap& arguments)
+    : vhosts_(std::make_shared<const Regex>(std::move(*Regex::compile(text_of(arguments, "vhost_pattern"))))),
+      queues_(std::make_shared<const Regex>(std::move(*Regex::compile(text_of(arguments, "queue_pattern"))))) {}
+
+bool QueuePatterns::operator()(const broker::Catalog& catalog, const broker::QueueDefinition& queue) const {
+  return vhosts_->matches(vhost_name(catalog, queue.vhost)) && queues_->matches(queue.name);
 }
 
 RequestStep run_scan(CatalogScan scan, const AdminContext& context) {

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string_view>
 #include <vector>
 
+#include "base/regex.hpp"
 #include "base/work_budget.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/service/request_step.hpp"
@@ -32,6 +34,18 @@ struct CatalogScan {
 // The objects of a vhost; if the name is empty, of all vhosts.
 std::vector<QueueId> queues_in(const broker::Catalog& catalog, std::string_view vhost);
 std::vector<ExchangeId> exchanges_in(const broker::Catalog& catalog, std::string_view vhost);
+
+// Selects queues by the arguments "vhost_pattern" and "queue_pattern". An absent one matches every name.
+class QueuePatterns {
+ public:
+  // Requires: check_patterns() accepts both.
+  explicit QueuePatterns(const JsonMap& arguments);
+  bool operator()(const broker::Catalog& catalog, const broker::QueueDefinition& queue) const;
+
+ private:
+  std::shared_ptr<const Regex> vhosts_;
+  std::shared_ptr<const Regex> queues_;
+};
 
 // Does the first step of the scan, and returns the next step of the request.
 RequestStep run_scan(CatalogScan scan, const AdminContext& context);

@@ -24,6 +24,14 @@ struct ChangeCatalog {
   broker::Command command;
 };
 
+// Proposes independent changes, which one commit can cover. The reply is a list of their errors as texts; that of a
+// success is empty.
+struct ChangeCatalogTogether {
+  static constexpr std::size_t kCommandsMax = 64;
+
+  std::vector<broker::Command> commands;
+};
+
 // Proposes several changes. The reply follows the last one, or the first error.
 struct ImportDefinitions {
   std::vector<ImportCommand> commands;
@@ -100,7 +108,7 @@ struct GetProcessStatus {};
 using NodeCommand = std::variant<ChangeCatalog, cluster::JoinCluster, cluster::Reset, cluster::ForgetNode,
                                  cluster::ChangeNodeType, cluster::StartApp, cluster::StopApp, StopProcess, ForceBoot,
                                  SetMaintenance, SetSetting, GetClusterStatus, GetProcessStatus, ImportDefinitions,
-                                 ImportFile, ProcessCommand, WriteBackup, CheckPassword>;
+                                 ImportFile, ProcessCommand, WriteBackup, CheckPassword, ChangeCatalogTogether>;
 
 // Whether the command changes nothing.
 inline bool is_read_only(const NodeCommand& command) {

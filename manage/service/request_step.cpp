@@ -167,6 +167,13 @@ RequestStep compute_result(bool takes_long, std::function<AdminResult()> compute
 }
 
 RequestStep and_then(RequestStep step, std::function<RequestStep(AdminResult)> then) {
+  if (auto* query = std::get_if<ShardQueryStep>(&step)) {
+    query->next_step = [first = std::move(query->next_step), then = std::move(then)](
+                           Rows rows, const JsonMap& arguments, const AdminContext& context) {
+      return and_then(first(std::move(rows), arguments, context), then);
+    };
+    return step;
+  }
   auto* later = std::get_if<LaterStep>(&step);
   if (later == nullptr) return then(std::get<AdminResult>(std::move(step)));
   later->resume = [first = std::move(later->resume), then = std::move(then)](const AdminContext& context) {
@@ -241,6 +248,17 @@ std::vector<std::string> columns_in(const JsonMap& arguments) {
   for (const JsonValue& column : list_of(arguments, "columns"))
     if (const auto* name = column.if_string()) names.emplace_back(*name);
   return names;
+}
+
+const broker::QueueDefinition* queue_in(const JsonMap& arguments, const AdminContext& context) {
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
+  const broker::QueueDefinition* queue =
+      vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(arguments, "queue"));
+  const std::optional<std::int64_t> number = integer_of(arguments, "partition");
+  if (queue == nullptr || !number) return queue;
+  const std::vector<QueueId>& partitions = queue->partitioning->partitions;
+  const auto at = static_cast<std::size_t>(*number);
+  return at < partitions.size() ? context.catalog.queue(partitions[at]) : nullptr;
 }
 
 const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& context) {

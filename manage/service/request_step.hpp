@@ -52,6 +52,8 @@ struct NodeCommandStep {
   JsonMap arguments = {};
   // Selects the result from the status of the process; null: all of it.
   AdminResult (*select_process_result)(const ProcessStatus&, const JsonMap& arguments) = nullptr;
+  // Gets the result after other work of the shard; null: the result ends the request.
+  std::function<RequestStep(AdminResult result, const AdminContext& context)> resume = {};
 };
 
 // Runs methods as a client of this node, with the rights of the request's user.
@@ -100,7 +102,7 @@ struct RegistryStep {
 RequestStep first_step(const Operation& operation, JsonMap arguments, const AdminContext& context);
 // The rows are those of all shards, in any order.
 RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context);
-// Ends the request.
+// Ends the request, unless the step has `resume`.
 AdminResult next_step(NodeCommandStep finished, NodeReply reply);
 // The next step is the result, or computes it.
 RequestStep next_step(const AmqpStep& finished, AmqpTaskResult result);
@@ -112,7 +114,8 @@ RequestStep compute_then(bool takes_long, std::function<void()> compute, const A
                          std::function<RequestStep(const AdminContext&)> resume);
 // Ends the request with the result of compute(), which runs on another thread if `takes_long`.
 RequestStep compute_result(bool takes_long, std::function<AdminResult()> compute);
-// Continues with then(result) after the step. Requires: it is a result, or LaterSteps lead to one.
+// Continues with then(result) after the step. Requires: it is a result, or LaterSteps and queries with a next_step lead
+// to one.
 RequestStep and_then(RequestStep step, std::function<RequestStep(AdminResult)> then);
 // Ends the request with the cells of the rows, in the order of their keys.
 RequestStep rows_result(Rows rows);
@@ -139,6 +142,8 @@ std::string vhost_in(const JsonMap& arguments);
 // Empty with the flag "global": all.
 std::string queried_vhost(const JsonMap& arguments);
 std::vector<std::string> columns_in(const JsonMap& arguments);
+// Null: the arguments "vhost", "queue" and, if present, "partition" name no queue.
+const broker::QueueDefinition* queue_in(const JsonMap& arguments, const AdminContext& context);
 // Null: the argument "username" names no user.
 const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& context);
 std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& context);

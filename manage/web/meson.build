@@ -16,6 +16,7 @@ web_files = files(
   'pages/configs.js',
   'pages/definitions.js',
   'pages/exchanges.js',
+  'pages/members.js',
   'pages/messages.js',
   'pages/nodes.js',
   'pages/overview.js',

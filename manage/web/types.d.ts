@@ -52,7 +52,9 @@ interface Exchange extends Declared { type: string }
 interface Queue extends Declared, Depth {
   node: string; state: string; consumers?: number; memory?: number; effective_policy_definition?: Table;
   slave_nodes?: string[]; synchronised_slave_nodes?: string[]; consumer_details?: Consumer[]; partitions?: number;
+  type: string; members?: string[]; online?: string[];
 }
+interface QueueMember { node: string; role: string; membership: string; state: string; partition?: number }
 interface Partition {
   partition: number; slots: string; slot_count: number; node: string; mirrors: string[]; synchronised_mirrors: string[];
   state: string; messages?: number; publish_rate?: number; deliver_rate?: number; consumer?: string; waits_for: string;

@@ -180,7 +180,9 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   manage::NodeCommand wanted = std::move(command.command);
   found->second.changes_something |= !manage::is_read_only(wanted);
   admin_.run(std::move(wanted), found->second.user, [this, id, step = std::move(command)](manage::NodeReply reply) {
-    run_step(id, manage::next_step(step, std::move(reply)));
+    manage::AdminResult result = manage::next_step(step, std::move(reply));
+    if (!step.resume) return run_step(id, std::move(result));
+    run_later(id, {std::bind_front(step.resume, std::move(result))});
   });
 }
 

@@ -39,6 +39,7 @@ std::string describe_object(const manage::Operation& operation, const Find& find
   for (const manage::Parameter& parameter : manage::parameters_of(operation)) {
     if (std::ranges::find(kLoggedArguments, parameter.name) == std::end(kLoggedArguments)) continue;
     const manage::JsonValue* value = find(parameter.name);
+    if (value == nullptr && !parameter.api_name.empty()) value = find(parameter.api_name);
     if (value == nullptr && parameter.name == "vhost" && operation.takes_vhost && find("global") == nullptr)
       value = &default_vhost;
     if (value == nullptr) continue;

@@ -133,6 +133,20 @@ void NodeAdmin::on(manage::ChangeCatalog& request, Requester& from) {
   propose(hold(std::move(from)), std::move(request.command));
 }
 
+void NodeAdmin::on(manage::ChangeCatalogTogether& request, Requester& from) {
+  // Null until the reply.
+  const auto errors = std::make_shared<manage::JsonList>(request.commands.size());
+  if (errors->empty()) return from.answer(manage::JsonReply{*errors});
+  for (std::size_t i = 0; i < request.commands.size(); ++i) {
+    const auto on_reply = [errors, i, answer = from.answer](const manage::NodeReply& reply) {
+      const auto* error = std::get_if<broker::ClientError>(&reply);
+      (*errors)[i] = error == nullptr ? std::string() : error->text;
+      if (std::ranges::none_of(*errors, &manage::JsonValue::is_null)) answer(manage::JsonReply{*errors});
+    };
+    propose(hold({from.user, on_reply}), std::move(request.commands[i]));
+  }
+}
+
 void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
   manage::ImportPlacement placement{identity_.self, static_cast<ShardIndex>(threads_.size()),
                                     settings_.session.queue_master_locator, settings_.session.queue_defaults};

@@ -102,6 +102,7 @@ class NodeAdmin {
     step(cluster::OperatorRequest{hold(std::move(from)), std::move(command)});
   }
   void on(manage::ChangeCatalog& request, Requester& from);
+  void on(manage::ChangeCatalogTogether& request, Requester& from);
   void on(manage::ImportDefinitions& request, Requester& from);
   void on(manage::ImportFile& request, Requester& from);
   void on(manage::CheckPassword& request, Requester& from);

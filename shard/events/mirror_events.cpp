@@ -29,6 +29,15 @@ std::vector<MirrorEvent> events_of(const broker::Change& change, const broker::Q
   return queue == nullptr ? std::vector<MirrorEvent>{} : mirror_events(*mirrors, *queue);
 }
 
+std::string_view log_subject(broker::QueueType type) {
+  switch (type) {
+    case broker::QueueType::quorum: return "Quorum queue";
+    case broker::QueueType::stream: return "Stream";
+    case broker::QueueType::delayed: return "Delayed exchange";
+    default: return "Mirrored queue";
+  }
+}
+
 std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinition& queue,
                             const broker::Catalog& catalog) {
   const broker::NodeDefinition* node = catalog.node(event.node);
@@ -36,7 +45,8 @@ std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinit
   std::string meaning(event.log_text);
   if (const std::size_t placeholder = meaning.find("{}"); placeholder != meaning.npos)
     meaning.replace(placeholder, 2, node == nullptr ? "(unknown)" : node->name);
-  return fmt::format("Mirrored queue '{}' in vhost '{}': {}", queue.name, vhost == nullptr ? "" : vhost->name, meaning);
+  return fmt::format("{} '{}' in vhost '{}': {}", log_subject(queue.type), queue.name,
+                     vhost == nullptr ? "" : vhost->name, meaning);
 }
 
 // Warns during the last tenth of a queue's epochs, so that an operator can act before publishes are rejected.
@@ -62,6 +72,10 @@ std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change) {
 
 std::vector<MirrorEvent> mirror_events(const broker::MirrorsChanged& change, const broker::QueueDefinition& queue) {
   std::vector<MirrorEvent> events;
+  if (change.has_new_type)
+    events.push_back({"queue.converted",
+                      {},
+                      queue.has_members() ? "converted from a classic queue" : "converted to a classic queue"});
   for (const NodeId node : change.mirrors)
     if (!contains(queue.mirrors, node) && node != queue.owner)
       events.push_back({"queue.mirror.removed", node, "mirror on node {} removed"});

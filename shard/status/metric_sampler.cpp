@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/controller/status/alarm_text.hpp"
+#include "manage/members/member_state.hpp"
 
 namespace warren::shard {
 namespace {
@@ -17,6 +18,17 @@ void sample_queue(const Shard& shard, QueueId id, manage::MetricSamples& samples
   manage::QueueListing queue{shard.catalog(), *definition, &stats};
   queue.traffic = shard.queues().traffic(id);
   samples.add(queue);
+}
+
+// Every member reports the queue, because its owner may be down.
+void sample_members(const Shard& shard, QueueId id, manage::MetricSamples& samples) {
+  const broker::Catalog& catalog = shard.catalog();
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  const broker::NodeDefinition* self = catalog.find_node(shard.sessions().node_name());
+  if (queue == nullptr || self == nullptr || !queue->has_members()) return;
+  if (queue->owner != self->id && !queue->mirrored_by(self->id)) return;
+  if (samples.request().wants_vhost(manage::vhost_name(catalog, queue->vhost)))
+    samples.add(manage::MemberStats{catalog, *queue, self->id});
 }
 
 void sample_session(const Shard& shard, SessionId id, manage::MetricSamples& samples, WorkBudget& work) {
@@ -74,6 +86,7 @@ bool MetricSampler::sample_some(const Shard& shard, manage::MetricSamples& sampl
         if (samples.request().wants_vhost(vhost.name)) samples.add(manage::VhostStats{vhost});
       });
       find_exchanges(shard.catalog(), samples);
+      if (samples.wants<manage::MemberStats>()) with_members_ = manage::queues_with_members(shard.catalog());
     }
   }
   WorkBudget work;
@@ -81,7 +94,8 @@ bool MetricSampler::sample_some(const Shard& shard, manage::MetricSamples& sampl
   sample_each(queues_, work, [&](QueueId id) { sample_queue(shard, id, samples); });
   sample_each(sessions_, work, [&](SessionId id) { sample_session(shard, id, samples, work); });
   sample_each(exchanges_, work, [&](ExchangeId id) { sample_exchange(shard, id, samples); });
-  return !queues_.empty() || !sessions_.empty() || !exchanges_.empty();
+  sample_each(with_members_, work, [&](QueueId id) { sample_members(shard, id, samples); });
+  return !queues_.empty() || !with_members_.empty() || !sessions_.empty() || !exchanges_.empty();
 }
 
 void MetricSampler::find_objects(const Shard& shard, const manage::MetricSamples& samples) {

@@ -27,6 +27,7 @@ class MetricSampler {
   bool is_started_ = false;
   // The objects that are left.
   std::vector<QueueId> queues_;
+  std::vector<QueueId> with_members_;
   std::vector<SessionId> sessions_;
   std::vector<ExchangeId> exchanges_;  // only on the controller shard, because every shard has all
 };

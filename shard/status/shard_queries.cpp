@@ -8,6 +8,7 @@
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/listings/session_rows.hpp"
+#include "manage/members/member_rows.hpp"
 #include "manage/service/catalog_scan.hpp"
 
 namespace warren::shard {
@@ -17,6 +18,15 @@ namespace {
 constexpr std::int64_t kListingUnits = 30'000;
 constexpr std::uint64_t kListedObjectUnits = 50;
 constexpr std::uint64_t kCountRowUnits = 300;
+
+// A queue with one member has no replicator, and counts no batches.
+std::vector<manage::CopyProgress> progress_of_copies(NodeId owner, const mirror::Replicator* replicator) {
+  if (replicator == nullptr) return {{owner}};
+  std::vector<manage::CopyProgress> copies{{owner, replicator->last_batch_index(), replicator->last_batch_index()}};
+  for (const mirror::MirrorProgress& one : replicator->mirrors())
+    copies.push_back({one.node, one.received_batch(), one.durable_batch()});
+  return copies;
+}
 
 void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catalog, QueueId id, const QueueHost& queues,
                    manage::Rows& rows) {
@@ -28,6 +38,8 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
   manage::QueueListing listing{catalog,       *queue,           &stats, synced, false, queues.traffic(id),
                                query.samples, &queues.queue(id)};
   listing.use = {queues.last_used(id), queues.statistics().interval()};
+  if (std::ranges::count(query.columns, manage::kMemberProgress) != 0)
+    listing.copies = progress_of_copies(queue->owner, replicator);
   if (manage::needs_breakdown(query.columns)) listing.breakdown = queues.queue(id).breakdown();
   if (manage::matches_query(query, listing)) rows.push_back(manage::queue_row(query, listing));
 }

@@ -35,6 +35,7 @@ manage_tests = files(
   'service/sorted_runs_test.cpp',
   'listings/verify_text_test.cpp',
   'local/run_directory_test.cpp',
+  'members/members_test.cpp',
   'messages/message_arguments_test.cpp',
   'messages/route_explanation_test.cpp',
   'metrics/exposition_test.cpp',

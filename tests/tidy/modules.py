@@ -11,9 +11,12 @@ MAY_INCLUDE = {
     "manage/registry": {"manage/registry", "manage/listings", "manage/definitions", "manage/protocol", "broker", "registry", "base"},
     "manage/definitions": {"manage/service", "manage/listings", "manage/definitions", "manage/registry", "manage/protocol"}
     | {"broker", "registry", "amqp", "base"},
-    "manage/listings": {"manage/service", "manage/listings", "manage/client", "manage/protocol", "broker", "cluster", "amqp", "base"},
-    "manage/metrics": {"manage/metrics", "manage/listings", "manage/protocol", "broker", "cluster", "base"},
-    "manage/doctor": {"manage/doctor", "manage/service", "manage/listings", "manage/protocol", "broker", "registry", "amqp", "base"},
+    "manage/members": {"manage/members", "manage/service", "manage/listings", "manage/protocol", "broker", "base"},
+    "manage/listings": {"manage/service", "manage/listings", "manage/members", "manage/client", "manage/protocol"}
+    | {"broker", "cluster", "amqp", "base"},
+    "manage/metrics": {"manage/metrics", "manage/members", "manage/listings", "manage/protocol", "broker", "cluster", "base"},
+    "manage/doctor": {"manage/doctor", "manage/members", "manage/service", "manage/listings", "manage/protocol"}
+    | {"broker", "registry", "amqp", "base"},
     "manage/messages": {"manage/messages", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},
     "manage/local": {"manage/local", "base"},
     "manage/http": {"manage", "broker", "base"},
@@ -29,7 +32,7 @@ MAY_INCLUDE = {
     "persist": {"persist", "base"},
     "broker": {"broker", "amqp", "base"},
     "shard": {"shard", "manage/protocol", "manage/client", "manage/service", "manage/listings", "manage/metrics", "manage/doctor"}
-    | {"broker", "mirror", "registry", "cluster", "persist", "amqp", "base"},
+    | {"manage/members", "broker", "mirror", "registry", "cluster", "persist", "amqp", "base"},
     "server": {"server", "registry", "shard", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"},
     "tools/logdump": {"tools/logdump", "shard/storage", "broker", "persist", "amqp", "base"},
     "tools": {"tools", "persist", "manage", "amqp", "base"},

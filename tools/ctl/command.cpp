@@ -70,6 +70,8 @@ int CommandRun::run() {
   if (is("await_startup")) return await_startup();
   if (is("await_online_nodes")) return await_online_nodes();
   if (is("await_online_synchronized_mirror")) return await_in_sync_mirrors();
+  if (is("add_member") || is("delete_member") || is("add_replica") || is("delete_replica") || is("convert_queue"))
+    return change_members();
   if (is("sync_queue")) return sync_queue();
   if (invocation_.operation->shape == ResultShape::job) return run_job();
   if (is("check_port_connectivity")) return check_port_connectivity();

@@ -26,7 +26,12 @@ class CommandRun {
   std::optional<int> await_pid(const std::string& pid_file);
   int await_broker_of(std::int64_t process);
   int await_online_nodes();
+  // Repeats a check while it fails with this kind of error. `late`: the text after the timeout.
+  int await_check(const char* check, std::string_view kind, std::string_view late);
   int await_in_sync_mirrors();
+  int change_members();
+  // The arguments that name a queue or a partition.
+  manage::JsonMap queue_arguments() const;
   int sync_queue();
   int run_job();
   int check_port_connectivity();

@@ -122,7 +122,9 @@ int CommandRun::await_spare_majority() {
     if (!answer) return print_error(answer.error());
     if (!*answer) return print_error(answer->error());
     const JsonMap* cluster = (*answer)->if_object();
-    if (cluster != nullptr && has_majority_without_one(*cluster)) return manage::kOk;
+    if (cluster != nullptr && has_majority_without_one(*cluster))
+      return await_check("check_if_node_is_quorum_critical", "quorum_critical",
+                         "no quorum + 1 online replicas came online for at least some quorum queues or streams");
     if (is_timed_out())
       return print_error("Error:\ntime is up: without this node, the cluster would have no majority",
                          manage::kUnavailable);

@@ -16,6 +16,30 @@ using manage::JsonMap;
 constexpr std::int64_t kPollInterval_ms = 200;
 // A node that does not respond within this time may have ended.
 constexpr std::int64_t kRequestTimeout_ms = 1000;
+// Longer than a failover and the transfer of a queue by an owner that leaves.
+constexpr std::int64_t kBlockedChangeTimeout_ms = 5000;
+
+struct MemberWait {
+  bool is_pending = false;           // the node still joins or leaves
+  std::string_view blocked_by = {};  // a node that is down, unless another one can catch up meanwhile
+};
+
+// `members`: the rows of list_members. `node`: empty for any.
+MemberWait member_wait(const manage::JsonList& members, std::string_view node) {
+  MemberWait wait;
+  bool catches_up = false;
+  bool is_owner_down = false;
+  for (const manage::JsonValue& member : members) {
+    const auto cell = [&](std::string_view name) { return manage::text_of(member.as_object(), name); };
+    wait.is_pending |= cell("membership") != "member" && (node.empty() || cell("node") == node);
+    catches_up |= cell("state") == "catching up";
+    if (cell("state") != "down" || is_owner_down) continue;
+    wait.blocked_by = cell("node");
+    is_owner_down = cell("role") == "owner";
+  }
+  if (catches_up && !is_owner_down) wait.blocked_by = {};
+  return wait;
+}
 
 }  // namespace
 
@@ -134,18 +158,51 @@ int CommandRun::await_online_nodes() {
   }
 }
 
-int CommandRun::await_in_sync_mirrors() {
+int CommandRun::await_check(const char* check, std::string_view kind, std::string_view late) {
   for (;;) {
-    auto answer = client_.send_request({"check_if_node_is_mirror_sync_critical", {}}, remaining_ms());
+    auto answer = client_.send_request({check, {}}, remaining_ms());
     if (!answer) return print_error(answer.error());
     if (*answer) return manage::kOk;
-    if (answer->error().kind != "mirror_sync_critical") return print_error(answer->error());
-    if (is_timed_out())
-      return print_error(
-          "Error:\ntime is up, no synchronised mirror came online for at least some classic mirrored queues",
-          manage::kUnavailable);
+    if (answer->error().kind != kind) return print_error(answer->error());
     client_.pause_ms(kPollInterval_ms);
+    if (is_timed_out()) return print_error(fmt::format("Error:\ntime is up, {}", late), manage::kUnavailable);
   }
+}
+
+int CommandRun::await_in_sync_mirrors() {
+  return await_check("check_if_node_is_mirror_sync_critical", "mirror_sync_critical",
+                     "no synchronised mirror came online for at least some classic mirrored queues");
+}
+
+JsonMap CommandRun::queue_arguments() const {
+  JsonMap queue;
+  for (const char* name : {"queue", "vhost", "partition"})
+    if (const manage::JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
+  return queue;
+}
+
+// The cluster completes the change, also if this process ends.
+int CommandRun::change_members() {
+  auto started =
+      client_.send_request({std::string(invocation_.operation->name), invocation_.arguments}, remaining_ms());
+  if (!started) return print_error(started.error());
+  if (!*started) return print_error(started->error());
+  const bool waits = !flag("no_wait") && manage::text_of(invocation_.arguments, "type") != "classic";
+  for (std::int64_t unblocked_at_ms = client_.now_ms(); waits; client_.pause_ms(kPollInterval_ms)) {
+    auto answer = client_.send_request({"list_members", queue_arguments()}, remaining_ms());
+    if (!answer) return print_error(answer.error());
+    if (!*answer) return print_error(answer->error());
+    const MemberWait wait = member_wait((*answer)->as_array(), manage::text_of(invocation_.arguments, "member"));
+    if (!wait.is_pending) break;
+    if (wait.blocked_by.empty()) unblocked_at_ms = client_.now_ms();
+    if (client_.now_ms() - unblocked_at_ms >= kBlockedChangeTimeout_ms)
+      return print_error(
+          fmt::format("Error: the change has begun, and continues when node {} is back", wait.blocked_by),
+          manage::kTemporary);
+    if (is_timed_out()) return print_timeout();
+  }
+  print({});
+  return manage::kOk;
 }
 
 // Starts the synchronisation, and waits until all mirrors are in sync or the cluster has cancelled it.
@@ -153,11 +210,8 @@ int CommandRun::sync_queue() {
   auto started = client_.send_request({"sync_queue", invocation_.arguments}, remaining_ms());
   if (!started) return print_error(started.error());
   if (!*started) return print_error(started->error());
-  JsonMap queue;
-  for (const char* name : {"queue", "vhost", "partition"})
-    if (const manage::JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
   while (!flag("no_wait")) {
-    auto answer = client_.send_request({"sync_state", queue}, remaining_ms());
+    auto answer = client_.send_request({"sync_state", queue_arguments()}, remaining_ms());
     if (!answer) return print_error(answer.error());
     if (!*answer) return print_error(answer->error());
     const auto* rows = (*answer)->if_array();

@@ -29,11 +29,9 @@ std::string_view why_unsupported(std::string_view name) {
     std::vector<std::string_view> commands;
   };
   static const Unsupported kAll[] = {
-      {"Warren has no quorum queues; policies with ha-mode replicate queues",
-       {"add_member", "delete_member", "grow", "shrink", "peek", "quorum_status", "reclaim_quorum_memory"}},
-      {"Warren has no streams",
-       {"add_replica", "delete_replica", "add_super_stream", "delete_super_stream", "restart_stream", "stream_status",
-        "set_stream_retention_policy", "list_stream_connections"}},
+      {"Warren does not have RabbitMQ's stream protocol",
+       {"add_super_stream", "delete_super_stream", "list_stream_connections"}},
+      {"set a policy with max-age or max-length-bytes instead", {"set_stream_retention_policy"}},
       {"Warren runs no shovels and federation links",
        {"shovel_status", "delete_shovel", "restart_shovel", "federation_status", "restart_federation_link"}},
       {"Warren does not run on Erlang",

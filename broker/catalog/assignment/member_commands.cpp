@@ -114,6 +114,7 @@ void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
     assigner.reassign(queue);
   }
   report(definition, first);
+  if (auto* change = std::get_if<MirrorsChanged>(&changes_.back())) change->has_new_type = true;
 }
 
 void Catalog::MemberCommands::apply(QueueRecord& queue, MemberRoles roles) {

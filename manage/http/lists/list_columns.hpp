@@ -8,6 +8,11 @@ namespace warren::manage {
 // In the row of one exclusive queue: its connection.
 inline constexpr std::string_view kOwnerDetails = "owner_pid_details";
 
+// The field is left out if the cell is an empty text.
+constexpr ColumnSpec unless_empty(const char* name) {
+  return unless_null({name, name, [](const JsonValue& cell) { return cell == JsonValue("") ? JsonValue() : cell; }});
+}
+
 // clang-format off
 inline const ColumnSpecs kQueueColumns = {
     "name", "durable", "auto_delete", "arguments", "policy", "operator_policy", "effective_policy_definition",
@@ -20,7 +25,8 @@ inline const ColumnSpecs kQueueColumns = {
     api_only(unless_null("idle_since")), api_only("reductions"), api_only("garbage_collection"),
     api_only("recoverable_slaves"), api_only("storage_version"), "messages_paged_out",
     "message_bytes_paged_out", "message_bytes_ram", "message_bytes_persistent",
-    command_only("leader"), command_only("members"), command_only("online"),
+    unless_empty("leader"), unless_empty("members"), unless_empty("online"),
+    unless_null("messages_dlx"), unless_null("delivery_limit"),
     command_only("slave_pids"), command_only("synchronised_slave_pids"),
     unless_null("partitions"), unless_null("slave_nodes"), unless_null("synchronised_slave_nodes"), "vhost", "node"};
 

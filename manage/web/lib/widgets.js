@@ -19,7 +19,7 @@ export const badge = (label, tone = "") => m("span.badge", { class: tone }, text
 
 /** @param {string} value */
 export function stateBadge(value) {
-  return badge(value, value === "running" ? "good" : ["down", "unreachable", "unavailable", "blocked"].includes(value) ? "critical" : "warning");
+  return badge(value, value === "running" ? "good" : ["down", "unreachable", "unavailable", "minority", "blocked"].includes(value) ? "critical" : "warning");
 }
 
 /** @param {string} title @param {View[]} content */

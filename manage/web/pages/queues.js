@@ -3,17 +3,22 @@ import m from "mithril";
 import { get, path, send } from "../lib/api.js";
 import { messageCharts, Range } from "../lib/chart.js";
 import { bytes, count, rate } from "../lib/format.js";
-import { area, checkbox, deleteButton, form, jsonObject, required, vhostSelect } from "../lib/forms.js";
-import { inVhost } from "../lib/state.js";
+import { area, checkbox, deleteButton, form, jsonObject, required, select, vhostSelect } from "../lib/forms.js";
+import { hasTag, inVhost } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { address, badge, facts, features, folded, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
 import { CONSUMER_COLUMNS } from "./clients.js";
+import { convertForm, membersView } from "./members.js";
 import { MessageTools, publishForm } from "./messages.js";
 import { partitionsView } from "./partitions.js";
 import { bindForm, bindingColumns } from "./routing.js";
 
 /** @param {Queue} queue */
 export function mirrorsOf(queue) {
+  if (queue.members) {
+    return queue.members.filter((node) => node !== queue.node).map((node) =>
+      queue.online?.includes(node) ? badge(`${node} online`, "good") : badge(`${node} down`, "critical"));
+  }
   return queue.slave_nodes?.map((node) =>
     queue.synchronised_slave_nodes?.includes(node) ? badge(`${node} in sync`, "good") : badge(`${node} not in sync`, "warning"));
 }
@@ -23,6 +28,7 @@ const COLUMNS = [
   { title: "Name", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
   { title: "Vhost", sort: "vhost", optional: true, cell: (queue) => name(queue.vhost) },
   { title: "Node", sort: "node", optional: true, cell: (queue) => name(queue.node) },
+  { title: "Type", sort: "type", optional: true, cell: (queue) => name(queue.type) },
   { title: "Features", optional: true, cell: features },
   { title: "State", sort: "state", cell: (queue) => stateBadge(queue.state) },
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
@@ -35,6 +41,7 @@ const COLUMNS = [
 /** @param {Fields} fields */
 async function addQueue(fields) {
   const queue = { durable: "durable" in fields, auto_delete: "auto_delete" in fields, arguments: jsonObject(fields.arguments) };
+  if (fields.type !== "default") queue.arguments["x-queue-type"] = fields.type;
   await send("PUT", path("queues", fields.vhost, fields.name), queue);
   return "Queue added.";
 }
@@ -47,7 +54,8 @@ export function queuesPage() {
     load: () => queues.load(inVhost("queues")),
     view: () => [
       folded("Add a new queue", form({ "Add queue": addQueue },
-        vhostSelect(), required("Name", "name"), checkbox("Durable", "durable", true), checkbox("Auto delete", "auto_delete"),
+        vhostSelect(), required("Name", "name"), select("Type", "type", ["default", "classic", "quorum", "stream"]),
+        checkbox("Durable", "durable", true), checkbox("Auto delete", "auto_delete"),
         area("Arguments", "arguments", '{"x-message-ttl": 60000, "x-max-length": 1000, "x-dead-letter-exchange": "dead"}'))),
       m(".card", queues.view()),
     ],
@@ -58,6 +66,7 @@ export function queuesPage() {
 function detailsView(queue) {
   return section("Details", facts({
     "Virtual host": name(queue.vhost),
+    Type: name(queue.type),
     State: [stateBadge(queue.state), features(queue)],
     ...(queue.partitions ? { Partitions: count(queue.partitions) } : { Owner: name(queue.node), Mirrors: mirrorsOf(queue) }),
     Arguments: pairs(queue.arguments),
@@ -70,10 +79,12 @@ export function queuePage(vhost, queueName) {
   const target = () => path("queues", vhost, queueName);
   const range = new Range(3600);
   const messages = new MessageTools(vhost, queueName);
-  const [consumerTable, bindingTable] = [new LocalTable(), new LocalTable()];
+  const [consumerTable, bindingTable, memberTable] = [new LocalTable(), new LocalTable(), new LocalTable()];
   /** @type {Queue} */ let queue;
   /** @type {Binding[]} */ let bindings;
   /** @type {Partition[]} */ let partitions;
+  /** @type {QueueMember[]} */ let members = [];
+  /** @type {{name: string}[]} */ let nodes = [];
   return {
     title: `Queue ${queueName}`,
     async load() {
@@ -81,6 +92,8 @@ export function queuePage(vhost, queueName) {
       await messages.load();
       [queue, bindings] = await Promise.all([get(target(), range.query("lengths", "msg_rates")), get(`${target()}/bindings`)]);
       partitions = queue.partitions ? await get(`${target()}/partitions`) : [];
+      members = queue.members ? await get(`${target()}/members`) : [];
+      if (queue.members && nodes.length === 0 && hasTag("administrator")) nodes = await get("nodes", { columns: "name" });
     },
     view: () => [
       tiles({
@@ -96,12 +109,14 @@ export function queuePage(vhost, queueName) {
       range.view(),
       messageCharts(queue, queue.message_stats),
       detailsView(queue),
+      members.length > 0 && membersView(queue, members, memberTable, nodes.map((node) => node.name)),
       section("Consumers", consumerTable.view(CONSUMER_COLUMNS, queue.consumer_details ?? [])),
       section("Bindings", bindingTable.view(bindingColumns(vhost), bindings)),
       bindForm(vhost, { type: "queue", destination: queueName }),
       publishForm(vhost, "amq.default", queueName),
+      convertForm(queue),
       m(".buttons",
-        deleteButton("Purge queue", `Remove all ready messages of '${queueName}'?`, () => `${target()}/contents`),
+        queue.type !== "stream" && deleteButton("Purge queue", `Remove all ready messages of '${queueName}'?`, () => `${target()}/contents`),
         deleteButton("Delete queue", `Delete '${queueName}' with its messages?`, target, address("queues"))),
     ],
   };

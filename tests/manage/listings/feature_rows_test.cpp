@@ -18,7 +18,7 @@ TEST_CASE("all feature flags are enabled, and those of missing queue types are n
   const JsonList rows = feature_flag_rows({"name", "state"}, fixture.catalog);
   for (const JsonValue& row : rows) CHECK(text_of(*row.if_object(), "state") == "enabled");
   CHECK(is_feature_flag("maintenance_mode_status"));
-  CHECK_FALSE(is_feature_flag("stream_queue"));
+  CHECK_FALSE(is_feature_flag("khepri_db"));
 }
 
 TEST_CASE("a feature is unavailable until the catalog has committed its level") {

@@ -37,10 +37,11 @@ TEST_CASE("the shortest queue of the node with the most queues is transferred an
   CHECK(moves.query.transfers[0].queue == shorter.id);
   CHECK(moves.query.transfers[0].to == NodeId(2));
   const Rows done{{"", JsonMap{{kTransferredQueue, shorter.id.value}, {kTransferTarget, 2}, {kWasTransferred, true}}}};
-  CHECK(result_text(next_step_after(fixture, moves, done)) ==
-        R"({"moved":[{"name":"q1","vhost":"/","moved to":"b@h"}],"nodes":[)"
-        R"({"Node name":"a@h","Number of quorum queues":0,"Number of replicated classic queues":1},)"
-        R"({"Node name":"b@h","Number of quorum queues":0,"Number of replicated classic queues":1}]})");
+  CHECK(
+      result_text(next_step_after(fixture, moves, done)) ==
+      R"({"moved":[{"name":"q1","vhost":"/","moved to":"b@h"}],"nodes":[)"
+      R"({"Node name":"a@h","Number of quorum queues":0,"Number of replicated classic queues":1,"Number of streams":0},)"
+      R"({"Node name":"b@h","Number of quorum queues":0,"Number of replicated classic queues":1,"Number of streams":0}]})");
   CHECK(result_text(next_step_after(fixture, moves, {}))
             .starts_with(R"({"left":[{"name":"q1","vhost":"/","not moved, because":"the transfer timed out"}])"));
 }
@@ -69,11 +70,10 @@ TEST_CASE("only queues with matching names are moved") {
   CHECK(request_error(fixture, "rebalance", with(type("all"), {{"queue_pattern", "("}})).kind == "invalid_regexp");
 }
 
-TEST_CASE("only classic queues can be rebalanced") {
+TEST_CASE("an unknown type of queues cannot be rebalanced") {
   const MirroredAdminFixture fixture;
   CHECK(request_error(fixture, "rebalance", type("bogus")).message ==
-        "type bogus is not supported. Try one of all, classic.");
-  CHECK(request_error(fixture, "rebalance", type("quorum")).code == kUnavailable);
+        "type bogus is not supported. Try one of all, quorum, classic, stream.");
 }
 
 }  // namespace warren::manage::testing

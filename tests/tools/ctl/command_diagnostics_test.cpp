@@ -45,12 +45,14 @@ TEST_CASE("the log is followed from its end for the requested time") {
   CHECK(node.requests[2].arguments == JsonMap{{"offset", "4"}});
 }
 
-TEST_CASE("a node is spare if the cluster has a majority without it") {
+TEST_CASE("a node is spare if the cluster and its queues have a majority without it") {
   FakeNode node;
-  node.responses = {cluster(2, 1), cluster(3, 0)};
+  const AdminResult critical = manage::AdminError{"q", manage::kUnavailable, "quorum_critical", {}};
+  const AdminResult spare = manage::JsonValue("none");
+  node.responses = {cluster(2, 1), cluster(3, 0), critical, spare};
   CHECK(run_line(node, "await_online_quorum_plus_one").code == 0);
-  CHECK(node.requests.size() == 2);
-  node.responses = {cluster(1, 1)};
+  CHECK(node.requests.size() == 4);
+  node.responses = {cluster(1, 1), spare};
   CHECK(run_line(node, "await_online_quorum_plus_one").code == 0);
   node.respond = [](const AdminRequest&) { return cluster(2, 1); };
   CHECK(run_line(node, "await_online_quorum_plus_one -t 1").code == 69);

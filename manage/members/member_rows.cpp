@@ -1,0 +1,101 @@
+#include "manage/members/member_rows.hpp"
+
+#include <algorithm>
+
+#include "manage/members/member_state.hpp"
+
+namespace warren::manage {
+namespace {
+
+JsonList sorted_node_names(const broker::Catalog& catalog, std::vector<NodeId> nodes) {
+  std::ranges::sort(nodes, {}, [&](NodeId node) { return node_name(catalog, node); });
+  JsonList names;
+  for (const NodeId node : nodes) names.emplace_back(node_name(catalog, node));
+  return names;
+}
+
+bool is_online(const MemberListing& member) { return member.catalog.node_reachable(member.node); }
+bool is_owner(const MemberListing& member) { return member.queue.owner == member.node; }
+bool is_in_sync(const MemberListing& member) { return is_owner(member) || contains(member.queue.in_sync, member.node); }
+
+// A number that the owner has reported. Like RabbitMQ, shows an empty text where it is unknown.
+JsonValue reported(const MemberListing& member, const JsonMap& numbers, std::string_view name) {
+  const JsonValue* value = is_online(member) && is_in_sync(member) ? numbers.if_contains(name) : nullptr;
+  return value == nullptr ? JsonValue("") : *value;
+}
+
+}  // namespace
+
+JsonValue member_progress(const QueueListing& listing) {
+  if (listing.stats == nullptr) return {};
+  JsonMap copies;
+  std::uint64_t committed = UINT64_MAX;
+  for (const CopyProgress& copy : listing.copies) {
+    copies[node_name(listing.catalog, copy.node)] = {{"received", copy.received}, {"durable", copy.durable}};
+    if (copy.node == listing.definition.owner || contains(listing.definition.in_sync, copy.node))
+      committed = std::min(committed, copy.durable);
+  }
+  JsonMap progress{{"copies", std::move(copies)}, {"committed", committed}, {"readers", listing.stats->consumers}};
+  return progress;
+}
+
+JsonValue leader_cell(const QueueListing& listing) {
+  return JsonValue(listing.definition.has_members() ? node_name(listing.catalog, listing.definition.owner) : "");
+}
+
+JsonValue members_cell(const QueueListing& listing) {
+  if (!listing.definition.has_members()) return "";
+  return sorted_node_names(listing.catalog, broker::members_of(listing.definition));
+}
+
+JsonValue online_cell(const QueueListing& listing) {
+  if (!listing.definition.has_members()) return "";
+  return sorted_node_names(listing.catalog, broker::online_members(listing.catalog, listing.definition));
+}
+
+bool is_in_minority(const QueueListing& listing) {
+  if (!listing.definition.has_members()) return false;
+  const std::size_t online = broker::online_members(listing.catalog, listing.definition).size();
+  return online != 0 &&
+         (online < broker::majority_of(listing.definition) || broker::are_members_suspended(listing.catalog));
+}
+
+JsonMap member_row(const MemberListing& member) {
+  const char* state = is_in_sync(member) ? "in sync" : "catching up";
+  const char* membership = is_member(member.queue, member.node) ? "member" : "joining";
+  return {{"node", node_name(member.catalog, member.node)},
+          {"role", is_owner(member) ? "owner" : "mirror"},
+          {"membership", contains(member.queue.group->leaving, member.node) ? "leaving" : membership},
+          {"state", is_online(member) ? state : "down"}};
+}
+
+JsonMap quorum_status_row(const MemberListing& member) {
+  constexpr int kMachineVersionOfEmulatedRelease = 3;
+  const std::string_view name = node_name(member.catalog, member.node);
+  const JsonMap& own = map_of(map_of(member.progress, "copies"), name);
+  const char* state = is_owner(member) ? "leader" : "follower";
+  return {{"Node Name", name},
+          {"Raft State", is_online(member) ? state : "noproc"},
+          {"Membership", is_member(member.queue, member.node) ? "voter" : "promotable"},
+          {"Last Log Index", reported(member, own, "received")},
+          {"Last Written", reported(member, own, "durable")},
+          {"Last Applied", reported(member, own, "received")},
+          {"Commit Index", reported(member, member.progress, "committed")},
+          {"Snapshot Index", "undefined"},
+          {"Term", member.queue.ref.epoch.value},
+          {"Machine Version", kMachineVersionOfEmulatedRelease}};
+}
+
+// An in-sync mirror has at least the committed messages. The owner serves all readers.
+JsonMap stream_status_row(const MemberListing& member) {
+  return {{"role", is_owner(member) ? "writer" : "replica"},
+          {"node", node_name(member.catalog, member.node)},
+          {"epoch", member.queue.ref.epoch.value},
+          {"offset", reported(member, member.progress, is_owner(member) ? "offset" : "committed_offset")},
+          {"committed_offset", reported(member, member.progress, "committed_offset")},
+          {"first_offset", reported(member, member.progress, "first_offset")},
+          {"readers", is_owner(member) ? reported(member, member.progress, "readers") : JsonValue(0)},
+          {"segments", reported(member, member.progress, "segments")}};
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,35 @@
+// The state of the members of quorum queues, streams and delayed exchanges, as this node sees
+// them.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "broker/catalog/assignment/members.hpp"
+#include "broker/catalog/catalog.hpp"
+
+namespace warren::manage {
+
+// The queues with members of all vhosts, with partitions and the queues of delayed exchanges.
+std::vector<QueueId> queues_with_members(const broker::Catalog& catalog);
+
+// "queue 'q' in vhost '/'", "partition 3 of queue ..." or "delayed exchange ...".
+std::string queue_phrase(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+
+// ---- these require QueueDefinition::has_members() ----
+
+// The owner, then all other nodes with a copy, also joining ones.
+std::vector<NodeId> nodes_with_copy(const broker::QueueDefinition& queue);
+// The number of members when all changes in progress are complete.
+inline std::size_t planned_members(const broker::QueueDefinition& queue) {
+  return 1 + queue.mirrors.size() - queue.group->leaving.size();
+}
+// False while the node joins.
+bool is_member(const broker::QueueDefinition& queue, NodeId node);
+// The members that are online and have every confirmed message, without `except`.
+std::size_t serving_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId except = {});
+// Whether the node is a member, and the other serving members are no majority.
+bool is_quorum_critical(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node);
+
+}  // namespace warren::manage

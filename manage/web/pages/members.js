@@ -1,0 +1,46 @@
+// The members of a quorum queue or stream, and the forms that change them or the type of a queue.
+import m from "mithril";
+import { path, send } from "../lib/api.js";
+import { text } from "../lib/format.js";
+import { form, select } from "../lib/forms.js";
+import { hasTag } from "../lib/state.js";
+import { badge, folded, name, section } from "../lib/widgets.js";
+
+/** @type {Record<string, string>} */
+const TONES = { "in sync": "good", "catching up": "warning", down: "critical" };
+
+/** @type {Column<QueueMember>[]} */
+const COLUMNS = [
+  { title: "Partition", numeric: true, cell: (one) => one.partition },
+  { title: "Node", cell: (one) => name(one.node) },
+  { title: "Role", cell: (one) => [text(one.role), " ", one.membership !== "member" && badge(one.membership, "notice")] },
+  { title: "State", cell: (one) => badge(one.state, TONES[one.state]) },
+];
+
+/**
+ * @param {Queue} queue @param {QueueMember[]} members @param {import("../lib/table.js").LocalTable} table
+ * @param {string[]} nodes of the cluster; empty: the user may not change members
+ */
+export function membersView(queue, members, table, nodes) {
+  /** @param {string} method @param {string} action @param {string} node */
+  async function change(method, action, node) {
+    await send(method, path("queues", queue.type, queue.vhost, queue.name, "replicas", action), { node });
+    return "The change has begun.";
+  }
+  return section("Members", table.view(COLUMNS.slice(queue.partitions ? 0 : 1), members), nodes.length > 1 && form({
+    "Add member": ({ node }) => change("POST", "add", node),
+    "Delete member": async ({ node }) => (confirm(text(`Delete the copy on ${node}?`)) ? change("DELETE", "delete", node) : undefined),
+  }, select("Node", "node", nodes)));
+}
+
+/** @param {Queue} queue */
+export function convertForm(queue) {
+  if (!hasTag("administrator") || queue.type === "stream" || !queue.durable || queue.exclusive || queue.auto_delete) return null;
+  const type = queue.type === "quorum" ? "classic" : "quorum";
+  async function convert() {
+    await send("POST", path("queues", queue.vhost, queue.name, "convert"), { type });
+    return `The queue is a ${type} queue now.`;
+  }
+  const copies = type === "quorum" ? "It is replicated when its new members are in sync." : "It keeps copies only if a policy has ha-mode.";
+  return folded("Change the type", form({ [`Convert to ${type}`]: convert }, m("p.wide", `The queue keeps its messages and consumers. ${copies}`)));
+}
