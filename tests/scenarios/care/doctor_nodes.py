@@ -261,3 +261,16 @@ def setting_without_effect(cluster):
     (a,) = healthy(cluster, settings="hipe_compile = true\n")
     assert "hipe_compile" in find(a, "setting_without_effect")[0]["text"]
     repair(a, "setting_without_effect", by_hand=lambda: (cluster.folder / "care.conf").write_text(""))
+
+
+def a_quorum_queue_lacks_members(cluster):
+    """the printed commands give a quorum queue a third member, and replace one that is down"""
+    members = healthy(cluster, *["disc"] * 4)
+    a = members[0]
+    a.declare(queue="q", durable=True, arguments={"x-queue-type": "quorum", "x-quorum-initial-group-size": 2})
+    follow(a, "no_failure_tolerated")
+    lost = a.rows("list_members", "q")[-1]["node"]
+    next(node for node in members if node.name == lost).kill()
+    wait_for(lambda: len(a.running()) == 3, what="the node is down")
+    follow(a, "member_down", 1)
+    same([row["state"] for row in a.rows("list_members", "q")], ["in sync"] * 3)

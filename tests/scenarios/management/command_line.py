@@ -144,11 +144,14 @@ def line_103_memory_watermark(cluster):
 
 
 def line_105_members_of_quorum_queues(cluster):
-    """add_member and delete_member end with 69 and say that quorum queues do not exist"""
+    """add_member may be repeated; it ends with 69 for an unknown node and a classic queue, and delete_member for the last member"""
     node = single(cluster).node
     node.declare(queue="q", durable=True)
-    for command in ("add_member", "delete_member"):
-        node.ctl(command, "q", node.name, exit_code=69, output="quorum queues")
+    node.declare(queue="qq", durable=True, arguments={"x-queue-type": "quorum"})
+    node.ctl("add_member", "qq", node.name)
+    node.ctl("add_member", "qq", "absent@localhost", exit_code=69, output="node_not_running")
+    node.ctl("add_member", "q", node.name, exit_code=69, output="Cannot add members to a classic queue")
+    node.ctl("delete_member", "qq", node.name, exit_code=69, output="last_node")
 
 
 def connections_are_closed_by_pid(cluster):

@@ -51,15 +51,17 @@ def line_79_protocol_listener(cluster):
 
 
 def line_80_critical_node(cluster):
-    """no node is quorum-critical (quorum queues do not exist); the owner of a queue without an in-sync mirror is critical"""
+    """each of two members of a quorum queue is quorum-critical; the owner of a queue without an in-sync mirror is critical"""
     rabbit, b = operated(cluster, ("rabbit", "b"))
     api = Api(rabbit)
     api.put("queues/%2F/q", {"durable": True})
     api.publish("q")
     api.put("policies/%2F/p", {"pattern": "q", "definition": {"ha-mode": "all", "ha-sync-mode": "manual"}})
+    same(api.get("health/checks/node-is-quorum-critical")["status"], "ok")
+    api.put("queues/%2F/two", {"durable": True, "arguments": {"x-queue-type": "quorum"}})
+    same([queue["name"] for queue in api.get("health/checks/node-is-quorum-critical", 503)["queues"]], ["two"])
     b.stop()
     wait_for(lambda: api.send("GET", "health/checks/node-is-mirror-sync-critical").status == 503, what="a critical node")
-    same(api.get("health/checks/node-is-quorum-critical")["status"], "ok")
 
 
 def line_81_certificate_expiration(cluster):

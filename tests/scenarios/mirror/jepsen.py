@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Jepsen's RabbitMQ test of 2014 for mirrored queues: clients publish with confirms at all nodes during repeated partitions.
+"""Jepsen's RabbitMQ test of 2014 for mirrored and quorum queues: clients publish with confirms at all nodes during repeated partitions.
 
 Then the queues are drained from one node, which must have every confirmed message. Each run prints one line.
 """
@@ -16,13 +16,14 @@ import places  # noqa: F401  first
 import nodes
 from fast import drain
 from load import Consumer, History, PikaPublisher, Publisher
-from mirrored import declared
+from mirrored import declared, declared_quorum
 from nodes import wait_for
 from partitions import cut, namespaced_nodes
 
 MODES = {
     "auto": (),
     "pause_minority": ("cluster_partition_handling = pause_minority",),
+    "autoheal": ("cluster_partition_handling = autoheal",),  # mirrored queues may lose messages in it
 }
 KEPT, WORKED = "m kept", "m worked"  # the first queue has no consumer until the end
 HEALED_WITHIN = 60.0  # seconds
@@ -63,9 +64,14 @@ KINDS = (random_halves, majority_ring, single_node, one_way)
 
 
 class Test:
-    def __init__(self, cluster, count, mode, seed, pace=1.0):
+    def __init__(self, cluster, count, mode, seed, pace=1.0, is_quorum=False):
         self.chance, self.pace = random.Random(seed), pace
-        self.members = declared(declared(namespaced_nodes(cluster, "abcdefg"[:count], *MODES[mode]), KEPT), WORKED)
+        self.members = namespaced_nodes(cluster, "abcdefg"[:count], *MODES[mode])
+        if is_quorum:
+            # With five nodes, a majority of the cluster may be a minority of the second queue, and the other way round.
+            declared_quorum(declared_quorum(self.members, KEPT), WORKED, size=3)
+        else:
+            declared(declared(self.members, KEPT), WORKED)
         self.histories = {KEPT: History(), WORKED: History()}
         self.publishers = []
         for number, node in enumerate(self.members):
@@ -116,8 +122,8 @@ class Test:
         return "; ".join([*lines, f"cuts: {', '.join(self.cuts)}"])
 
 
-def run_short(cluster, mode):
-    test = Test(cluster, 3, mode, seed=None, pace=0.4)
+def run_short(cluster, mode, is_quorum=False):
+    test = Test(cluster, 3, mode, seed=None, pace=0.4, is_quorum=is_quorum)
     test.run(25)
     test.check()
 
@@ -132,13 +138,18 @@ def jepsen_with_auto(cluster):
     run_short(cluster, "auto")
 
 
+def jepsen_with_quorum_queues(cluster):
+    """quorum queues on three nodes lose no confirmed message in repeated partitions"""
+    run_short(cluster, "auto", is_quorum=True)
+
+
 def once(options, mode, seed):
     """Runs the test once. Returns whether it passed."""
-    label = f"{options.nodes} nodes, {mode}, {options.minutes:g} min, seed {seed}"
+    label = f"{options.nodes} nodes, {options.queues} queues, {mode}, {options.minutes:g} min, seed {seed}"
     cluster = nodes.Cluster()
     try:
         with cluster:
-            test = Test(cluster, options.nodes, mode, seed)
+            test = Test(cluster, options.nodes, mode, seed, is_quorum=options.queues == "quorum")
             test.run(options.minutes * 60)
             print(f"{label}: {test.summary()}", flush=True)
             test.check()
@@ -153,12 +164,13 @@ def main():
     options.add_argument("--bin", type=pathlib.Path, default=nodes.programs, help="directory of warren and warrenctl")
     options.add_argument("--nodes", type=int, default=5)
     options.add_argument("--minutes", type=float, default=3)
-    options.add_argument("--mode", choices=(*MODES, "both"), default="both", help="cluster_partition_handling")
+    options.add_argument("--mode", choices=(*MODES, "both"), default="both", help="cluster_partition_handling; both: the first two")
+    options.add_argument("--queues", choices=("mirrored", "quorum"), default="mirrored")
     options.add_argument("--runs", type=int, default=1, help="runs of each mode")
     options.add_argument("--seed", type=int, default=int(time.time()) % 100000, help="seed of the first run")
     options = options.parse_args()
     nodes.programs = options.bin
-    modes = tuple(MODES) if options.mode == "both" else (options.mode,)
+    modes = tuple(MODES)[:2] if options.mode == "both" else (options.mode,)
     good = [once(options, mode, options.seed + run) for run in range(options.runs) for mode in modes]
     print(f"{good.count(True)} passed, {good.count(False)} failed, 0 skipped")
     return 0 if all(good) else 1

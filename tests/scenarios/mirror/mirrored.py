@@ -74,6 +74,22 @@ def declared(members, queue="m", **keys):
     return members
 
 
+def members_of(node, queue="m"):
+    """Returns the short names of the members that are online and in sync, such as 'ab'."""
+    return "".join(sorted(row["node"].split("@")[0] for row in node.rows("list_members", queue) if row["state"] == "in sync"))
+
+
+def await_members(node, members, queue="m"):
+    wait_for(lambda: members_of(node, queue) == members, what=f"{node.short} lists {members} as the in-sync members of {queue}")
+
+
+def declared_quorum(members, queue="m", size=None):
+    """Declares a quorum queue at the first of the nodes; without `size`, it has as many members."""
+    arguments = {"x-queue-type": "quorum", "x-quorum-initial-group-size": size or len(members)}
+    members[0].declare(queue=queue, durable=True, arguments=arguments)
+    return members
+
+
 def fill(node, bodies, queue="m"):
     """Publishes these bodies as persistent messages and checks their confirms."""
     channel = confirming(node.channel())

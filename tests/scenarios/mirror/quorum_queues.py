@@ -1,0 +1,136 @@
+"""Quorum queues: members, conversion, and what clients see when members fail."""
+
+import contextlib
+
+from clients import confirming
+from load import Consumer, History, Publisher
+from mirrored import await_members, confirmed, declared_quorum, drained, fill, members_of, numbered
+from nodes import same, wait_for
+
+OLD = numbered(50, "old")
+
+
+def three(empty_cluster):
+    return empty_cluster.form("disc", "disc", "disc")
+
+
+@contextlib.contextmanager
+def undisturbed_clients(publishing, consuming):
+    """Gives a function that waits for further confirms. In the end the clients must have noticed nothing."""
+    history = History()
+    publisher, consumer = Publisher(history, [publishing], "m", 0), Consumer(history, [consuming], "m")
+
+    def await_confirms():
+        wanted = len(history.confirmed) + 60
+        wait_for(lambda: len(history.confirmed) > wanted, what="messages flow")
+
+    publisher.start()
+    consumer.start()
+    await_confirms()
+    yield await_confirms
+    await_confirms()
+    publisher.finish()
+    wait_for(lambda: not history.lost(), what="the consumer has all messages")
+    consumer.finish()
+    history.check()
+    same((history.nacked, history.reconnects, consumer.cancels), (0, 0, 0), "nacks, reconnects and cancels")
+
+
+def members_are_added_and_removed(cluster):
+    """a queue keeps its messages while all its members are replaced; the last member stays"""
+    a, b, c = three(cluster)
+    declared_quorum([a])
+    fill(a, OLD)
+    a.ctl("check_if_node_is_quorum_critical", exit_code=69, output="queue 'm' in vhost '/' would lose quorum")
+    a.ctl("delete_member", "m", a.name, exit_code=69, output="last_node")
+    c.ctl("add_member", "m", b.name)
+    same(c.rows("grow", c.name, "even"), [{"vhost": "/", "name": "m", "size": 3, "result": "ok"}])
+    a.ctl("await_online_quorum_plus_one")
+    a.ctl("verify_queue", "m")
+    b.ctl("delete_member", "m", a.name)
+    same(members_of(b), "bc")
+    b.ctl("shrink", b.name, output="ok")
+    await_members(c, "c")
+    a.ctl("peek", "m", "2", output="old1")
+    same(drained(a), OLD, "the messages")
+
+
+def conversion_under_load(cluster):
+    """a classic queue becomes a quorum queue and a classic one again, and its clients notice nothing"""
+    a, b, c = three(cluster)
+    a.declare(queue="m", durable=True)
+    with undisturbed_clients(b, c) as await_confirms:
+        for kind, members in (("quorum", 3), ("classic", 0), ("quorum", 3)):
+            b.ctl("convert_queue", "m", kind)
+            [(listed_kind, listed)] = b.queues(columns=("type", "members"))
+            same((listed_kind, len(listed)), (kind, members))
+            await_confirms()
+
+
+def owners_change_without_nacks(cluster):
+    """publishes get no nack and consumers stay when the owner is drained, the queue is transferred, or its owner is killed"""
+    a, b, c = declared_quorum(three(cluster))
+    with undisturbed_clients(b, c) as await_confirms:
+        a.ctl("drain")
+        wait_for(lambda: b.queues(columns=("leader",)) in ([b.name], [c.name]), what="another node owns the queue")
+        a.ctl("revive")
+        await_members(a, "abc")
+        a.ctl("transfer_queue", "m", a.name)
+        await_confirms()
+        a.kill()
+
+
+def a_minority_neither_confirms_nor_delivers(cluster):
+    """one of two members serves nobody although the cluster has a majority, and continues when the other one is back"""
+    a, b, c = three(cluster)
+    declared_quorum([a])
+    a.ctl("add_member", "m", b.name)
+    fill(a, OLD)
+    consumer, publisher = a.channel(), confirming(c.channel())
+    consumer.call("basic.qos", prefetch_count=1)
+    consumer.consume("m")
+    first = consumer.expect("basic.deliver")
+    b.kill()
+    cluster.await_running(a, c)
+    same(c.queues(columns=("state",)), ["minority"])
+    publisher.publish("m", b"refused")
+    assert not confirmed(publisher), "a minority has confirmed"
+    consumer.send("basic.ack", delivery_tag=first.delivery_tag)
+    consumer.expect_silence(1.5)
+    b.start()
+    same(consumer.expect("basic.deliver", within=15).body, OLD[1])
+    fill(c, [b"new"])
+
+
+def any_majority_has_all_messages_after_a_crash(cluster):
+    """all nodes are killed; without the owner, the others have every confirmed message, also a transient one"""
+    a, b, c = declared_quorum(three(cluster))
+    fill(b, OLD)
+    confirming(a.channel()).publish_confirmed("m", b"transient")
+    for node in (a, b, c):
+        node.kill()
+    for node in [b.launch(), c.launch()]:
+        node.await_serving()
+    same(drained(c), [*OLD, b"transient"], "the messages")
+    a.start()
+    await_members(a, "abc")
+    a.ctl("verify_queue", "m")
+
+
+def force_boot_lets_one_member_serve(cluster):
+    """after force_boot the only remaining member serves its copy, and the others join it when they return"""
+    a, b, c = declared_quorum(three(cluster))
+    fill(a, OLD)
+    for node in (c, a, b):
+        node.freeze()
+    for node in (c, a, b):
+        node.kill()
+    c.launch().await_operators()
+    wait_for(lambda: c.ctl_code("force_boot") == 0, what="force_boot is accepted")
+    c.await_serving()
+    await_members(c, "c")
+    fill(c, [b"new"])
+    a.start()
+    b.start()
+    await_members(c, "abc")
+    same(drained(c), [*OLD, b"new"], "the messages")
