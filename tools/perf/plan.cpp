@@ -21,6 +21,7 @@ struct Draft {
   std::vector<std::string> uris;
   std::vector<std::string> publish_uris;
   std::vector<std::string> queue_arguments;
+  std::vector<std::string> consumer_arguments;
   std::string churn;
 };
 
@@ -91,6 +92,7 @@ void add_topology_options(CLI::App& app, Draft& draft) {
   add_list(app, "--bind", plan.bind_keys, "a binding key instead of made-up ones; repeated, queues take turns");
   add_list(app, "--key", plan.keys, "a routing key instead of made-up ones; repeated, messages take turns");
   add_list(app, "--queue-argument", draft.queue_arguments, "NAME=VALUE for queue.declare; may be repeated");
+  add_list(app, "--consumer-argument", draft.consumer_arguments, "the same for basic.consume");
   app.add_flag("--durable", plan.durable, "durable queues and exchange");
   app.add_flag("--auto-delete", plan.auto_delete, "delete queues with their last consumer");
   app.add_flag_callback(
@@ -205,6 +207,9 @@ Result<Plan, std::string> read_plan(const std::vector<std::string>& arguments) {
   for (const std::string& argument : draft.queue_arguments)
     if (!add_argument(argument, plan.queue_arguments))
       return fmt::format("--queue-argument: '{}' is not NAME=VALUE", argument);
+  for (const std::string& argument : draft.consumer_arguments)
+    if (!add_argument(argument, plan.consumer_arguments))
+      return fmt::format("--consumer-argument: '{}' is not NAME=VALUE", argument);
   for (const auto& [uris, to] :
        {std::pair{&draft.uris, &plan.addresses}, {&draft.publish_uris, &plan.publish_addresses}})
     if (auto read = read_addresses(*uris, draft.address, *to); !read) return std::move(read.error());

@@ -53,6 +53,7 @@ struct Plan {
 
   std::uint64_t ack_every = 0;  // 0: the broker expects no acks
   std::uint16_t prefetch = 0;
+  amqp::Table consumer_arguments;
   bool check = true;
   bool allow_loss = false;
 

@@ -141,6 +141,9 @@ class Warren(Node):
     def restart(self):
         self.start(None)
 
+    def in_sync_members(self, queue):
+        return sum(row["state"] == "in sync" for row in json.loads(self.ctl("list_members", queue, "--formatter", "json")))
+
     def is_leader(self):
         return json.loads(self.ctl("cluster_status", "--formatter", "json")).get("leader") == self.name
 
@@ -169,6 +172,10 @@ class RabbitMQ(Node):
     def restart(self):
         script = self.serve("rabbitmq-server")
         self.pid = next(pid for pid in (script, *children(script)) if "beam" in pathlib.Path(f"/proc/{pid}/comm").read_text())
+
+    def in_sync_members(self, queue):
+        rows = json.loads(self.ctl("list_queues", "name", "online", "--formatter", "json"))
+        return sum(len(row["online"]) for row in rows if row["name"] == queue)
 
     def is_leader(self):
         """Mirrored queues need no leader."""

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures how long a mirrored queue confirms nothing after its owner's node is killed, in Warren and in RabbitMQ 3.13.7.
+"""Measures how long a mirrored or quorum queue confirms nothing after its owner's node is killed, in Warren and in RabbitMQ 3.13.7.
 
 The publisher and the consumer are at the two other nodes. The gap ends with the first confirm of a message that was published after the
 kill. Fails if Warren nacks a message, loses one or enqueues one twice, or if its median gap is not the shorter one.
@@ -37,17 +37,55 @@ class Failover:
     repeated: int  # delivered twice without the redelivered flag
 
 
-def fail_over(owner, others, stop=signal.SIGKILL):
-    """Declares a queue at `owner`, and ends that node while the queue is in use. The node is running again afterwards."""
+def queue_in_use(owner, publishing, consuming, is_quorum):
+    """Declares a queue with three copies. Returns its name, and its running publisher and consumer."""
     queue, history = f"failover{next(QUEUE_NUMBERS)}", History()
     client = Client(owner)
-    client.channel(1).call("queue.declare", queue=queue, durable=True)
+    client.channel(1).call("queue.declare", queue=queue, durable=True, arguments={"x-queue-type": "quorum"} if is_quorum else {})
     client.close_socket()
-    wait_for(lambda: owner.in_sync_mirrors(queue) == len(others), 60, "the mirrors are in sync")
-    publisher, consumer = Publisher(history, others[:1], queue, 0, window=1000, rate=1000.0), Consumer(history, others[-1:], queue)
+    wait_for(lambda: owner.in_sync_members(queue) == 3 if is_quorum else owner.in_sync_mirrors(queue) == 2, 60, "the copies are in sync")
+    publisher, consumer = Publisher(history, [publishing], queue, 0, window=1000, rate=1000.0), Consumer(history, [consuming], queue)
     publisher.start()
     consumer.start()
     wait_for(lambda: len(history.confirmed) > CONFIRMS_BEFORE, what="messages flow")
+    return queue, publisher, consumer
+
+
+def delete_queue(node, queue):
+    client = Client(node)
+    client.channel(1).call("queue.delete", queue=queue)
+    client.close_socket()
+
+
+def node_that(first, is_leader):
+    """Returns the Raft leader or another node, and the remaining nodes."""
+    chosen = wait_for(lambda: next((node for node in first.members if node.is_leader() == is_leader), None), what="a leader")
+    return chosen, [node for node in first.members if node is not chosen]
+
+
+def member_pause_ms(first, is_leader, stop):
+    """The longest wait for a confirm of a quorum queue when a member other than the owner is killed or frozen."""
+    member, (owner, other) = node_that(first, is_leader and isinstance(first, Warren))
+    queue, publisher, consumer = queue_in_use(owner, owner, other, is_quorum=True)
+    publisher.slowest = 0.0
+    os.kill(member.pid, stop)
+    stopped_at = time.monotonic()
+    wait_for(lambda: publisher.history.first_confirm(stopped_at + 0.2), 60, "a confirm")
+    publisher.finish()
+    consumer.finish()
+    if stop == signal.SIGSTOP:
+        os.kill(member.pid, signal.SIGCONT)
+    else:
+        member.restart()
+    wait_for(lambda: owner.in_sync_members(queue) == 3, 60, "the member is back")
+    delete_queue(owner, queue)
+    return publisher.slowest * 1000
+
+
+def fail_over(owner, others, stop=signal.SIGKILL, is_quorum=False):
+    """Declares a queue at `owner`, and ends that node while the queue is in use. The node is running again afterwards."""
+    queue, publisher, consumer = queue_in_use(owner, others[0], others[-1], is_quorum)
+    history = publisher.history
     os.kill(owner.pid, stop)
     stopped_at = time.monotonic()
     confirmed_at = wait_for(lambda: history.first_confirm(stopped_at), 60, "a confirm")
@@ -57,17 +95,14 @@ def fail_over(owner, others, stop=signal.SIGKILL):
     wait_for(lambda: not history.lost() or time.monotonic() > deadline, 20, "the consumer has all messages")
     consumer.finish()
     repeated = sum(count > 1 for count in history.unflagged.values())
-    client = Client(others[0])
-    client.channel(1).call("queue.delete", queue=queue)
-    client.close_socket()
+    delete_queue(others[0], queue)
     owner.restart()
     return Failover((confirmed_at - stopped_at) * 1000, history.nacked + len(history.errors), len(history.lost()), repeated)
 
 
-def fail_over_at(first, is_leader, stop=signal.SIGKILL):
+def fail_over_at(first, is_leader, stop=signal.SIGKILL, is_quorum=False):
     """The owner is the Raft leader or another node."""
-    owner = wait_for(lambda: next((node for node in first.members if node.is_leader() == is_leader), None), what="a leader")
-    return fail_over(owner, [node for node in first.members if node is not owner], stop)
+    return fail_over(*node_that(first, is_leader), stop, is_quorum)
 
 
 def report(name, failovers):
@@ -84,19 +119,21 @@ def main():
     options.add_argument("--bin", type=pathlib.Path, default=BUILD, help="folder of warren and warrenctl")
     options.add_argument("--times", type=int, default=50, help="kills of Warren, half of them of the Raft leader (50)")
     options.add_argument("--peer-times", type=int, default=10, help="kills of RabbitMQ, and orderly stops of Warren (10)")
+    options.add_argument("--quorum", action="store_true", help="a quorum queue instead of a mirrored one")
     options = options.parse_args()
+    end_owner = functools.partial(fail_over_at, is_quorum=options.quorum)
     print("| owner's node | times | gap in ms, p50 | p99 | nacked | lost | enqueued twice |\n| --- |" + " ---: |" * 6)
     with mirrored(functools.partial(Warren, programs=options.bin.resolve())) as first:
-        kills = [fail_over_at(first, number % 2 == 0) for number in range(options.times)]
+        kills = [end_owner(first, number % 2 == 0) for number in range(options.times)]
         median_ms = report("Warren, `kill -9`", kills)
         report("of these, the Raft leader", kills[::2])
         if options.peer_times:
-            report("Warren, orderly stop", [fail_over_at(first, n % 2 == 0, signal.SIGTERM) for n in range(options.peer_times)])
+            report("Warren, orderly stop", [end_owner(first, n % 2 == 0, signal.SIGTERM) for n in range(options.peer_times)])
     is_good = not any(one.nacked or one.lost or one.repeated for one in kills)
     if options.peer_times:
         subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
         with mirrored(RabbitMQ) as first:
-            is_good &= median_ms < report("RabbitMQ 3.13.7, `kill -9`", [fail_over_at(first, False) for _ in range(options.peer_times)])
+            is_good &= median_ms < report("RabbitMQ 3.13.7, `kill -9`", [end_owner(first, False) for _ in range(options.peer_times)])
     return int(not is_good)
 
 

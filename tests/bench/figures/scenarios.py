@@ -5,18 +5,21 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import os
+import signal
 import subprocess
 import time
 import typing
 import urllib.request
 
 from brokers import BUILD, mirrored, output_of, three_nodes
-from failover import fail_over_at
+from failover import fail_over_at, member_pause_ms
 from nodes import wait_for
 
 ACKED = "--acks 100 --prefetch 1000"
 EACH_ACKED = "--body 1024 --acks 1 --prefetch 1000 --backlog 20000"
 SAFE = f"--persistent --durable --body 1024 {ACKED}"
+QUORUM = "--queue-argument x-queue-type=quorum"
+STREAM = "--queue-argument x-queue-type=stream"
 GIBIBYTE = "--persistent --durable --body 16384 --confirms 200 --count 65536 --consumers 0 --no-check"
 
 
@@ -55,8 +58,8 @@ def delivered(name, meaning, arguments, **more):
     return Scenario(name, meaning, "delivered/s", load("delivered_per_s", arguments), **more)
 
 
-def confirms(in_flight):
-    return load("confirmed_per_s", f"{SAFE} --confirms {in_flight}")
+def confirms(in_flight, more=""):
+    return load("confirmed_per_s", f"{SAFE} --confirms {in_flight} {more}")
 
 
 def start_ms(node, _):
@@ -80,6 +83,27 @@ def drain(node, _):
     backlog = "--prefix backlog --durable --body 128 --count 1000000"
     node.load(f"{backlog} --consumers 0 --confirms 50000 --keep")
     return node.load(f"{backlog} --publishers 0 --no-declare {ACKED}")["delivered_per_s"]
+
+
+def stream_backlog(readers):
+    """Each reader reads all messages. The figure is their sum."""
+
+    def measure(node, seconds):
+        count = int(seconds * 100_000)
+        node.load(f"{SAFE} {STREAM} --prefix log --count {count} --consumers 0 --confirms 1000 --keep")
+        reading = f"--publishers 0 --consumers {readers} --no-declare --consumer-argument x-stream-offset=first"
+        # The check would take the messages of a second reader for duplicates.
+        return node.load(f"{SAFE} --prefix log --count {count * readers} {reading} {'--no-check' * (readers > 1)}")["delivered_per_s"]
+
+    return measure
+
+
+def quorum_failover(node, _):
+    return fail_over_at(node, False, is_quorum=True).gap_ms
+
+
+def member_pause(name, meaning, is_leader, stop):
+    return Scenario(name, meaning, "ms", lambda node, _: member_pause_ms(node, is_leader, stop), mirrored)
 
 
 def backlog_rate(node, _):
@@ -191,6 +215,18 @@ SCENARIOS = [
     Scenario("n_ha1000", "1,000 in flight", "confirmed/s", confirms(1000), mirrored, limit="logs"),
     Scenario("n_ha_p50", "the same, latency to the consumer, p50", "µs", load("latency_us/p50", f"{SAFE} --confirms 1000"), mirrored),
     Scenario("n_kill", "kill -9 of the owner's node until the next confirm", "ms", lambda node, _: fail_over_at(node, False).gap_ms, mirrored),
+    # The policy of these nodes does not apply to quorum queues and streams.
+    Scenario("qq1", "3 nodes, quorum queue, 1 in flight", "confirmed/s", confirms(1, QUORUM), mirrored),
+    Scenario("qq100", "100 in flight", "confirmed/s", confirms(100, QUORUM), mirrored),
+    Scenario("qq1000", "1,000 in flight", "confirmed/s", confirms(1000, QUORUM), mirrored),
+    Scenario("qq_kill", "kill -9 of the owner's node until the next confirm", "ms", quorum_failover, mirrored),
+    member_pause("qq_dead", "longest wait for a confirm when another member is killed", False, signal.SIGKILL),
+    member_pause("qq_dead_leader", "the same, and it is Warren's Raft leader", True, signal.SIGKILL),
+    member_pause("qq_frozen", "when another member is frozen", False, signal.SIGSTOP),
+    member_pause("qq_frozen_leader", "the same, and it is Warren's Raft leader", True, signal.SIGSTOP),
+    Scenario("s1000", "3 nodes, stream with a reader, 1,000 in flight", "confirmed/s", confirms(1000, STREAM), mirrored),
+    Scenario("s_read", "read a backlog", "delivered/s", stream_backlog(1), mirrored),
+    Scenario("s_read10", "ten readers, in all", "delivered/s", stream_backlog(10), mirrored),
     Scenario("t_start", "with TLS, HTTP and metrics: start", "ms", start_ms, complete, is_fresh=True),
     Scenario("t_idle", "resident memory when idle", "MB", idle_mb, complete, is_fresh=True),
     delivered("t_plain", "1 KiB, each acked", EACH_ACKED, setup=complete),

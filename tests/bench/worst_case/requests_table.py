@@ -13,6 +13,8 @@ NOT_RUN = {
     "ends the broker or its clients": "stop_app start_app stop shutdown drain revive reset force_reset close_all_connections "
     "close_all_user_connections close_user_connections suspend_listeners resume_listeners",
     "needs a stopped broker or a lost cluster": "change_cluster_node_type force_boot restore",
+    "needs a quorum queue or a stream": "add_member delete_member convert_queue list_members quorum_status peek "
+    "reclaim_quorum_memory add_replica delete_replica restart_stream stream_status",
     "does not end": "log_tail_stream wait",
     "measured with its own input": "delete_vhost import_definitions join_cluster forget_cluster_node sync_queue cancel_sync_queue "
     "sync_state verify_queue transfer_queue run_queue_action",
@@ -27,7 +29,7 @@ VALUES = {
     "value": "{}", "reason": "test", "count": "1", "protocol": "amqp", "within": "1", "unit": "days", "type": "all",
     "properties": "{}", "routing_key": "k0", "payload": "x", "payload_encoding": "string", "ackmode": "ack_requeue_true",
     "encoding": "auto", "level": "info", "hostname": "localhost", "shell": "bash", "users": "user", "tags": "",
-    "expression": "node().",
+    "expression": "node().", "strategy": "all",
 }  # fmt: skip
 OWN_VALUES = {
     "get_messages": {"count": "1000"},

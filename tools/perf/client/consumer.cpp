@@ -24,7 +24,9 @@ PerfConsumer::PerfConsumer(const Plan& plan, std::size_t index, const std::strin
 
 void PerfConsumer::start(const Topology& topology) {
   const std::string name = topology.queue_name(queue_);
-  connection_.call<amqp::BasicConsumeOk>(kChannel, amqp::BasicConsume{.queue = name, .no_ack = plan_.ack_every == 0});
+  connection_.call<amqp::BasicConsumeOk>(
+      kChannel,
+      amqp::BasicConsume{.queue = name, .no_ack = plan_.ack_every == 0, .arguments = plan_.consumer_arguments});
 }
 
 void PerfConsumer::read(std::uint64_t now_ns) {
