@@ -65,7 +65,7 @@ spec:
             exec: {command: [sh, -c, "warrenctl -q check_running && warrenctl -q check_ready_for_clients"]}
             periodSeconds: 2
             timeoutSeconds: 2
-          lifecycle: {preStop: {exec: {command: [warrenctl, -t, "120", await_online_synchronized_mirror]}}}
+          lifecycle: {preStop: {exec: {command: [sh, -c, "warrenctl -t 60 await_online_quorum_plus_one; warrenctl -t 60 await_online_synchronized_mirror"]}}}
           resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
