@@ -13,6 +13,7 @@ namespace {
 
 // These need one view of all consumers of the queue.
 std::string_view obstacle_of(const QueueDefinition& queue) {
+  if (queue.type == QueueType::stream) return "it is a stream";
   if (queue.exclusive()) return "it is exclusive";
   if (queue.auto_delete) return "it is auto-delete";
   if (queue.arguments.find("x-expires") != nullptr) return "it has x-expires";

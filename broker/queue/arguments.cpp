@@ -133,7 +133,8 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
     const Value* value = arguments.find(row.name);
     if (value == nullptr) continue;
     if (ArgumentError error = row.check(*value, arguments))
-      return precondition_failed(invalid(row.name, where) + ": " + *error);
+      // A detail that names the argument is the whole text.
+      return precondition_failed(error->ends_with(row.name) ? *error : invalid(row.name, where) + ": " + *error);
     row.apply(*value, settings);
   }
   for (const std::string_view name : type.not_arguments)

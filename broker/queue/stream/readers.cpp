@@ -53,14 +53,13 @@ void StreamReaders::wake(Line line) {
 
 void StreamReaders::add(const Consume& consume, const Now& now, QueueEffects& effects) {
   auto arguments = parse_reader_arguments(consume.arguments, now.wall_s);
-  if (!arguments || (!readers_.empty() && (consume.exclusive || readers_.begin()->second.consumer.exclusive)))
+  if (!arguments)
     return effects.events.push_back({consume.session, ConsumeRefused{log_.ref(), consume.channel, consume.consumer}});
   while (++last_slot_ == 0 || readers_.contains(ConsumerSlot(last_slot_))) {}
   Reader& reader = readers_[ConsumerSlot(last_slot_)];
   reader.consumer = {consume.session, consume.channel, consume.consumer, ConsumerSlot(last_slot_)};
   reader.consumer.window_bytes = limits::kConsumerWindowBytes;
   reader.consumer.unacked_max = consume.prefetch;
-  reader.consumer.exclusive = consume.exclusive;
   reader.arguments = *std::move(arguments);
   lines_[starting].push_back(reader);
   if (reader.arguments.start.kind == ReaderStart::Kind::offset) start(reader, now, effects);

@@ -81,10 +81,11 @@ void StreamLog::drop_from_memory(Position from, Position end) {
 }
 
 void StreamLog::remove(Position from, Position end) {
-  if (visit(from, end, [](const LogPiece&) { return false; })) return;
+  // The records name only these positions: the disk may have divergent messages at other ones.
+  const PositionSet removed = positions_in(from, end);
   body_bytes_ -= sum_body_bytes(from, end);
   drop_from_memory(from, end);
-  storage_->on_run_removed(0, from, end - 1, is_durable_);
+  for (const PositionRange& range : removed.ranges()) storage_->on_run_removed(0, range.first, range.last, is_durable_);
   body_bytes_ += sum_body_bytes(from, end);
 }
 
@@ -141,15 +142,15 @@ QueueContents StreamLog::take_contents() {
   return contents;
 }
 
-PositionSet StreamLog::positions() const {
+PositionSet StreamLog::positions_in(Position from, Position end) const {
   PositionSet positions;
-  visit(1, ~Position{0}, [&](const LogPiece& piece) {
+  visit(from, end, [&](const LogPiece& piece) {
     const auto [first, last] = piece.range;
-    if (piece.messages() == last - first + 1)
+    if (piece.chunk == nullptr || piece.chunk->live == piece.chunk->last - piece.first + 1)
       positions.append(first, last);
     else
       for (Position position = first; position <= last; ++position)
-        if (!piece.chunk->removed.test(position - first)) positions.append(position, position);
+        if (!piece.chunk->removed.test(position - piece.first)) positions.append(position, position);
     return true;
   });
   return positions;

@@ -85,7 +85,7 @@ class StreamLog final : public QueueMessages {
 
   std::size_t levels() const override { return 1; }
   void load(QueueContents contents) override;
-  PositionSet positions() const override;
+  PositionSet positions() const override { return positions_in(1, ~Position{0}); }
   void for_each_in_memory(const Visit& visit) const override;
   const ChunkIndex* chunks() const override { return &storage_->chunks(); }
   QueueMeta meta() const override { return storage_->meta(ref_.id, next_position_); }
@@ -104,6 +104,7 @@ class StreamLog final : public QueueMessages {
   std::size_t index_of(Position position) const {
     return in_memory_.partition_point([position](const QueuedMessage& one) { return one.position < position; });
   }
+  PositionSet positions_in(Position from, Position end) const;
   // Of all pieces that overlap from..end-1.
   std::uint64_t sum_body_bytes(Position from, Position end) const;
   void drop_from_memory(Position from, Position end);
