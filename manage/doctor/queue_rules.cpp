@@ -91,6 +91,16 @@ class QueueRules {
       });
   }
 
+  void examine_retention() {
+    if (settings_.max_age_ms || settings_.max_length_bytes || stats_.ready == 0) return;
+    add("stream_without_retention", Severity::notice, [&] {
+      return Problem{"is a stream without retention, and grows until the disks are full.",
+                     {{"Keep its messages for a limited time, such as 30 days.",
+                       {ctl_command({"set_stream_retention_policy", "-p", vhost()}, {queue_.name, "30D"})},
+                       "the older messages of the stream"}}};
+    });
+  }
+
   void examine_losses() {
     if (has_requeue_loop())
       add("requeue_loop", Severity::warning, [&] {
@@ -189,17 +199,8 @@ class QueueRules {
            now.deliver + now.deliver_no_ack == before.deliver + before.deliver_no_ack;
   }
 
-  // Only one policy applies to a queue, so the new one repeats the settings of the present one.
   broker::PolicyDefinition mirror_policy() const {
-    broker::PolicyDefinition policy;
-    if (const auto* present =
-            policy_ ? catalog_.find_policy(queue_.vhost, broker::PolicyKind::user, policy_->user) : nullptr) {
-      policy.definition = present->definition;
-      policy.priority = present->priority + (present->priority < INT64_MAX ? 1 : 0);
-    }
-    policy.name = fmt::format("mirror-queue-{}", queue_.ref.id.value);
-    policy.pattern = exact_pattern(queue_.name);
-    policy.apply_to = broker::ApplyTo::queues;
+    broker::PolicyDefinition policy = own_policy(catalog_, queue_, "mirror-queue");
     policy.definition.set(broker::kMirrorModeKey, "exactly");
     policy.definition.set(broker::kMirrorParamsKey, std::int64_t{2});
     policy.definition.set("ha-sync-mode", "automatic");
@@ -226,6 +227,21 @@ std::string exact_pattern(std::string_view name) {
   return pattern + '$';
 }
 
+broker::PolicyDefinition own_policy(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                    std::string_view purpose) {
+  broker::PolicyDefinition policy;
+  policy.name = fmt::format("{}-{}", purpose, queue.ref.id.value);
+  policy.pattern = exact_pattern(queue.name);
+  policy.apply_to = broker::ApplyTo::queues;
+  const auto effective = catalog.policy_of(queue.ref.id);
+  if (const auto* present =
+          effective ? catalog.find_policy(queue.vhost, broker::PolicyKind::user, effective->user) : nullptr) {
+    policy.definition = present->definition;
+    policy.priority = present->priority + (present->priority < INT64_MAX && present->name != policy.name ? 1 : 0);
+  }
+  return policy;
+}
+
 Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem) {
   problem.text = fmt::format("{} {}", subject_of(catalog, queue), problem.text);
   problem.vhost = vhost_name(catalog, queue.vhost);
@@ -250,7 +266,7 @@ void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems)
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   QueueRules rules(examined, problems);
   rules.examine_mirrors();
-  rules.examine_consumers();
+  examined.queue.stream() != nullptr ? rules.examine_retention() : rules.examine_consumers();
   rules.examine_losses();
   if (!examined.definition.is_hidden()) rules.examine_dead_letter_target();
   find_partition_problems(examined, problems);

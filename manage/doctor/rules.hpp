@@ -69,6 +69,9 @@ std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefini
 Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem);
 // Returns a regular expression that matches only this name.
 std::string exact_pattern(std::string_view name);
+// Returns a policy for this queue alone. Only one policy applies to a queue, so it repeats the keys of the present one.
+broker::PolicyDefinition own_policy(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                    std::string_view purpose);
 // Returns the command that sets this policy.
 std::string set_policy_command(std::string_view vhost, const broker::PolicyDefinition& policy);
 // Returns a remedy that keeps the messages for an exchange, which may be missing, in a new queue.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/queue/stream/stream_queue.hpp"
 #include "manage/members/member_state.hpp"
 
 namespace warren::manage {
@@ -24,6 +25,13 @@ JsonValue reported(const MemberListing& member, const JsonMap& numbers, std::str
   return value == nullptr ? JsonValue("") : *value;
 }
 
+const broker::StreamLog* stream_log(const QueueListing& listing) {
+  return listing.queue == nullptr || listing.queue->stream() == nullptr ? nullptr : &listing.queue->stream()->log();
+}
+
+// -1 before the first message, as in RabbitMQ.
+JsonValue last_before(broker::Offset end) { return static_cast<std::int64_t>(end) - 1; }
+
 }  // namespace
 
 JsonValue member_progress(const QueueListing& listing) {
@@ -36,6 +44,11 @@ JsonValue member_progress(const QueueListing& listing) {
       committed = std::min(committed, copy.durable);
   }
   JsonMap progress{{"copies", std::move(copies)}, {"committed", committed}, {"readers", listing.stats->consumers}};
+  if (const broker::StreamLog* log = stream_log(listing))
+    progress.insert({{"offset", last_before(log->end())},
+                     {"committed_offset", committed_offset_cell(listing)},
+                     {"first_offset", first_offset_cell(listing)},
+                     {"segments", segments_cell(listing)}});
   return progress;
 }
 
@@ -51,6 +64,29 @@ JsonValue members_cell(const QueueListing& listing) {
 JsonValue online_cell(const QueueListing& listing) {
   if (!listing.definition.has_members()) return "";
   return sorted_node_names(listing.catalog, broker::online_members(listing.catalog, listing.definition));
+}
+
+JsonValue first_offset_cell(const QueueListing& listing) {
+  const broker::StreamLog* log = stream_log(listing);
+  return log == nullptr ? JsonValue() : JsonValue(log->offsets().first());
+}
+
+JsonValue committed_offset_cell(const QueueListing& listing) {
+  const broker::StreamLog* log = stream_log(listing);
+  return log == nullptr ? JsonValue() : last_before(log->offsets().committed());
+}
+
+JsonValue segments_cell(const QueueListing& listing) {
+  const broker::StreamLog* log = stream_log(listing);
+  return log == nullptr ? JsonValue() : JsonValue(log->chunks()->size() + (log->messages_in_memory() == 0 ? 0 : 1));
+}
+
+JsonValue readers_cell(const QueueListing& listing) {
+  if (stream_log(listing) == nullptr) return {};
+  JsonMap readers;
+  for (const NodeId node : broker::members_of(listing.definition))
+    readers[node_name(listing.catalog, node)] = node == listing.definition.owner ? listing.queue->stats().consumers : 0;
+  return readers;
 }
 
 bool is_in_minority(const QueueListing& listing) {

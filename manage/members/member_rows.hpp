@@ -15,6 +15,11 @@ JsonValue member_progress(const QueueListing& listing);
 JsonValue leader_cell(const QueueListing& listing);
 JsonValue members_cell(const QueueListing& listing);
 JsonValue online_cell(const QueueListing& listing);
+// Null unless the queue is a stream whose owner has answered. Segments are chunks, and one for the messages in memory.
+JsonValue first_offset_cell(const QueueListing& listing);
+JsonValue committed_offset_cell(const QueueListing& listing);
+JsonValue segments_cell(const QueueListing& listing);
+JsonValue readers_cell(const QueueListing& listing);
 // Whether the state is "minority": some members are online, but they may not serve.
 bool is_in_minority(const QueueListing& listing);
 

@@ -11,11 +11,15 @@
 #include "base/work_budget.hpp"
 #include "broker/catalog/policies/erlang_terms.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
+#include "broker/queue/stream/reader_arguments.hpp"
+#include "broker/queue/stream/stream_type.hpp"
 #include "manage/definitions/warnings.hpp"
+#include "manage/doctor/rules.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/policy_rows.hpp"
+#include "manage/members/member_changes.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/service/amqp_values.hpp"
 #include "manage/service/arguments.hpp"
@@ -93,6 +97,19 @@ RequestStep list_policies(const JsonMap& arguments, const AdminContext& context)
   return list_in_vhosts(arguments, context, [](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
     return policy_rows(catalog, vhost.name, kKind);
   });
+}
+
+RequestStep set_stream_retention(const JsonMap& arguments, const AdminContext& context) {
+  const auto streams = named_member_queues(arguments, context, broker::QueueType::stream, "set the retention of");
+  if (!streams) return AdminResult(streams.error());
+  const std::string_view age = text_of(arguments, "max_age");
+  if (!broker::parse_interval_ms(age))
+    return AdminResult(invalid_argument("invalid_max_age: give a number and one of the units Y, M, D, h, m and s"));
+  broker::PolicyDefinition policy =
+      own_policy(context.catalog, *context.catalog.queue(streams->front()), "stream-retention");
+  policy.definition.set(broker::kMaxAgeKey, age);
+  if (const auto error = broker::check_new_policy(policy)) return AdminResult(admin_error(*error));
+  return propose(broker::SetPolicy{vhost_in(arguments), std::move(policy)});
 }
 
 // Policies that are compared with a name, as many in each step as its work allows.
@@ -183,6 +200,12 @@ const Operation kPolicyOperations[] = {
      .banner = "Listing policies that match \"{name}\" in vhost \"{vhost}\" ...",
      .columns = kPolicyColumns,
      .run = list_matching_policies},
+    {.name = "set_stream_retention_policy",
+     .meaning = "Sets a policy for one stream, with a max-age such as 7D and the other keys of its present policy",
+     .arguments = {{"queue"}, {"max_age"}},
+     .takes_vhost = true,
+     .banner = "Setting retention policy of stream queue {queue} to {max_age} ...",
+     .run = set_stream_retention},
     {.name = "set_operator_policy",
      .meaning = "Sets limits that policies and arguments cannot exceed, for names that match a pattern",
      .arguments = {{"name"}, {"pattern"}, {"definition", Presence::required, ValueType::json}},

@@ -52,7 +52,7 @@ interface Exchange extends Declared { type: string }
 interface Queue extends Declared, Depth {
   node: string; state: string; consumers?: number; memory?: number; effective_policy_definition?: Table;
   slave_nodes?: string[]; synchronised_slave_nodes?: string[]; consumer_details?: Consumer[]; partitions?: number;
-  type: string; members?: string[]; online?: string[];
+  type: string; members?: string[]; online?: string[]; first_offset?: number; committed_offset?: number;
 }
 interface QueueMember { node: string; role: string; membership: string; state: string; partition?: number }
 interface Partition {

@@ -31,7 +31,6 @@ std::string_view why_unsupported(std::string_view name) {
   static const Unsupported kAll[] = {
       {"Warren does not have RabbitMQ's stream protocol",
        {"add_super_stream", "delete_super_stream", "list_stream_connections"}},
-      {"set a policy with max-age or max-length-bytes instead", {"set_stream_retention_policy"}},
       {"Warren runs no shovels and federation links",
        {"shovel_status", "delete_shovel", "restart_shovel", "federation_status", "restart_federation_link"}},
       {"Warren does not run on Erlang",

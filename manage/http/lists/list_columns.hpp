@@ -27,6 +27,7 @@ inline const ColumnSpecs kQueueColumns = {
     "message_bytes_paged_out", "message_bytes_ram", "message_bytes_persistent",
     unless_empty("leader"), unless_empty("members"), unless_empty("online"),
     unless_null("messages_dlx"), unless_null("delivery_limit"),
+    unless_null("first_offset"), unless_null("committed_offset"), unless_null("segments"), unless_null("readers"),
     command_only("slave_pids"), command_only("synchronised_slave_pids"),
     unless_null("partitions"), unless_null("slave_nodes"), unless_null("synchronised_slave_nodes"), "vhost", "node"};
 

@@ -69,6 +69,7 @@ function detailsView(queue) {
     Type: name(queue.type),
     State: [stateBadge(queue.state), features(queue)],
     ...(queue.partitions ? { Partitions: count(queue.partitions) } : { Owner: name(queue.node), Mirrors: mirrorsOf(queue) }),
+    ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
     Arguments: pairs(queue.arguments),
     "From policies": pairs(queue.effective_policy_definition),
   }));

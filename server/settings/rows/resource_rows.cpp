@@ -58,7 +58,7 @@ constexpr SettingRow kUnusedRows[] = {
     ignored("shovel.*", "Warren has no shovels"),
     ignored("amqp_client.*", "Warren connects to no other broker"),
     rejected("message_interceptors.*", "Warren has no interceptors"),
-    rejected("stream.*", "Warren has no streams"),
+    rejected("stream.*", "Warren serves streams only over AMQP 0-9-1"),
     rejected("mqtt.*", "Warren has no MQTT"),
     rejected("web_mqtt.*", "Warren has no MQTT"),
     rejected("stomp.*", "Warren has no STOMP"),

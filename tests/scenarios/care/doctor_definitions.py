@@ -168,6 +168,16 @@ def vhost_queue_limit(cluster):
     repair(a, "vhost_queue_limit")
 
 
+def stream_without_retention(cluster):
+    """the stream gets an age limit, and keeps its messages"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True, arguments={"x-queue-type": "stream"})
+    fill(a, [b"x", b"y"], "q")
+    repair(a, "stream_without_retention", loses=True)
+    found = json.loads(a.ctl("browse_queue", "q", "--offset", "1", "--since", "1h", "--formatter", "json"))
+    same([(one["offset"], one["payload"]) for one in found["messages"]], [(1, "y")])
+
+
 def tracing_on(cluster):
     """tracing ends"""
     (a,) = healthy(cluster)

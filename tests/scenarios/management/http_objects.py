@@ -133,12 +133,13 @@ def line_53_unknown_ackmode(cluster):
 
 
 def line_54_purge(cluster):
-    """a purge empties the queue (streams do not exist: declaring one gets 400)"""
+    """a purge empties the queue; that of a stream gets 400"""
     api = with_queue(single(cluster))
     api.publish("q")
     api.delete(f"{QUEUE}/contents")
     same(api.messages("q"), [])
-    api.fails("PUT", "queues/%2F/s", {"durable": True, "arguments": {"x-queue-type": "stream"}}, 400, "stream")
+    api.put("queues/%2F/s", {"durable": True, "arguments": {"x-queue-type": "stream"}})
+    api.fails("DELETE", "queues/%2F/s/contents", None, 400, "stream")
 
 
 def line_55_tags_of_a_vhost(cluster):

@@ -192,7 +192,7 @@ const Rejected kRejected[] = {
     {"auth_oauth2.resource_server_id = mq", "Warren has no OAuth"},
     {"default_queue_type = quorum", "Warren has no quorum queues"},
     {"cluster_formation.peer_discovery_backend = consul", "classic_config, dns or k8s"},
-    {"stream.listeners.tcp.1 = 5552", "Warren has no streams"},
+    {"stream.listeners.tcp.1 = 5552", "Warren serves streams only over AMQP 0-9-1"},
     {"ssl_options.crl_check = true", "Warren reads no revocation lists"},
 };
 
