@@ -2,6 +2,11 @@
 broker_sources = files(
   'counts/client_counts.cpp',
   'counts/counts.cpp',
+  'delayed/delay_headers.cpp',
+  'delayed/delayed_commands.cpp',
+  'delayed/delayed_exchange.cpp',
+  'delayed/delayed_messages.cpp',
+  'delayed/delayed_queue.cpp',
   'exchange/exchange_type.cpp',
   'exchange/route_cache.cpp',
   'exchange/router.cpp',

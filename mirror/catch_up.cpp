@@ -88,14 +88,14 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
   while (progress.unacked_bytes < window && !progress.loading) {
     if (!progress.rate_limiter.try_acquire(catch_up_rate(progress, now.instant_ms), now.instant_ms)) return;
     if (!progress.collected.empty()) {
-      send_collected(progress, now, effects);
+      send_collected(progress, queue.stored_time(now), effects);
       continue;
     }
     // Messages may have been paged out after the search had passed their chunk. Catch-up therefore ends only after a
     // search that began at the first chunk and found nothing, in chunks or in memory.
     const bool looks_at_all = progress.next_chunk == std::pair<Level, Position>{};
     if (read_next_chunk(progress, queue, effects)) return;
-    collect_missing(progress, queue, now);
+    collect_missing(progress, queue, queue.stored_time(now));
     if (progress.collected.empty() && looks_at_all) return finish_catch_up(progress, queue, effects);
   }
 }

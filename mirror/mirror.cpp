@@ -223,7 +223,7 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   if (inserted) memory_bytes_ += entry->second.message->footprint_bytes();
   if (!inserted || stale) return true;
   if (!durable_ || !last_message_->traits().persistent) return true;
-  const WallMs deadline = to_wall(entry->second.deadline, now);
+  const WallMs deadline = to_wall(entry->second.deadline, stored_time(now));
   if (gets_new_positions_ && (storage().chunks().size() >= kBacklogChunksMin || storage().offsets() != nullptr))
     effects.wal.enqueue_backlog(ref_.id, position, entry->second.message, deadline);
   else
@@ -297,7 +297,7 @@ void Mirror::log_chunk_replacement(const ChunkStart& chunk, Position last, const
   for (auto at = messages_.lower_bound(chunk.second); at != messages_.end() && at->first <= last; ++at) {
     const QueuedMessage& queued = at->second;
     if (level_of(queued) != chunk.first || !queued.message->traits().persistent) continue;
-    effects.wal.enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now));
+    effects.wal.enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, stored_time(now)));
   }
 }
 

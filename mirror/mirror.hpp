@@ -79,6 +79,10 @@ class Mirror final : public broker::QueueMessages {
   const broker::ChunkIndex* chunks() const override { return storage_ == nullptr ? nullptr : &storage_->chunks(); }
   broker::QueueMeta meta() const override;
   const broker::SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
+  Now stored_time(const Now& now) const override { return storage_ == nullptr ? now : storage_->stored_time(now); }
+  void record_clock(const Now& now, broker::WalRecordWriter& wal) override {
+    storage().record_clock(ref_.id, now, wal);
+  }
   broker::MemoryUse memory() const override { return {memory_bytes_, 0}; }
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<broker::ChunkWrite>& writes) override;

@@ -40,7 +40,8 @@ bool Mirror::flush_to_chunks(Position first, Position last, std::size_t bytes_ma
     bytes += queued.message->footprint_bytes();
     // Read before this call makes the body shared.
     const bool shared = queued.message->shared();
-    by_level[level].push_back({queued.message, queued.position, to_wall(queued.deadline, now), false, shared});
+    by_level[level].push_back(
+        {queued.message, queued.position, to_wall(queued.deadline, stored_time(now)), false, shared});
   }
   for (std::size_t number = 0; number < by_level.size(); ++number) {
     const broker::ChunkKey level{ref_.id, static_cast<Level>(number), 0};

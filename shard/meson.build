@@ -1,6 +1,8 @@
 shard_sources = files(
   'catalog_replica.cpp',
   'controller_host.cpp',
+  'delayed/clock_recorder.cpp',
+  'delayed/due_publishes.cpp',
   'events/event_publisher.cpp',
   'events/exchange_history.cpp',
   'events/internal_publisher.cpp',

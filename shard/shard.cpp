@@ -212,6 +212,7 @@ void Shard::collect_effects(ShardEffects& effects) {
 
 void Shard::collect_storage_effects(ShardEffects& effects) {
   if (!settings_.storage.enabled) return;
+  if (!reconciler_.clocks().idle()) reconciler_.clocks().record(queues_, now_, host_effects().wal);
   effects.wal_needs_sync = wal_tracker_.needs_sync();
   if (std::optional<ByteBuffer> write = wal_tracker_.take_write()) effects.wal_writes.push_back(*std::move(write));
   std::vector<broker::ChunkRequest>& requests = store_scheduler_.chunk_requests();
@@ -228,7 +229,7 @@ Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
   Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
-                           reconciler_.kept_deadline(), order_barriers_.deadline(),
+                           reconciler_.kept_deadline(), reconciler_.clocks().deadline(), order_barriers_.deadline(),
                            queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
                            queries_.deadline(now), sessions_.deadline(), resender_.deadline()});
   if (controller_) next = std::min(next, controller_->deadline(now));

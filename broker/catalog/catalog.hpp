@@ -132,6 +132,11 @@ class Catalog {
   const QueueDefinition* find_queue(VhostId vhost, std::string_view name) const {
     return definition_of(topology_.queue(vhost, name));
   }
+  // The hidden queue of the exchange with this name; null unless that is a delayed exchange.
+  const QueueDefinition* find_delayed_queue(VhostId vhost, std::string_view name) const {
+    const Exchange* holder = find_exchange(vhost, name);
+    return holder == nullptr ? nullptr : definition_of(holder->delayed_queue);
+  }
   const QueueDefinition* queue(QueueId id) const { return definition_of(topology_.queue(id)); }
 
   // The ids of their first partitions.
@@ -190,7 +195,7 @@ class Catalog {
   void for_each_queue(VhostId vhost, Visit&& visit) const {
     topology_.for_each_queue(vhost, [&](const QueueRecord& queue) { visit(queue.definition); });
   }
-  // Visits hidden partitions too.
+  // Visits hidden partitions and the queues of delayed exchanges too.
   template <class Visit>
   void for_each_queue_and_partition(VhostId vhost, Visit&& visit) const {
     for_each_queue(vhost, visit);
@@ -213,6 +218,7 @@ class Catalog {
   class PolicyCommands;     // policies/policy_commands.hpp
   class PartitionCommands;  // assignment/partition_commands.hpp
   class MemberCommands;     // assignment/member_commands.hpp
+  class DelayedCommands;    // broker/delayed/delayed_commands.hpp
   class NodeCommands;       // nodes.hpp
   class TopologyCommands;   // topology_commands.hpp
 

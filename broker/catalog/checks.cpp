@@ -6,6 +6,7 @@
 #include "base/password.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
+#include "broker/delayed/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/settings.hpp"
@@ -208,6 +209,12 @@ CheckError check_feature(const Catalog& catalog, const Feature& feature) {
 
 namespace {
 
+bool needs_delays(const Command& command) {
+  if (const auto* declare = std::get_if<DeclareExchange>(&command)) return is_delayed(declare->exchange);
+  const auto* set = std::get_if<SetPolicy>(&command);
+  return set != nullptr && set->policy.definition.find(kMaxDelayedKey) != nullptr;
+}
+
 // Other commands about partitions need a partitioned queue.
 bool needs_partitions(const Command& command) {
   if (const auto* declare = std::get_if<DeclareQueue>(&command))
@@ -233,6 +240,7 @@ CheckError check_feature(const Catalog& catalog, const Command& command) {
     return check_feature(catalog, kSlowPasswordHash);
   if (std::holds_alternative<ReassignMirrors>(command)) return check_feature(catalog, kChangesInParts);
   const auto* policy = std::get_if<SetPolicy>(&command);
+  if (needs_delays(command)) return check_feature(catalog, kQuorumQueues);
   if (needs_partitions(command)) return check_feature(catalog, kPartitionedQueues);
   if (policy != nullptr && !federation_key(policy->policy).empty()) return check_feature(catalog, kFederationPolicies);
   return {};

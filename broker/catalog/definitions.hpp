@@ -202,8 +202,10 @@ struct QueueDefinition {
     return type == QueueType::quorum || type == QueueType::stream || type == QueueType::delayed;
   }
   bool is_partition() const { return static_cast<bool>(partitioning->first); }
-  // Whether this is a partition that clients cannot name.
-  bool is_hidden() const { return partitioning->number != 0; }
+  // Whether it holds the messages of the delayed exchange with the same name.
+  bool is_delayed() const { return type == QueueType::delayed; }
+  // Whether clients cannot name it.
+  bool is_hidden() const { return partitioning->number != 0 || is_delayed(); }
   // The id by which clients and operators know the queue.
   QueueId whole_id() const { return is_partition() ? partitioning->first : ref.id; }
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }

@@ -9,6 +9,7 @@
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
+#include "broker/delayed/delayed_commands.hpp"
 
 namespace warren::broker {
 namespace {
@@ -81,15 +82,16 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
   }
   if (CheckError error = check_new_node(catalog_, command)) return error;
   MemberCommands members(catalog_, changes_);
-  std::vector<QueueRecord*> memberships;
+  std::vector<QueueId> memberships;
   if (known != catalog_.nodes_.end()) {
-    memberships = members.shared_with((*known)->id);
+    for (const QueueRecord* queue : members.shared_with((*known)->id)) memberships.push_back(queue->definition.ref.id);
     // The node rejoins without its data. Durable queues that only it had stay defined, but have no node.
     NodeRemoved lost{std::move(**known)};
     catalog_.nodes_.erase(known);
     Assigner(catalog_, changes_).remove_node(lost.node.id, NodeExit::removal);
     remove_process_state(lost.node.id);
     PartitionCommands(catalog_, changes_).replace_lost(lost.node.id);
+    DelayedCommands(catalog_, changes_).replace_lost(lost.node.id);
     changes_.push_back(std::move(lost));
   }
   const NodeId id = catalog_.counters_.node = next_member(catalog_.counters_.node, catalog_.nodes_);
@@ -145,6 +147,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   if (another || !counted) Assigner(catalog_, changes_).add_node(node->id);
   members.on_node_up(node->id);
   members.on_generation_joined(node->id);
+  if (another && !restarted) DelayedCommands(catalog_, changes_).on_new_node(*node);
   return {};
 }
 
@@ -232,6 +235,7 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
   catalog_.nodes_.erase(found);
   Assigner(catalog_, changes_).remove_node(command.node, NodeExit::removal);
   PartitionCommands(catalog_, changes_).replace_lost(command.node);
+  DelayedCommands(catalog_, changes_).replace_lost(command.node);
   catalog_.topology_.remove_queues([&](const QueueRecord& queue) { return belongs_to(queue.definition, command.node); },
                                    changes_);
   catalog_.topology_.delete_unused(changes_);

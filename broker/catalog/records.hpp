@@ -48,7 +48,8 @@ struct Exchange {
   bool is_default() const { return definition.name.empty(); }
 
   ExchangeDefinition definition;
-  const ExchangeTypeInfo* type_info = nullptr;
+  const ExchangeTypeInfo* type_info = nullptr;  // see routing_type_of()
+  QueueRecord* delayed_queue = nullptr;         // null: it holds no messages
   std::unique_ptr<ExchangeType> type;
   mutable PolicyList::Match policy;  // may be outdated: see Catalog::policy_of()
   BindingsFrom outgoing;

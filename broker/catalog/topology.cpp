@@ -8,6 +8,7 @@
 #include "base/work_budget.hpp"
 #include "broker/catalog/binding_identity.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/delayed/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
 
 namespace warren::broker {
@@ -142,10 +143,11 @@ void Topology::insert(ExchangeDefinition definition) {
   auto exchange = std::make_unique<Exchange>();
   exchange->definition = std::move(definition);
   const amqp::Table& arguments = exchange->definition.arguments;
-  exchange->type_info = find_exchange_type(exchange->definition.type);
+  const ExchangeTypeInfo& declared = *find_exchange_type(exchange->definition.type);
   // Stored arguments may be invalid by today's rules.
-  const bool valid = arguments.empty() || !exchange->type_info->check_arguments(arguments);
-  exchange->type = exchange->type_info->make(valid ? arguments : amqp::Table{});
+  const bool valid = arguments.empty() || !declared.check_arguments(arguments);
+  exchange->type_info = valid ? routing_type_of(exchange->definition) : &declared;
+  exchange->type = declared.make(valid ? arguments : amqp::Table{});
   add_names(exchange->definition.vhost).exchanges.insert(hash_text(exchange->definition.name), exchange.get());
   const std::uint64_t hash = hash_number(exchange->definition.id.value);
   exchanges_.insert(hash, std::move(exchange));
@@ -162,6 +164,7 @@ void Topology::remove(Exchange& exchange, Changes& changes) {
   exchange.type.reset();
   while (!exchange.outgoing.empty()) remove(exchange.outgoing.front(), changes);
   while (!exchange.incoming.empty()) remove(exchange.incoming.front(), changes);
+  if (exchange.delayed_queue != nullptr) remove(*exchange.delayed_queue, changes);
   names_of(exchange.definition.vhost)->exchanges.erase(hash_text(exchange.definition.name), exchange);
   const auto last_hold = exchanges_.erase(hash_number(exchange.definition.id.value), exchange);
   changes.push_back(ExchangeDeleted{std::move(exchange.definition)});
@@ -215,8 +218,8 @@ void Topology::remove_vhost(VhostId vhost, Changes& changes) {
   const std::vector<Exchange*> exchanges = choose(names->exchanges, all, exchange_id);
   for (Exchange* exchange : exchanges) exchange->type.reset();  // as in remove_all()
   for (QueueRecord* queue : choose(names->queues, all, queue_id)) remove(*queue, changes);
-  for (QueueRecord* orphan : choose(names->hidden, all, queue_id)) remove(*orphan, changes);
   remove_all(exchanges, changes);
+  for (QueueRecord* orphan : choose(names->hidden, all, queue_id)) remove(*orphan, changes);
   names_.erase(hash_number(vhost.value), *names);
 }
 
@@ -277,6 +280,9 @@ void Topology::insert(QueueDefinition definition, PolicyList::Match policy) {
   if (queue->definition.is_hidden()) {
     names.hidden.insert(hash, queue.get());
     ++hidden_count_;
+    // The manifest of a ram node has no exchanges.
+    Exchange* holder = queue->definition.is_delayed() ? exchange(names.vhost, queue->definition.name) : nullptr;
+    if (holder != nullptr && is_delayed(holder->definition)) holder->delayed_queue = queue.get();
   } else {
     names.queues.insert(hash_text(queue->definition.name), queue.get());
     if (queue->definition.is_partition()) mark_partitioned(queue->definition.ref.id);

@@ -92,7 +92,8 @@ class Topology {
 
   void remove(Binding& binding, Changes& changes);
   void remove(Exchange& exchange, Changes& changes);
-  // Hidden partitions are removed with partition 0. The functions with a filter never select one by itself.
+  // Hidden partitions are removed with partition 0, and a delayed queue with its exchange. The functions with a filter
+  // never select one by itself.
   void remove(QueueRecord& queue, Changes& changes);
   // Removes at most `budget` bindings and queues, and reduces it. Returns whether the queue is deleted.
   bool remove_within_budget(std::size_t& budget, QueueRecord& queue, Changes& changes);
@@ -118,7 +119,7 @@ class Topology {
     VhostId vhost;
     HashIndex<Exchange*> exchanges;
     HashIndex<QueueRecord*> queues;
-    HashIndex<QueueRecord*> hidden;  // partitions, by identity
+    HashIndex<QueueRecord*> hidden;  // partitions and delayed queues, by identity
   };
   struct ExclusiveOwner {
     SessionRef session;

@@ -7,6 +7,8 @@
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
+#include "broker/delayed/delayed_commands.hpp"
+#include "broker/delayed/delayed_exchange.hpp"
 
 namespace warren::broker {
 namespace {
@@ -83,6 +85,7 @@ CheckError Catalog::TopologyCommands::execute(const DeclareExchange& command) {
   }
   if (CheckError error = check_new_exchange(wanted, vhost->definition.name)) return error;
   add_exchange(wanted);
+  if (is_delayed(wanted)) DelayedCommands(catalog_, changes_).add_queue(wanted);
   return {};
 }
 

@@ -110,6 +110,8 @@ class ExchangeType {
   ExchangeType& operator=(const ExchangeType&) = delete;
 
   RouteDependence dependence() const { return dependence_; }
+  // For an exchange that looks at the message before its bindings do.
+  void depend_on_message() { dependence_ = RouteDependence::message; }
   // Number of messages that the exchange stores for later bindings; 0 for most types.
   std::uint64_t history_size() const { return history_size_; }
 

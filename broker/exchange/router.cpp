@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "broker/delayed/delay_headers.hpp"
 #include "broker/partitions/partitions.hpp"
 
 namespace warren::broker {
@@ -153,6 +154,9 @@ bool Router::visit_exchange(const Exchange& exchange, const RoutingInput& input,
   bool done = true;
   if (exchange.is_default()) {
     find_queues_by_name(exchange.definition.vhost, input.keys());
+  } else if (exchange.delayed_queue != nullptr && requested_delay_ms(input.properties()) != 0) {
+    walk_.dependence = RouteDependence::message;
+    walk_.queues.push_back(exchange.delayed_queue->definition.ref);
   } else {
     walk_.dependence = std::max(walk_.dependence, exchange.type->dependence());
     RouteSink sink(walk_.queues, walk_.matched_exchanges, work);

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 
+#include "broker/delayed/delayed_exchange.hpp"
+
 namespace warren::broker {
 namespace {
 
-constexpr std::array<const ExchangeTypeInfo*, 10> kTypes{
+constexpr std::array<const ExchangeTypeInfo*, 11> kTypes{
     &kDirectExchange,          //
     &kFanoutExchange,          //
     &kTopicExchange,           //
@@ -17,6 +19,7 @@ constexpr std::array<const ExchangeTypeInfo*, 10> kTypes{
     &kModulusHashExchange,     //
     &kRecentHistoryExchange,   //
     &kFederationUpstream,      //
+    &kDelayedExchange,         //
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/delayed/delayed_exchange.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/state/argument_table.hpp"
 #include "broker/queue/storage/contents.hpp"
@@ -158,6 +159,10 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
   settings.auto_delete = definition.auto_delete;
   settings.has_members = definition.has_members();
   settings.durable = definition.durable && !definition.exclusive();
+  if (definition.is_delayed()) {
+    settings.max_length = delayed_limit(definition.arguments, policy);
+    return settings;
+  }
   if (!definition.arguments.empty()) add_arguments(definition, settings);
   if (policy != nullptr && definition.type == QueueType::stream)
     add_stream_policy(*policy, settings);

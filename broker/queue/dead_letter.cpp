@@ -28,12 +28,6 @@ std::string_view name_of(DeathReason reason) {
   return "";
 }
 
-amqp::Properties properties_of(const Message& message) {
-  Result<amqp::Properties, amqp::DecodeError> properties = amqp::decode_properties(message.properties());
-  WARREN_CHECK(properties.ok(), "the properties of a message were checked when it was published");
-  return std::move(*properties);
-}
-
 bool names_text(const Table& table, std::string_view name) {
   const Value* value = table.find(name);
   return value != nullptr && value->text() != nullptr;
@@ -128,6 +122,12 @@ void record_death_summary(Table& headers, std::string_view which, const Message&
 std::string_view as_short_string(std::string_view text) { return text.substr(0, limits::kShortStringBytesMax); }
 
 }  // namespace
+
+amqp::Properties properties_of(const Message& message) {
+  Result<amqp::Properties, amqp::DecodeError> properties = amqp::decode_properties(message.properties());
+  WARREN_CHECK(properties.ok(), "the properties of a message were checked when it was published");
+  return std::move(*properties);
+}
 
 std::vector<std::string> last_routing_keys(const Message& message) {
   return keys_of(message, properties_of(message).headers, true);

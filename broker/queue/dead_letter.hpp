@@ -6,12 +6,16 @@
 #include <string_view>
 #include <vector>
 
+#include "amqp/properties.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/queue/settings.hpp"
 
 namespace warren::broker {
+
+// Requires: they were checked when the message was published.
+amqp::Properties properties_of(const Message& message);
 
 // Returns the keys by which the message was last routed, with CC and BCC.
 std::vector<std::string> last_routing_keys(const Message& message);

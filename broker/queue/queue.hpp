@@ -31,6 +31,7 @@ struct QueueStats {
   std::uint64_t footprint_bytes = 0;  // messages included; a message in several queues counts in each
   // Part of `unacked`: messages that no client has, and that wait until their dead letters are confirmed.
   std::uint64_t unconfirmed_dead = 0;
+  std::int64_t overdue_ms = 0;  // of a delayed queue: for how long its first message has been due
 };
 
 // Where the messages of a queue are, and what they are.

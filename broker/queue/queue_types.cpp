@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "broker/delayed/delayed_queue.hpp"
 #include "broker/queue/stream/stream_type.hpp"
 #include "broker/queue/types/classic_queue.hpp"
 #include "broker/queue/types/unavailable_queue.hpp"
@@ -18,9 +19,8 @@ struct QueueTypeRow {
 
 // The last row stands for all types that have none.
 constexpr QueueTypeRow kQueueTypeRows[] = {
-    {QueueType::classic, kClassicType, &kClassicQueue},
-    {QueueType::quorum, "quorum", &kQuorumQueue},
-    {QueueType::stream, "stream", &kStreamQueue},
+    {QueueType::classic, kClassicType, &kClassicQueue},  {QueueType::quorum, "quorum", &kQuorumQueue},
+    {QueueType::stream, "stream", &kStreamQueue},        {QueueType::delayed, "delayed", &kDelayedQueue},
     {QueueType::unknown, "unknown", &kUnavailableQueue},
 };
 
@@ -33,7 +33,10 @@ const QueueTypeRow& queue_type_row(Key key, Key QueueTypeRow::*member) {
 
 std::string_view queue_type_name(QueueType type) { return queue_type_row(type, &QueueTypeRow::type).name; }
 
-QueueType queue_type_named(std::string_view name) { return queue_type_row(name, &QueueTypeRow::name).type; }
+QueueType queue_type_named(std::string_view name) {
+  const QueueType type = queue_type_row(name, &QueueTypeRow::name).type;
+  return type == QueueType::delayed ? QueueType::unknown : type;  // only an exchange creates one
+}
 
 bool is_supported(QueueType type) { return &queue_type_info(type) != &kUnavailableQueue; }
 

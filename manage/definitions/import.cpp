@@ -16,6 +16,7 @@
 #include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
+#include "broker/delayed/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
@@ -303,7 +304,7 @@ class ImportReader::Reader {
     const ObjectKey key{vhost, exchange.name};
     if (type_of_exchange(key) != nullptr) return;
     fail_if(object, broker::check_new_exchange(exchange, vhost));
-    exchanges_[key] = broker::find_exchange_type(exchange.type);
+    exchanges_[key] = broker::routing_type_of(exchange);
     add(ImportStage::exchanges, broker::DeclareExchange{std::move(exchange)}, std::move(vhost));
   }
 

@@ -20,6 +20,7 @@ constexpr broker::StatsInterval kStalledIntervals = 6;
 constexpr std::uint64_t kLoopRequeuesMin = 10;
 
 Remedy remedy_for(const ExaminedReplay& replay) {
+  if (replay.is_delayed) return {"Make sure that the exchange exists, has a majority, and is below its limit."};
   switch (replay.obstacle) {
     case ReplayObstacle::owner_away: return {"Start the queue's owner, or repair the link to it."};
     case ReplayObstacle::rejected: return {"The queue rejects them. Add consumers, or raise its length limit."};
@@ -250,11 +251,13 @@ Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinitio
 
 void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems) {
   problems.add("divergent_messages", Severity::warning, [&] {
-    Problem problem{fmt::format("Node {} has {} messages for queue '{}' in vhost '{}' from the losing side of a "
+    Problem problem{fmt::format("Node {} has {} messages for {} '{}' in vhost '{}' from the losing side of a "
                                 "partition, which it has not republished yet.",
-                                examined.node, examined.messages, examined.queue, examined.vhost),
+                                examined.node, examined.messages, examined.is_delayed ? "delayed exchange" : "queue",
+                                examined.queue, examined.vhost),
                     {remedy_for(examined)},
                     std::string(examined.vhost)};
+    if (examined.is_delayed) return problem;
     if (examined.obstacle == ReplayObstacle::owner_away || examined.obstacle == ReplayObstacle::rejected)
       problem.remedies.push_back({"If no message is needed, delete the queue.",
                                   {ctl_command({"delete_queue", "-p", examined.vhost}, {examined.queue})},
@@ -264,6 +267,7 @@ void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems)
 }
 
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
+  if (examined.definition.is_delayed()) return find_delayed_problems(examined, problems);
   QueueRules rules(examined, problems);
   rules.examine_mirrors();
   examined.queue.stream() != nullptr ? rules.examine_retention() : rules.examine_consumers();

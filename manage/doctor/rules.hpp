@@ -33,6 +33,7 @@ struct ExaminedReplay {
   std::string_view queue;
   std::uint64_t messages = 0;
   ReplayObstacle obstacle = ReplayObstacle::none;
+  bool is_delayed = false;  // `queue` names a delayed exchange
 };
 
 // On the node that has the messages.
@@ -41,6 +42,8 @@ void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems)
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On the owner of each partition; find_queue_problems() calls it.
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
+// On the owner of a delayed queue; likewise.
+void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On each shard.
 void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
 // These three run on each reachable node.

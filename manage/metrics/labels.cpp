@@ -86,6 +86,11 @@ void write_labels(const PeerStats& peer, std::string& out) { LabelWriter(out).ad
 
 void write_labels(const VhostStats& vhost, std::string& out) { LabelWriter(out).add("vhost", vhost.definition.name); }
 
+void write_labels(const DelayedStats& exchange, std::string& out) {
+  const broker::QueueDefinition& queue = exchange.held.definition;
+  LabelWriter(out).add("vhost", vhost_name(exchange.held.catalog, queue.vhost)).add("exchange", queue.name);
+}
+
 void write_labels(const ExchangeStats& exchange, std::string& out) {
   const broker::ExchangeDefinition& definition = exchange.exchange.definition;
   LabelWriter(out)

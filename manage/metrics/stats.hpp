@@ -83,6 +83,10 @@ struct MemberStats {
 struct VhostStats {
   const broker::VhostDefinition& definition;
 };
+// A delayed exchange whose messages this node owns.
+struct DelayedStats {
+  const QueueListing& held;
+};
 struct ExchangeStats {
   const broker::Catalog& catalog;
   const broker::Exchange& exchange;

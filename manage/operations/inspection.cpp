@@ -66,13 +66,29 @@ Result<std::vector<QueueId>, AdminError> selected_partitions(const broker::Queue
   return selected;
 }
 
-// Returns a query to the owner of the queue, or those of its partitions. The user needs the rights of a consumer.
-Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& arguments, const AdminContext& context) {
-  const std::string_view name = text_of(arguments, "queue");
+// The user needs the rights of a consumer. An exchange holds messages for the queues of all its readers, so it needs
+// more.
+Result<const broker::QueueDefinition*, AdminError> inspected_queue(const JsonMap& arguments,
+                                                                   const AdminContext& context) {
+  const bool is_delayed = arguments.contains("exchange");
+  const std::string_view name = text_of(arguments, is_delayed ? "exchange" : "queue");
   if (auto error = unknown_vhost(arguments, context)) return *std::move(error);
   if (auto error = check_permission(arguments, context, Permission::read, name)) return *std::move(error);
-  const broker::QueueDefinition* queue = context.catalog.find_queue(vhost_id_in(arguments, context), name);
-  if (queue == nullptr) return missing_object("queue", name, arguments);
+  if (is_delayed)
+    if (auto error = check_permission(arguments, context, Permission::configure, name)) return *std::move(error);
+  const VhostId vhost = vhost_id_in(arguments, context);
+  const broker::QueueDefinition* queue =
+      is_delayed ? context.catalog.find_delayed_queue(vhost, name) : context.catalog.find_queue(vhost, name);
+  if (queue == nullptr) return missing_object(is_delayed ? "delayed exchange" : "queue", name, arguments);
+  return queue;
+}
+
+// Returns a query to the owner of the queue, or those of its partitions.
+Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& arguments, const AdminContext& context) {
+  const auto found = inspected_queue(arguments, context);
+  if (!found) return found.error();
+  const broker::QueueDefinition* queue = *found;
+  const std::string_view name = queue->name;
   if (auto error = broker::check_type_supported(*queue, vhost_in(arguments)))
     return AdminError{error->text, kUnavailable, "unsupported", {}};
   if (queue->exclusive() && !context.user.empty())
@@ -113,7 +129,7 @@ RequestStep browse_queue(const JsonMap& arguments, const AdminContext& context) 
 std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& arguments, const AdminContext& context) {
   MessageQuery& job = query.messages;
   if (job.action == JobAction::purge) {
-    if (!job.filter.empty() || job.count != 0) return std::nullopt;
+    if (!job.filter.empty() || job.count != 0 || context.catalog.queue(query.queue)->is_delayed()) return std::nullopt;
     return invalid_argument("give a filter or a count; purge_queue removes all messages");
   }
   // A client reaches any queue by its name through the default exchange.
@@ -189,6 +205,17 @@ constexpr Option kNewerThan{.name = "newer_than", .value = "age", .meaning = "th
 constexpr Option kInPartition{
     .name = "partition", .value = "number", .meaning = "only this partition of the queue", .type = ValueType::integer};
 
+constexpr Option kBrowsedCount{
+    .name = "count", .value = "number", .meaning = "at most this many messages (20)", .type = ValueType::integer};
+constexpr Option kAfterCursor{
+    .name = "after", .value = "cursor", .meaning = "continue behind the message with this cursor"};
+constexpr Option kTruncate{.name = "truncate",
+                           .value = "bytes",
+                           .meaning = "show only the first bytes of each payload (4096)",
+                           .type = ValueType::integer};
+constexpr Option kDryRun{.name = "dry_run", .meaning = "only count the messages"};
+constexpr Option kNoWaitForJob{.name = "no_wait", .meaning = "do not wait for the end; see list_message_jobs"};
+
 const std::initializer_list<Option> kJobOptions = {
     kHasHeaders,
     kHasKey,
@@ -198,8 +225,8 @@ const std::initializer_list<Option> kJobOptions = {
     kInPartition,
     {.name = "count", .value = "number", .meaning = "at most this many messages", .type = ValueType::integer},
     {.name = "rate", .value = "number", .meaning = "at most this many messages per second", .type = ValueType::integer},
-    {.name = "dry_run", .meaning = "only count the messages"},
-    {.name = "no_wait", .meaning = "do not wait for the end; see list_message_jobs"}};
+    kDryRun,
+    kNoWaitForJob};
 
 const Operation kInspectionOperations[] = {
     {.name = "browse_queue",
@@ -211,11 +238,8 @@ const Operation kInspectionOperations[] = {
                  kOlderThan,
                  kNewerThan,
                  kInPartition,
-                 {.name = "count",
-                  .value = "number",
-                  .meaning = "at most this many messages (20)",
-                  .type = ValueType::integer},
-                 {.name = "after", .value = "cursor", .meaning = "continue behind the message with this cursor"},
+                 kBrowsedCount,
+                 kAfterCursor,
                  {.name = "offset",
                   .value = "number",
                   .meaning = "begin at this offset of a stream",
@@ -223,10 +247,7 @@ const Operation kInspectionOperations[] = {
                  {.name = "since",
                   .value = "time",
                   .meaning = "begin at this time of arrival in a stream: an age, or seconds since 1970"},
-                 {.name = "truncate",
-                  .value = "bytes",
-                  .meaning = "show only the first bytes of each payload (4096)",
-                  .type = ValueType::integer}},
+                 kTruncate},
      .takes_vhost = true,
      .shape = ResultShape::tables,
      .banner = "Browsing queue '{queue}' in vhost '{vhost}' ...",
@@ -297,6 +318,34 @@ const Operation kInspectionOperations[] = {
      .run = cancel_message_job,
      .required_tag = RequiredTag::management,
      .routes = {{"DELETE", "/api/message-jobs/{vhost}/{queue}", respond_done}}},
+    {.name = "browse_delayed",
+     .meaning = "Shows messages that a delayed exchange holds, and changes nothing",
+     .arguments = {{"exchange"}},
+     .options = {kHasHeaders, kHasKey, kHasText, kBrowsedCount, kAfterCursor, kTruncate},
+     .takes_vhost = true,
+     .shape = ResultShape::tables,
+     .banner = "Browsing exchange '{exchange}' in vhost '{vhost}' ...",
+     .run = browse_queue,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST", .path = "/api/delayed/{vhost}/{exchange}/browse", .is_strict = true}}},
+    {.name = "purge_delayed",
+     .meaning = "Removes the messages that a delayed exchange holds, or those that match a filter",
+     .arguments = {{"exchange"}},
+     .options = {kHasHeaders, kHasKey, kHasText, kDryRun, kNoWaitForJob},
+     .takes_vhost = true,
+     .shape = ResultShape::job,
+     .banner = "Purging messages of exchange '{exchange}' in vhost '{vhost}' ...",
+     .run = start_job<JobAction::purge>,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST", .path = "/api/delayed/{vhost}/{exchange}/purge", .is_strict = true}}},
+    {.name = "cancel_purge_delayed",
+     .meaning = "Stops the purge_delayed of an exchange",
+     .arguments = {{"exchange"}},
+     .takes_vhost = true,
+     .banner = "Cancelling the purge of exchange '{exchange}' in vhost '{vhost}' ...",
+     .run = cancel_message_job,
+     .required_tag = RequiredTag::management,
+     .routes = {{"DELETE", "/api/delayed/{vhost}/{exchange}/purge", respond_done}}},
 };
 
 }  // namespace

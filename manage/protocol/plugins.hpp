@@ -6,11 +6,17 @@
 namespace warren::manage {
 
 inline constexpr std::string_view kBuiltInPlugins[] = {
-    "rabbitmq_auth_mechanism_ssl", "rabbitmq_consistent_hash_exchange",
-    "rabbitmq_event_exchange",     "rabbitmq_management",
-    "rabbitmq_management_agent",   "rabbitmq_peer_discovery_common",
-    "rabbitmq_peer_discovery_k8s", "rabbitmq_prometheus",
-    "rabbitmq_random_exchange",    "rabbitmq_recent_history_exchange",
+    "rabbitmq_auth_mechanism_ssl",
+    "rabbitmq_consistent_hash_exchange",
+    "rabbitmq_delayed_message_exchange",
+    "rabbitmq_event_exchange",
+    "rabbitmq_management",
+    "rabbitmq_management_agent",
+    "rabbitmq_peer_discovery_common",
+    "rabbitmq_peer_discovery_k8s",
+    "rabbitmq_prometheus",
+    "rabbitmq_random_exchange",
+    "rabbitmq_recent_history_exchange",
     "rabbitmq_web_dispatch",
 };
 

@@ -15,6 +15,7 @@ web_files = files(
   'pages/cluster.js',
   'pages/configs.js',
   'pages/definitions.js',
+  'pages/delayed.js',
   'pages/exchanges.js',
   'pages/members.js',
   'pages/messages.js',

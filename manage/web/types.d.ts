@@ -49,6 +49,7 @@ interface Declared extends Named {
   policy?: string; operator_policy?: string; message_stats?: MessageStats;
 }
 interface Exchange extends Declared { type: string }
+interface DelayedExchange { messages_delayed?: number; overdue_ms?: number; limit?: number; state: string; node: string; members: string[] }
 interface Queue extends Declared, Depth {
   node: string; state: string; consumers?: number; memory?: number; effective_policy_definition?: Table;
   slave_nodes?: string[]; synchronised_slave_nodes?: string[]; consumer_details?: Consumer[]; partitions?: number;
@@ -87,7 +88,7 @@ interface Permission { user: string; vhost: string; configure: string; write: st
 interface Policy extends Named { pattern: string; "apply-to": string; priority: number; definition: Table }
 interface Message {
   exchange: string; routing_key: string; redelivered: boolean; properties: Table; payload: string;
-  payload_bytes: number; payload_encoding: string; offset?: number; arrived_ms?: number;
+  payload_bytes: number; payload_encoding: string; offset?: number; arrived_ms?: number; due_at_ms?: number;
 }
 interface Service extends Named { group: string; instances: number; healthy: number; ephemeral: boolean }
 interface Instance { ip: string; port: number; cluster: string; weight: number; enabled: boolean; healthy: boolean; metadata: Table }

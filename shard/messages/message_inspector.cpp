@@ -44,6 +44,10 @@ std::optional<manage::JsonMap> stream_cells(const manage::MessageQuery& query, c
   return manage::JsonMap{{"offset", *offset}, {"arrived_ms", arrival}};
 }
 
+WallMs due_time(const broker::FoundMessage& found, const broker::Queue& delayed, const Now& now) {
+  return to_wall(std::min(found.deadline, to_instant(found.stored_deadline, delayed.messages().stored_time(now))), now);
+}
+
 auto is_job_of(QueueId queue) {
   return [queue](const MessageJob& job) { return job.queue().id == queue; };
 }
@@ -152,6 +156,7 @@ void MessageInspector::start_browsing(const RunQuery& input, const broker::Queue
 std::optional<manage::JsonMap> MessageInspector::step(Browsing& browsing, const JobContext& context, WorkBudget& work) {
   const broker::Queue* queue = queue_in_epoch(context.queues, browsing.queue);
   if (queue == nullptr) return query_error("the queue was deleted or has a new owner; try again");
+  const broker::QueueDefinition* definition = context.catalog.queue(browsing.queue.id);
   broker::MessageScan& scan = browsing.scan;
   if (context.now.instant_ms >= browsing.deadline_ms)
     return query_error(fmt::format("the search timed out after {} messages", scan.scanned()));
@@ -166,6 +171,7 @@ std::optional<manage::JsonMap> MessageInspector::step(Browsing& browsing, const 
     manage::JsonMap cells = manage::message_cells(message, found->redelivered, browsing.query.payload_bytes);
     cells.insert(of_stream->begin(), of_stream->end());
     cells["cursor"] = cursor;
+    if (definition != nullptr && definition->is_delayed()) cells["due_at_ms"] = due_time(*found, *queue, context.now);
     browsing.messages.emplace_back(std::move(cells));
     browsing.bytes += message.properties().size() + std::min(message.body_bytes(), browsing.query.payload_bytes);
     work.spend(kBrowsedMessageUnits);

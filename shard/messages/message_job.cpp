@@ -34,7 +34,7 @@ MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::Mes
       scan_(std::in_place, id, queue, query_.filter),
       publisher_({static_cast<std::uint32_t>(id), 1}),
       next_batch_us_(now * 1000),
-      total_(queue.depth().ready) {
+      total_(queue.stats().ready) {
   if (query_.is_dry_run) query_.rate = 0;
 }
 

@@ -42,7 +42,7 @@ bool DeadLetterPublisher::route(const broker::DeadLetter& letter, const broker::
   const std::vector<std::string_view> more_keys(keys.begin() + 1, keys.end());
   for (const QueueRef& queue : router_.route(*exchange, keys.front(), {more_keys, &properties}, rng)) {
     const QueueDefinition* to = catalog_.queue(queue.id);
-    const bool cycle = letter.reason != broker::DeathReason::rejected && to != nullptr &&
+    const bool cycle = letter.reason != broker::DeathReason::rejected && to != nullptr && !to->is_delayed() &&
                        broker::is_dead_letter_cycle(*message, to->name);
     if (to != nullptr && !cycle) visit(message, *to);
     is_routed |= to != nullptr;
@@ -60,6 +60,8 @@ void DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter,
 
 void DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead, const broker::DeadLetterTarget* target,
                                                 const Now& now, Rng& rng, DeadLetterEffects effects) {
+  if (const QueueDefinition* source = catalog_.queue(dead.queue.id); source != nullptr && source->is_delayed())
+    return publish_delayed(dead, *source, now.instant_ms, rng, effects);
   Letter letter{dead.queue, dead.position, dead.channel};
   std::vector<const QueueDefinition*> durable;
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
@@ -124,7 +126,10 @@ void DeadLetterPublisher::finish(LetterId id, bool complete, std::vector<Address
   const auto letter = letters_.find(id);
   letter->second.incomplete |= !complete;
   if (--letter->second.unconfirmed != 0) return;
-  bytes_ -= letter->second.message->footprint_bytes();
+  const std::optional<Due>& due = letter->second.due;
+  if (due && !due->refused.empty()) return schedule_retry(id);
+  if (due && due->is_kept) kept_weight_ -= broker::due_weight(*letter->second.message);
+  if (!due) bytes_ -= letter->second.message->footprint_bytes();
   if (!letter->second.incomplete) ack(letter->second, queue_commands);
   letters_.erase(letter);
 }
@@ -146,6 +151,7 @@ void DeadLetterPublisher::ack(const Letter& letter, std::vector<AddressedCommand
 // ---- target queues that do not confirm ----
 
 void DeadLetterPublisher::defer(QueueId target, LetterId id, bool repeated, Instant now) {
+  if (leave_to_retry(target, id, repeated)) return;
   const auto [at, is_new] = backlogs_.try_emplace(target);
   Backlog& backlog = at->second;
   if (is_new) backlog.delay = kBacklogDelayMin_ms;
@@ -157,7 +163,7 @@ void DeadLetterPublisher::defer(QueueId target, LetterId id, bool repeated, Inst
 void DeadLetterPublisher::repeat_now(const ConfirmedPublisher::EndedPublishes& lost, Instant now) {
   for (const ConfirmedPublisher::EndedPublish& one : lost) {
     defer(one.queue, one.publish.tag, one.publish.redelivered, now);
-    backlogs_.at(one.queue).due = next_due_ = now;
+    if (backlogs_.contains(one.queue)) backlogs_.at(one.queue).due = next_due_ = now;
   }
 }
 
@@ -168,6 +174,7 @@ void DeadLetterPublisher::on_owner_changes(std::span<const broker::OwnerChanged>
 }
 
 void DeadLetterPublisher::publish_due(Instant now, std::vector<AddressedCommand>& queue_commands) {
+  send_retries(now, queue_commands);
   if (next_due_ > now) return;
   std::vector<QueueId> due;
   for (const auto& [target, backlog] : backlogs_)
@@ -197,7 +204,8 @@ void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count, Insta
   while (!waiting.empty() && (count != 0 || queue == nullptr)) {
     const auto [id, repeated] = *waiting.begin();
     waiting.erase(waiting.begin());
-    if (queue == nullptr || letters_.at(id).source_moved) {
+    const Letter& letter = letters_.at(id);
+    if (queue == nullptr || letter.source_moved || (letter.due && catalog_.queue(letter.source.id) == nullptr)) {
       finish(id, queue == nullptr, queue_commands);
       continue;
     }

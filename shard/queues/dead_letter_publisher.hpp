@@ -1,9 +1,10 @@
-// Publishes the dead letters of one shard's queues.
+// Publishes the dead letters of one shard's queues, and the due messages of its delayed queues.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "base/rng.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "broker/delayed/delay_headers.hpp"
 #include "broker/exchange/router.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/effects.hpp"
@@ -31,6 +33,9 @@ struct DeadLetterEffects {
 // durable target queue has confirmed it; then the message is acked. A target queue that rejects dead letters, or whose
 // owner is down, gets them later. If a confirm may be lost, the dead letter is published again and marked as
 // redelivered.
+//
+// A due message is treated alike, but all its target queues must confirm. Only some of them wait here for queues that
+// refuse them. The others go back to their delayed queue as retries, so that it can go on (shard/delayed).
 class DeadLetterPublisher {
  public:
   // Requires: both outlive this.
@@ -63,7 +68,7 @@ class DeadLetterPublisher {
 
   // Publishes waiting dead letters. Must be called at the deadline.
   void publish_due(Instant now, std::vector<broker::AddressedCommand>& queue_commands);
-  Instant deadline() const { return next_due_; }
+  Instant deadline() const { return retries_.empty() ? next_due_ : 0; }
   // Whether queues must not send more, because too much is unconfirmed.
   bool full() const { return bytes_ >= kBytesMax; }
   std::size_t unconfirmed() const { return letters_.size(); }
@@ -73,6 +78,12 @@ class DeadLetterPublisher {
   static constexpr std::size_t kBytesMax = 64 << 20;
   static constexpr broker::ChannelRef kChannel{1, 1};
 
+  struct Due {
+    std::int64_t waited_ms = 0;         // see DueMessage
+    std::vector<QueueId> refused = {};  // the queues for its retry; empty if it is kept
+    bool is_kept = false;               // may wait in backlogs, and counts in kept_weight_
+    bool is_repeated = false;           // one of `refused` may have it
+  };
   struct Letter {
     QueueRef source;
     Position position = 0;
@@ -81,6 +92,7 @@ class DeadLetterPublisher {
     std::uint32_t unconfirmed = 0;  // target queues
     bool source_moved = false;      // the source queue sends it again itself
     bool incomplete = false;        // some target queue did not get it, because it was abandoned
+    std::optional<Due> due = {};    // none: a dead letter
   };
   // Dead letters for a target queue that has rejected some, or from which a confirm may be lost. Lasts until a confirm
   // comes and nothing waits.
@@ -105,6 +117,19 @@ class DeadLetterPublisher {
   static void ack(const Letter& letter, std::vector<broker::AddressedCommand>& queue_commands,
                   broker::AckOutcome outcome = broker::AckOutcome::acked);
 
+  // ---- due messages (shard/delayed/due_publishes.cpp) ----
+
+  void publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source, Instant now, Rng& rng,
+                       DeadLetterEffects effects);
+  std::vector<const broker::QueueDefinition*> targets_of(const broker::DueMessage& due,
+                                                         const broker::Exchange& exchange, Rng& rng,
+                                                         DeadLetterEffects effects);
+  // Returns false if the letter must wait in the backlog of the target instead.
+  bool leave_to_retry(QueueId target, LetterId id, bool repeated);
+  // Requires: no target is unconfirmed, and some have refused.
+  void schedule_retry(LetterId id);
+  void send_retries(Instant now, std::vector<broker::AddressedCommand>& queue_commands);
+
   const broker::Catalog& catalog_;
   broker::Router& router_;
   SessionRef self_;
@@ -112,7 +137,9 @@ class DeadLetterPublisher {
   LetterId last_letter_ = 0;
   std::map<LetterId, Letter> letters_;
   std::map<QueueId, Backlog> backlogs_;
-  std::size_t bytes_ = 0;  // footprints of letters_
+  std::size_t bytes_ = 0;          // footprints of the dead letters in letters_; delayed queues have their own windows
+  std::size_t kept_weight_ = 0;    // at most kRefusedWeightMax
+  std::vector<LetterId> retries_;  // for the next publish_due()
   Instant next_due_ = kNever;
 };
 

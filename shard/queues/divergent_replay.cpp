@@ -42,6 +42,12 @@ std::optional<broker::ChunkKey> find_chunk(const mirror::Mirror& messages, Posit
   return std::nullopt;
 }
 
+// A delayed message waits for its whole delay again.
+const broker::QueueDefinition* find_successor(const broker::Catalog& catalog, VhostId vhost,
+                                              const broker::QueueDefinition& former) {
+  return former.is_delayed() ? catalog.find_delayed_queue(vhost, former.name) : catalog.find_queue(vhost, former.name);
+}
+
 broker::DeclareQueue declaration_like(const broker::QueueDefinition& former, VhostId vhost, SessionRef by) {
   broker::QueueDefinition queue;
   queue.vhost = vhost;
@@ -110,7 +116,7 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
   on_ended(replay, std::move(overdue), now.instant_ms);
   const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
   const broker::QueueDefinition* queue =
-      vhost == nullptr ? nullptr : catalog_.find_queue(vhost->id, held.queue.definition.name);
+      vhost == nullptr ? nullptr : find_successor(catalog_, vhost->id, held.queue.definition);
   if (queue == nullptr) return on_missing_target(replay, now, effects);
   queue = &broker::partition_at(catalog_, *queue, held.queue.definition.partitioning->number);
   replay.target = queue->ref.id;
@@ -145,7 +151,8 @@ Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, 
   }
   const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
   held.obstacle = vhost == nullptr ? ReplayObstacle::no_vhost : ReplayObstacle::no_queue;
-  if (is_declared_again && vhost != nullptr)
+  // A delayed exchange is left to its application: without its bindings it would drop the messages.
+  if (is_declared_again && vhost != nullptr && !former.is_delayed())
     effects.proposals.push_back({{}, {}, declaration_like(former, vhost->id, self_)});
   return now.instant_ms + kDeclareRetry_ms;
 }

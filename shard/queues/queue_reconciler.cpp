@@ -31,9 +31,11 @@ void leave_to_owner(DivergentQueue& queue, NodeId self, Position next_position, 
 void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::RecoveredQueue> recovered,
                             std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
   const NodeId self = settings_.identity.self;
-  for (const QueueId id : defined_queues())
-    if (const broker::QueueDefinition& queue = *catalog_.queue(id); queue.owner == self || queue.mirrored_by(self))
-      queues_.reconcile(queue, self, now, effects);
+  for (const QueueId id : defined_queues()) {
+    const broker::QueueDefinition& queue = *catalog_.queue(id);
+    if (queue.owner == self || queue.mirrored_by(self)) queues_.reconcile(queue, self, now, effects);
+    if (queue.is_delayed() && settings_.storage.enabled) clocks_.add(id);
+  }
   queues_.paging().bodies().restore(bodies);
   for (DivergentQueue& queue : divergent) replay_.add(set_aside(std::move(queue), recovered, now), now, effects);
   for (broker::RecoveredQueue& queue : recovered) {
@@ -75,6 +77,7 @@ void QueueReconciler::reconcile(QueueId id, const Now& now, HostEffects effects)
   if (queue == nullptr || !is_on_this_shard(*queue)) return;
   const NodeId self = settings_.identity.self;
   if (queues_.has_any(id)) wal_tracker_.mark_changed(id);
+  if (queue->is_delayed() && settings_.storage.enabled) clocks_.add(id);
   if (queue->owner == self || queue->mirrored_by(self)) {
     kept_until_.erase(id);
     queues_.reconcile(*queue, self, now, effects);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "shard/catalog_replica.hpp"
+#include "shard/delayed/clock_recorder.hpp"
 #include "shard/queues/divergent_replay.hpp"
 #include "shard/queues/queue_host.hpp"
 #include "shard/shard_settings.hpp"
@@ -60,6 +61,9 @@ class QueueReconciler {
   // Must not be stepped while the generation changes.
   DivergentReplay& replay() { return replay_; }
   const DivergentReplay& replay() const { return replay_; }
+  // Knows the delayed queues and their mirrors here.
+  ClockRecorder& clocks() { return clocks_; }
+  const ClockRecorder& clocks() const { return clocks_; }
 
  private:
   struct GenerationChange {
@@ -87,6 +91,7 @@ class QueueReconciler {
   std::map<QueueId, Instant> kept_until_;  // copies that are not assigned to this node, and when they may be dropped
   Instant kept_deadline_ms_ = kNever;
   DivergentReplay replay_;
+  ClockRecorder clocks_;
 };
 
 }  // namespace warren::shard

@@ -17,7 +17,7 @@ void sample_queue(const Shard& shard, QueueId id, manage::MetricSamples& samples
   const broker::QueueStats stats = shard.queues().queue(id).stats();
   manage::QueueListing queue{shard.catalog(), *definition, &stats};
   queue.traffic = shard.queues().traffic(id);
-  samples.add(queue);
+  definition->is_delayed() ? samples.add(manage::DelayedStats{queue}) : samples.add(queue);
 }
 
 // Every member reports the queue, because its owner may be down.
@@ -105,7 +105,7 @@ void MetricSampler::find_objects(const Shard& shard, const manage::MetricSamples
     const broker::QueueDefinition* queue = catalog.queue(id);
     return queue != nullptr && samples.request().wants_vhost(manage::vhost_name(catalog, queue->vhost));
   };
-  if (samples.wants<manage::QueueListing>())
+  if (samples.wants<manage::QueueListing>() || samples.wants<manage::DelayedStats>())
     shard.queues().for_each([&](QueueId id) {
       if (shard.queues().has(id) && (all_vhosts || is_wanted(id))) queues_.push_back(id);
     });

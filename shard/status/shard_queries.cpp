@@ -31,7 +31,7 @@ std::vector<manage::CopyProgress> progress_of_copies(NodeId owner, const mirror:
 void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catalog, QueueId id, const QueueHost& queues,
                    manage::Rows& rows) {
   const broker::QueueDefinition* queue = catalog.queue(id);
-  if (queue == nullptr || !queues.has(id)) return;
+  if (queue == nullptr || !queues.has(id) || queue->is_delayed()) return;
   const broker::QueueStats stats = queues.queue(id).stats();
   const mirror::Replicator* replicator = queues.replicator(id);
   const std::optional<std::uint64_t> synced = replicator == nullptr ? std::nullopt : replicator->catch_up_progress();
@@ -53,22 +53,30 @@ void examine_queue(const broker::Catalog& catalog, QueueId id, const QueueHost& 
 
 void examine_replays(const QueueHost& queues, std::string_view node, manage::ProblemList& problems) {
   queues.divergent().for_each([&](const HeldMessages& held) {
-    manage::find_replay_problems({node, held.queue.vhost, held.queue.definition.name, held.count, held.obstacle},
+    manage::find_replay_problems({node, held.queue.vhost, held.queue.definition.name, held.count, held.obstacle,
+                                  held.queue.definition.is_delayed()},
                                  problems);
   });
 }
 
-// Only exchanges with counters get a row.
+// Only exchanges with counters or delayed messages on this shard get a row.
 void add_exchange_counts(const manage::ShardQuery& query, const broker::Catalog& catalog, ExchangeId id,
-                         const SessionHost& sessions, manage::Rows& rows) {
+                         const QueueHost& queues, const SessionHost& sessions, manage::Rows& rows) {
   const broker::Exchange* exchange = catalog.exchange(id);
   const auto* counts = sessions.counts().find(id);
-  if (exchange == nullptr || counts == nullptr) return;
+  if (exchange == nullptr) return;
+  const broker::QueueRecord* delayed = exchange->delayed_queue;
+  const bool holds = delayed != nullptr && queues.has(delayed->definition.ref.id);
+  if (counts == nullptr && !holds) return;
   if (!query.name.empty() && exchange->definition.name != query.name) return;
   WorkBudget::spend_from_all(kCountRowUnits);
   manage::Row& row = rows.emplace_back(exchange_count_row(query.samples, counts));
   row.cells["vhost"] = manage::vhost_name(catalog, exchange->definition.vhost);
   row.cells["name"] = exchange->definition.name;
+  if (!holds) return;
+  const broker::QueueStats stats = queues.queue(delayed->definition.ref.id).stats();
+  row.cells["messages_delayed"] = stats.ready;
+  row.cells["overdue_ms"] = stats.overdue_ms;
 }
 
 void close_sessions(const manage::ShardQuery& query, SessionHost& sessions, manage::Rows& rows) {
@@ -152,7 +160,7 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
       listing.rows.push_back(vhost_count_row(query.samples, *vhost, queues, sessions));
     listing.vhosts.pop_back();
   } else if (!listing.exchanges.empty()) {
-    add_exchange_counts(query, catalog, listing.exchanges.back(), sessions, listing.rows);
+    add_exchange_counts(query, catalog, listing.exchanges.back(), queues, sessions, listing.rows);
     listing.exchanges.pop_back();
   } else {
     return false;

@@ -71,6 +71,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record) {
   switch (record.tag) {
     case broker::RecordTag::enqueue:
     case broker::RecordTag::enqueue_same: enqueue(queue, record, valid); break;
+    case broker::RecordTag::clock: queue.meta.clock = record.clock; break;
     case broker::RecordTag::removed: remove_range(queue, record.first, record.last); break;
     case broker::RecordTag::delivered: {
       std::vector<Position>& marks = queue.meta.delivered;

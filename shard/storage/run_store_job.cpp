@@ -69,7 +69,7 @@ ChunkReply read_chunk(const broker::ChunkRequest& load, persist::Store& store) {
     body_error = fetched ? corrupt_error("a message body is missing in the store") : fetched.error();
     return false;
   };
-  if (!decode_messages(value.view(), read.messages, fetch, load.filter.get()))
+  if (!decode_messages(value.view(), read.messages, fetch, load.filter.get(), load.due_until))
     read.error = body_error ? *body_error : corrupt_error("a chunk in the store cannot be decoded");
   if (read.error && read.error->kind != IoErrorKind::corrupt) read.messages.clear();
   return read;

@@ -52,6 +52,7 @@ bool read_optional_part(VarintReader& reader, broker::QueueMeta& meta) {
       return first != 0 && last >= first;
     }
     case broker::RecordTag::offsets: return meta.offsets.emplace().merge(reader.bytes(reader.varint()));
+    case broker::RecordTag::clock: meta.clock = broker::read_reading(reader); return true;
     default: return false;
   }
 }
@@ -109,6 +110,10 @@ ByteBuffer encode(const broker::QueueMeta& meta) {
   append_varint(value, meta.delivered.size());
   for (const Position position : meta.delivered) append_varint(value, position);
   // Optional parts begin with the tag of their WAL record.
+  if (meta.clock) {
+    append_varint(value, static_cast<std::uint64_t>(broker::RecordTag::clock));
+    append_reading(value, *meta.clock);
+  }
   if (meta.offsets) {
     ByteBuffer encoded;
     meta.offsets->encode(encoded);
@@ -235,7 +240,7 @@ bool read_chunked_message(VarintReader& reader, Position& position, ChunkedMessa
 }
 
 bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages, const BodyFetch& fetch,
-                     const broker::MessageFilter* filter) {
+                     const broker::MessageFilter* filter, WallMs due_until) {
   VarintReader reader(value);
   Position position = 0;
   bool complete = true;
@@ -243,6 +248,10 @@ bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>&
   while (!reader.at_end()) {
     ChunkedMessage one;
     if (!read_chunked_message(reader, position, one)) return false;
+    if (one.deadline > due_until) {
+      messages.push_back({{}, one.position, one.deadline});
+      continue;
+    }
     broker::MessageParts& parts = one.message;
     if (parts.shared_body) {
       shared_body.clear();

@@ -71,9 +71,9 @@ bool read_chunked_message(broker::VarintReader& reader, Position& position, Chun
 // Fetches a shared body. False: it cannot be read.
 using BodyFetch = std::function<bool(BodyId body, ByteBuffer& bytes)>;
 // False: the bytes are invalid, or bodies cannot be read. `messages` then has those that could be read. With a filter,
-// only the messages that match are built.
+// only the messages that match are built. See ChunkRequest for `due_until`.
 bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages, const BodyFetch& fetch,
-                     const broker::MessageFilter* filter = nullptr);
+                     const broker::MessageFilter* filter = nullptr, WallMs due_until = kNever);
 // For chunks without shared bodies.
 inline bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages) {
   return decode_messages(value, messages, [](BodyId, ByteBuffer&) { return false; });

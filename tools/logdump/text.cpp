@@ -66,6 +66,8 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
       if (!offsets.merge(record.value)) return queue + ": undecodable offsets";
       return fmt::format("{} has committed the offsets below {}", queue, offsets.committed());
     }
+    case RecordTag::clock:
+      return fmt::format("{} clock: {} ms at {} ms since 1970", queue, record.clock.own_ms, record.clock.wall_ms);
     case RecordTag::enqueue_direct: return fmt::format("{} position {}: written to the store", queue, record.first);
     case RecordTag::enqueue:
     case RecordTag::enqueue_same: {

@@ -182,8 +182,10 @@ std::vector<QueueRecord*> Catalog::MemberCommands::shared_with(NodeId node) cons
   });
 }
 
-void Catalog::MemberCommands::readmit(NodeId node, const std::vector<QueueRecord*>& queues) {
-  for (QueueRecord* queue : queues) {
+void Catalog::MemberCommands::readmit(NodeId node, const std::vector<QueueId>& queues) {
+  for (const QueueId id : queues) {
+    QueueRecord* queue = catalog_.topology_.queue(id);
+    if (queue == nullptr) continue;  // that of an auto-delete exchange
     MemberRoles roles(queue->definition);
     roles.assignment.mirrors.push_back(node);
     apply(*queue, std::move(roles));

@@ -31,7 +31,7 @@ class Catalog::MemberCommands {
   // The queues of which this node and others have copies.
   std::vector<QueueRecord*> shared_with(NodeId node) const;
   // A node that has lost its data is a member of these queues again, and must catch up.
-  void readmit(NodeId node, const std::vector<QueueRecord*>& queues);
+  void readmit(NodeId node, const std::vector<QueueId>& queues);
 
   // ---- forced recovery ----
 

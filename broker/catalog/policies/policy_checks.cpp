@@ -8,6 +8,7 @@
 #include "base/regex.hpp"
 #include "broker/catalog/policies/erlang_terms.hpp"
 #include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/delayed/delayed_exchange.hpp"
 #include "broker/partitions/slot_map.hpp"
 
 namespace warren::broker {
@@ -83,6 +84,7 @@ constexpr KeyRow kPolicyKeys[] = {
     {"stream-filter-size-bytes", integer<16, 255>, "is not a valid filter size"},
     {"initial-cluster-size", kPositive, "is not a valid cluster size"},
     {kGroupSizeKey, kPositive, "is not a valid target group size", true},
+    {kMaxDelayedKey, kAnyCount, "is not a valid maximum of delayed messages"},
     {kFederationKeys[0], text, "is not a valid federation upstream name"},
     {kFederationKeys[1], text, "is not a valid federation upstream set name"},
     {kFederationKeys[2], text, "is not a valid federation upstream pattern"},

@@ -128,7 +128,9 @@ PolicyList& Catalog::policies_of(VhostId vhost) const {
 }
 
 const EffectivePolicy* Catalog::policy_of(const QueueRecord& queue) const {
-  policies_of(queue.definition.vhost).update(queue.policy, queue.definition.name, queue.definition.type);
+  // A delayed queue has the policy of its exchange.
+  const auto type = queue.definition.is_delayed() ? std::nullopt : std::optional(queue.definition.type);
+  policies_of(queue.definition.vhost).update(queue.policy, queue.definition.name, type);
   return queue.policy.policy.get();
 }
 

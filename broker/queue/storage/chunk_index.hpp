@@ -77,6 +77,10 @@ class ChunkIndex {
   // Removes all messages at first..last from their chunks and calls on_removed(position) for each.
   template <class OnRemoved>
   void remove_range(Level level, Position first, Position last, OnRemoved&& on_removed);
+  // No message that is left in the chunk has an earlier one. Requires: the chunk is in the index.
+  void set_earliest_deadline(Level level, Position first, WallMs deadline) {
+    find(level, first)->second.earliest_deadline = deadline;
+  }
   // Erases all chunks.
   void clear();
   // Moves the chunks for which wanted(first position) is true to an index that has no chunk that overlaps them.

@@ -33,6 +33,7 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
     contents.next_position = recovered.messages.empty() ? 1 : recovered.messages.back().position + 1;
   contents.storage = std::make_unique<QueueStorage>();
   QueueStorage& storage = *contents.storage;
+  if (recovered.meta.clock) storage.restore_clock(*recovered.meta.clock, now);
   storage.restore_delivered(std::move(recovered.meta.delivered));
   if (recovered.meta.offsets) storage.track_offsets() = *std::move(recovered.meta.offsets);
   for (const ChunkMeta& meta : recovered.chunks) {
@@ -51,7 +52,8 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
     // The message was removed from this chunk, but the WAL lost the record of that with its tail.
     if (spanned(recovered.chunks, level, one.position)) continue;
     const bool redelivered = one.redelivered || storage.was_delivered(level, one.position);
-    contents.messages.push_back({one.message, one.position, redelivered, to_instant(one.deadline, now)});
+    contents.messages.push_back(
+        {one.message, one.position, redelivered, to_instant(one.deadline, storage.stored_time(now))});
   }
   return contents;
 }

@@ -44,6 +44,11 @@ class QueueMessages {
   // Null: see QueueStorage::senders().
   virtual const SenderTable* senders() const = 0;
 
+  // The clock of the deadlines on this node's disk, for to_wall() and to_instant().
+  virtual Now stored_time(const Now& now) const { return now; }
+  // Only for a delayed queue and its mirrors: writes a reading of their DelayClock. The first call starts that clock.
+  virtual void record_clock(const Now&, WalRecordWriter&) {}
+
   // ---- paging ----
 
   virtual MemoryUse memory() const = 0;

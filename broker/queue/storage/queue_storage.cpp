@@ -40,6 +40,7 @@ QueueMeta QueueStorage::meta(QueueId queue, Position next_position) const {
   QueueMeta meta{queue, next_position, delivered_};
   if (offsets_ != nullptr) meta.offsets = *offsets_;
   if (counted_ != nullptr) meta.delivery_counts = counted_->counts.snapshot();
+  if (clock_ != nullptr) meta.clock = clock_->last_reading();
   return meta;
 }
 

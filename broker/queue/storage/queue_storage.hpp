@@ -41,6 +41,7 @@ class QueueStorage {
 
   // Starts or stops collecting records for mirrors. They cover all messages, also those that the WAL does not have.
   void set_mirrored(bool on) { mirrored_ = on; }
+  bool is_mirrored() const { return mirrored_; }
 
   // Writes the collected records to the WAL and, if `replication` is not null, for the mirrors.
   void flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* replication = nullptr);
@@ -52,6 +53,13 @@ class QueueStorage {
     return level < delivered_.size() && position <= delivered_[level];
   }
   void restore_delivered(std::vector<Position> marks) { delivered_ = std::move(marks); }
+  // See QueueMessages.
+  Now stored_time(const Now& now) const { return clock_ == nullptr ? now : clock_->at(now.instant_ms); }
+  void record_clock(QueueId queue, const Now& now, WalRecordWriter& wal) {
+    if (clock_ == nullptr) restore_clock({now.wall_ms(), now.wall_ms()}, now);
+    wal.clock(queue, clock_->read(now));
+  }
+  void restore_clock(ClockReading last, const Now& now) { clock_ = std::make_unique<DelayClock>(last, now); }
   // Null: nothing is known of the numbered publishes that these messages come from.
   SenderTable* senders() const { return senders_.get(); }
   // Begins a table if there is none.
@@ -104,6 +112,7 @@ class QueueStorage {
   std::vector<Run> removed_for_mirrors_;
   std::unique_ptr<OffsetMap> offsets_;
   std::unique_ptr<SenderTable> senders_;
+  std::unique_ptr<DelayClock> clock_;  // null: deadlines are stored by the wall clock
   bool mirrored_ = false;
 };
 

@@ -10,6 +10,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/storage/delay_clock.hpp"
 #include "broker/queue/stream/offset_map.hpp"
 
 namespace warren::broker {
@@ -53,7 +54,7 @@ struct ChunkMeta {
   Position last = 0;
   std::uint32_t messages = 0;         // number when the chunk was written
   std::uint64_t body_bytes = 0;       // of these messages
-  WallMs earliest_deadline = kNever;  // of these messages; older versions stored 0 for any
+  WallMs earliest_deadline = kNever;  // no message left has an earlier one; older versions stored 0 for any
   std::vector<std::uint64_t> removed = {};
   std::vector<BodyId> bodies = {};  // shared bodies of its messages; ascending, each once
   bool changed = false;             // in recovery: `removed` has bits that the store does not have; not stored
@@ -74,6 +75,7 @@ struct ChunkRequest {
   bool for_replay = false;                           // to publish divergent messages again
   std::uint64_t for_scan = 0;                        // the id of the MessageScan
   std::shared_ptr<const MessageFilter> filter = {};  // other messages are left out; null: none is
+  WallMs due_until = kNever;                         // messages with a later deadline come without `message`
 };
 
 // The delivery count of the messages at first..last.
@@ -98,6 +100,7 @@ struct QueueMeta {
   std::vector<Position> delivered = {};        // by level: messages up to this position were delivered
   std::optional<OffsetMap> offsets = {};       // of a stream
   std::vector<CountRun> delivery_counts = {};  // see DeliveryCounts::snapshot()
+  std::optional<ClockReading> clock = {};      // the last one; none: deadlines are by the wall clock
 };
 
 // A queue as recovery found it in the store and the WAL.

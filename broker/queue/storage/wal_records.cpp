@@ -119,6 +119,12 @@ void WalRecordWriter::chunk_dropped(QueueId queue, Level level, Position first, 
   append_varint(out_, last - first);
 }
 
+void WalRecordWriter::clock(QueueId queue, ClockReading reading) {
+  select_queue(queue, 0);
+  tag(RecordTag::clock);
+  append_reading(out_, reading);
+}
+
 void WalRecordWriter::definition(std::string_view key, std::string_view value, bool erased) {
   tag(RecordTag::definition);
   *out_.extend(1) = erased ? 1 : 0;
@@ -154,6 +160,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       record_.level = reader_.octet();
       record_.first = record_.last = reader_.varint();
       return static_cast<bool>(record_.queue);
+    case RecordTag::clock: record_.clock = read_reading(reader_); return static_cast<bool>(record_.queue);
     case RecordTag::enqueue_direct:
       record_.first = record_.last = next_position_++;
       return record_.queue && record_.first != 0;

@@ -14,6 +14,7 @@
 //   9 enqueue_direct nothing: the message goes to a chunk at once, and is lost if the store does not have it
 //  10 delivery_count count, first position, number of further positions
 //  12 offsets        size, the OffsetMap of a stream or its last run
+//  14 clock          a ClockReading: the time of the queue's deadlines, and that of the wall clock (only on disk)
 //
 // Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
 // between nodes.
@@ -50,6 +51,7 @@ enum class RecordTag : std::uint8_t {
   enqueue_direct = 9,
   delivery_count = 10,
   offsets = 12,
+  clock = 14,
 };
 
 // The clock for to_wall() and to_instant() in records between nodes: a deadline is the time left, in milliseconds.
@@ -111,6 +113,7 @@ class WalRecordWriter {
   // Invalidates the chunk with these bounds. Requires: the same batch enqueues the messages of the level at first..last
   // that stay in the queue.
   void chunk_dropped(QueueId queue, Level level, Position first, Position last);
+  void clock(QueueId queue, ClockReading reading);
   void definition(std::string_view key, std::string_view value, bool erased);
   void senders(QueueId queue, const SenderTable& table);
   // `encoded`: by OffsetMap::encode().
@@ -144,6 +147,7 @@ struct WalRecord {
   std::uint32_t count = 0;  // of delivery_count
   Level level = 0;
   WallMs deadline = kNever;
+  ClockReading clock;
   MessageSummary summary;
   std::string_view message;  // the encoded message of enqueue and enqueue_same
   bool erased = false;

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "broker/catalog/checks.hpp"
+#include "broker/exchange/exchange_type.hpp"
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/route_targets.hpp"
@@ -65,7 +66,7 @@ MethodError check_topic_permission(MethodContext& ctx, Permission right, const E
                                    std::string_view key) {
   SessionState& session = ctx.session;
   const ExchangeDefinition& definition = exchange.definition;
-  if (definition.type != kTopicType) return {};
+  if (exchange.type_info->name != kTopicType) return {};
   const TopicAccess access{session.vhost, session.vhost_name, session.user, definition.name};
   if (session.topic_permissions.is_allowed(ctx.step.catalog, access, right, key)) return {};
   return method_error(amqp::ReplyCode::access_refused,

@@ -8,6 +8,7 @@
 
 #include "amqp/frame_writer.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/delayed/delay_headers.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -123,6 +124,14 @@ bool matches_cached_route(const MethodContext& ctx, const IncomingPublish& publi
          publish.builder;
 }
 
+// The header BCC is gone by now, and a delayed exchange routes by it later. Other queues must not see it.
+bool needs_blind_keys(const Catalog& catalog, const IncomingPublish& publish, std::span<const QueueRef> queues) {
+  return publish.extras && !queues.empty() && std::ranges::all_of(queues, [&](const QueueRef& ref) {
+           const QueueDefinition* queue = catalog.queue(ref.id);
+           return queue != nullptr && queue->is_delayed();
+         });
+}
+
 void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& message,
                 std::span<const QueueRef> queues, ExchangeId exchange) {
   Tracked<MessageCounts>& counts = ctx.step.counts.exchange(exchange, ctx.step.catalog);
@@ -134,7 +143,9 @@ void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& 
     cache_route(ctx, publish, targets, counts);
   else
     publish.cached_route.exchange_counts = nullptr;
-  dispatch(ctx, publish, message, targets, counts);
+  const bool is_routed_later = needs_blind_keys(ctx.step.catalog, publish, targets.queues);
+  dispatch(ctx, publish, is_routed_later ? with_blind_keys(*message, publish.extras->extra_keys) : message, targets,
+           counts);
   if (!cacheable) store_in_history(ctx, message, ctx.step.router.history_exchanges());
   if (!traced) return;
   std::vector<std::string_view> more_keys;

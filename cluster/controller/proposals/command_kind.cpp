@@ -4,6 +4,8 @@
 #include <string>
 #include <variant>
 
+#include "broker/delayed/delayed_exchange.hpp"
+
 namespace warren::cluster {
 namespace {
 
@@ -20,7 +22,8 @@ bool is_transient(const broker::Command& command, const broker::Catalog& catalog
     return found != nullptr && found->survives_restart();
   };
   if (const auto* declare = std::get_if<broker::DeclareQueue>(&command)) return !declare->queue.survives_restart();
-  if (const auto* declare = std::get_if<broker::DeclareExchange>(&command)) return !declare->exchange.durable;
+  if (const auto* declare = std::get_if<broker::DeclareExchange>(&command))
+    return !declare->exchange.durable && !broker::is_delayed(declare->exchange);
   if (const auto* remove = std::get_if<broker::DeleteQueue>(&command)) {
     const broker::QueueDefinition* queue = catalog.queue(remove->queue);
     return queue == nullptr || !queue->survives_restart();

@@ -6,6 +6,7 @@ import { area, checkbox, deleteButton, form, input, jsonObject, required, select
 import { inVhost } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { address, badge, facts, features, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
+import { DelayedMessages } from "./delayed.js";
 import { publishForm } from "./messages.js";
 import { bindForm, bindingColumns, diagram, exchangeName } from "./routing.js";
 
@@ -51,6 +52,8 @@ export function exchangePage(vhost, source) {
   const target = () => path("exchanges", vhost, source);
   const isDefault = source === "amq.default";
   const bindingTable = new LocalTable();
+  const delayed = new DelayedMessages(vhost, source);
+  const isDelayed = () => exchange.type === "x-delayed-message";
   /** @type {Exchange} */ let exchange;
   /** @type {Binding[]} */ let bindings = [];
   /** @type {{queues: string[], bindings: Binding[], omitted: number} | null} */ let route = null;
@@ -62,10 +65,12 @@ export function exchangePage(vhost, source) {
     title: `Exchange ${source}`,
     async load() {
       exchange = await get(target());
+      if (isDelayed()) await delayed.load();
       if (!isDefault) bindings = (await Promise.all(["destination", "source"].map((end) => get(`${target()}/bindings/${end}`)))).flat();
     },
     view: () => [
       tiles({ Type: exchange.type, In: rate(exchange.message_stats?.publish_in_details), Out: rate(exchange.message_stats?.publish_out_details) }),
+      isDelayed() && delayed.view(),
       section("Routing",
         isDefault && m("p.muted", "The default exchange routes to the queue whose name is the routing key."),
         form(actions, input("Routing key", "routing_key"), input("Headers", "headers", { placeholder: "name=value, or JSON" }), input("Only to queue", "queue")),
@@ -77,7 +82,8 @@ export function exchangePage(vhost, source) {
       section("Details", facts({ "Virtual host": name(vhost), Features: features(exchange), Arguments: pairs(exchange.arguments) })),
       !isDefault && bindForm(vhost, { source }),
       publishForm(vhost, source),
-      !source.startsWith("amq.") && m(".buttons", deleteButton("Delete exchange", `Delete '${source}' with its bindings?`, target, address("exchanges"))),
+      !source.startsWith("amq.") && m(".buttons", deleteButton("Delete exchange",
+        `Delete '${source}' with its bindings${isDelayed() ? " and messages" : ""}?`, target, address("exchanges"))),
     ],
   };
 }

@@ -1,7 +1,7 @@
 // Publishes messages, and browses, redrives, moves and purges those of a queue.
 import m from "mithril";
 import { get, path, send } from "../lib/api.js";
-import { bytes, count, text } from "../lib/format.js";
+import { bytes, count, text, time } from "../lib/format.js";
 import { area, checkbox, filled, form, input, jsonObject } from "../lib/forms.js";
 import { act, refreshAfter } from "../lib/state.js";
 import { badge, facts, folded, name, pairs, section } from "../lib/widgets.js";
@@ -39,6 +39,7 @@ function messageView(message) {
     facts({
       Exchange: name(message.exchange || "amq.default"),
       ...(message.arrived_ms ? { Arrived: new Date(message.arrived_ms).toLocaleString() } : {}),
+      ...(message.due_at_ms ? { Due: time(message.due_at_ms) } : {}),
       Properties: pairs(message.properties),
       Payload: [bytes(message.payload_bytes), isBinary && ", in base64", message.payload_bytes > SHOWN_BYTES && `; the first ${bytes(SHOWN_BYTES)}`],
     }),
@@ -48,10 +49,11 @@ function messageView(message) {
 /** @param {Fields} fields */
 const filterOf = ({ headers, routing_key, body, older_than, newer_than }) => filled({ headers, routing_key, body, older_than, newer_than });
 
-const contentInputs = () =>
+export const contentInputs = () =>
   [input("Header", "headers", { placeholder: "name=value" }), input("Routing key", "routing_key"), input("Body contains", "body")];
 
 export class MessageTools {
+  collection = "queues";
   /** @type {{messages: Message[], scanned: number, next: string | null} | null} */ found = null;
   /**
    * The filter of `found`.
@@ -72,7 +74,7 @@ export class MessageTools {
 
   /** @param {Fields} filter @param {string | null} [after] */
   async browse(filter, after) {
-    this.found = await send("POST", path("queues", ...this.names, "browse"), { ...filter, after, truncate: SHOWN_BYTES });
+    this.found = await send("POST", path(this.collection, ...this.names, "browse"), { ...filter, after, truncate: SHOWN_BYTES });
     this.filter = filter;
   }
 
@@ -114,12 +116,21 @@ export class MessageTools {
   }
 
   view(isStream = false) {
-    const { found, job } = this;
-    const cancel = async () => void (await send("DELETE", path("message-jobs", ...this.names)));
     return section("Messages",
       m("p.muted", "Browsing shows ready messages and changes nothing.",
         !isStream && " Redrive returns dead letters to the queues in which they died."),
       isStream ? this.streamFormView() : this.formView(),
+      this.resultsView());
+  }
+
+  jobPath() {
+    return path("message-jobs", ...this.names);
+  }
+
+  resultsView() {
+    const { found, job } = this;
+    const cancel = async () => void (await send("DELETE", this.jobPath()));
+    return [
       job && m("p.toolbar[role=status]", m("span", `Job ${text(job.message)}`), job.state === "running" && [
         m("progress", { max: job.total || 1, value: job.scanned }), m("button", { onclick: () => act(cancel) }, "Cancel"),
       ]),
@@ -127,6 +138,7 @@ export class MessageTools {
         m("p.toolbar", m("span.muted", `${count(found.messages.length)} shown, ${count(found.scanned)} examined`),
           found.next && m("button", { onclick: () => act(() => this.browse(this.filter, found.next)) }, "Next messages")),
         found.messages.map(messageView),
-      ]);
+      ],
+    ];
   }
 }

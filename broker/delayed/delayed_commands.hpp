@@ -1,0 +1,32 @@
+// What catalog commands do to the hidden queues of delayed exchanges. Topology deletes them with their exchanges.
+#pragma once
+
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+
+namespace warren::broker {
+
+// Lives for one command.
+class Catalog::DelayedCommands {
+ public:
+  DelayedCommands(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
+
+  // Creates the queue of a new exchange. It is durable even if the exchange is not.
+  void add_queue(const ExchangeDefinition& exchange);
+  // A node has started for the first time. It joins the queues that have fewer members than a new one would get.
+  void on_new_node(const NodeDefinition& node);
+  // A node was removed. The queues that only it had begin again without messages, because their exchanges stay.
+  void replace_lost(NodeId node);
+
+ private:
+  // Prefers running nodes with few queues. None: only witnesses are left.
+  NodeId choose_owner() const;
+  std::vector<QueueRecord*> queues() const;
+  void add_members(QueueRecord& queue, const std::vector<NodeId>& nodes);
+
+  Catalog& catalog_;
+  Changes& changes_;
+};
+
+}  // namespace warren::broker

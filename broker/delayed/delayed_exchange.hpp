@@ -1,0 +1,30 @@
+// The exchange type x-delayed-message. It routes like the type in x-delayed-type, and holds messages with the header
+// x-delay in a hidden queue until they are due (decision 66).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "broker/exchange/exchange_type.hpp"
+
+namespace warren::broker {
+
+class Catalog;
+
+inline constexpr std::string_view kDelayedExchangeType = "x-delayed-message";
+inline constexpr std::string_view kMaxDelayedArgument = "x-max-delayed-messages";
+inline constexpr std::string_view kMaxDelayedKey = "max-delayed-messages";
+
+extern const ExchangeTypeInfo kDelayedExchange;
+
+inline bool is_delayed(const ExchangeDefinition& exchange) { return exchange.type == kDelayedExchangeType; }
+
+// Returns the type that checks and matches the bindings of any exchange. Null: its own type is unknown.
+const ExchangeTypeInfo* routing_type_of(const ExchangeDefinition& exchange);
+
+// Returns how many messages an exchange with these arguments may hold; none: any number. `policy` may be null.
+std::optional<std::int64_t> delayed_limit(const amqp::Table& arguments, const amqp::Table* policy);
+std::optional<std::int64_t> delayed_limit(const Catalog& catalog, const QueueDefinition& queue);
+
+}  // namespace warren::broker

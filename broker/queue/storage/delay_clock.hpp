@@ -1,0 +1,51 @@
+// The clock by which one copy of a delayed queue stores its deadlines (decision 66).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "base/time.hpp"
+#include "broker/queue/storage/varint.hpp"
+
+namespace warren::broker {
+
+// What a DelayClock and the wall clock showed at the same moment.
+struct ClockReading {
+  std::int64_t own_ms = 0;
+  WallMs wall_ms = 0;
+};
+
+inline void append_reading(ByteBuffer& out, ClockReading reading) {
+  append_varint(out, static_cast<std::uint64_t>(reading.own_ms));
+  append_varint(out, static_cast<std::uint64_t>(reading.wall_ms));
+}
+inline ClockReading read_reading(VarintReader& reader) {
+  return {static_cast<std::int64_t>(reader.varint()), static_cast<WallMs>(reader.varint())};
+}
+
+// It follows the monotonic clock, so a step of the wall clock moves no deadline. The wall clock only measures the time
+// from the last stored reading to the start of the next process.
+class DelayClock {
+ public:
+  // A reading must be stored when the wall clock has moved against the monotonic one by half of this.
+  static constexpr std::int64_t kTolerance_ms = 10;
+
+  // Continues from a reading. It errs on the slow side, and never goes back behind the reading.
+  DelayClock(ClockReading last, const Now& now)
+      : lead_ms_(last.own_ms + std::max<std::int64_t>(now.wall_ms() - last.wall_ms - kTolerance_ms, 0) -
+                 now.instant_ms),
+        last_(last) {}
+
+  // The argument for to_wall() and to_instant().
+  Now at(Instant now) const {
+    return {now, (now + lead_ms_) / 1000, static_cast<std::int32_t>((now + lead_ms_) % 1000)};
+  }
+  ClockReading read(const Now& now) { return last_ = {now.instant_ms + lead_ms_, now.wall_ms()}; }
+  ClockReading last_reading() const { return last_; }
+
+ private:
+  std::int64_t lead_ms_;  // over the monotonic clock
+  ClockReading last_;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,41 @@
+#include "shard/delayed/clock_recorder.hpp"
+
+#include <cstdlib>
+#include <utility>
+
+namespace warren::shard {
+namespace {
+
+// An idle shard notices a step of the wall clock within this time.
+constexpr Instant kClockCheckEach_ms = 1000;
+constexpr Instant kClockRoundEach_ms = 60'000;
+constexpr std::size_t kReadingsPerStepMax = 1000;
+
+// Returns false if the shard has no copy of the queue.
+bool record_reading(QueueHost& queues, QueueId id, const Now& now, broker::WalRecordWriter& wal) {
+  broker::QueueMessages* copy = nullptr;
+  if (queues.has_any(id)) queues.for_each_paged(id, [&](broker::PagedMessages& last) { copy = &last.messages; });
+  if (copy == nullptr) return false;
+  copy->record_clock(now, wal);
+  return true;
+}
+
+}  // namespace
+
+void ClockRecorder::record(QueueHost& queues, const Now& now, broker::WalRecordWriter& wal) {
+  const std::int64_t lead_ms = now.wall_ms() - now.instant_ms;
+  const bool has_stepped = 2 * std::abs(lead_ms - wall_lead_ms_) >= broker::DelayClock::kTolerance_ms;
+  if (has_stepped) wall_lead_ms_ = lead_ms;
+  if (has_stepped || now.instant_ms >= next_round_) {
+    round_.assign(copies_.begin(), copies_.end());
+    next_round_ = now.instant_ms + kClockRoundEach_ms;
+  }
+  for (const QueueId id : std::exchange(added_, {}))
+    if (record_reading(queues, id, now, wal)) copies_.insert(id);
+  for (std::size_t left = kReadingsPerStepMax; left > 0 && !round_.empty(); --left, round_.pop_back())
+    if (!record_reading(queues, round_.back(), now, wal)) copies_.erase(round_.back());
+  if (!round_.empty() || deadline_ <= now.instant_ms)
+    deadline_ = now.instant_ms + (round_.empty() ? kClockCheckEach_ms : 0);
+}
+
+}  // namespace warren::shard

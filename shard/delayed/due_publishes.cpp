@@ -1,0 +1,84 @@
+// How DeadLetterPublisher publishes the due messages of delayed queues.
+#include <string_view>
+#include <utility>
+
+#include "broker/partitions/partitions.hpp"
+#include "shard/queues/dead_letter_publisher.hpp"
+
+namespace warren::shard {
+
+void DeadLetterPublisher::publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source,
+                                          Instant now, Rng& rng, DeadLetterEffects effects) {
+  Letter letter{held.queue, held.position, held.channel};
+  const broker::Exchange* exchange = catalog_.find_exchange(source.vhost, source.name);
+  // A ram node knows its queues before their exchanges.
+  if (exchange == nullptr) return ack(letter, effects.queue_commands, broker::AckOutcome::requeued);
+  const broker::DueMessage due = broker::make_due(*held.message);
+  const std::vector<const broker::QueueDefinition*> targets = targets_of(due, *exchange, rng, effects);
+  if (targets.empty()) return ack(letter, effects.queue_commands, broker::AckOutcome::rejected);
+  letter.message = due.message;
+  letter.unconfirmed = static_cast<std::uint32_t>(targets.size());
+  letter.due = Due{due.waited_ms};
+  const LetterId id = ++last_letter_;
+  letters_.emplace(id, std::move(letter));
+  for (const broker::QueueDefinition* to : targets)
+    if (const auto backlog = backlogs_.find(to->ref.id);
+        backlog != backlogs_.end() && !backlog->second.deferred.empty())
+      defer(to->ref.id, id, held.redelivered, now);
+    else
+      send(id, *to, held.redelivered, now, effects.queue_commands);
+}
+
+std::vector<const broker::QueueDefinition*> DeadLetterPublisher::targets_of(const broker::DueMessage& due,
+                                                                            const broker::Exchange& exchange, Rng& rng,
+                                                                            DeadLetterEffects effects) {
+  std::vector<const broker::QueueDefinition*> targets;
+  for (const QueueId id : due.only_to)
+    if (const broker::QueueDefinition* queue = catalog_.queue(id); queue && queue->vhost == exchange.definition.vhost)
+      targets.push_back(&broker::current_partition(catalog_, *queue, *due.message));
+  if (!due.only_to.empty()) return targets;
+  amqp::PropertiesView properties;
+  amqp::scan_properties(due.message->properties(), properties);
+  const std::vector<std::string_view> more_keys(due.keys.begin() + 1, due.keys.end());
+  for (const QueueRef& queue : router_.route(exchange, due.keys.front(), {more_keys, &properties}, rng))
+    targets.push_back(catalog_.queue(queue.id));
+  for (const ExchangeId history : router_.history_exchanges()) effects.history.push_back({history, due.message});
+  return targets;
+}
+
+// All refusing queues of a letter take the same way. Otherwise its retry would wait for the queue that keeps it here.
+bool DeadLetterPublisher::leave_to_retry(QueueId target, LetterId id, bool repeated) {
+  Letter& letter = letters_.at(id);
+  if (!letter.due || letter.due->is_kept || target == letter.source.id) return false;
+  Due& due = *letter.due;
+  const std::size_t weight = broker::due_weight(*letter.message);
+  if (due.refused.empty() && kept_weight_ + weight <= broker::kRefusedWeightMax) {
+    due.is_kept = true;
+    kept_weight_ += weight;
+    return false;
+  }
+  due.refused.push_back(target);
+  due.is_repeated |= repeated;
+  if (--letter.unconfirmed == 0) schedule_retry(id);
+  return true;
+}
+
+// The delayed queue becomes the last target, so the message is acked only when its retry is confirmed.
+void DeadLetterPublisher::schedule_retry(LetterId id) {
+  Letter& letter = letters_.at(id);
+  letter.message = broker::make_retry(*letter.message, std::exchange(letter.due->refused, {}), letter.due->waited_ms);
+  letter.unconfirmed = 1;
+  retries_.push_back(id);
+}
+
+void DeadLetterPublisher::send_retries(Instant now, std::vector<broker::AddressedCommand>& queue_commands) {
+  for (const LetterId id : std::exchange(retries_, {})) {
+    const Letter& letter = letters_.at(id);
+    if (const broker::QueueDefinition* source = catalog_.queue(letter.source.id); source && !letter.source_moved)
+      send(id, *source, letter.due->is_repeated, now, queue_commands);
+    else
+      finish(id, false, queue_commands);
+  }
+}
+
+}  // namespace warren::shard
