@@ -34,6 +34,7 @@ broker_tests = files(
   'counts/client_counts_test.cpp',
   'counts/counts_test.cpp',
   'counts/history_test.cpp',
+  'delayed/delayed_commands_test.cpp',
   'exchange/exchange_type_test.cpp',
   'exchange/ordered_bindings_test.cpp',
   'exchange/route_cache_test.cpp',

@@ -74,6 +74,7 @@ class DiskNode {
     now_.wall_s += ms / 1000;
     for (ShardIndex index = 0; index < shards_.size(); ++index) step(index, Tick{});
   }
+  void step_wall_clock(WallSeconds seconds) { now_.wall_s += seconds; }
   // While syncs are held, nothing becomes durable.
   void hold_syncs(bool hold) {
     holding_syncs_ = hold;

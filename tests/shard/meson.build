@@ -1,6 +1,7 @@
 shard_tests = files(
   'catalog_replica_test.cpp',
   'controller_host_test.cpp',
+  'delayed/delayed_messages_test.cpp',
   'events/event_publisher_test.cpp',
   'events/exchange_history_test.cpp',
   'events/mirror_events_test.cpp',

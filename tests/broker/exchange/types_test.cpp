@@ -17,7 +17,7 @@ TEST_CASE("each type is found by its name, and names are unique") {
 }
 
 TEST_CASE("8.2/139 types of other RabbitMQ plugins are unknown") {
-  for (const char* name : {"x-delayed-message", "", "Direct", "nonesuch"}) CHECK(find_exchange_type(name) == nullptr);
+  for (const char* name : {"", "Direct", "nonesuch"}) CHECK(find_exchange_type(name) == nullptr);
 }
 
 }  // namespace warren::broker

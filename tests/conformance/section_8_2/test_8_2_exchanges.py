@@ -61,15 +61,6 @@ def unknown_type(t):
     t.channel().expect_refusal("exchange.declare", 406, text, exchange=unique(), type="nonesuch")
 
 
-@line("8.2/139", "x-delayed-message, which needs a plugin, is an unknown exchange type", target_only=True)
-def delayed_type(t):
-    text = "unknown exchange type 'x-delayed-message'"
-    arguments = {"x-delayed-type": "direct"}
-    t.channel().expect_refusal(
-        "exchange.declare", 406, text, exchange=unique(), type="x-delayed-message", arguments=arguments
-    )
-
-
 @line("8.2/95", "a passive declare of a missing exchange fails with 404")
 def passive_missing(t):
     name = unique("x")

@@ -51,6 +51,19 @@ void Wire::finish_content(ChannelNumber channel, Incoming& incoming) {
   listener_.on_content(channel, method, incoming.properties, incoming.body);
 }
 
+bool Wire::continue_opening(const amqp::Method& method, ChannelNumber channel) {
+  constexpr std::string_view kGuestLogin{"\0guest\0guest", 12};
+  if (std::holds_alternative<amqp::ConnectionStart>(method))
+    send(0, amqp::ConnectionStartOk{.mechanism = "PLAIN", .response = kGuestLogin, .locale = "en_US"});
+  if (const auto* tune = std::get_if<amqp::ConnectionTune>(&method)) {
+    send(0, amqp::ConnectionTuneOk{.channel_max = tune->channel_max, .frame_max = tune->frame_max});
+    set_frame_max(tune->frame_max);
+    send(0, amqp::ConnectionOpen{.virtual_host = "/"});
+  }
+  if (std::holds_alternative<amqp::ConnectionOpenOk>(method)) send(channel, amqp::ChannelOpen{});
+  return std::holds_alternative<amqp::ChannelOpenOk>(method);
+}
+
 void Wire::publish(ChannelNumber channel, const amqp::BasicPublish& method, std::string_view properties,
                    std::string_view body) {
   send(channel, method);

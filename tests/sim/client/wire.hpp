@@ -40,6 +40,8 @@ class Wire {
     amqp::append_method_frame(out_, channel, method);
   }
   void send_header() { out_.append(amqp::kProtocolHeader); }
+  // Answers a method of the handshake as guest, and then opens the channel. Returns whether that is open.
+  bool continue_opening(const amqp::Method& method, ChannelNumber channel);
   void send_heartbeat() { amqp::append_heartbeat(out_); }
   void publish(ChannelNumber channel, const amqp::BasicPublish& method, std::string_view properties,
                std::string_view body);

@@ -42,6 +42,7 @@ void World::check_end() {
   if (!has_converged(&why)) return sim_.fail("the cluster stays converged", "{}", why);
   checks_.check_definitions(*leader());
   if (registry_) return registry_->check_end();
+  if (delays_) delays_->check_end();
   check_exclusive_queues();
   if (!sim_.failed() && mix_ == Mix::mirrors) check_mirrors_at_end();
   if (!sim_.failed()) drain_queues();
@@ -115,6 +116,7 @@ bool World::force_recovery() {
   sim_.log("{}: forced recovery requested", best->identity.name);
   if (mix_ == Mix::membership) checks_.on_majority_lost(best->shard->catalog());
   if (mix_ == Mix::mirrors) mirrors_.allow_loss_of_unknown(best->shard->catalog());
+  if (delays_) delays_->excuse();
   feed(*best, shard::ForceRecovery{});
   return true;
 }

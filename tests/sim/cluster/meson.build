@@ -3,6 +3,8 @@ sim_sources += files(
   'triggers/reply_timeouts.cpp',
   'conclusion.cpp',
   'dead_letters.cpp',
+  'delayed/delay_client.cpp',
+  'delayed/delay_work.cpp',
   'faults.cpp',
   'cluster_client.cpp',
   'cluster_checks.cpp',

@@ -17,6 +17,7 @@
 #include "base/rng.hpp"
 #include "tests/sim/cluster/cluster_checks.hpp"
 #include "tests/sim/cluster/cluster_client.hpp"
+#include "tests/sim/cluster/delayed/delay_work.hpp"
 #include "tests/sim/cluster/membership/node_process.hpp"
 #include "tests/sim/cluster/mirrors/mirror_checks.hpp"
 #include "tests/sim/cluster/mirrors/restart_check.hpp"
@@ -40,6 +41,7 @@ class World {
   Outcome count_messages();
 
  private:
+  friend class DelayWork;
   friend class QuorumWork;
   friend class RegistryWork;
   struct Removal {  // a node that operators have removed from a cluster
@@ -304,6 +306,7 @@ class World {
   KeyChecks keys_;
   std::vector<std::unique_ptr<KeyClient>> key_clients_;
   std::vector<Connection*> connections_;  // clients_ or key_clients_
+  std::optional<DelayWork> delays_;
   std::optional<RegistryWork> registry_;
   std::optional<QuorumWork> quorum_;
   std::multimap<Micros, ScheduledEvent> schedule_;

@@ -10,13 +10,13 @@ namespace warren::sim::multi_node {
 namespace {
 
 constexpr std::uint64_t kPartitionsMost = 6;
-constexpr Instant kDefaultPublishTimeout_ms = 10'000;
+constexpr Instant kUsualPublishTimeout_ms = 10'000;
 // In these seeds publishes arrive late, and must not be nacked for that alone.
 constexpr Instant kLongPublishTimeout_ms = 30'000;
 constexpr Micros kDelayMax = 20 * kMilli;
 constexpr Micros kFaultMax = 1500 * kMilli;
-constexpr Micros kSettleMax = 60 * kSecond;
-constexpr Micros kCheckEach = 100 * kMilli;
+constexpr Micros kPartitionsSettleMax = 60 * kSecond;
+constexpr Micros kPartitionsCheckEach = 100 * kMilli;
 
 const broker::QueueDefinition* keyed_queue(const broker::Catalog& catalog) {
   const broker::VhostDefinition* vhost = catalog.find_vhost("/");
@@ -29,7 +29,7 @@ const broker::QueueDefinition* keyed_queue(const broker::Catalog& catalog) {
 void World::plan_partitions() {
   for (const auto& member : members_)
     if (member->index != 4) member->identity.kind = broker::NodeKind::disc;
-  timeouts_.publish_ms = restart_rng_.one_in(3) ? kLongPublishTimeout_ms : kDefaultPublishTimeout_ms;
+  timeouts_.publish_ms = restart_rng_.one_in(3) ? kLongPublishTimeout_ms : kUsualPublishTimeout_ms;
   checks_.set_settings(timeouts_, false);
   network_.set_delays(1 + random(kDelayMax), 0);
   fault_rarity_ = rng_.below(4);
@@ -171,8 +171,9 @@ void World::delay_publishes_during_move() {
 void World::check_partitions_at_end() {
   if (timeouts_.publish_ms == kLongPublishTimeout_ms) delay_publishes_during_move();
   for (const auto& client : key_clients_) client->drain();
-  const Micros until = sim_.now + kSettleMax;
-  while (sim_.now < until && !sim_.failed() && !unsettled_partitions().empty()) run_until(sim_.now + kCheckEach);
+  const Micros until = sim_.now + kPartitionsSettleMax;
+  while (sim_.now < until && !sim_.failed() && !unsettled_partitions().empty())
+    run_until(sim_.now + kPartitionsCheckEach);
   if (sim_.failed()) return;
   if (const std::string why = unsettled_partitions(); !why.empty())
     return sim_.fail("a partitioned queue delivers everything and comes to rest", "{}", why);
