@@ -172,7 +172,7 @@ JsonValue unconfirmed_dead(const QueueListing& listing) {
   return count<&broker::QueueStats::unconfirmed_dead>(listing);
 }
 
-// Of argument and policies; null: there is none.
+// The limit that argument and policies give; null: there is none.
 JsonValue delivery_limit(const QueueListing& listing) {
   if (listing.definition.type != broker::QueueType::quorum) return {};
   const auto policy = effective_policy(listing);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "manage/listings/partition_rows.hpp"
+#include "manage/members/member_rows.hpp"
 #include "manage/operations/table.hpp"
 #include "manage/service/shard_query.hpp"
 #include "tests/manage/listings/surroundings.hpp"
@@ -13,8 +14,9 @@ namespace warren::manage::testing {
 
 TEST_CASE("every offered column of queues has a value") {
   std::vector<std::string_view> names = names_of(queue_columns());
-  // These only join consumers and partitions with their queues.
-  for (const std::string_view name : {kActiveConsumer, kConsumerIdentity, kPartitionWaits}) std::erase(names, name);
+  // These only join consumers, partitions and members with their queues.
+  for (const std::string_view name : {kActiveConsumer, kConsumerIdentity, kPartitionWaits, kMemberProgress})
+    std::erase(names, name);
   CHECK(std::ranges::is_permutation(names, names_of(find_operation("list_queues")->columns)));
 }
 

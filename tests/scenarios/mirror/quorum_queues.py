@@ -55,6 +55,22 @@ def members_are_added_and_removed(cluster):
     same(drained(a), OLD, "the messages")
 
 
+def commands_cover_all_partitions(cluster):
+    """conversion, status, peek and changes of members reach every partition of a queue, or the one that they name"""
+    a, b, c = three(cluster)
+    a.declare(queue="m", durable=True, arguments={"x-partitions": 2})
+    fill(a, OLD)
+    a.ctl("convert_queue", "m", "quorum")
+    same(sorted(row["partition"] for row in b.rows("quorum_status", "m") if row["Commit Index"] != ""), [0, 0, 0, 1, 1, 1])
+    b.ctl("peek", "m", len(OLD), output="old")
+    b.ctl("peek", "m", len(OLD) + 1, exit_code=69, output="does not have a message")
+    b.ctl("delete_member", "m", a.name, "--partition", 1)
+    c.ctl("check_if_node_is_quorum_critical", exit_code=69, output="partition 1 of queue 'm'")
+    b.ctl("delete_member", "m", a.name)
+    same(members_of(b), "bbcc")
+    same(sorted(drained(a)), sorted(OLD), "the messages")
+
+
 def conversion_under_load(cluster):
     """a classic queue becomes a quorum queue and a classic one again, and its clients notice nothing"""
     a, b, c = three(cluster)

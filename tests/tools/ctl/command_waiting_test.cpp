@@ -17,6 +17,20 @@ Response status_response(bool running) { return AdminResult(JsonValue(JsonMap{{"
 
 }  // namespace
 
+TEST_CASE("add_member waits while the node catches up, but not for a node that is down") {
+  FakeNode node;
+  std::string_view state = "catching up";
+  node.respond = [&](const AdminRequest&) -> Response {
+    const char* membership = node.now_ms < 60'000 ? "joining" : "member";
+    return AdminResult(JsonValue(JsonList{JsonMap{{"node", "b@h"}, {"membership", membership}, {"state", state}}}));
+  };
+  CHECK(run_line(node, "add_member q b@h").code == 0);
+  CHECK(node.now_ms >= 60'000);
+  node.now_ms = 0;
+  state = "down";
+  CHECK(run_line(node, "add_member q b@h").code == manage::kTemporary);
+}
+
 TEST_CASE("shutdown waits for the process to end") {
   FakeNode node;
   node.responses.emplace_back(AdminResult(JsonValue()));
