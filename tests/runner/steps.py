@@ -18,6 +18,7 @@ LONG_PROGRAMS = [f"tests/{name}-tests" for name in ("broker", "cluster", "shard"
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
 # Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
 SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30, "registry": 30}
+SEEDS |= {"quorum": 60}
 BROWSER = "chromium chromium-driver python3-selenium fonts-inter fonts-dejavu-core"
 
 
