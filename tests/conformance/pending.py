@@ -3,25 +3,7 @@
 If a line is tested in part, its entry here is the untested part.
 """
 
-QUORUM = "quorum queues"
-STREAMS = "streams"
-
-LINES = {
-    147: ("redeclaring a classic queue with x-queue-type quorum fails with 406", QUORUM),
-    155: ("an invalid type or value of an argument of quorum queues and streams fails with 406", f"{QUORUM}, {STREAMS}"),
-    158: ("declaring a quorum queue as transient, exclusive or auto-delete fails with 406", QUORUM),
-    159: ("declaring a server-named quorum queue fails with 406", QUORUM),
-    160: ("declaring a quorum queue with x-max-priority or x-queue-mode fails with 406", QUORUM),
-    165: ("deleting a quorum queue with if-unused closes the connection with 540", QUORUM),
-    190: ("quorum queues confirm messages", QUORUM),
-    207: ("a quorum queue ignores the exclusive flag of consumers", QUORUM),
-    221: ("a global prefetch count on a quorum queue closes the connection with 540", QUORUM),
-    227: ("a quorum queue requeues messages at its head if it has a delivery limit, else at its tail", QUORUM),
-    235: ("basic.get on a quorum queue with a single active consumer fails with 405", QUORUM),
-    247: ("messages that exceed the delivery limit are dead-lettered with the reason `delivery_limit` in x-death", QUORUM),
-    257: ("a quorum queue with delivery limit 2 delivers a message three times, then dead-letters it", QUORUM),
-    258: ("the x-delivery-count header is absent on the first delivery and counts the later ones", QUORUM),
-}
+LINES = {}
 
 # Weaknesses of RabbitMQ's mirrored queues without a scenario of their number: (number, promise, the scenario that tests it).
 WEAKNESSES = [

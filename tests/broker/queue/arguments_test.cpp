@@ -148,13 +148,6 @@ TEST_CASE("the first error in RabbitMQ's order is reported, arguments of other q
         "invalid arg 'x-queue-type' for queue 'argq' in vhost '/': \"unsupported queue type 'foo'\"");
 }
 
-TEST_CASE("unsupported queue types are rejected with an error that says so") {
-  CHECK(check(table({{"x-queue-type", "quorum"}})) ==
-        "queue type 'quorum' is not supported by this server yet, for queue 'argq' in vhost '/'");
-  CHECK(check(table({{"x-queue-type", "stream"}})) ==
-        "queue type 'stream' is not supported by this server yet, for queue 'argq' in vhost '/'");
-}
-
 TEST_CASE("check_arguments and settings_of return the same settings") {
   QueueDefinition definition = queue(table({{"x-dead-letter-routing-key", "k"},
                                             {"x-dead-letter-exchange", ""},
@@ -322,10 +315,31 @@ TEST_CASE("a redeclaration is compared with the stored type, which need not be i
 }
 
 TEST_CASE("a declaration without x-queue-type is checked as one of the default type") {
-  CHECK(check_arguments("q", "/", {}, QueueType::quorum)
-            .error()
-            .text.starts_with("queue type 'quorum' is not supported"));
+  CHECK(check_arguments("q", "/", table({{"x-delivery-limit", 1}}), QueueType::quorum).ok());
   CHECK(check_arguments("q", "/", table({{"x-queue-type", "classic"}}), QueueType::quorum).ok());
+}
+
+TEST_CASE("a quorum queue may be declared as a classic one if it was converted, or if the checks are relaxed") {
+  QueueDefinition existing = queue(table({{"x-queue-type", "quorum"}}));
+  existing.type = QueueType::quorum;
+  const QueueDefinition wanted = queue(table({{"x-queue-type", "classic"}, {"x-queue-mode", "lazy"}}));
+  CHECK(redeclare(existing, wanted).ends_with("received 'classic' but current is 'quorum'"));
+  CHECK_FALSE(check_equivalence(existing, wanted, "/", true));
+  CHECK(check_equivalence(existing, queue(table({{"x-max-length", 1}})), "/", true));
+  existing.group.edit().is_converted = true;
+  CHECK(redeclare(existing, wanted) == "fine");
+  existing.type = QueueType::classic;
+  CHECK(redeclare(existing, wanted) == "fine");
+}
+
+TEST_CASE("a quorum queue has the stricter delivery limit, and the overflow of its policy") {
+  const Table policy = table({{"delivery-limit", 3}, {"overflow", "reject-publish"}});
+  for (const auto& [argument, limit] : {std::pair(-1, 3), {2, 2}, {5, 3}}) {
+    QueueDefinition definition = queue(table({{"x-delivery-limit", argument}, {"x-overflow", "drop-head"}}));
+    definition.type = QueueType::quorum;
+    CHECK(settings_of(definition, &policy).quorum->delivery_limit == limit);
+    CHECK(settings_of(definition, &policy).overflow == Overflow::reject_publish);
+  }
 }
 
 }  // namespace warren::arguments_test

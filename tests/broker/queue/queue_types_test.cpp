@@ -32,7 +32,7 @@ TEST_CASE("the default queue type of a vhost must exist, or be a word of RabbitM
     world.apply(SetVhostMetadata{"/", {.default_queue_type = name}});
     CHECK(default_type_of(world.catalog().find_vhost("/")->metadata) == QueueType::classic);
   }
-  for (const char* name : {"quorum", "stream", "unknown", "clasic"})
+  for (const char* name : {"delayed", "unknown", "clasic"})
     CHECK(world.expect_error(SetVhostMetadata{"/", {.default_queue_type = name}}).text.find(name) != std::string::npos);
 }
 

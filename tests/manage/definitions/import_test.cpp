@@ -118,8 +118,8 @@ TEST_CASE("an invalid file is rejected as a whole, with the definition and the r
               "into a virtual host"},
           Row{R"({"queues": [{"name": "q", "vhost": "/", "durable": 5}]})",
               "queue 'q' in vhost '/': 'durable' must be true or false"},
-          Row{R"({"queues": [{"name": "q", "vhost": "/", "arguments": {"x-queue-type": "quorum"}}]})",
-              "queue 'q' in vhost '/': queue type 'quorum' is not supported by this server yet, for queue 'q' in "
+          Row{R"({"queues": [{"name": "q", "vhost": "/", "durable": false, "arguments": {"x-queue-type": "quorum"}}]})",
+              "queue 'q' in vhost '/': invalid property 'non-durable' for queue 'q' in "
               "vhost '/'"},
           Row{R"({"exchanges": [{"name": "x", "vhost": "/", "type": "bogus"}]})",
               "exchange 'x' in vhost '/': unknown exchange type 'bogus'"},

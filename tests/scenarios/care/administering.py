@@ -56,16 +56,19 @@ def stored_shovels_cause_warnings(cluster):
         wait_for(lambda warning=warning: warning in node.log())
 
 
-def no_path_makes_quorum_the_default(cluster):
-    """a vhost with default_queue_type = quorum is refused by commands, requests and imports"""
-    api, quorum = single(cluster), {"default_queue_type": "quorum"}
-    api.node.ctl("add_vhost", "v", "--default-queue-type", "quorum", exit_code=69, output="not supported")
-    api.node.ctl("update_vhost_metadata", "/", "--default-queue-type", "quorum", exit_code=69, output="not supported")
-    for body in (quorum, {"defaultqueuetype": "quorum"}):
+def no_path_sets_an_unknown_default_type(cluster):
+    """a vhost with an unknown default_queue_type is refused by commands, requests and imports"""
+    api, unknown = single(cluster), {"default_queue_type": "unknown"}
+    api.node.ctl("add_vhost", "v", "--default-queue-type", "unknown", exit_code=69, output="not supported")
+    api.node.ctl("update_vhost_metadata", "/", "--default-queue-type", "unknown", exit_code=69, output="not supported")
+    for body in (unknown, {"defaultqueuetype": "unknown"}):
         api.put("vhosts/v", body, 400)
-    for fields in (quorum, {"metadata": quorum}, {**quorum, "metadata": {"description": "x"}}):
+    for fields in (unknown, {"metadata": unknown}, {**unknown, "metadata": {"description": "x"}}):
         api.post("definitions", {"vhosts": [{"name": "v", **fields}]}, 400)
     same([vhost["name"] for vhost in api.get("vhosts")], ["/"])
+    queues = [{"name": "a", "vhost": "v", "arguments": {"x-delivery-limit": 1}}, {"name": "b", "vhost": "v", "durable": False}]
+    api.post("definitions", {"vhosts": [{"name": "v", "default_queue_type": "quorum"}], "queues": queues}, 204)
+    same([queue["type"] for queue in api.get("queues/v")], ["quorum", "classic"], "a known one applies where it can")
 
 
 def a_connection_has_samples(cluster):

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "shard/storage/store_codec.hpp"
 #include "tests/broker/queue/model/random_queue.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 
@@ -282,6 +283,17 @@ TEST_CASE("a mirror that was dropped and created again has all its messages, whi
   // The chunk is the new mirror's, written with all messages, or before the last one.
   CHECK(found_with(7, 0) == 0);
   CHECK(found_with(6, 0) == 4);
+}
+
+TEST_CASE("delivery counts are recovered from a checkpoint and the later records") {
+  const QueueMeta checkpoint{.queue = kQueue.id, .next_position = 9, .delivery_counts = {{1, 3, 1}}};
+  QueueDisk::Store store;
+  store.queue = shard::decode_queue_meta(shard::queue_meta_key(kQueue.id), shard::encode(checkpoint).view());
+  WalRecordWriter records;
+  records.delivery_count(kQueue.id, {3, 3, 2});
+  records.removed(kQueue.id, 1, 1);
+  CHECK(recover(store, {std::string(records.view())}, 1).meta.delivery_counts ==
+        std::vector<CountRun>{{2, 2, 1}, {3, 3, 2}});
 }
 
 }  // namespace warren::recovered_queues_test

@@ -123,6 +123,8 @@ inline ShardBatch sample_batch() {
                                               Cancel{kSession, kChannel, consumer, slot},
                                               Get{kSession, kChannel, true},
                                               Ack{kSession, kChannel, 8, 1ull << 40, AckOutcome::undelivered},
+                                              Ack{kSession, kChannel, 8, 9, AckOutcome::requeued, RequeueCause::reject},
+                                              Reclaim{kSession, kChannel, consumer, {{1, 2}, {7, 7}}},
                                               WindowUpdate{slot, -300},
                                               Pause{slot, true, 300},
                                               Inspect{kSession, kChannel, true},
@@ -132,20 +134,21 @@ inline ShardBatch sample_batch() {
                                               Claim{kSession, kChannel, consumer, ~0ull, 3},
                                               RoutesFlushed{NodeId(7), 3, 4, 1ull << 40}};
   for (const QueueCommand& command : commands) batch.queue_commands.push_back({kQueue, command});
-  const std::vector<QueueEvent> events = {Delivery{sample_message("there"), kQueue, 12, kChannel, consumer, true},
-                                          PublishConfirmed{kChannel, 3, 9},
-                                          PublishRejected{kChannel, 10, 11},
-                                          ConsumeOk{kQueue, kChannel, consumer, slot},
-                                          ConsumeRefused{kQueue, kChannel, consumer, true},
-                                          CancelOk{kQueue, kChannel, consumer, true},
-                                          GetReply{sample_message("got"), kQueue, 13, kChannel, 99, true, true, true},
-                                          GetReply{{}, kQueue, 0, kChannel, 0, false, false, false},
-                                          InspectReply{kQueue, kChannel, 5, 6, true},
-                                          PurgeReply{kQueue, kChannel, 7, true},
-                                          DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8},
-                                          PauseOk{kQueue, kChannel, consumer},
-                                          ConsumerCancelled{kQueue, kChannel, consumer},
-                                          ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3}};
+  const std::vector<QueueEvent> events = {
+      Delivery{sample_message("there"), kQueue, 12, kChannel, consumer, true},
+      PublishConfirmed{kChannel, 3, 9},
+      PublishRejected{kChannel, 10, 11},
+      ConsumeOk{kQueue, kChannel, consumer, slot},
+      ConsumeRefused{kQueue, kChannel, consumer, true},
+      CancelOk{kQueue, kChannel, consumer, true},
+      GetReply{sample_message("got"), kQueue, 13, kChannel, 99, true, true, true, CounterKind::delivery_count, 300},
+      GetReply{{}, kQueue, 0, kChannel, 0, false, false, false},
+      InspectReply{kQueue, kChannel, 5, 6, true},
+      PurgeReply{kQueue, kChannel, 7, true},
+      DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8},
+      PauseOk{kQueue, kChannel, consumer},
+      ConsumerCancelled{kQueue, kChannel, consumer},
+      ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3}};
   for (const QueueEvent& event : events) batch.session_events.push_back({kSession, event});
   batch.session_messages.push_back({kSession, DirectReply{kChannel, ~0ull, sample_message("reply")}});
   batch.session_messages.push_back({kSession, ReplyConsumerCheck{kChannel, 123, kSession, {1, 2}}});

@@ -84,7 +84,7 @@ TEST_CASE("a value that a line may not have is an error in a term too") {
         "file:2: 'fast' is not a valid value of heartbeat: expected seconds");
   CHECK_FALSE(is_valid(of_rabbit("{auth_backends, [{rabbit_auth_backend_ldap, [rabbit_auth_backend_internal]}]}")));
   CHECK_FALSE(is_valid(of_rabbit("{default_pass, {encrypted, <<\"abc\">>}}")));
-  CHECK_FALSE(is_valid(of_rabbit("{default_queue_type, <<\"quorum\">>}")));
+  CHECK_FALSE(is_valid(of_rabbit("{default_queue_type, <<\"other\">>}")));
   CHECK(config_error("[{rabbit, []}\n{kernel, []}].") == "file:2: expected ',' or ']'");
 }
 

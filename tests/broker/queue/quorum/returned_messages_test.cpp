@@ -1,0 +1,127 @@
+#include <doctest/doctest.h>
+
+#include "tests/broker/queue/quorum/quorum_fixture.hpp"
+
+namespace warren::returned_messages_test {
+
+using namespace warren::broker;
+using namespace warren::broker::testing;
+
+TEST_CASE("without a limit, messages go to the tail in the order of their return") {
+  QuorumFixture q;
+  q.publish_all({"a", "b", "c"});
+  q.get(false);
+  q.return_head();
+  q.give_back(1, 1);
+  q.publish("d");
+  CHECK(q.queue.stats().ready == 4);
+  SUBCASE("before later publishes") { CHECK(q.get_all() == "c b* a* d"); }
+  SUBCASE("and a conversion puts them at the head") {
+    q.apply_settings({});
+    CHECK(q.get_all() == "a* b* c d");
+  }
+  SUBCASE("where they count against the length limit") {
+    q.apply_settings({.max_length = 2, .quorum = QuorumSettings()});
+    CHECK(q.get_all() == "a* d");
+  }
+  SUBCASE("where they are purged") {
+    q.run(Purge{kConsumerSession, kChannel});
+    CHECK(q.take_events<PurgeReply>().at(0).messages == 4);
+  }
+  SUBCASE("where they are paged out") {
+    q.page_out_unacked();
+    CHECK(q.queue.messages().memory().unacked_bytes == 0);
+    q.consume(1);
+    q.load_chunks();
+    q.load_chunks();
+    CHECK(q.take_deliveries() == "c b* a* d");
+  }
+  SUBCASE("where operators find and remove them") {
+    struct Keys final : ReadyVisitor {
+      bool on_message(const QueuedMessage& queued) override { return all += queued.message->routing_key(), true; }
+      bool on_paged(Position, PositionRange) override { return false; }
+      std::string all;
+    } keys;
+    CHECK(q.queue.visit_ready(0, 0, keys));
+    CHECK(keys.all == "abcd");
+    CHECK(q.queue.remove_ready(0, std::vector<Removal>{{2}, {3}}, q.now, q.effects) == 2);
+    CHECK(q.get_all() == "a* d");
+  }
+}
+
+TEST_CASE("the messages of a channel that ends return to the head, and count") {
+  QuorumFixture q;
+  q.publish_all({"a", "b"});
+  q.return_head(RequeueCause::channel_end);
+  CHECK(q.get().counter == 1);
+  CHECK(q.get().counter_kind == CounterKind::none);
+  CHECK(q.queue.messages().meta().delivery_counts.empty());
+}
+
+TEST_CASE("the loss of a node counts as a delivery only if its process has ended") {
+  for (const bool ended : {false, true}) {
+    QuorumFixture q;
+    q.publish("a");
+    q.get(false);
+    q.queue.on_node_down(kConsumerSession.node, q.now, q.effects, ended);
+    CHECK(q.get().counter == (ended ? 1 : 0));
+  }
+}
+
+TEST_CASE("a paged-out message beyond the delivery limit is read and dead-lettered without a consumer") {
+  QuorumFixture q({.dead_letter = DeadLetterTarget{"x"}, .quorum = QuorumSettings{0}});
+  q.publish_all({"a", "b"});
+  q.get(false);
+  q.page_out_unacked();
+  q.give_back(1, 1);
+  q.load_chunks();
+  CHECK(q.take_dead_letters() == "a:delivery_limit");
+  CHECK(q.get_all() == "b");
+}
+
+TEST_CASE("the delay of a retry grows with the count up to its maximum, for the chosen causes") {
+  QuorumFixture q({.quorum = QuorumSettings{.retry = {.after_failure = true, .min_ms = 100, .max_ms = 250}}});
+  q.consume(1);
+  q.publish("a");
+  q.take_deliveries();
+  for (const Instant delay : {100, 200, 250}) {
+    q.give_back(1, 1, RequeueCause::reject);
+    CHECK(q.queue.next_deadline() == q.now.instant_ms + delay);
+    CHECK(q.take_deliveries().empty());
+    q.wait(delay);
+    CHECK(q.take_deliveries() == "a*");
+  }
+  q.give_back(1, 1);
+  CHECK(q.take_deliveries() == "a*");
+}
+
+TEST_CASE("a mandatory dead letter without a target is tried again, and fills its queue") {
+  QuorumFixture q({.max_length = 1,
+                   .dead_letter = DeadLetterTarget{"x", {}, true},
+                   .overflow = Overflow::reject_publish,
+                   .durable = true,
+                   .quorum = QuorumSettings()});
+  q.publish(message("a", 0, {.persistent = true}));
+  q.get(false);
+  q.ack(1, 1, AckOutcome::rejected);
+  CHECK(q.take_deliveries() == "a");
+  q.run(Ack{{kDeadLetterSession, {}, 0}, {}, 1, 1, AckOutcome::undelivered});
+  q.publish("b");
+  CHECK(q.queue.stats().ready == 0);
+  CHECK(q.take_deliveries().empty());
+  q.wait(DeadMessages::kRetry_ms);
+  CHECK(q.take_deliveries() == "a");
+}
+
+TEST_CASE("a single active consumer yields to a higher priority when it has acked its messages") {
+  QuorumFixture q({.single_active_consumer = true, .quorum = QuorumSettings()});
+  q.consume(1);
+  q.publish("a");
+  q.consume(2, {.priority = 1});
+  q.publish("b");
+  CHECK(q.take_deliveries_by_consumer() == "1:a");
+  q.ack(1, 1, AckOutcome::acked);
+  CHECK(q.take_deliveries_by_consumer() == "2:b");
+}
+
+}  // namespace warren::returned_messages_test

@@ -1,0 +1,71 @@
+#include <doctest/doctest.h>
+
+#include "tests/broker/queue/quorum/quorum_fixture.hpp"
+
+namespace warren::takeover_test {
+
+using namespace warren::broker;
+using namespace warren::broker::testing;
+
+namespace {
+
+// The former owner has delivered a, b and c, but not d and e.
+struct NewOwner : QuorumFixture {
+  explicit NewOwner(bool is_paged = false) : QuorumFixture({.quorum = QuorumSettings()}, Epoch(2)) {
+    QuorumFixture former;
+    former.effects.replication = effects.replication = &records;
+    former.queue.set_mirrored(true);
+    former.consume(1, {.prefetch = 3});
+    former.publish_all({"a", "b", "c", "d", "e"});
+    if (is_paged) former.page_out_unacked();
+    store = former.store;
+    std::vector<Enqueue> waiting;
+    queue.messages().load(former.queue.take_contents(waiting));
+    queue.set_mirrored(true);
+  }
+  void reclaim(Position first, Position last) {
+    run(Reclaim{kConsumerSession, kChannel, ConsumerId(1), {{first, last}}});
+  }
+
+  WalRecordWriter records;
+};
+
+}  // namespace
+
+TEST_CASE("reclaimed messages stay unacked and count against the prefetch, even if they must be read first") {
+  for (const bool is_paged : {false, true}) {
+    NewOwner q(is_paged);
+    q.ack(1, 1, AckOutcome::acked);
+    q.consume(1, {.prefetch = 3});
+    q.reclaim(2, 3);
+    q.load_chunks();
+    CHECK(q.take_deliveries() == "d");
+    q.ack(2, 3, AckOutcome::acked);
+    CHECK(q.take_deliveries() == "e");
+  }
+}
+
+TEST_CASE("what nobody reclaims is redelivered first and does not count; publishes do not wait for that") {
+  NewOwner q;
+  q.consume(1);
+  q.reclaim(2, 2);
+  q.publish(message("f"), 1);
+  CHECK(q.events_when_durable.size() == 1);
+  CHECK(q.take_deliveries().empty());
+  q.wait(Takeover::kWait_ms);
+  CHECK(q.take_deliveries() == "a* c* d e f");
+  CHECK(q.queue.messages().meta().delivery_counts.empty());
+}
+
+TEST_CASE("the time for reclaims runs only while the queue has a majority") {
+  NewOwner q;
+  q.effects.majority = Majority::lost;
+  q.consume(1);
+  q.wait(10 * Takeover::kWait_ms);
+  q.effects.majority = Majority::online;
+  q.end_batch();
+  q.reclaim(1, 3);
+  CHECK(q.take_deliveries() == "d e");
+}
+
+}  // namespace warren::takeover_test
