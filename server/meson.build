@@ -48,6 +48,7 @@ server_control_sources = files(
   'admin/node_admin.cpp',
   'admin/node_admin_passwords.cpp',
   'admin/node_admin_queries.cpp',
+  'admin/node_admin_stop.cpp',
   'admin/open_listeners.cpp',
   'admin/password_hasher.cpp',
   'admin/process_commands.cpp',

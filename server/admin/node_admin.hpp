@@ -101,6 +101,9 @@ class NodeAdmin {
   void on(Command& command, Requester& from) {
     step(cluster::OperatorRequest{hold(std::move(from)), std::move(command)});
   }
+  void on(cluster::StopApp& command, Requester& from);
+  // Until the cluster lists this node as down, it still counts for the majorities of its queues.
+  void answer_when_down(ReplyHandler answer, Instant latest);
   void on(manage::ChangeCatalog& request, Requester& from);
   void on(manage::ChangeCatalogTogether& request, Requester& from);
   void on(manage::ImportDefinitions& request, Requester& from);
