@@ -99,7 +99,7 @@ enum class AckOutcome : std::uint8_t {
   undelivered,  // never reached the client: marked only if a later message was delivered meanwhile
 };
 
-// Why messages are requeued. Only quorum queues are told, so older nodes never see another value than the first.
+// Why messages are requeued. Only quorum queues get it, so older nodes never see another value than the first.
 enum class RequeueCause : std::uint8_t {
   nack,  // or basic.recover
   reject,
@@ -116,7 +116,7 @@ struct Ack {
   RequeueCause cause = RequeueCause::nack;
 };
 
-// Tells the new owner of a quorum queue which messages of earlier epochs the channel has not acked. Follows the
+// Reports to the new owner of a quorum queue which messages of earlier epochs the channel has not acked. Follows the
 // Consume.
 struct Reclaim {
   static constexpr std::size_t kRangesMax = 1024;
@@ -217,7 +217,7 @@ inline std::int64_t delivery_window_bytes(const Message& message) {
   return static_cast<std::int64_t>(message.body_bytes()) + limits::kDeliveryOverheadBytes;
 }
 
-// The header in which the session tells the client the counter of a delivery.
+// The header in which the session writes the counter of a delivery.
 enum class CounterKind : std::uint8_t { none, delivery_count, stream_offset };
 
 struct Delivery {

@@ -36,7 +36,7 @@ struct DelayedRetry {
   std::int64_t max_ms = 0;  // below min_ms: the delay does not grow
 };
 
-// What only quorum queues have.
+// The settings that only quorum queues have.
 struct QuorumSettings {
   std::int64_t delivery_limit = -1;  // returns that a message survives; negative: any number
   DelayedRetry retry = {};

@@ -37,10 +37,6 @@ using broker::PolicyKind;
 // Vhost and name.
 using ObjectKey = std::pair<std::string, std::string>;
 
-void fail_if(ObjectReader& object, const std::optional<broker::ClientError>& error) {
-  if (error) object.fail(error->text);
-}
-
 }  // namespace
 
 class ImportReader::Reader {

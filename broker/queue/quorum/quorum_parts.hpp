@@ -31,7 +31,7 @@ struct QuorumParts {
     return std::min(returned.deadline(), takeover == nullptr ? kNever : takeover->deadline());
   }
 
-  // Requeues what nobody has reclaimed.
+  // Requeues the messages that no channel has reclaimed.
   void end_takeover() {
     if (takeover != nullptr) takeover->unclaimed().release_all();
     takeover.reset();

@@ -1,4 +1,4 @@
-// What a quorum queue does with the messages that clients return: it counts their deliveries, and puts them at its
+// Handles the messages that clients return to a quorum queue: counts their deliveries, and puts them at its
 // head or its tail, delays them, or gives them up (decision 64).
 #pragma once
 

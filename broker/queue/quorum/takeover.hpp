@@ -11,7 +11,7 @@
 namespace warren::broker {
 
 // Holds back the messages that a former owner has delivered. The queue must deliver nothing while this exists, so that
-// those which nobody reclaims keep their order.
+// those which no channel reclaims keep their order.
 class Takeover {
  public:
   // Sessions reclaim within milliseconds, unless their node is down.

@@ -31,7 +31,7 @@ std::span<const ArgumentSpec> argument_specs();
 // Arguments that are valid only for quorum queues and streams.
 std::span<const std::string_view> non_classic_arguments();
 
-// The same two lists for quorum queues. Their effects require QueueSettings::quorum.
+// The arguments that quorum queues accept and reject. The effects require QueueSettings::quorum.
 std::span<const ArgumentSpec> quorum_argument_specs();
 std::span<const std::string_view> non_quorum_arguments();
 

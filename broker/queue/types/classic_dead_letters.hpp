@@ -23,7 +23,7 @@ class DeadLettering {
   void reject(ClassicMessages& messages, QueuedMessage queued, QueueEffects& effects) const;
   // Delivers kept messages to kDeadLetterSession.
   void send(ClassicMessages& messages, Instant now, QueueEffects& effects) const;
-  // That session has published dead letters, or found no queue for them.
+  // The dead-letter session has published dead letters, or found no queue for them.
   void on_ack(ClassicMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const;
   // The queue closes.
   void release(ClassicMessages& messages, QueueEffects& effects) const;

@@ -25,7 +25,7 @@
 namespace warren::broker {
 
 extern const QueueTypeInfo kClassicQueue;
-// The same class, with QueueSettings::quorum.
+// A quorum queue is a ClassicQueue with QueueSettings::quorum.
 extern const QueueTypeInfo kQuorumQueue;
 
 class ClassicQueue final : public Queue {

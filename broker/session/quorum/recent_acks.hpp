@@ -16,7 +16,7 @@ struct RecentAcks {
   static constexpr std::size_t kRangesMax = 1024;
 
   struct Range {
-    QueueRef queue;  // with the last epoch that was told
+    QueueRef queue;  // with the last epoch to which it was sent
     Position first = 0;
     Position last = 0;
     AckOutcome outcome = AckOutcome::acked;  // or rejected: both can be repeated

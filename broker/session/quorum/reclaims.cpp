@@ -10,7 +10,7 @@
 namespace warren::broker::session {
 namespace {
 
-// Moves the reference to the present epoch, if that is another one and its owner can be told.
+// Moves the reference to the present epoch, if that is another one and its owner is reachable.
 bool enter_new_epoch(const MethodContext& ctx, QueueRef& ref) {
   const QueueDefinition* queue = ctx.step.catalog.queue(ref.id);
   if (queue == nullptr || queue->ref == ref || !keeps_deliveries(*queue) ||
@@ -53,7 +53,7 @@ void repeat_acks(MethodContext& ctx) {
 }
 
 void reclaim_deliveries(MethodContext& ctx) {
-  if (ctx.step.catalog.counters().members_version == 0) return;  // no queue with members has ever changed its owner
+  if (ctx.step.catalog.counters().members_version == 0) return;  // there has never been a queue with members
   std::map<std::pair<QueueRef, ConsumerId>, std::vector<PositionRange>> held;
   ctx.channel.unacked.for_each_up_to(0, [&](UnackedDelivery& entry) {
     if (entry.queue_gone || !enter_new_epoch(ctx, entry.queue)) return;

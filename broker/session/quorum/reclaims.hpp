@@ -1,4 +1,4 @@
-// Hides a change of the owner of a quorum queue from a channel: tells the new owner which messages the client has
+// Hides a change of the owner of a quorum queue from a channel: reports to the new owner which messages the client has
 // acked, and which it still has (decision 64).
 #pragma once
 
@@ -18,7 +18,7 @@ void expect_acks(MethodContext& ctx, const QueueDefinition& queue, std::uint16_t
 // Requires: Channel::recent_acks is not null.
 void remember_ack(MethodContext& ctx, const RecentAcks::Range& acked);
 
-// Both tell each new epoch once. The first must precede the new subscriptions, and the second must follow them.
+// Both send to each new epoch once. The first must precede the new subscriptions, and the second must follow them.
 void repeat_acks(MethodContext& ctx);
 void reclaim_deliveries(MethodContext& ctx);
 

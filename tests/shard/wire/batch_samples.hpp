@@ -105,6 +105,28 @@ inline std::string print(const ShardBatch& batch) {
   return printer.take();
 }
 
+inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId consumer, broker::ConsumerSlot slot) {
+  using namespace broker;
+  Consume attach{kSession, kChannel, consumer, "tag", {}, -5, 10, true, true, true};
+  attach.arguments.set("x-priority", amqp::Value(std::int32_t{-5}));
+  return {Enqueue{sample_message("hello"), kSession, kChannel, 77},
+          Enqueue{sample_message("hello"), kSession, kChannel, 78, true},
+          attach,
+          Cancel{kSession, kChannel, consumer, slot},
+          Get{kSession, kChannel, true},
+          Ack{kSession, kChannel, 8, 1ull << 40, AckOutcome::undelivered},
+          Ack{kSession, kChannel, 8, 9, AckOutcome::requeued, RequeueCause::reject},
+          Reclaim{kSession, kChannel, consumer, {{1, 2}, {7, 7}}},
+          WindowUpdate{slot, -300},
+          Pause{slot, true, 300},
+          Inspect{kSession, kChannel, true},
+          Purge{kSession, kChannel},
+          AbortDelete{},
+          Delete{kSession, kChannel, true, true},
+          Claim{kSession, kChannel, consumer, ~0ull, 3},
+          RoutesFlushed{NodeId(7), 3, 4, 1ull << 40}};
+}
+
 // Every type of message, with no field at its default.
 inline ShardBatch sample_batch() {
   using namespace broker;
@@ -115,25 +137,7 @@ inline ShardBatch sample_batch() {
   batch.catalog_revision = Revision(1000);
   batch.publish_bytes = 5'000'000'000;
   batch.credit_bytes = 64;
-  Consume attach{kSession, kChannel, consumer, "tag", {}, -5, 10, true, true, true};
-  attach.arguments.set("x-priority", amqp::Value(std::int32_t{-5}));
-  const std::vector<QueueCommand> commands = {Enqueue{sample_message("hello"), kSession, kChannel, 77},
-                                              Enqueue{sample_message("hello"), kSession, kChannel, 78, true},
-                                              attach,
-                                              Cancel{kSession, kChannel, consumer, slot},
-                                              Get{kSession, kChannel, true},
-                                              Ack{kSession, kChannel, 8, 1ull << 40, AckOutcome::undelivered},
-                                              Ack{kSession, kChannel, 8, 9, AckOutcome::requeued, RequeueCause::reject},
-                                              Reclaim{kSession, kChannel, consumer, {{1, 2}, {7, 7}}},
-                                              WindowUpdate{slot, -300},
-                                              Pause{slot, true, 300},
-                                              Inspect{kSession, kChannel, true},
-                                              Purge{kSession, kChannel},
-                                              AbortDelete{},
-                                              Delete{kSession, kChannel, true, true},
-                                              Claim{kSession, kChannel, consumer, ~0ull, 3},
-                                              RoutesFlushed{NodeId(7), 3, 4, 1ull << 40}};
-  for (const QueueCommand& command : commands) batch.queue_commands.push_back({kQueue, command});
+  for (const QueueCommand& command : sample_commands(consumer, slot)) batch.queue_commands.push_back({kQueue, command});
   const std::vector<QueueEvent> events = {
       Delivery{sample_message("there"), kQueue, 12, kChannel, consumer, true},
       PublishConfirmed{kChannel, 3, 9},

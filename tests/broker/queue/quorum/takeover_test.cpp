@@ -45,7 +45,7 @@ TEST_CASE("reclaimed messages stay unacked and count against the prefetch, even 
   }
 }
 
-TEST_CASE("what nobody reclaims is redelivered first and does not count; publishes do not wait for that") {
+TEST_CASE("an unclaimed message is redelivered first and does not count; publishes do not wait for that") {
   NewOwner q;
   q.consume(1);
   q.reclaim(2, 2);
