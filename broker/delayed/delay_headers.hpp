@@ -41,11 +41,12 @@ DueMessage make_due(const Message& held);
 // Returns the retry of DueMessage::message for these queues. It waits about twice as long as the last one.
 MessageRef make_retry(const Message& due, std::span<const QueueId> targets, std::int64_t waited_ms);
 
-// What a due message counts against the two limits below.
+// The bytes that a due message counts against the two limits below.
 inline std::size_t due_weight(const Message& message) { return message.footprint_bytes() + 1024; }
-// Of the unconfirmed messages of one delayed queue.
+// The limit for the unconfirmed messages of one delayed queue.
 inline constexpr std::size_t kDueWeightMax = 8 << 20;
-// Of those that wait for refusing queues in the memory of one shard. The rest of the window is left to other queues.
+// The limit for those that wait for refusing queues in the memory of one shard. The rest of the window is left to other
+// queues.
 inline constexpr std::size_t kRefusedWeightMax = kDueWeightMax / 2;
 
 }  // namespace warren::broker

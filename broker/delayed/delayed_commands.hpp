@@ -1,4 +1,5 @@
-// What catalog commands do to the hidden queues of delayed exchanges. Topology deletes them with their exchanges.
+// The effects of catalog commands on the hidden queues of delayed exchanges. Topology deletes them with their
+// exchanges.
 #pragma once
 
 #include <vector>

@@ -13,7 +13,7 @@ constexpr Instant kReadBeforeDue_ms = 500;
 constexpr Instant kDueSoon_ms = 2500;
 // Beyond this, only messages that are due already are read; beyond twice as much, none.
 constexpr std::size_t kDueSoonBytesMax = 12 << 20;
-// Of the chunks that are being read.
+// The limit for the chunks that are being read.
 constexpr std::size_t kDueLoadsMax = 64;
 constexpr std::uint64_t kDueLoadBytesMax = 4 << 20;
 constexpr Instant kOverdueCheck_ms = 250;

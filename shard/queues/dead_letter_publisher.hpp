@@ -35,7 +35,7 @@ struct DeadLetterEffects {
 // redelivered.
 //
 // A due message is treated alike, but all its target queues must confirm. Only some of them wait here for queues that
-// refuse them. The others go back to their delayed queue as retries, so that it can go on (shard/delayed).
+// refuse them. The rest go back to their delayed queue as retries, so that it can continue (shard/delayed).
 class DeadLetterPublisher {
  public:
   // Requires: both outlive this.

@@ -26,6 +26,17 @@ void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
   paged.messages.load(std::move(contents));
 }
 
+bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply) {
+  if (auto* positions = std::get_if<mirror::MirrorPositions>(&reply))
+    return replicator->on(from, *positions, paged.messages);
+  if (const auto* ack = std::get_if<mirror::ReplicationAck>(&reply)) return replicator->on(from, *ack);
+  if (const auto* gap = std::get_if<mirror::ReplicationGap>(&reply)) return replicator->on(from, *gap);
+  if (verification == nullptr) return false;
+  if (const auto* positions = std::get_if<mirror::PositionsResponse>(&reply)) verification->on(from, *positions);
+  if (auto* digests = std::get_if<mirror::DigestResponse>(&reply)) verification->on(from, *digests);
+  return true;
+}
+
 broker::PositionSet LocalQueue::damaged_positions() const {
   const broker::ChunkIndex* chunks = paged.messages.chunks();
   if (damaged_chunks == nullptr || chunks == nullptr) return {};

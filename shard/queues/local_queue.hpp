@@ -20,6 +20,8 @@ struct LocalQueue {
   // `contested`: see EpochHistory.
   void load(broker::QueueContents contents, Epoch contested);
 
+  // Returns whether end_batch has work. Requires: there is a replicator.
+  bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply);
   // The positions that damaged_chunks span.
   broker::PositionSet damaged_positions() const;
 

@@ -58,6 +58,13 @@ struct HostEffects {
             .next_write = next_write,
             .durable_write = durable_write};
   }
+  mirror::ReplicatorEffects of_replicator() const {
+    return {.outbound_replication = outbound_replication,
+            .proposals = proposals,
+            .events = session_events,
+            .loads = loads,
+            .stalled = stalled};
+  }
   mirror::TransferEffects of_transfers() const { return {queue_commands, requeued_commands, proposals}; }
 };
 
@@ -244,20 +251,12 @@ class QueueHost {
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
-  bool on_verify_reply(LocalQueue& hosted, NodeId from, mirror::ReplicationBody& content);
   // The messages of the queue or mirror here; null: neither is.
   broker::PagedMessages* find_paged(QueueId id);
   // Moves the contents out and erases the queue. Commands that wait for it then wait for the epoch of the definition.
   // If the catalog does not have the queue any more, its consumers are cancelled.
   broker::QueueContents take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
                                       HostEffects effects);
-  mirror::ReplicatorEffects replicator_effects(HostEffects effects) {
-    return {.outbound_replication = effects.outbound_replication,
-            .proposals = effects.proposals,
-            .events = effects.session_events,
-            .loads = effects.loads,
-            .stalled = effects.stalled};
-  }
 
   const broker::Catalog& catalog_;
   Timers& timers_;
@@ -270,10 +269,9 @@ class QueueHost {
   broker::StreamContext streams_;                  // outlives the queues
   broker::DeferredConsumers* deferred_consumers_;  // null: none is deferred
   FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;
-  LocalQueue* last_found_ = nullptr;  // by find()
-  mirror::ReplicationId last_replication_id_ = 0;
-  mirror::VerificationId last_verification_id_ = 0;
-  std::vector<QueueId> pending_;  // queues with events that wait for mirrors or the WAL
+  LocalQueue* last_found_ = nullptr;               // by find()
+  mirror::ReplicationId last_replication_id_ = 0;  // also numbers the verifications
+  std::vector<QueueId> pending_;                   // queues with events that wait for mirrors or the WAL
   std::vector<QueueId> dirty_;
   std::vector<QueueId> may_need_chunks_;  // had input since the last request_chunks()
   std::vector<QueueId> recheck_chunks_;   // to check again when the store has written something

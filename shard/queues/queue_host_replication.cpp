@@ -135,7 +135,7 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
   if (hosted.replicator != nullptr) {
     const std::uint64_t write = effects.wal.empty() ? 0 : effects.next_write;
     if (hosted.has_members) hosted.replicator->update_online(catalog_, majority);
-    hosted.replicator->end_batch(messages, write, effects.durable_write, now, replicator_effects(effects));
+    hosted.replicator->end_batch(messages, write, effects.durable_write, now, effects.of_replicator());
     if (hosted.replicator->has_pending() && !std::exchange(hosted.is_pending, true)) pending_.push_back(hosted.ref.id);
   }
   if (hosted.verification != nullptr)
@@ -152,17 +152,7 @@ void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message,
   // Drops messages of an epoch that is over or has not started here.
   if (hosted->replicator == nullptr || hosted->ref.epoch != message.queue.epoch) return;
   if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
-  mirror::Replicator& replicator = *hosted->replicator;
-  bool more = false;
-  if (auto* positions = std::get_if<mirror::MirrorPositions>(&message.content))
-    more = replicator.on(from, *positions, hosted->paged.messages);
-  else if (const auto* ack = std::get_if<mirror::ReplicationAck>(&message.content))
-    more = replicator.on(from, *ack);
-  else if (const auto* gap = std::get_if<mirror::ReplicationGap>(&message.content))
-    more = replicator.on(from, *gap);
-  else
-    more = on_verify_reply(*hosted, from, message.content);
-  if (more) mark_dirty(*hosted);
+  if (hosted->on_mirror_reply(from, message.content)) mark_dirty(*hosted);
 }
 
 void QueueHost::on_wal_durable(HostEffects effects) {
@@ -173,7 +163,7 @@ void QueueHost::on_wal_durable(HostEffects effects) {
     hosted->is_pending = false;
     if (hosted->replicator == nullptr) continue;
     if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
-    hosted->replicator->on_wal_durable(effects.durable_write, replicator_effects(effects));
+    hosted->replicator->on_wal_durable(effects.durable_write, effects.of_replicator());
     if (transfers_.contains(id)) mark_dirty(*hosted);
     if (hosted->replicator->has_pending() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }
@@ -229,7 +219,7 @@ bool QueueHost::verify(QueueId id, Instant until) {
   LocalQueue* hosted = find(id);
   if (hosted == nullptr) return false;
   if (hosted->verification == nullptr)
-    hosted->verification = std::make_unique<mirror::Verification>(hosted->ref, ++last_verification_id_, until);
+    hosted->verification = std::make_unique<mirror::Verification>(hosted->ref, ++last_replication_id_, until);
   mark_dirty(*hosted);
   return true;
 }
@@ -241,15 +231,6 @@ const mirror::Verification* QueueHost::verification(QueueId id) const {
 
 void QueueHost::drop_verification(QueueId id) {
   if (LocalQueue* hosted = find(id)) hosted->verification.reset();
-}
-
-bool QueueHost::on_verify_reply(LocalQueue& hosted, NodeId from, mirror::ReplicationBody& content) {
-  if (hosted.verification == nullptr) return false;
-  if (const auto* positions = std::get_if<mirror::PositionsResponse>(&content))
-    hosted.verification->on(from, *positions);
-  else if (auto* digests = std::get_if<mirror::DigestResponse>(&content))
-    hosted.verification->on(from, *digests);
-  return true;
 }
 
 }  // namespace warren::shard

@@ -9,7 +9,7 @@
 
 namespace warren::broker {
 
-// What a DelayClock and the wall clock showed at the same moment.
+// The times that a DelayClock and the wall clock showed at the same moment.
 struct ClockReading {
   std::int64_t own_ms = 0;
   WallMs wall_ms = 0;

@@ -75,7 +75,7 @@ class QueueStorage {
     if (offsets_ == nullptr) offsets_ = std::make_unique<OffsetMap>();
     return *offsets_;
   }
-  // What the store keeps beside the chunks.
+  // The state that the store keeps beside the chunks.
   QueueMeta meta(QueueId queue, Position next_position) const;
   std::size_t heap_bytes() const { return sizeof(QueueStorage) + chunks_.heap_bytes(); }
 

@@ -14,7 +14,7 @@ constexpr std::uint32_t kTurnMessagesMax = 256;
 // Chunks of one stream that are being read. Those of other queues wait behind them.
 constexpr std::size_t kStreamLoadsMax = 16;
 
-// What a chunk takes in the cache, about.
+// The approximate size of a chunk in the cache.
 std::uint64_t loaded_bytes(const LogPiece& piece) {
   return piece.body_bytes() + piece.messages() * (sizeof(Message) + sizeof(StoredMessage));
 }

@@ -47,7 +47,7 @@ class StreamReaders {
   bool on_chunk_loaded(Position chunk, const std::vector<StoredMessage>& messages);
 
  private:
-  // What a reader waits for.
+  // The reason why a reader waits.
   enum Line : std::uint8_t { starting, ready, at_end, loading, without_credit };
   struct Reader {
     QueueConsumer consumer;

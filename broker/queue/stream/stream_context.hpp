@@ -1,4 +1,4 @@
-// What the streams of one shard share.
+// The state that the streams of one shard share.
 #pragma once
 
 #include "base/ids.hpp"

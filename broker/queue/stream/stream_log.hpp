@@ -33,7 +33,7 @@ struct LogPiece {
   std::uint64_t body_bytes() const {
     return chunk == nullptr ? queued->message->body_bytes() : chunk->body_bytes * chunk->live / chunk->messages;
   }
-  // Of its oldest message.
+  // The arrival of its oldest message.
   WallMs arrival(const Now& now) const {
     return arrival_of(chunk == nullptr ? to_wall(queued->deadline, now) : chunk->earliest_deadline);
   }
@@ -80,7 +80,7 @@ class StreamLog final : public QueueMessages {
 
   void set_mirrored(bool on) { storage_->set_mirrored(is_mirrored_ = on); }
   void apply_settings(const QueueSettings& settings);
-  // Messages that leave memory go to this cache. Null: nobody reads. `now`: for their deadlines.
+  // Messages that leave memory go to this cache. Null: there is no reader. `now`: for their deadlines.
   void set_cache(ChunkCache* cache, const Now& now);
 
   std::size_t levels() const override { return 1; }
@@ -100,12 +100,12 @@ class StreamLog final : public QueueMessages {
   void take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) override;
 
  private:
-  // Of the first message in memory at or behind the position.
+  // Finds the first message in memory at or behind the position.
   std::size_t index_of(Position position) const {
     return in_memory_.partition_point([position](const QueuedMessage& one) { return one.position < position; });
   }
   PositionSet positions_in(Position from, Position end) const;
-  // Of all pieces that overlap from..end-1.
+  // Covers all pieces that overlap from..end-1.
   std::uint64_t sum_body_bytes(Position from, Position end) const;
   void drop_from_memory(Position from, Position end);
 

@@ -84,7 +84,7 @@ TEST_CASE("a command that needs a feature is refused below its level") {
   CHECK_FALSE(check_feature(world.catalog(), declare));
   declare.queue.type = QueueType::quorum;
   CHECK(check_feature(world.catalog(), declare));
-  world.apply(add_node(1, kStoredQueueType.level));
+  world.apply(add_node(1, kQuorumQueues.level));
   CHECK_FALSE(check_feature(world.catalog(), declare));
 }
 

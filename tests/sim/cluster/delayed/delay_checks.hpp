@@ -1,4 +1,4 @@
-// What the clients of the delayed exchange have seen, and the rules for it.
+// Records and checks the messages of the clients of the delayed exchange.
 #pragma once
 
 #include <array>
@@ -30,7 +30,7 @@ class DelayChecks {
     if (const Micros early = messages_[message].due - clock_gain_ - sim_.now; early > 0)
       sim_.fail("a delayed message is never early", "{} by {} us", message, early);
   }
-  // A node cannot tell this step of its wall clock from the time for which it was down.
+  // A node cannot distinguish this step of its wall clock from the time for which it was down.
   void allow_clock_gain(Micros step) { clock_gain_ += step; }
 
   std::size_t published() const { return messages_.size(); }
