@@ -49,7 +49,7 @@ class MemberRules {
 
   void examine_size() {
     const std::size_t size = planned_members(queue_);
-    if (!down_.empty() || (size > 1 && size % 2 != 0)) return;
+    if (!down_.empty() || !queue_.group->leaving.empty() || (size > 1 && size % 2 != 0)) return;
     const broker::NodeDefinition* spare = spare_node();
     if (size == 1 && (spare == nullptr || catalog_.node_count() < broker::kDefaultGroupSize)) return;
     add(size <= 2 ? "no_failure_tolerated" : "even_members", Severity::notice, [&] {

@@ -125,10 +125,10 @@ int CommandRun::await_spare_majority() {
     if (cluster != nullptr && has_majority_without_one(*cluster))
       return await_check("check_if_node_is_quorum_critical", "quorum_critical",
                          "no quorum + 1 online replicas came online for at least some quorum queues or streams");
+    client_.pause_ms(kLogPollInterval_ms);
     if (is_timed_out())
       return print_error("Error:\ntime is up: without this node, the cluster would have no majority",
                          manage::kUnavailable);
-    client_.pause_ms(kLogPollInterval_ms);
   }
 }
 
