@@ -26,6 +26,7 @@ from load import Consumer, History, Publisher
 from nodes import wait_for
 
 CONFIRMS_BEFORE = 100
+PAUSE_MAX_S = 10  # a longer pause is reported as this
 QUEUE_NUMBERS = itertools.count()
 
 
@@ -70,16 +71,17 @@ def member_pause_ms(first, is_leader, stop):
     publisher.slowest = 0.0
     os.kill(member.pid, stop)
     stopped_at = time.monotonic()
-    wait_for(lambda: publisher.history.first_confirm(stopped_at + 0.2), 60, "a confirm")
-    publisher.finish()
-    consumer.finish()
+    wait_for(lambda: publisher.history.first_confirm(stopped_at + 0.2) or time.monotonic() > stopped_at + PAUSE_MAX_S, 60)
+    pause_s = publisher.slowest if publisher.history.first_confirm(stopped_at + 0.2) else PAUSE_MAX_S
     if stop == signal.SIGSTOP:
         os.kill(member.pid, signal.SIGCONT)
-    else:
+    publisher.finish()
+    consumer.finish()
+    if stop != signal.SIGSTOP:
         member.restart()
     wait_for(lambda: owner.in_sync_members(queue) == 3, 60, "the member is back")
     delete_queue(owner, queue)
-    return publisher.slowest * 1000
+    return pause_s * 1000
 
 
 def fail_over(owner, others, stop=signal.SIGKILL, is_quorum=False):
