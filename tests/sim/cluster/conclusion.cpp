@@ -43,6 +43,7 @@ void World::check_end() {
   checks_.check_definitions(*leader());
   if (registry_) return registry_->check_end();
   if (delays_) delays_->check_end();
+  if (streams_) streams_->check_end();
   check_exclusive_queues();
   if (!sim_.failed() && mix_ == Mix::mirrors) check_mirrors_at_end();
   if (!sim_.failed()) drain_queues();
@@ -117,6 +118,7 @@ bool World::force_recovery() {
   if (mix_ == Mix::membership) checks_.on_majority_lost(best->shard->catalog());
   if (mix_ == Mix::mirrors) mirrors_.allow_loss_of_unknown(best->shard->catalog());
   if (delays_) delays_->excuse();
+  if (streams_) streams_->excuse();
   feed(*best, shard::ForceRecovery{});
   return true;
 }

@@ -55,6 +55,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   if (mix == Mix::failovers) scenario_ = Scenario::failovers;
   if (mix == Mix::quorum) quorum_.emplace(*this, rng_.next());
   if (mix == Mix::quorum) delays_.emplace(*this, broker::hash_number(~seed));
+  if (mix == Mix::quorum) streams_.emplace(*this, seed ^ 0x5712);
   const bool two = scenario_ == Scenario::split;
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
@@ -99,6 +100,7 @@ void World::create_members(std::size_t nodes) {
 void World::form_cluster() {
   mix_ == Mix::membership ? form_by_search() : form_by_operator();
   if (delays_) delays_->start();
+  if (streams_) streams_->start();
   schedule(0, 0, CheckTimeouts{});
   schedule(random(2 * kSecond), 0, Fault{});
   schedule(random(200 * kMilli), 0, OperatorTurn{});

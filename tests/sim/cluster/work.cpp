@@ -13,6 +13,7 @@ void World::on_event(Member&, OperatorTurn&) {
   if (at == nullptr || at->frozen(sim_.now)) return;
   if (mix_ == Mix::partitions) return change_partitions(*at);
   if (registry_ && !rng_.one_in(4)) return rng_.one_in(3) ? registry_->change_vhost(*at) : void();
+  if (streams_) streams_->disturb(*at);
   if (quorum_ && rng_.one_in(2)) return quorum_->operate(*at);
   if (mix_ == Mix::mirrors && !rng_.one_in(4)) return mirror_work(*at);
   if (mix_ == Mix::membership && rng_.one_in(3)) return change_membership();

@@ -27,6 +27,7 @@
 #include "tests/sim/cluster/partitions/key_client.hpp"
 #include "tests/sim/cluster/quorum/quorum_work.hpp"
 #include "tests/sim/cluster/registry/registry_work.hpp"
+#include "tests/sim/cluster/streams/stream_work.hpp"
 #include "tests/sim/cluster/world_events.hpp"
 
 namespace warren::sim::multi_node {
@@ -44,6 +45,7 @@ class World {
   friend class DelayWork;
   friend class QuorumWork;
   friend class RegistryWork;
+  friend class StreamWork;
   struct Removal {  // a node that operators have removed from a cluster
     std::uint64_t generation = 0;
     NodeId node;
@@ -309,6 +311,7 @@ class World {
   std::optional<DelayWork> delays_;
   std::optional<RegistryWork> registry_;
   std::optional<QuorumWork> quorum_;
+  std::optional<StreamWork> streams_;
   std::multimap<Micros, ScheduledEvent> schedule_;
   std::map<std::pair<MemberIndex, cluster::AdminRequestId>, OperatorRequest> pending_requests_;
   cluster::AdminRequestId requests_ = 0;

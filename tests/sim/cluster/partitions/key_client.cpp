@@ -12,7 +12,6 @@ namespace warren::sim::multi_node {
 namespace {
 
 constexpr ChannelNumber kChannel = 1;
-constexpr std::string_view kLogin{"\0guest\0guest", 12};
 constexpr std::string_view kConsumerTag = "c";
 // So that messages are paged out.
 constexpr std::uint64_t kPaddingMax = 200;
@@ -110,15 +109,7 @@ void KeyClient::release(std::uint64_t tag, bool multiple, bool is_acked) {
 // ---- replies ----
 
 void KeyClient::handshake(const amqp::Method& method) {
-  if (std::holds_alternative<amqp::ConnectionStart>(method))
-    return wire_->send(0, amqp::ConnectionStartOk{.mechanism = "PLAIN", .response = kLogin, .locale = "en_US"});
-  if (const auto* tune = std::get_if<amqp::ConnectionTune>(&method)) {
-    wire_->send(0, amqp::ConnectionTuneOk{.channel_max = tune->channel_max, .frame_max = tune->frame_max});
-    wire_->set_frame_max(tune->frame_max);
-    return wire_->send(0, amqp::ConnectionOpen{.virtual_host = "/"});
-  }
-  if (std::holds_alternative<amqp::ConnectionOpenOk>(method)) return wire_->send(kChannel, amqp::ChannelOpen{});
-  if (std::holds_alternative<amqp::ChannelOpenOk>(method)) start_channel();
+  if (wire_->continue_opening(method, kChannel)) start_channel();
 }
 
 void KeyClient::start_channel() {
