@@ -42,9 +42,11 @@ void World::check_end() {
   if (!has_converged(&why)) return sim_.fail("the cluster stays converged", "{}", why);
   checks_.check_definitions(*leader());
   if (registry_) return registry_->check_end();
+  slow_clients_ = std::min(slow_clients_, clients_.size());
   if (delays_) delays_->check_end();
   if (streams_) streams_->check_end();
   check_exclusive_queues();
+  slow_clients_ = 0;
   if (!sim_.failed() && mix_ == Mix::mirrors) check_mirrors_at_end();
   if (!sim_.failed()) drain_queues();
   if (!sim_.failed()) checks_.check_messages();

@@ -104,6 +104,7 @@ void World::form_cluster() {
   schedule(0, 0, CheckTimeouts{});
   schedule(random(2 * kSecond), 0, Fault{});
   schedule(random(200 * kMilli), 0, OperatorTurn{});
+  if (quorum_) slow_clients_ = connections_.size();
   const std::size_t clients = registry_ ? registry_->client_count() : connections_.size();
   for (std::size_t client = 0; client < clients; ++client) schedule(random(kSecond), 0, ClientTurn{client});
 }

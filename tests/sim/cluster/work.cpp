@@ -167,6 +167,7 @@ void World::remove_node(Member& at) {
     if (!member->retiring || member->up() || !member->member) continue;
     sim_.log("{} is asked to remove {}", at.identity.name, member->identity.name);
     checks_.on_leaving(member->identity.self);
+    if (quorum_) quorum_->on_removal(at, member->identity.self);
     return propose(at, broker::RemoveNode{member->identity.self}, {.leaver = member->identity.self});
   }
   Member& member = any();
@@ -194,7 +195,8 @@ void World::left(NodeId node) {
 
 void World::on_event(Member&, ClientTurn& event) {
   if (registry_) return registry_->take_turn(event.client);
-  schedule(5 * kMilli + random(faults_off_ ? 10 * kMilli : 60 * kMilli), 0, event);
+  const Micros calm_pause = event.client < slow_clients_ ? 600 * kMilli : 10 * kMilli;
+  schedule(5 * kMilli + random(faults_off_ ? calm_pause : 60 * kMilli), 0, event);
   Connection& client = *connections_[event.client];
   if (!client.connected()) {
     Member& server = any();

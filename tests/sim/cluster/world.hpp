@@ -309,6 +309,7 @@ class World {
   std::vector<std::unique_ptr<KeyClient>> key_clients_;
   std::vector<Connection*> connections_;  // clients_ or key_clients_
   std::optional<DelayWork> delays_;
+  std::size_t slow_clients_ = 0;  // the first ones of them, after the faults: long waits would fill the queues
   std::optional<RegistryWork> registry_;
   std::optional<QuorumWork> quorum_;
   std::optional<StreamWork> streams_;

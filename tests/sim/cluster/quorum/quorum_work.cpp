@@ -72,6 +72,14 @@ void QuorumWork::observe(const Member& member, ShardIndex index, const shard::Sh
     check_catalog(member.shard->catalog());
 }
 
+void QuorumWork::on_removal(const Member& at, NodeId node) {
+  for (const broker::QueueDefinition* queue : all_queues(at.shard->catalog())) {
+    if (queue->owner != node || !queue->in_sync.empty()) continue;
+    if (queue->type == broker::QueueType::stream) world_.streams_->excuse();
+    if (queue->name.starts_with(kDelayExchange)) world_.delays_->excuse();
+  }
+}
+
 void QuorumWork::on_written(const Member& member, const broker::Message& message) {
   if (!message.routing_key().starts_with(kQuorumPrefix)) return;
   std::size_t publish = 0;

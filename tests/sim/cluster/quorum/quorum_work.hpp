@@ -29,6 +29,8 @@ class QuorumWork {
   void observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
   // Checks that a majority of disks has got the message.
   void on_confirmed(std::size_t publish);
+  // An operator asks that node to remove another one, which may have the only complete copy of a queue.
+  void on_removal(const Member& at, NodeId node);
 
  private:
   void on_written(const Member& member, const broker::Message& message);

@@ -41,7 +41,7 @@ void StreamClient::act(const Member&) {
     wire_->send(kStreamChannel, amqp::BasicAck{.delivery_tag = tag, .multiple = true});
   if (!channel_.is_reading) return consume();
   if (is_settling_) return;
-  if (rng_.one_in(2))
+  if (rng_.one_in(4))
     for (std::uint64_t left = 1 + rng_.below(3); left > 0; --left) publish();
   if (!rng_.one_in(40)) return;
   channel_.state = State::waiting;

@@ -55,7 +55,7 @@ void StreamWork::disturb(const Member& at) {
 }
 
 void StreamWork::lose_power_at_times(const StreamChecks& stream) {
-  if (!rng_.one_in(100) || world_.faults_off_ || world_.is_healing_ || world_.scenario_ != Scenario::none) return;
+  if (!rng_.one_in(60) || world_.faults_off_ || world_.is_healing_ || world_.scenario_ != Scenario::none) return;
   const broker::QueueDefinition* queue = world_.leader() == nullptr ? nullptr : find_stream(*world_.leader(), stream);
   if (queue == nullptr) return;
   world_.crash_later(queue->owner, CrashKind::power, 0, kSecond / 2);
