@@ -233,6 +233,12 @@ broker::PolicyDefinition own_policy(const broker::Catalog& catalog, const broker
   broker::PolicyDefinition policy;
   policy.name = fmt::format("{}-{}", purpose, queue.ref.id.value);
   policy.pattern = exact_pattern(queue.name);
+  // An import keeps the names of policies but not the ids of queues, so the name may be that of another queue's policy.
+  for (std::size_t suffix = 2;; ++suffix) {
+    const auto* named = catalog.find_policy(queue.vhost, broker::PolicyKind::user, policy.name);
+    if (named == nullptr || named->pattern == policy.pattern) break;
+    policy.name = fmt::format("{}-{}-{}", purpose, queue.ref.id.value, suffix);
+  }
   policy.apply_to = broker::ApplyTo::queues;
   const auto effective = catalog.policy_of(queue.ref.id);
   if (const auto* present =
