@@ -83,9 +83,19 @@ void GenerationTracker::update_partitioned(const LocalView& own, Instant now, Pa
   }
 }
 
+std::uint64_t GenerationTracker::members_version_of(std::uint64_t generation, const LocalView& own, Instant now) const {
+  if (!own.members_version) return 0;
+  std::uint64_t highest = own.is_disc && generation == own.generation.id ? *own.members_version : 0;
+  for (const auto& [id, peer] : peers_)
+    if (has_valid_status(peer, now) && peer.status.generation.id == generation && peer.is_disc)
+      highest = std::max(highest, peer.status.members_version);
+  return highest;
+}
+
 std::optional<LogGeneration> GenerationTracker::preferred_generation(const LocalView& own, bool is_serving,
                                                                      bool only_preferred, Instant now) const {
   std::optional<LogGeneration> best;
+  const std::uint64_t ours = members_version_of(own.generation.id, own, now);
   for (const auto& [id, peer] : peers_) {
     if (!has_valid_status(peer, now) || peer.status.is_serving != is_serving ||
         peer.status.generation.id == own.generation.id)
@@ -93,10 +103,9 @@ std::optional<LogGeneration> GenerationTracker::preferred_generation(const Local
     if (peer.is_partitioned) continue;
     const LogGeneration& other = peer.status.generation;
     // A disc node keeps the log that knows where the messages of queues with members are, and its peers follow it.
-    const std::uint64_t theirs = peer.status.members_version;
-    const std::uint64_t ours = own.members_version.value_or(theirs);
-    if (theirs < ours && own.is_disc) continue;
-    const bool is_ahead = theirs > ours && peer.is_disc;
+    const std::uint64_t theirs = members_version_of(other.id, own, now);
+    if (theirs < ours && (!is_serving || peer.status.members_version < ours)) continue;
+    const bool is_ahead = theirs > ours;
     if (only_preferred && !is_ahead && !takes_precedence(other, own.generation)) continue;
     if (!best || takes_precedence(other, *best)) best = other;
   }

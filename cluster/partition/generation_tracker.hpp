@@ -106,6 +106,8 @@ class GenerationTracker {
   // precedence over this node's.
   std::optional<LogGeneration> preferred_generation(const LocalView& own, bool is_serving, bool only_preferred,
                                                     Instant now) const;
+  // The highest one of the reachable disc nodes in that generation. Only they can continue it.
+  std::uint64_t members_version_of(std::uint64_t generation, const LocalView& own, Instant now) const;
   bool is_own_served(const LocalView& own, Instant now) const;
   void choose_generation(const LocalView& own, Instant now, PartitionAction& action);
   void check_own_partition(const LocalView& own, Instant now, PartitionAction& action);
