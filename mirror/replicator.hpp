@@ -106,6 +106,8 @@ class Replicator {
   std::optional<std::uint64_t> catch_up_progress() const;
   // Whether an in-sync mirror on this node has all batches durably.
   bool is_durable_on(NodeId node) const;
+  // Chunks that only other members can read. The queue moves to one of them, and waits until then.
+  std::vector<broker::ChunkRequest>& damaged_chunks() { return damaged_chunks_; }
 
  private:
   struct PendingEvent {
@@ -149,6 +151,7 @@ class Replicator {
   bool sends_senders_ = false;
   std::vector<MirrorProgress> mirrors_;
   std::vector<NodeId> ever_caught_up_;  // nodes whose mirror had caught up in this epoch
+  std::vector<broker::ChunkRequest> damaged_chunks_;
   broker::WalRecordWriter records_;
   std::vector<broker::AddressedEvent> confirms_;
   std::vector<broker::AddressedEvent> events_;

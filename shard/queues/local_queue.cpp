@@ -39,9 +39,9 @@ bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply) {
 
 broker::PositionSet LocalQueue::damaged_positions() const {
   const broker::ChunkIndex* chunks = paged.messages.chunks();
-  if (damaged_chunks == nullptr || chunks == nullptr) return {};
+  if (!has_damaged_chunks() || chunks == nullptr) return {};
   std::vector<broker::PositionRange> ranges;
-  for (const broker::ChunkRequest& chunk : *damaged_chunks)
+  for (const broker::ChunkRequest& chunk : replicator->damaged_chunks())
     if (const Position last = chunks->last_of(chunk.level, chunk.first); last != 0)
       ranges.push_back({chunk.first, last});
   return broker::PositionSet::from_ranges(std::move(ranges));

@@ -22,7 +22,8 @@ struct LocalQueue {
 
   // Returns whether end_batch has work. Requires: there is a replicator.
   bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply);
-  // The positions that damaged_chunks span.
+  bool has_damaged_chunks() const { return replicator != nullptr && !replicator->damaged_chunks().empty(); }
+  // The positions that these chunks span.
   broker::PositionSet damaged_positions() const;
 
   QueueRef ref;
@@ -33,8 +34,6 @@ struct LocalQueue {
   std::unique_ptr<mirror::Replicator> replicator;                // null: it has no mirrors
   std::unique_ptr<mirror::Verification> verification;            // null: none
   std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
-  // Chunks that only other members can read. The queue moves to one of them, and waits until then. Null: none.
-  std::unique_ptr<std::vector<broker::ChunkRequest>> damaged_chunks;
   Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
   Instant scheduled_ms = kNever;
   Position copied_end = 0;

@@ -75,8 +75,8 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   hosted = find(id);
   if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
   // The members that had a better copy may be gone.
-  if (const auto damaged = std::move(hosted->damaged_chunks))
-    std::ranges::copy(*damaged, std::back_inserter(effects.loads));
+  if (hosted->has_damaged_chunks())
+    std::ranges::copy(std::exchange(hosted->replicator->damaged_chunks(), {}), std::back_inserter(effects.loads));
   update_replicator(*hosted, definition);
   // Its type, or its role among the partitions.
   const bool may_have_changed =
@@ -183,7 +183,7 @@ void QueueHost::on_commit_reply(const broker::QueueEvent& event, const Now& now)
 void QueueHost::check_preferred_owner(LocalQueue& hosted, const Now& now) {
   hosted.transfer_retry_ms = kNever;
   NodeId next = catalog_.preferred_owner(hosted.ref.id);
-  const broker::QueueDefinition* damaged = hosted.damaged_chunks == nullptr ? nullptr : catalog_.queue(hosted.ref.id);
+  const broker::QueueDefinition* damaged = hosted.has_damaged_chunks() ? catalog_.queue(hosted.ref.id) : nullptr;
   if (!next && damaged != nullptr && !damaged->in_sync.empty()) next = damaged->in_sync.front();
   if (!next) return;
   hosted.transfer_retry_ms = now.instant_ms + kTransferRetry_ms;

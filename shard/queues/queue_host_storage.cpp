@@ -103,8 +103,7 @@ bool QueueHost::on_chunk_damaged(const broker::ChunkRequest& load, const Now& no
   const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
   if (load.for_digest || load.for_mirror || chunks == nullptr || chunks->live_count(load.level, load.first) == 0)
     return false;
-  if (hosted->damaged_chunks == nullptr) hosted->damaged_chunks = std::make_unique<std::vector<broker::ChunkRequest>>();
-  hosted->damaged_chunks->push_back(load);
+  hosted->replicator->damaged_chunks().push_back(load);
   check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
   return true;

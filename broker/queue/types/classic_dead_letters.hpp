@@ -32,9 +32,9 @@ class DeadLettering {
   // Returns whether the message stays in the queue until its dead letter is confirmed.
   bool must_keep(const ClassicMessages& messages, const QueuedMessage& queued, DeathReason reason) const;
 
-  bool has_target_;
-  bool is_confirmed_;  // dead messages stay until their dead letters are confirmed
-  bool is_mandatory_;
+  bool has_target_ : 1;
+  bool is_confirmed_ : 1;  // dead messages stay until their dead letters are confirmed
+  bool is_mandatory_ : 1;
 };
 
 }  // namespace warren::broker

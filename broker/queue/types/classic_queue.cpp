@@ -70,11 +70,11 @@ const QueueTypeInfo kQuorumQueue{.erlang_name = "rabbit_quorum_queue",
 
 ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const Now& now)
     : messages_(ref, settings),
-      limits_(QueueLimits::make(settings, now.instant_ms)),
-      first_slot_serial_(first_serial(ref.id, now)),
       auto_delete_(settings.auto_delete),
       single_active_(settings.single_active_consumer),
-      dead_lettering_(settings) {
+      dead_lettering_(settings),
+      limits_(QueueLimits::make(settings, now.instant_ms)),
+      first_slot_serial_(first_serial(ref.id, now)) {
   set_partition(settings.partition, now);
   set_quorum(settings);
   if (quorum_ != nullptr && ref.epoch > Epoch(1)) quorum_->takeover = std::make_unique<Takeover>(messages_);

@@ -127,7 +127,12 @@ class ClassicQueue final : public Queue {
   void advance_quorum(QueueEffects& effects);
   void end_quorum_batch(const Now& now, QueueEffects& effects);
 
-  ClassicMessages messages_;
+  [[no_unique_address]] ClassicMessages messages_;  // the next five bytes fill its padding
+  bool auto_delete_;
+  bool single_active_;
+  DeadLettering dead_lettering_;
+  bool closed_ = false;
+  bool has_requeued_ = false;             // in this batch; deliveries wait for its end, so that they are in order
   std::unique_ptr<Consumers> consumers_;  // null before the first consumer
   DeliveryOrder delivery_order_;
   BatchConfirms confirms_;
@@ -138,11 +143,6 @@ class ClassicQueue final : public Queue {
   Instant await_consumers_until_ = kNever;  // until then an auto-delete queue waits for consumers of awaited_node_
   NodeId awaited_node_;
   std::uint32_t first_slot_serial_;
-  bool auto_delete_;
-  bool single_active_;
-  DeadLettering dead_lettering_;
-  bool closed_ = false;
-  bool has_requeued_ = false;  // in this batch; deliveries wait for its end, so that they are in order
   std::unique_ptr<std::vector<Enqueue>> held_during_delete_;  // publishes while a deletion is pending; null: none is
 };
 
