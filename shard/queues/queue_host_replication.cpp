@@ -41,6 +41,18 @@ broker::QueueContents first_contents(const broker::Catalog& catalog, const broke
   return contents;
 }
 
+// An in-sync member that waits for none of these chunks; if possible, one that can take the queue now.
+NodeId member_with_chunks(const broker::QueueDefinition& queue, const std::vector<broker::ChunkRequest>& chunks,
+                          const mirror::OwnerTransfers& transfers) {
+  NodeId found{};
+  for (const NodeId node : queue.in_sync) {
+    if (std::ranges::find(chunks, node, &broker::ChunkRequest::for_mirror) != chunks.end()) continue;
+    if (transfers.is_possible(queue, node)) return node;
+    found = node;
+  }
+  return found;
+}
+
 }  // namespace
 
 void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects,
@@ -183,8 +195,8 @@ void QueueHost::on_commit_reply(const broker::QueueEvent& event, const Now& now)
 void QueueHost::check_preferred_owner(LocalQueue& hosted, const Now& now) {
   hosted.transfer_retry_ms = kNever;
   NodeId next = catalog_.preferred_owner(hosted.ref.id);
-  const broker::QueueDefinition* damaged = hosted.has_damaged_chunks() ? catalog_.queue(hosted.ref.id) : nullptr;
-  if (!next && damaged != nullptr && !damaged->in_sync.empty()) next = damaged->in_sync.front();
+  const broker::QueueDefinition* damaged = hosted.damaged_chunks == nullptr ? nullptr : catalog_.queue(hosted.ref.id);
+  if (!next && damaged != nullptr) next = member_with_chunks(*damaged, *hosted.damaged_chunks, transfers_);
   if (!next) return;
   hosted.transfer_retry_ms = now.instant_ms + kTransferRetry_ms;
   (void)transfer(hosted.ref.id, next, now);

@@ -101,9 +101,15 @@ bool QueueHost::on_chunk_damaged(const broker::ChunkRequest& load, const Now& no
   if (hosted == nullptr || queue == nullptr || !queue->has_members() || queue->in_sync.empty()) return false;
   // A chunk may have been erased while it was read.
   const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
-  if (load.for_digest || load.for_mirror || chunks == nullptr || chunks->live_count(load.level, load.first) == 0)
-    return false;
-  hosted->replicator->damaged_chunks().push_back(load);
+  if (load.for_digest || chunks == nullptr || chunks->live_count(load.level, load.first) == 0) return false;
+  // A catch-up waits too, or its member would be in sync without these messages. One member must remain to take over.
+  const auto lacks_chunk = [&](NodeId node) {
+    const auto is_for_node = [node](const broker::ChunkRequest& one) { return one.for_mirror == node; };
+    return is_for_node(load) || (hosted->damaged_chunks && std::ranges::any_of(*hosted->damaged_chunks, is_for_node));
+  };
+  if (std::ranges::all_of(queue->in_sync, lacks_chunk)) return false;
+  if (hosted->damaged_chunks == nullptr) hosted->damaged_chunks = std::make_unique<std::vector<broker::ChunkRequest>>();
+  hosted->damaged_chunks->push_back(load);
   check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
   return true;
