@@ -195,8 +195,8 @@ void QueueHost::on_commit_reply(const broker::QueueEvent& event, const Now& now)
 void QueueHost::check_preferred_owner(LocalQueue& hosted, const Now& now) {
   hosted.transfer_retry_ms = kNever;
   NodeId next = catalog_.preferred_owner(hosted.ref.id);
-  const broker::QueueDefinition* damaged = hosted.damaged_chunks == nullptr ? nullptr : catalog_.queue(hosted.ref.id);
-  if (!next && damaged != nullptr) next = member_with_chunks(*damaged, *hosted.damaged_chunks, transfers_);
+  const broker::QueueDefinition* damaged = hosted.has_damaged_chunks() ? catalog_.queue(hosted.ref.id) : nullptr;
+  if (!next && damaged != nullptr) next = member_with_chunks(*damaged, hosted.replicator->damaged_chunks(), transfers_);
   if (!next) return;
   hosted.transfer_retry_ms = now.instant_ms + kTransferRetry_ms;
   (void)transfer(hosted.ref.id, next, now);

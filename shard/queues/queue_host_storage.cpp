@@ -105,11 +105,10 @@ bool QueueHost::on_chunk_damaged(const broker::ChunkRequest& load, const Now& no
   // A catch-up waits too, or its member would be in sync without these messages. One member must remain to take over.
   const auto lacks_chunk = [&](NodeId node) {
     const auto is_for_node = [node](const broker::ChunkRequest& one) { return one.for_mirror == node; };
-    return is_for_node(load) || (hosted->damaged_chunks && std::ranges::any_of(*hosted->damaged_chunks, is_for_node));
+    return is_for_node(load) || std::ranges::any_of(hosted->replicator->damaged_chunks(), is_for_node);
   };
   if (std::ranges::all_of(queue->in_sync, lacks_chunk)) return false;
-  if (hosted->damaged_chunks == nullptr) hosted->damaged_chunks = std::make_unique<std::vector<broker::ChunkRequest>>();
-  hosted->damaged_chunks->push_back(load);
+  hosted->replicator->damaged_chunks().push_back(load);
   check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
   return true;
