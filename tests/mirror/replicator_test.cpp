@@ -52,7 +52,7 @@ TEST_CASE("a queue with members confirms nothing until a majority is in sync") {
   CHECK(pair.take_confirmed() == Sequences{1});
 }
 
-TEST_CASE("a queue with members answers a get without its message if the majority stays silent") {
+TEST_CASE("a queue with members takes back the message of a get if the majority stays silent") {
   MirroredQueue pair;
   pair.definition.type = broker::QueueType::quorum;
   pair.set_in_sync(true);
@@ -62,9 +62,9 @@ TEST_CASE("a queue with members answers a get without its message if the majorit
   CHECK(pair.events.empty());
   pair.now.instant_ms += 60'000;
   pair.end_batch();
-  REQUIRE(pair.events.size() == 2);
+  REQUIRE(pair.events.size() == 1);
   CHECK_FALSE(std::get<broker::Delivery>(pair.events[0].event).consumer);
-  CHECK_FALSE(std::get<broker::GetReply>(pair.events[1].event).message);
+  CHECK(pair.unacked_count() == 0);
   CHECK(pair.last_proposal() == nullptr);
 }
 
