@@ -218,6 +218,8 @@ def changes_are_events(cluster):
     http.register("s", 1, metadata=SHORT_LIFE | {"preserved.heart.beat.timeout": "200", "preserved.ip.delete.timeout": "600000"})
     expect("instance.registered", "s", **address)
     expect("instance.unhealthy", "s", **address)
+    # The event comes from the leader. A beat heals only an instance that its own node knows as unhealthy.
+    wait_for(lambda: not http.instance("GET", "s", 1).json["healthy"])
     http.beat("s", 1)
     expect("instance.healthy", "s", **address)
     expect("instance.unhealthy", "s", **address)
