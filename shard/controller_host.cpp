@@ -372,6 +372,7 @@ void ControllerHost::collect_effects(Instant now, ShardEffects& effects) {
   // message to a peer, which may rely on them.
   if (controller_->is_only_member() || wal_tracker_.synced_write() >= unsynced_write_)
     for (auto& message : std::exchange(control_messages_, {})) effects.control_messages.push_back(std::move(message));
+  effects.is_raft_unsynced = !keeps_definitions();
   for (cluster::AdminReply& reply : std::exchange(admin_replies_, {}))
     if (!membership_service_->on_admin_reply(reply)) effects.admin_replies.push_back(std::move(reply));
   membership_service_->check_leaving(controller_->status().configuration, now);

@@ -12,6 +12,7 @@
 
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
+#include "base/record_tags.hpp"
 #include "base/time.hpp"
 #include "broker/session/output.hpp"
 #include "broker/session/session.hpp"
@@ -273,6 +274,15 @@ struct ShardEffects {
   LogLines log;
   std::string fatal_error;  // not empty: the driver must end the process at once; there are no other effects
   Instant wake_at_ms = kNever;
+  bool is_raft_unsynced = false;  // Raft's messages rely on WAL writes that are not synced, as on a ram node
+
+  // The driver must call this after appending, as long as the WAL has an error. Its last writes are then only in the
+  // memory of this process, so a restart would forget the votes and acks in them.
+  void on_wal_failing() {
+    std::erase_if(control_messages, [this](const auto& message) {
+      return is_raft_unsynced && message.second.starts_with(static_cast<char>(ControlTag::raft_messages));
+    });
+  }
 
   void clear() {
     peer_batches.clear();

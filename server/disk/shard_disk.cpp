@@ -46,6 +46,7 @@ ShardDisk::ShardDisk(NodeDisk& disk, persist::WalWriter wal, asio::io_context& c
       sync_timer_(context) {}
 
 void ShardDisk::apply_effects(shard::ShardEffects& effects) {
+  if (failing_) effects.on_wal_failing();
   if (effects.free_before_segment != 0) wal_.recycle_before(effects.free_before_segment);
   for (shard::StoreJob& job : effects.jobs) run(std::move(job));
   for (const broker::ChunkRequest& load : effects.loads) read(load);

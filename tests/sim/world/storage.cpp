@@ -26,6 +26,7 @@ void Storage::plan(EventKind kind, std::uint32_t shard, Micros more) {
 void Storage::apply_effects(std::uint32_t number, shard::ShardEffects& effects, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
   for (ByteBuffer& chunk : effects.wal_writes) append(number, std::move(chunk), inputs);
+  if (!shard.wal_healthy) effects.on_wal_failing();
   if (disk_.crashed()) return;
   if (effects.free_before_segment != 0) {
     shard.writer->recycle_before(effects.free_before_segment);
