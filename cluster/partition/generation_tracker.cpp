@@ -134,7 +134,11 @@ void GenerationTracker::choose_generation(const LocalView& own, Instant now, Par
   const Instant look_for_ms = served ? kDiscovery_ms : std::max(kDiscovery_ms, down_after_ms_);
   const bool looked = all_reported || own.is_rejoining || own.is_paused || now >= started_at_ + look_for_ms;
   must_wait_ = !own_is_served && (served || !looked);
-  track_since(unserved_since_, own.is_rejoining && !own_is_served && !served, now);
+  // Nodes that serve a generation which this one must not follow never give it their votes.
+  const bool any_serves = std::ranges::any_of(
+      peers_, [&](const auto& peer) { return has_valid_status(peer.second, now) && peer.second.status.is_serving; });
+  const bool needs_service = own.is_rejoining || (any_serves && own.has_no_leader);
+  track_since(unserved_since_, needs_service && !own_is_served && !served, now);
   if (!served && !own_is_served && looked && !own.is_paused) served = preferred_generation(own, false, true, now);
   if (served && looked) {
     action.type = PartitionAction::Type::follow;

@@ -119,9 +119,8 @@ class GenerationTracker {
   bool must_wait_ = true;
   Instant majority_lost_since_ = kNever;
   Instant leaderless_since_ = kNever;
-  Instant waiting_since_ = kNever;  // for a leader of the own generation, without serving clients
-  Instant unserved_since_ =
-      kNever;  // since when no node serves clients with the winning generation that this node follows
+  Instant waiting_since_ = kNever;   // for a leader of the own generation, without serving clients
+  Instant unserved_since_ = kNever;  // since when no node serves the own generation, although it is the winner
 };
 
 }  // namespace warren::cluster

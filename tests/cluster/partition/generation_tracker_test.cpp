@@ -74,6 +74,18 @@ TEST_CASE("a starting disc node follows no generation that has missed a change o
   }
 }
 
+TEST_CASE("a starting disc node that can neither follow its peers nor get their votes forces a recovery") {
+  TrackerFixture one;
+  one.local.is_serving = false;
+  one.local.has_no_leader = true;
+  one.local.members_version = 5;
+  for (const Instant at : {Instant{0}, kLeaderlessFor_ms}) {
+    one.now = at;
+    one.on_status(2, status_of(kOfB));
+    CHECK(one.update(at).type == (at == 0 ? ActionType::none : ActionType::force_recovery));
+  }
+}
+
 TEST_CASE("nodes with the same generation are not partitioned, however long they were unreachable") {
   TrackerFixture one;
   one.tracker.on_unreachable(NodeId(2), one.now);
