@@ -257,7 +257,8 @@ void Catalog::Assigner::fork_epochs(Revision certain, bool is_by_operator) {
   for (QueueRecord* queue : queues(mirrored)) {
     QueueDefinition& definition = queue->definition;
     // Also without mirrors: the other side may not know that its copy has been removed.
-    const bool serves_on_both_sides = !definition.has_members() || is_by_operator;
+    // Likewise, it may not know of a conversion.
+    const bool serves_on_both_sides = !definition.has_members() || definition.group->is_converted || is_by_operator;
     if (serves_on_both_sides && !mutant("hide_deliveries_of_other_side"))
       definition.history.edit().contested = definition.ref.epoch;
     std::vector<Epoch>& forks = definition.history.edit().fork_epochs;
