@@ -202,8 +202,7 @@ void MirrorChecks::on_crash(const Member& member, bool power) {
 }
 
 void MirrorChecks::allow_loss_of_transient(std::size_t entity) {
-  for (Publish& publish : checks_.publishes())
-    if (publish.queue == entity && publish.transient) publish.may_be_lost = true;
+  for (Publish& publish : checks_.publishes()) publish.may_be_lost |= publish.queue == entity && publish.transient;
 }
 
 void MirrorChecks::allow_loss_of_all(std::size_t entity) {
@@ -298,7 +297,8 @@ void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
       if (has_forked_ && checks_.every_partition_runs()) return true;
       return log != last.id && std::ranges::find(last.ancestors, log) == last.ancestors.end();
     };
-    if (is_abandoned(generation)) replayed_.insert(number);
+    // The shard of the queue may learn of another generation later than the controller.
+    if (is_abandoned(generation) || is_abandoned(published_in_[number])) replayed_.insert(number);
     if (is_abandoned(published_in_[number])) out_of_order_.insert(number);
     // A node that abandoned its generation republishes what it had accepted, but a restart loses transient messages.
     publish.is_divergent = is_abandoned(generation) && !publish.transient && publish.epoch;

@@ -70,7 +70,8 @@ void World::check_operators_answered() {
 
 // Publishers get a confirm or nack even if existing faults stay.
 void World::check_publishers_answered() {
-  constexpr Micros kAnsweredWithin = 6 * kSecond;
+  // A slow mirror is removed after 5 s. A slow member that the majority needs stays, and causes nacks after 10 s.
+  const Micros answered_within = (quorum_ ? 11 : 6) * kSecond;
   sim_.log("---- publishers get confirms despite cut links");
   faults_off_ = true;
   for (const auto& member : members_)
@@ -81,7 +82,7 @@ void World::check_publishers_answered() {
       return client->connected() && client->has_unconfirmed();
     });
   };
-  const Micros until = sim_.now + kAnsweredWithin + timeouts_.publish_delay();
+  const Micros until = sim_.now + answered_within + timeouts_.publish_delay();
   while (waiting() != clients_.end() && sim_.now < until && !sim_.failed()) run_until(sim_.now + kReplyCheckEach);
   if (const auto client = waiting(); client != clients_.end() && !sim_.failed())
     sim_.fail("publishers get confirms in time", "{}", (*client)->describe_state());
