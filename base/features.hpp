@@ -15,7 +15,7 @@ using FeatureLevel = std::uint16_t;
 // The level of the first version. It never changes.
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
 // The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
-inline constexpr FeatureLevel kFeatureLevel = 6;
+inline constexpr FeatureLevel kFeatureLevel = 7;
 
 struct Feature {
   std::string_view name;
@@ -36,9 +36,10 @@ inline constexpr Feature kDirectWrites{"direct_writes", 3, "the messages of a ba
 inline constexpr Feature kPartitionedQueues{"partitioned_queues", 4, "a queue may have partitions on several nodes"};
 inline constexpr Feature kRegistry{"registry", 5, "the log and snapshots may have services and configuration values"};
 inline constexpr Feature kQuorumQueues{"quorum_queues", 6, "there may be quorum queues, streams and delayed messages"};
+inline constexpr Feature kShovels{"shovels", 7, "shovels, federation links and migrations run"};
 inline constexpr Feature kFeatures[] = {kStoredQueueType,   kResigningVoters,    kSlowPasswordHash,  kPartitionEpochs,
                                         kChangesInParts,    kFederationPolicies, kNumberedPublishes, kDirectWrites,
-                                        kPartitionedQueues, kRegistry,           kQuorumQueues};
+                                        kPartitionedQueues, kRegistry,           kQuorumQueues,      kShovels};
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
 // phrase.

@@ -23,6 +23,7 @@ inline constexpr std::size_t kPoliciesMax = 1024;         // per vhost
 inline constexpr std::size_t kComponentBytesMax = 64;
 inline constexpr std::size_t kParameterNameBytesMax = 128;
 inline constexpr std::size_t kParameterBytesMax = 64 << 10;  // per value
+inline constexpr std::size_t kProgressMarksMax = 10'000;     // per parameter
 inline constexpr std::size_t kParametersMax = 10'000;        // per vhost
 
 // Descriptions and tags of vhosts.

@@ -114,6 +114,9 @@ inline constexpr auto kMutants = std::to_array<MutantDefinition>({
     {"quorum", "count_joining_member", "a new member counts as in sync before it has the messages"},
     {"quorum", "read_uncommitted_offset", "a stream delivers messages that a majority does not have yet"},
     {"quorum", "remove_delayed_early", "a delayed message is removed before its queues have confirmed it"},
+    {"shovels", "ack_before_confirm", "a link acks a message at its source before the destination has confirmed it"},
+    {"shovels", "run_links_in_minority", "a node that is cut off from the majority keeps its links running"},
+    {"shovels", "progress_restores_parameter", "a late report of progress brings a deleted shovel back"},
     {"registry", "ignore_expected_md5", "a compare-and-set of a configuration value always wins"},
     {"registry", "keep_old_beats", "the leader expires instances whose beats it could not have received"},
 });

@@ -65,6 +65,7 @@ enum class CommandTag : std::uint8_t {
   move_partitions = 44,
   set_member = 45,
   convert_queue = 46,
+  set_progress = 47,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

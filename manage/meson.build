@@ -1,15 +1,3 @@
-# Shared by warrenctl and the node.
-manage_protocol_sources = files(
-  'protocol/status.cpp',
-  'protocol/json.cpp',
-  'protocol/url_encoding.cpp',
-  'protocol/utf8.cpp',
-  'protocol/operation.cpp',
-  'protocol/request.cpp',
-)
-manage_protocol_lib = static_library('manage-protocol', manage_protocol_sources, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp', dependencies: [base_dep, boost_json])
-manage_protocol_dep = declare_dependency(link_with: manage_protocol_lib, dependencies: [base_dep, boost_json])
-
 manage_socket_lib = static_library('manage-socket', files('local/run_directory.cpp'), override_options: lightly_optimised,
   dependencies: base_dep)
 manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), override_options: lightly_optimised,
@@ -61,7 +49,6 @@ manage_sources = files(
   'operations/topology.cpp',
   'operations/users.cpp',
   'operations/vhosts.cpp',
-  'service/amqp_values.cpp',
   'service/arguments.cpp',
   'listings/binding_keys.cpp',
   'listings/erlang_cells.cpp',
@@ -99,6 +86,9 @@ manage_sources = files(
   'members/member_rows.cpp',
   'members/member_state.cpp',
   'metrics/delayed_metrics.cpp',
+  'metrics/link_metrics.cpp',
+  'links/link_rows.cpp',
+  'operations/links.cpp',
   'metrics/exposition.cpp',
   'metrics/stats.cpp',
   'metrics/labels.cpp',
@@ -121,8 +111,8 @@ manage_sources = files(
   'messages/partition_results.cpp',
   'messages/route_explanation.cpp',
 )
-manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
-manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
 
 # Only the build and the tests need the generated texts.
 manage_reference_dep = declare_dependency(dependencies: manage_dep, link_with: static_library('manage-reference',

@@ -40,6 +40,8 @@ server_sources = files(
 )
 # Start, settings and administration. The two libraries call each other.
 server_control_sources = files(
+  'links/link_driver.cpp',
+  'links/link_socket.cpp',
   'admin/offload.cpp',
   'admin/admin_gateway.cpp',
   'admin/change_log.cpp',

@@ -46,7 +46,10 @@ void Server::open_metrics() {
   HttpSite site = metrics_site(
       settings_.prometheus, settings_.metrics,
       [this](manage::ScrapeRequest request, SamplesHandler done) {
-        metrics_->collect(std::move(request), std::move(done));
+        metrics_->collect(std::move(request), [this, done = std::move(done)](manage::MetricSamples of_shards) {
+          const auto samples = std::make_shared<manage::MetricSamples>(std::move(of_shards));
+          admin_->links().sample(*samples, [samples, done] { done(std::move(*samples)); });
+        });
       },
       gateway_->http_login_handler());
   for (std::string& error : http_server_->add(std::move(site), "prometheus.ssl"))

@@ -1,6 +1,6 @@
 doctest = dependency('doctest')
 
-foreach folder : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'manage', 'mirror', 'persist', 'registry', 'server', 'shard', 'sim', 'tools']
+foreach folder : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'manage', 'mirror', 'persist', 'registry', 'server', 'shard', 'shovel', 'sim', 'tools']
   subdir(folder)
 endforeach
 
@@ -29,7 +29,7 @@ foreach row : [
   ['broker', broker_tests + mirror_tests, shard_dep],
   ['cluster', cluster_tests + raft_sim_sources, shard_dep],
   ['manage', manage_tests + registry_tests, [manage_reference_dep, nacos_dep, manage_socket_dep, mirror_dep]],
-  ['shard', shard_tests + persist_tests + sim_test_sources, [sim_dep, persist_store_dep]],
+  ['shard', shard_tests + shovel_tests + persist_tests + sim_test_sources, [sim_dep, persist_store_dep]],
   ['server', server_tests + tools_tests, [server_dep, perf_dep, logdump_dep, ctl_dep]],
 ]
   test(row[0], executable(row[0] + '-tests', row[1], include_directories: root_include, link_with: test_support,

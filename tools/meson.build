@@ -37,6 +37,10 @@ describe_operations = executable('describe-operations', 'describe_operations.cpp
 ctl_commands = custom_target('ctl-commands', output: 'node_commands.cpp', command: [describe_operations, '--table', '@OUTPUT@'])
 
 ctl_sources = files(
+  'ctl/migrate/brokers.cpp',
+  'ctl/migrate/migrate.cpp',
+  'ctl/migrate/progress.cpp',
+  'ctl/migrate/survey.cpp',
   'ctl/banner.cpp',
   'ctl/command.cpp',
   'ctl/command_connectivity.cpp',
@@ -62,6 +66,6 @@ ctl_sources = files(
   'ctl/usage.cpp',
 )
 ctl_lib = static_library('ctl', ctl_sources, ctl_commands, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
-  manage_http_dep, persist_disk_dep, boost, threads])
-ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [manage_protocol_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads])
+  manage_http_dep, persist_disk_dep, boost, threads, ssl])
+ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [manage_protocol_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads, ssl])
 ctl_main = files('warren_ctl.cpp')

@@ -92,6 +92,7 @@ int main(int argc, char** argv) {
       .write_file = write_file,
       .plugins_file = warren::ctl::plugins_file(environment),
       .try_connection = warren::ctl::try_connection,
+      .is_terminal = ::isatty(STDOUT_FILENO) == 1,
   };
   try {
     return warren::ctl::run({argv + std::min(argc, 1), argv + argc}, tool_environment);

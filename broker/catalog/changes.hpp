@@ -82,6 +82,7 @@ struct ParameterSet {
   VhostId vhost;  // none: a global parameter
   std::string component;
   std::string name;
+  bool is_progress = false;  // nothing else has changed
 };
 // Also when the vhost is deleted.
 struct ParameterCleared {

@@ -240,6 +240,8 @@ CheckError check_feature(const Catalog& catalog, const Command& command) {
     return check_feature(catalog, kSlowPasswordHash);
   if (std::holds_alternative<ReassignMirrors>(command)) return check_feature(catalog, kChangesInParts);
   const auto* policy = std::get_if<SetPolicy>(&command);
+  if (const auto* parameter = std::get_if<SetParameter>(&command); parameter != nullptr && parameter->id != 0)
+    return check_feature(catalog, kShovels);
   if (needs_delays(command)) return check_feature(catalog, kQuorumQueues);
   if (needs_partitions(command)) return check_feature(catalog, kPartitionedQueues);
   if (policy != nullptr && !federation_key(policy->policy).empty()) return check_feature(catalog, kFederationPolicies);

@@ -91,7 +91,19 @@ struct SetParameter {
   std::string vhost;      // empty: a global parameter
   std::string component;  // empty for a global parameter
   std::string name;
-  std::string value;  // JSON
+  std::string value;     // JSON
+  std::uint64_t id = 0;  // see ParameterDefinition. With the present id, the progress is kept
+  std::string author = {};
+};
+
+// Has no effect unless the parameter exists with this id.
+struct SetProgress {
+  std::string vhost;
+  std::string component;
+  std::string name;
+  std::uint64_t id = 0;
+  std::vector<ProgressMark> marks = {};  // replace those of the same names
+  bool is_finished = false;              // deletes the parameter
 };
 
 struct ClearParameter {
@@ -291,6 +303,6 @@ using Command =
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
-                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue>;
+                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue, SetProgress>;
 
 }  // namespace warren::broker

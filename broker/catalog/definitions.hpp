@@ -90,6 +90,18 @@ struct UserDefinition {
   UserLimits limits = {};
 };
 
+// A number that a shovel or migration needs to continue after a restart, or on another node.
+struct ProgressMark {
+  std::string name;
+  std::uint64_t value = 0;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.text(1, self.name);
+    visit.number(2, self.value);
+  }
+};
+
 // A setting that the broker stores for other programs and for its own components. Policies and limits of vhosts are not
 // stored as parameters, though RabbitMQ's definitions contain them as such.
 struct ParameterDefinition {
@@ -97,6 +109,11 @@ struct ParameterDefinition {
   std::string component;  // "shovel"; empty for a global parameter
   std::string name;
   std::string value;  // JSON
+  // The rest is for the parameters that the module `shovel` runs.
+  std::uint64_t id =
+      0;  // distinguishes it from former parameters of this name; zero: it was not checked, and never runs
+  std::string author = {};                  // whose permissions it has; empty: an operator's
+  std::vector<ProgressMark> progress = {};  // ordered by name
 };
 
 // The vhost of a new cluster, and its administrator.

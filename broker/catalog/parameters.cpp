@@ -1,8 +1,10 @@
 // Catalog commands about runtime parameters and global parameters.
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "base/limits.hpp"
+#include "base/mutants.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/tenants.hpp"
 
@@ -53,12 +55,24 @@ Tenants::ApplyResult Tenants::execute(const SetParameter& command) {
   if (parameters == nullptr) return unknown_vhost(command.vhost);
   if (CheckError error = check_parameter(command)) return *error;
   const auto found = parameters->find({command.component, command.name});
-  if (found != parameters->end() && found->second.value == command.value) return applied;
+  std::vector<ProgressMark> progress;
+  if (found != parameters->end()) {
+    const ParameterDefinition& former = found->second;
+    if (former.value == command.value && former.author == command.author && (former.id == 0) == (command.id == 0))
+      return applied;
+    if (former.id == command.id) progress = former.progress;
+  }
   if (found == parameters->end() && parameters->size() >= limits::kParametersMax)
     return precondition_failed("there are at most " + std::to_string(limits::kParametersMax) +
                                " parameters in a virtual host, and as many global ones");
   const VhostId vhost = command.vhost.empty() ? VhostId() : this->vhost(command.vhost)->definition.id;
-  insert(ParameterDefinition{vhost, command.component, command.name, command.value});
+  insert(ParameterDefinition{.vhost = vhost,
+                             .component = command.component,
+                             .name = command.name,
+                             .value = command.value,
+                             .id = command.id,
+                             .author = command.author,
+                             .progress = std::move(progress)});
   applied.changes.push_back(ParameterSet{vhost, command.component, command.name});
   return applied;
 }
@@ -72,6 +86,25 @@ Tenants::ApplyResult Tenants::execute(const ClearParameter& command) {
   applied.changes.push_back(ParameterCleared{found->second.vhost, command.component, command.name});
   parameters->erase(found);
   return applied;
+}
+
+Tenants::ApplyResult Tenants::execute(const SetProgress& command) {
+  Parameters* parameters = parameters_of(command.vhost);
+  if (parameters == nullptr) return unknown_vhost(command.vhost);
+  const auto found = parameters->find({command.component, command.name});
+  if (found == parameters->end() && mutant("progress_restores_parameter"))
+    return execute(SetParameter{command.vhost, command.component, command.name, "{}"});
+  if (found == parameters->end() || found->second.id != command.id) return CatalogChanges();
+  if (command.is_finished) return execute(ClearParameter{command.vhost, command.component, command.name});
+  std::vector<ProgressMark>& progress = found->second.progress;
+  for (const ProgressMark& mark : command.marks) {
+    const auto at = std::ranges::lower_bound(progress, mark.name, {}, &ProgressMark::name);
+    if (at != progress.end() && at->name == mark.name)
+      at->value = mark.value;
+    else if (progress.size() < limits::kProgressMarksMax)
+      progress.insert(at, mark);
+  }
+  return CatalogChanges{{ParameterSet{found->second.vhost, command.component, command.name, true}}};
 }
 
 }  // namespace warren::broker

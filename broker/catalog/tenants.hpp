@@ -88,6 +88,7 @@ class Tenants {
   ApplyResult execute(const SetUserLimits& command);
   ApplyResult execute(const SetParameter& command);
   ApplyResult execute(const ClearParameter& command);
+  ApplyResult execute(const SetProgress& command);
 
  private:
   ApplyResult put_user(UserDefinition wanted);

@@ -53,6 +53,7 @@ struct Enqueue {
   ChannelRef channel;
   std::uint64_t sequence = 0;  // 0: no confirm is wanted
   bool redelivered = false;    // a client may have received it from another queue
+  bool is_migrated = false;    // from another broker: it is rejected rather than displace a newer message
   // The rest is for numbered publishes.
   bool starts = false;      // the resender has an answer to all earlier ones of the stream
   bool is_awaited = false;  // a client waits for the confirm
@@ -147,6 +148,7 @@ struct Inspect {
   SessionRef session;
   ChannelRef channel;
   bool declared = false;
+  bool counts_demand = false;  // the reply counts only consumers that can receive, and have a priority of 0 or more
 };
 
 // Removes the ready messages. The reply is PurgeReply.

@@ -129,7 +129,7 @@ Handshake::Result Handshake::on_start_ok(const amqp::ConnectionStartOk& method, 
     stage_ = Stage::securing;
     return {};
   }
-  if (session.client.internal)
+  if (session.client.internal || session.client.link != LinkRole::none)
     return on_login({AuthenticationResult::accepted, std::string(method.response), {}}, session, context);
   if (method.mechanism == kCertificateMechanism &&
       is_mechanism_offered(context.settings, kCertificateMechanism, session.client))
@@ -178,8 +178,12 @@ Handshake::Result Handshake::on_login(const Authentication& login, SessionState&
   if (login.result == AuthenticationResult::accepted) {
     session.user = login.user;
     const UserDefinition* user = context.catalog.find_user(login.user);
-    session.impersonator =
-        user != nullptr && std::find(user->tags.begin(), user->tags.end(), "impersonator") != user->tags.end();
+    const auto has_tag = [user](std::string_view tag) {
+      return user != nullptr && std::ranges::count(user->tags, tag) != 0;
+    };
+    // A user who can give that tag forwards messages without it.
+    session.impersonator = has_tag("impersonator") ||
+                           (session.client.link != LinkRole::none && (login.user.empty() || has_tag("administrator")));
     session.send(0, amqp::ConnectionTune{.channel_max = context.settings.channel_max,
                                          .frame_max = context.settings.frame_max,
                                          .heartbeat = context.settings.heartbeat_s});

@@ -37,6 +37,17 @@ struct ClientTls {
   std::optional<ClientCertificate> certificate;
 };
 
+// The purpose of a lasting connection from the module `shovel` of this process. It logs in like an internal one, but is
+// listed, limited and blocked like a client's.
+enum class LinkRole : std::uint8_t {
+  none,
+  shovel,
+  federation,  // queue.declare-ok counts only the consumers that wait for messages (Inspect::counts_demand)
+  migration,   // a publish goes to the channel's last declared queue, whatever its exchange and routing key
+};
+// In the reserved field of a migration's basic.publish: the message is flagged as redelivered.
+inline constexpr std::uint16_t kRedeliveredTicket = 1;
+
 struct ClientAddress {
   std::string name;  // "127.0.0.1:41234 -> 127.0.0.1:5672"
   bool loopback = false;
@@ -46,6 +57,7 @@ struct ClientAddress {
   // name. An empty one is an operator's, who may do everything.
   bool internal = false;
   NodeId queue_owner = {};  // of the queues that an internal connection declares; none: their locator decides
+  LinkRole link = LinkRole::none;
 };
 
 // The capabilities that the client declared.

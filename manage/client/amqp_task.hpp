@@ -7,28 +7,23 @@
 #include <string_view>
 #include <vector>
 
-#include "amqp/assembler.hpp"
 #include "amqp/codec.hpp"
-#include "amqp/frame_reader.hpp"
 #include "base/bytes.hpp"
 #include "base/result.hpp"
+#include "shovel/client.hpp"
 
 namespace warren::manage {
 
 // A method of the broker, perhaps with a message.
 struct AmqpReply {
   amqp::MethodId id;
-  std::string arguments;   // decode with amqp::decode()
-  std::string properties;  // raw
-  std::string body;
-  std::uint64_t cut_bytes = 0;  // of the body, which were not kept
+  std::string arguments;            // decode with amqp::decode()
+  broker::MessageRef message = {};  // its body may be cut
+  std::uint64_t body_bytes = 0;     // before that
 };
 
 // Why the broker closed the channel or the connection.
-struct AmqpFailure {
-  std::uint16_t code = 0;
-  std::string text;  // "NOT_FOUND - no queue 'q' in vhost '/'"
-};
+using AmqpFailure = shovel::Failure;
 
 // Methods on one channel, in steps: the next step is sent when the broker has replied to the last one.
 class AmqpTask {
@@ -61,7 +56,7 @@ class AmqpTask {
   };
   std::vector<Step>& steps() { return steps_; }
 
-  static constexpr ChannelNumber kChannel = 1;
+  static constexpr ChannelNumber kChannel = shovel::kDataChannel;
   static constexpr std::size_t kKeptBytesMax = 64 << 20;
 
   NodeId queue_owner;                     // of the queues that it declares; none: their locator decides
@@ -77,39 +72,27 @@ using AmqpTaskResult = Result<AmqpReplies, AmqpFailure>;
 
 class AmqpTaskRunner {
  public:
-  // `user`: whom the connection belongs to. Appends the first output to `out`.
-  AmqpTaskRunner(AmqpTask task, std::string user, std::string vhost, ByteBuffer& out);
+  // `user`: whom the connection belongs to.
+  AmqpTaskRunner(AmqpTask task, std::string_view user, std::string_view vhost);
 
-  // Processes input from the broker, and appends the response to `out`.
-  void on_bytes(std::string_view input, ByteBuffer& out);
-  // The broker closed the socket.
-  void on_closed();
+  // Takes the input of the socket, and has its output.
+  shovel::Client& client() { return client_; }
   // Then the socket can be closed.
-  bool finished() const { return finished_; }
+  bool finished() const { return client_.failure() != nullptr; }
   // Requires: finished().
   AmqpTaskResult take_result();
 
  private:
-  void on_frame(const amqp::Frame& frame, ByteBuffer& out);
-  void on_connection_method(amqp::MethodId id, std::string_view arguments, ByteBuffer& out);
-  void on_channel_method(amqp::MethodId id, std::string_view arguments, ByteBuffer& out);
-  // The last reply is complete, with its message.
-  void on_reply(ByteBuffer& out);
-  void send_next_step(ByteBuffer& out);
-  void fail(std::uint16_t code, std::string text);
+  void on_event(const shovel::Received& event);
+  void send_next_step();
 
   AmqpTask task_;
-  std::string user_;
-  std::string vhost_;
-  amqp::FrameReader reader_;
+  const Now now_ = {};  // the driver limits the time of the whole task
+  shovel::Client client_;
   std::size_t next_step_ = 0;
   std::size_t awaited_ = 0;  // replies that the current step still needs
-  amqp::ContentAssembler content_;
   AmqpReplies replies_;
   std::size_t kept_bytes_ = 0;  // of their messages
-  AmqpFailure failure_;
-  bool failed_ = false;
-  bool finished_ = false;
 };
 
 }  // namespace warren::manage

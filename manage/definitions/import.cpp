@@ -15,7 +15,6 @@
 #include "base/password.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
-#include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/delayed/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/partitions/partitions.hpp"
@@ -27,6 +26,7 @@
 #include "manage/protocol/limits.hpp"
 #include "manage/protocol/names.hpp"
 #include "manage/registry/registry_import.hpp"
+#include "shovel/definitions/definitions.hpp"
 
 namespace warren::manage {
 namespace {
@@ -46,6 +46,7 @@ class ImportReader::Reader {
         salt_(context.salt),
         only_(context.only),
         user_(context.user),
+        on_invalid_(context.on_invalid),
         json_(std::move(json)),
         registry_(context.catalog, context.node_registry) {}
 
@@ -119,6 +120,7 @@ class ImportReader::Reader {
     ObjectReader object((*objects)[next_++], list.kind);
     if (object.error().empty()) (this->*list.read)(object);
     if (object.error().empty()) return true;
+    if (on_invalid_) return on_invalid_(list.name, next_ - 1, object.error()), true;
     // In a file of one line the number would not help.
     const std::uint32_t line = lines_.line_of(list.name, next_ - 1);
     error_ = line > 1 ? fmt::format("{} (line {})", object.error(), line) : object.error();
@@ -270,20 +272,18 @@ class ImportReader::Reader {
 
   void add_parameter(ObjectReader& object, broker::SetParameter parameter) {
     fail_if(object, broker::check_parameter(parameter));
+    if (object.error().empty() && shovel::is_link_component(parameter.component))
+      if (const auto error = shovel::prepare_parameter(parameter, object.value("value"), catalog_, salt_);
+          !error.empty())
+        object.fail(error);
+    // Without an author a link has an operator's permissions: a user who may import can define users too.
+    if (shovel::is_link_component(parameter.component) && !object.text("author", "").empty())
+      parameter.author = read_name(object, "author", warren::limits::kUserNameBytesMax);
     add(ImportStage::settings, std::move(parameter));
   }
 
   void add_policy(ObjectReader& fields, const std::string& vhost, PolicyKind kind, std::string name) {
-    broker::PolicyDefinition policy;
-    policy.kind = kind;
-    policy.name = std::move(name);
-    policy.pattern = fields.text("pattern");
-    policy.priority = fields.number("priority", 0);
-    policy.definition = fields.table("definition");
-    if (!broker::parse_apply_to(fields.text("apply-to", "all"), policy.apply_to))
-      fields.fail("'apply-to' is not valid");
-    fail_if(fields, broker::check_new_policy(policy));
-    add(ImportStage::settings, broker::SetPolicy{vhost, std::move(policy)});
+    add(ImportStage::settings, broker::SetPolicy{vhost, read_policy_fields(fields, kind, std::move(name))});
   }
 
   void read_exchange(ObjectReader& object) {
@@ -363,7 +363,8 @@ class ImportReader::Reader {
   const std::uint32_t salt_;
   const std::string only_;  // as in ImportContext
   const std::string user_;  // likewise
-  std::string json_;        // until it is parsed
+  const ImportContext::InvalidHandler on_invalid_;
+  std::string json_;  // until it is parsed
   RegistryImport registry_;
   LineIndex lines_;
   JsonMap file_;

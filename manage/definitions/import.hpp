@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -33,6 +34,8 @@ struct ImportCommand {
 };
 
 struct ImportContext {
+  using InvalidHandler = std::function<void(std::string_view list, std::size_t index, const std::string& error)>;
+
   const broker::Catalog& catalog;
   std::uint32_t salt = 0;  // random, for passwords in clear text
   // The file is for one vhost and does not name it: import it into this one, which exists. Empty: a file for all
@@ -40,6 +43,7 @@ struct ImportContext {
   std::string_view only = {};
   std::string_view user = {};  // of the HTTP API, who gets all permissions in the new vhosts; empty: none
   const registry::Registry* node_registry = nullptr;  // null: its definitions are not compared with a state or limits
+  InvalidHandler on_invalid = {};  // not null: gets every invalid definition, and the commands must not be used
 };
 
 // Reads a file in steps, so that no client waits. Only step() reads the node's state: another thread may do the rest.

@@ -6,7 +6,7 @@
 #include <limits>
 
 #include "base/regex.hpp"
-#include "manage/service/amqp_values.hpp"
+#include "manage/protocol/amqp_values.hpp"
 
 namespace warren::manage {
 namespace {
@@ -146,6 +146,18 @@ std::optional<std::uint32_t> read_limit(ObjectReader& limits, std::string_view n
   const std::int64_t limit = limits.number(name, -1);
   if (limit > std::numeric_limits<std::uint32_t>::max()) limits.fail(fmt::format("'{}' is too large", name));
   return limit < 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(limit));
+}
+
+broker::PolicyDefinition read_policy_fields(ObjectReader& fields, broker::PolicyKind kind, std::string name) {
+  broker::PolicyDefinition policy;
+  policy.kind = kind;
+  policy.name = std::move(name);
+  policy.pattern = fields.text("pattern");
+  policy.priority = fields.number("priority", 0);
+  policy.definition = fields.table("definition");
+  if (!broker::parse_apply_to(fields.text("apply-to", "all"), policy.apply_to)) fields.fail("'apply-to' is not valid");
+  fail_if(fields, broker::check_new_policy(policy));
+  return policy;
 }
 
 }  // namespace warren::manage

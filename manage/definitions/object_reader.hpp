@@ -9,6 +9,7 @@
 
 #include "amqp/table.hpp"
 #include "base/limits.hpp"
+#include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/client_error.hpp"
 #include "manage/protocol/json.hpp"
 
@@ -58,6 +59,7 @@ std::string read_name(ObjectReader& object, std::string_view field,
 std::string read_pattern(ObjectReader& object, std::string_view field);
 // None: it is absent or negative.
 std::optional<std::uint32_t> read_limit(ObjectReader& limits, std::string_view name);
+broker::PolicyDefinition read_policy_fields(ObjectReader& fields, broker::PolicyKind kind, std::string name);
 
 // Records the result of a check of the broker.
 inline void fail_if(ObjectReader& object, const std::optional<broker::ClientError>& error) {

@@ -8,6 +8,7 @@
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "manage/doctor/rules.hpp"
 #include "manage/listings/columns.hpp"
+#include "shovel/definitions/definitions.hpp"
 
 namespace warren::manage {
 namespace {
@@ -20,13 +21,24 @@ std::int64_t count_queue_hosts(const broker::Catalog& catalog) {
   return count;
 }
 
+bool lacks_upstream(const broker::Catalog& catalog, const broker::PolicyDefinition& policy, std::string_view key) {
+  const broker::Parameters& parameters = catalog.parameters(policy.vhost);
+  const std::string* name = policy.definition.find(key)->text();
+  // These two keys have the names of their components.
+  if (name != nullptr &&
+      (key == shovel::kUpstreamComponent || (key == shovel::kUpstreamSetComponent && *name != "all")))
+    return broker::find_parameter(parameters, key, *name) == nullptr;
+  const auto first = parameters.lower_bound({std::string(shovel::kUpstreamComponent), {}});
+  return first == parameters.end() || first->second.component != shovel::kUpstreamComponent;
+}
+
 Problem federation_policy(const std::string& vhost, broker::PolicyDefinition policy, std::string_view key) {
   std::erase_if(policy.definition.entries, [key](const auto& entry) { return entry.first == key; });
   const std::string command = policy.definition.empty() ? ctl_command({"clear_policy", "-p", vhost}, {policy.name})
                                                         : set_policy_command(vhost, policy);
-  return {fmt::format("Policy '{}' in vhost '{}' has the key {}, but Warren runs no federation links.", policy.name,
-                      vhost, key),
-          {{"Run the link on another broker, and remove the key here.", {command}, "this key"}},
+  return {fmt::format("Policy '{}' in vhost '{}' has the key {}, but no upstream or set of that name is defined.",
+                      policy.name, vhost, key),
+          {{"Define it with set_parameter, or remove the key.", {command}, "this key"}},
           vhost};
 }
 
@@ -49,8 +61,8 @@ void examine_policy(const broker::Catalog& catalog, const std::string& vhost, co
             fmt::format("sets {} to always, so a mirror that lacks confirmed messages may become the owner", key),
             "Let the queues wait for their owner instead.", {{{std::string(key), "when-synced"}}});
       });
-  if (const std::string_view key = broker::federation_key(policy); !key.empty())
-    problems.add("parameter_without_effect", Severity::warning, [&] { return federation_policy(vhost, policy, key); });
+  if (const std::string_view key = broker::federation_key(policy); !key.empty() && lacks_upstream(catalog, policy, key))
+    problems.add("upstream_missing", Severity::warning, [&] { return federation_policy(vhost, policy, key); });
   const amqp::Value* params = policy.definition.find(broker::kMirrorParamsKey);
   if (params == nullptr) return;
   const std::int64_t hosts = count_queue_hosts(catalog);
@@ -104,18 +116,6 @@ void examine_vhost(const broker::Catalog& catalog, const broker::VhostDefinition
       return problem("copies every message for tracing", "Switch tracing off.",
                      ctl_command({"trace_off", "-p", vhost.name}));
     });
-  for (const auto& entry : catalog.parameters(vhost.id)) {
-    const broker::ParameterDefinition& parameter = entry.second;
-    if (parameter.component != "shovel" && !parameter.component.starts_with("federation")) continue;
-    problems.add("parameter_without_effect", Severity::warning, [&] {
-      Problem found =
-          problem(fmt::format("defines the {} '{}', which Warren does not run", parameter.component, parameter.name),
-                  "Run it on another broker, and remove it here.",
-                  ctl_command({"clear_parameter", "-p", vhost.name}, {parameter.component, parameter.name}));
-      found.remedies.front().loss = "this definition";
-      return found;
-    });
-  }
 }
 
 void examine_exchange(const broker::Catalog& catalog, const broker::VhostDefinition& vhost,

@@ -8,6 +8,7 @@
 #include "manage/listings/policy_rows.hpp"
 #include "manage/protocol/json.hpp"
 #include "manage/protocol/names.hpp"
+#include "shovel/definitions/definitions.hpp"
 
 namespace warren::manage {
 namespace {
@@ -199,10 +200,12 @@ JsonList parameter_rows(const Catalog& catalog, VhostId vhost) {
     });
   }
   for (const auto& [key, parameter] : catalog.parameters(vhost)) {
+    if (parameter.component == shovel::kMigrationComponent) continue;
     JsonMap row;
     if (vhost) row["component"] = parameter.component;
     row["name"] = parameter.name;
     row["value"] = parameter.value;
+    if (shovel::has_restricted_author(parameter, catalog)) row["author"] = parameter.author;
     rows.emplace_back(std::move(row));
   }
   return rows;

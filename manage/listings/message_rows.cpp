@@ -8,7 +8,7 @@
 #include "base/base64.hpp"
 #include "base/limits.hpp"
 #include "manage/listings/columns.hpp"
-#include "manage/service/amqp_values.hpp"
+#include "manage/protocol/amqp_values.hpp"
 #include "manage/service/arguments.hpp"
 
 namespace warren::manage {
@@ -16,35 +16,9 @@ namespace {
 
 using amqp::Properties;
 
-struct TextProperty {
-  std::string_view name;
-  std::optional<std::string> Properties::*value;
-};
-constexpr TextProperty kTexts[] = {{"content_type", &Properties::content_type},
-                                   {"content_encoding", &Properties::content_encoding},
-                                   {"correlation_id", &Properties::correlation_id},
-                                   {"reply_to", &Properties::reply_to},
-                                   {"expiration", &Properties::expiration},
-                                   {"message_id", &Properties::message_id},
-                                   {"type", &Properties::type},
-                                   {"user_id", &Properties::user_id},
-                                   {"app_id", &Properties::app_id},
-                                   {"cluster_id", &Properties::cluster_id}};
-
-// Returns an error text.
-template <class Number>
-std::string read_number(const JsonMap& map, std::string_view name, std::optional<Number>& number) {
-  const JsonValue* value = map.if_contains(name);
-  if (value == nullptr) return {};
-  const std::optional<std::int64_t> read = integer_in(*value);
-  if (!read || *read < 0 || (sizeof(Number) == 1 && *read > 255)) return fmt::format("not_int: {}", name);
-  number = static_cast<Number>(*read);
-  return {};
-}
-
 JsonMap property_cells(const Properties& properties) {
   JsonMap cells;
-  for (const TextProperty& text : kTexts)
+  for (const TextProperty& text : kTextProperties)
     if (const auto& value = properties.*text.value) cells[text.name] = *value;
   if (properties.delivery_mode) cells["delivery_mode"] = *properties.delivery_mode;
   if (properties.priority) cells["priority"] = *properties.priority;
@@ -57,18 +31,7 @@ JsonMap property_cells(const Properties& properties) {
 
 Result<Properties, std::string> read_properties(const JsonMap& map) {
   Properties properties;
-  for (const TextProperty& wanted : kTexts) {
-    const JsonValue* found = map.if_contains(wanted.name);
-    if (found == nullptr) continue;
-    const auto* string = found->if_string();
-    if (string == nullptr || string->size() > warren::limits::kShortStringBytesMax)
-      return fmt::format("not_string: {}", wanted.name);
-    properties.*wanted.value = std::string(*string);
-  }
-  for (const std::string& error :
-       {read_number(map, "delivery_mode", properties.delivery_mode), read_number(map, "priority", properties.priority),
-        read_number(map, "timestamp", properties.timestamp)})
-    if (!error.empty()) return error;
+  if (std::string error = overwrite_properties(map, properties); !error.empty()) return error;
   if (const JsonValue* headers = map.if_contains("headers")) {
     const Result<JsonValue, AdminError> object = typed_value({"headers", ValueType::object}, *headers);
     if (!object) return std::string("headers must be an object");
@@ -83,10 +46,10 @@ Result<Properties, std::string> read_properties(const JsonMap& map) {
 JsonMap message_cells(const AmqpReply& reply, bool as_base64) {
   amqp::BasicGetOk get;
   if (amqp::decode(reply.arguments, get) != amqp::DecodeStatus::ok) return {};
-  const Result<Properties, amqp::DecodeError> properties = amqp::decode_properties(reply.properties);
-  const std::string_view payload = reply.body;
+  const Result<Properties, amqp::DecodeError> properties = amqp::decode_properties(reply.message->properties());
+  const std::string_view payload = reply.message->body();
   const bool encode = as_base64 || !amqp::is_utf8(payload);
-  return JsonMap{{"payload_bytes", reply.body.size() + reply.cut_bytes},
+  return JsonMap{{"payload_bytes", reply.body_bytes},
                  {"redelivered", get.redelivered},
                  {"exchange", get.exchange},
                  {"routing_key", get.routing_key},

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "manage/service/amqp_values.hpp"
+#include "manage/protocol/amqp_values.hpp"
 #include "manage/service/errors.hpp"
 
 namespace warren::manage {

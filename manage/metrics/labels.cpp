@@ -6,6 +6,7 @@
 #include "base/utf8.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "manage/protocol/utf8.hpp"
+#include "shovel/status.hpp"
 
 namespace warren::manage {
 namespace {
@@ -89,6 +90,17 @@ void write_labels(const VhostStats& vhost, std::string& out) { LabelWriter(out).
 void write_labels(const DelayedStats& exchange, std::string& out) {
   const broker::QueueDefinition& queue = exchange.held.definition;
   LabelWriter(out).add("vhost", vhost_name(exchange.held.catalog, queue.vhost)).add("exchange", queue.name);
+}
+
+void write_labels(const LinkStats& link, std::string& out) {
+  constexpr std::string_view kKinds[] = {"shovel", "exchange", "queue", "migration"};
+  const shovel::LinkKey& key = link.status.plan.key;
+  LabelWriter(out)
+      .add("vhost", key.vhost)
+      .add("kind", kKinds[static_cast<std::size_t>(key.kind)])
+      .add("name", key.name)
+      .add("upstream", key.upstream)
+      .add("id", id_of(key));
 }
 
 void write_labels(const ExchangeStats& exchange, std::string& out) {

@@ -37,6 +37,7 @@ void write_labels(const CertificateStats& certificate, std::string& out);
 void write_labels(const PeerStats& peer, std::string& out);
 void write_labels(const VhostStats& vhost, std::string& out);
 void write_labels(const DelayedStats& exchange, std::string& out);
+void write_labels(const LinkStats& link, std::string& out);
 void write_labels(const ExchangeStats& exchange, std::string& out);
 
 }  // namespace warren::manage

@@ -30,7 +30,7 @@ using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeSta
                                   MetricValue<SessionListing>, MetricValue<ChannelListing>, MetricValue<QueueTypeStats>,
                                   MetricValue<DeadLetterStats>, MetricValue<VhostStats>, MetricValue<ExchangeStats>,
                                   MetricValue<CertificateStats>, MetricValue<PeerStats>, MetricValue<RegistryStats>,
-                                  MetricValue<MemberStats>, MetricValue<DelayedStats>>;
+                                  MetricValue<MemberStats>, MetricValue<DelayedStats>, MetricValue<LinkStats>>;
 
 struct Metric {
   std::string_view family;  // for which /metrics/detailed is asked; empty: that registry does not have it
@@ -49,6 +49,7 @@ std::span<const Metric> info_metrics();     // in every registry
 std::span<const Metric> metrics();          // of this node and its objects
 std::span<const Metric> member_metrics();   // likewise, of queues with members
 std::span<const Metric> delayed_metrics();  // likewise, of delayed exchanges
+std::span<const Metric> link_metrics();     // likewise, of shovels and links
 std::span<const Metric> cluster_metrics();  // of definitions, in /metrics/detailed only
 
 }  // namespace warren::manage

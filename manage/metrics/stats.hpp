@@ -16,6 +16,10 @@
 #include "manage/listings/session_rows.hpp"
 #include "manage/protocol/status.hpp"
 
+namespace warren::shovel {
+struct LinkStatus;
+}
+
 namespace warren::manage {
 
 // The counters of all clients and queues that are or were here.
@@ -86,6 +90,9 @@ struct VhostStats {
 // A delayed exchange whose messages this node owns.
 struct DelayedStats {
   const QueueListing& held;
+};
+struct LinkStats {
+  const shovel::LinkStatus& status;
 };
 struct ExchangeStats {
   const broker::Catalog& catalog;

@@ -8,7 +8,6 @@
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "manage/definitions/export.hpp"
-#include "manage/definitions/warnings.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
@@ -17,25 +16,22 @@
 #include "manage/operations/table.hpp"
 #include "manage/protocol/names.hpp"
 #include "manage/service/catalog_scan.hpp"
+#include "shovel/definitions/definitions.hpp"
 
 namespace warren::manage {
 namespace {
 
-// The components of RabbitMQ's plugins whose parameters are stored.
-constexpr std::string_view kComponents[] = {"federation-upstream", "federation-upstream-set", "shovel"};
-
 RequestStep propose_parameter(broker::SetParameter parameter, const JsonValue& value) {
   parameter.value = to_json(value);
   if (const auto error = broker::check_parameter(parameter)) return AdminResult(admin_error(*error));
-  const std::string warning = warning_about(parameter);
-  if (warning.empty()) return propose(std::move(parameter));
-  return propose(std::move(parameter), JsonMap{{kWarnings, JsonList{JsonValue(warning)}}});
+  return propose(std::move(parameter));
 }
 
 AdminError no_such_parameter() { return {"Parameter does not exist", kUnavailable, "no_such_parameter", {}}; }
 
 RequestStep propose_clear(const broker::Parameters& parameters, broker::ClearParameter parameter) {
-  if (broker::find_parameter(parameters, parameter.component, parameter.name) == nullptr)
+  if (parameter.component == shovel::kMigrationComponent ||
+      broker::find_parameter(parameters, parameter.component, parameter.name) == nullptr)
     return AdminResult(no_such_parameter());
   return propose(std::move(parameter));
 }
@@ -64,9 +60,20 @@ RequestStep set_parameter(const JsonMap& arguments, const AdminContext& context)
   if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
   const std::string component = text_in(arguments, "component");
   if (is_restriction(component)) return set_restriction(arguments, context);
-  if (std::ranges::find(kComponents, component) == std::end(kComponents))
+  if (!shovel::is_link_component(component))
     return AdminResult(admin_error(broker::validation_failed(fmt::format("component {} not found", component))));
-  return propose_parameter({vhost_in(arguments), component, text_in(arguments, "name"), {}}, arguments.at("value"));
+  broker::SetParameter command{.vhost = vhost_in(arguments),
+                               .component = component,
+                               .name = text_in(arguments, "name"),
+                               .value = {},
+                               .author = std::string(context.user)};
+  JsonValue value = arguments.at("value");
+  if (value.is_string()) value = parsed_value(value);  // rabbitmqadmin sends JSON in a text
+  if (is_long(value)) return AdminResult(admin_error(broker::validation_failed("the value is too long")));
+  if (const std::string error = shovel::prepare_parameter(command, value, context.catalog, context.salt);
+      !error.empty())
+    return AdminResult(admin_error(broker::validation_failed(error)));
+  return propose_parameter(std::move(command), value);
 }
 
 bool parameter_exists(const JsonMap& path, const broker::Catalog& catalog) {

@@ -13,7 +13,6 @@
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/queue/stream/reader_arguments.hpp"
 #include "broker/queue/stream/stream_type.hpp"
-#include "manage/definitions/warnings.hpp"
 #include "manage/doctor/rules.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
@@ -21,7 +20,7 @@
 #include "manage/listings/policy_rows.hpp"
 #include "manage/members/member_changes.hpp"
 #include "manage/operations/table.hpp"
-#include "manage/service/amqp_values.hpp"
+#include "manage/protocol/amqp_values.hpp"
 #include "manage/service/arguments.hpp"
 #include "manage/service/catalog_scan.hpp"
 
@@ -70,10 +69,7 @@ RequestStep set_policy(const JsonMap& arguments, const AdminContext& context) {
   if (!definition) return AdminResult(std::move(definition.error()));
   policy.definition = std::move(*definition);
   if (const auto error = broker::check_new_policy(policy)) return AdminResult(admin_error(*error));
-  broker::Command command = broker::SetPolicy{std::move(vhost), std::move(policy)};
-  const std::string warning = warning_about(command);
-  if (warning.empty()) return propose(std::move(command));
-  return propose(std::move(command), JsonMap{{kWarnings, JsonList{JsonValue(warning)}}});
+  return propose(broker::SetPolicy{std::move(vhost), std::move(policy)});
 }
 
 template <PolicyKind kKind>

@@ -19,8 +19,8 @@ std::span<const Operation> operations() {
           definition_operations(),    mirror_operations(),     member_operations(),     member_status_operations(),
           critical_node_operations(), partition_operations(),  rebalance_operations(),  listing_operations(),
           client_operations(),        topology_operations(),   message_operations(),    inspection_operations(),
-          delayed_operations(),       registry_operations(),   care_operations(),       process_operations(),
-          statistics_operations(),    feature_operations(),    tool_operations()})
+          delayed_operations(),       link_operations(),       registry_operations(),   care_operations(),
+          process_operations(),       statistics_operations(), feature_operations(),    tool_operations()})
       all.insert(all.end(), part.begin(), part.end());
     return all;
   }();

@@ -47,6 +47,7 @@ std::span<const Operation> topology_operations();
 std::span<const Operation> message_operations();
 std::span<const Operation> inspection_operations();
 std::span<const Operation> delayed_operations();
+std::span<const Operation> link_operations();
 std::span<const Operation> registry_operations();
 std::span<const Operation> care_operations();
 std::span<const Operation> process_operations();

@@ -8,8 +8,8 @@
 #include "manage/http/routes.hpp"
 #include "manage/listings/binding_keys.hpp"
 #include "manage/operations/table.hpp"
+#include "manage/protocol/amqp_values.hpp"
 #include "manage/protocol/url_encoding.hpp"
-#include "manage/service/amqp_values.hpp"
 
 namespace warren::manage {
 namespace {

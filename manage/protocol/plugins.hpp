@@ -10,6 +10,8 @@ inline constexpr std::string_view kBuiltInPlugins[] = {
     "rabbitmq_consistent_hash_exchange",
     "rabbitmq_delayed_message_exchange",
     "rabbitmq_event_exchange",
+    "rabbitmq_federation",
+    "rabbitmq_federation_management",
     "rabbitmq_management",
     "rabbitmq_management_agent",
     "rabbitmq_peer_discovery_common",
@@ -17,6 +19,8 @@ inline constexpr std::string_view kBuiltInPlugins[] = {
     "rabbitmq_prometheus",
     "rabbitmq_random_exchange",
     "rabbitmq_recent_history_exchange",
+    "rabbitmq_shovel",
+    "rabbitmq_shovel_management",
     "rabbitmq_web_dispatch",
 };
 

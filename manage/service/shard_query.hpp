@@ -41,6 +41,11 @@ enum class QueryKind : std::uint8_t {
   jobs,        // a row for each queue's last job
   problems,    // see manage/doctor/problem.hpp
   timeline,    // a row for each recent event of the cluster
+  // Since feature level 7. One part of each node answers these, not its shards.
+  shovels,  // see manage/links/link_rows.hpp
+  federation_links,
+  migrations,
+  link_restart,  // of the shovel or link whose id is `name`; it gets a row
 };
 
 // The samples to add to counters, by the kinds of the HTTP API.
@@ -136,7 +141,7 @@ struct ShardQuery {
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
-    visit.choice(1, self.kind, QueryKind::timeline);
+    visit.choice(1, self.kind, QueryKind::link_restart);
     visit.text(2, self.vhost);
     visit.texts(3, self.columns);
     visit.records(4, self.transfers, limits::kTransfersMax);

@@ -10,6 +10,7 @@ import { clusterPage } from "./pages/cluster.js";
 import { configPage, configsPage } from "./pages/configs.js";
 import { definitionsPage } from "./pages/definitions.js";
 import { exchangePage, exchangesPage } from "./pages/exchanges.js";
+import { linksPage } from "./pages/links.js";
 import { nodePage, nodesPage } from "./pages/nodes.js";
 import { overviewPage } from "./pages/overview.js";
 import { policiesPage } from "./pages/policies.js";
@@ -29,6 +30,7 @@ const SECTIONS = [
   { path: "configs", label: "Configs", key: "f", list: configsPage, one: configPage, needsRegistry: true },
   { path: "cluster", label: "Cluster", key: "l", list: clusterPage, tag: "monitoring" },
   { path: "nodes", label: "Nodes", key: "n", list: nodesPage, one: nodePage, tag: "monitoring" },
+  { path: "shovels", label: "Shovels", key: "w", list: linksPage, tag: "monitoring" },
   { path: "policies", label: "Policies", key: "p", list: policiesPage, tag: "policymaker" },
   { path: "users", label: "Users", key: "u", list: usersPage, tag: "administrator" },
   { path: "vhosts", label: "Virtual hosts", key: "v", list: vhostsPage, tag: "administrator" },

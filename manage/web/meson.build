@@ -17,6 +17,7 @@ web_files = files(
   'pages/definitions.js',
   'pages/delayed.js',
   'pages/exchanges.js',
+  'pages/links.js',
   'pages/members.js',
   'pages/messages.js',
   'pages/nodes.js',

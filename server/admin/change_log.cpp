@@ -82,7 +82,8 @@ Change change_of(const manage::ApiRequest& request) {
 bool changes_something(const manage::ShardQuery& query) {
   using Kind = manage::QueryKind;
   return query.kind == Kind::closing || query.kind == Kind::transfers || query.kind == Kind::history_reset ||
-         query.kind == Kind::job_cancel || (query.kind == Kind::job_start && !query.messages.is_dry_run);
+         query.kind == Kind::job_cancel || query.kind == Kind::link_restart ||
+         (query.kind == Kind::job_start && !query.messages.is_dry_run);
 }
 
 std::string describe_change(const Change& change, bool has_succeeded) {

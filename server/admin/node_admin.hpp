@@ -22,6 +22,7 @@
 #include "server/admin/password_hasher.hpp"
 #include "server/admin/registry_calls.hpp"
 #include "server/admin/request_forwarder.hpp"
+#include "server/links/link_driver.hpp"
 #include "server/membership/seed_discovery.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/settings/settings.hpp"
@@ -69,6 +70,7 @@ class NodeAdmin {
   void set_run(RequestForwarder::RunHandler run) { forwarder_.set_run(std::move(run)); }
   // For all threads of the node.
   PasswordHasher& passwords() { return passwords_; }
+  LinkDriver& links() { return links_; }
   RegistryCalls& registry_calls() { return registry_calls_; }
   const registry::Registry& node_registry() const { return shard().registry()->registry(); }
   const broker::Catalog& catalog() const;
@@ -166,6 +168,7 @@ class NodeAdmin {
   ProcessControl process_;
   RequestForwarder forwarder_;
   RegistryCalls registry_calls_;
+  LinkDriver links_;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Requester> pending_replies_;
   std::map<std::uint64_t, PendingListing> pending_listings_;

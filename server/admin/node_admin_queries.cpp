@@ -73,6 +73,7 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
 
 void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
   if (query.kind == manage::QueryKind::process) return found({{identity_.name, node_cells(process_.process_status())}});
+  if (query.kind >= manage::QueryKind::shovels) return links_.run(query, std::move(found));
   const std::uint64_t number = ++last_id_;
   auto on_done = [found = std::move(found)](manage::Rows rows, const std::vector<std::string>&) {
     found(std::move(rows));
@@ -90,6 +91,8 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
     manage::find_process_problems(status, findings, catalog(), problems);
     manage::find_registry_problems(status, node_registry(), catalog(), problems);
     problems.append_rows(pending_listings_[number].rows);
+    ++pending_listings_[number].pending;
+    links_.run(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
   }
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(shard::RunQuery{number, query});
 }

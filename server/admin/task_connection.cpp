@@ -30,7 +30,7 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
                  DoneHandler done)
       : socket_(std::move(socket)),
         timer_(socket_.get_executor()),
-        runner_(std::move(task), std::move(user), std::move(vhost), output_),
+        runner_(std::move(task), user, vhost),
         done_(std::move(done)) {}
 
   void start() {
@@ -47,7 +47,7 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
     socket_.async_read_some(asio::buffer(input_), [self = shared_from_this()](error_code error, std::size_t bytes) {
       if (self->done_ == nullptr) return;
       if (error) return self->finish();
-      self->runner_.on_bytes({self->input_.data(), bytes}, self->output_);
+      self->runner_.client().on_bytes({self->input_.data(), bytes});
       if (self->runner_.finished()) return self->finish();
       self->write();
       self->read();
@@ -55,8 +55,8 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
   }
 
   void write() {
-    if (!writing_.empty() || output_.empty()) return;
-    writing_ = std::exchange(output_, {});
+    if (!writing_.empty() || !runner_.client().has_output()) return;
+    writing_ = runner_.client().take_output({});
     const std::string_view bytes = writing_.view();
     asio::async_write(socket_, asio::buffer(bytes.data(), bytes.size()),
                       [self = shared_from_this()](error_code error, std::size_t) {
@@ -67,7 +67,7 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
 
   void finish() {
     if (done_ == nullptr) return;
-    runner_.on_closed();
+    runner_.client().fail({0, "the broker closed the connection"});
     error_code ignored;
     socket_.close(ignored);
     timer_.cancel();
@@ -76,7 +76,6 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
 
   stream_protocol::socket socket_;
   asio::steady_timer timer_;
-  ByteBuffer output_;   // waits for writing_
   ByteBuffer writing_;  // is being sent
   std::array<char, 16 << 10> input_;
   manage::AmqpTaskRunner runner_;

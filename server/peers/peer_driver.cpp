@@ -84,6 +84,7 @@ void PeerDriver::apply_controller_effects(shard::ShardEffects& effects) {
   const std::uint64_t revision = threads_.front()->shard().catalog().revision().value;
   if (std::exchange(watched_revision_, revision) != revision && catalog_watcher_ && catalog_watcher_())
     catalog_watcher_ = nullptr;
+  admin_->links().on_shard_stepped(effects.serving.has_value());
   if (!effects.admin_replies.empty()) admin_->on_replies(effects.admin_replies);
   admin_->registry_calls().take_responses(effects.registry_outputs);
   if (!effects.registry_outputs.empty() && deliver_to_registry_)

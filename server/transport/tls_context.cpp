@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <filesystem>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -183,6 +184,29 @@ TlsContext::ReadResult TlsContext::read(const TlsSettings& settings, const std::
   if (error.empty() && !settings.ca_file.empty()) error = loader.load_authorities(settings.ca_file);
   if (error.empty()) error = set_verification(raw, settings, loader);
   if (error.empty() && !settings.dh_file.empty()) error = loader.load_dh_parameters(settings.dh_file);
+  if (!error.empty()) return error;
+  return std::make_shared<const TlsContext>(std::move(context));
+}
+
+TlsContext::ReadResult TlsContext::read(const shovel::TlsOptions& options) {
+  constexpr std::uintmax_t kFileBytesMax = 1 << 20;
+  // Policymakers name these files, and a pipe or device would block the thread.
+  for (const std::string* path : {&options.ca_file, &options.certificate_file, &options.key_file})
+    if (std::error_code error; !path->empty() && std::filesystem::file_size(*path, error) > kFileBytesMax)
+      return fmt::format("cannot use the file {}: {}", *path, error ? error.message() : "it is too large");
+  std::shared_ptr<SSL_CTX> context = make_context();
+  SSL_CTX* const raw = context.get();
+  SSL_CTX_set_verify(raw, options.verifies_peer ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+  SSL_CTX_set_verify_depth(raw, options.depth);
+  const FileLoader loader(raw, "uri");
+  std::string error = options.ca_file.empty() ? "" : loader.load_authorities(options.ca_file);
+  // The folder is searched when a certificate arrives. The system's bundle would take a megabyte per connection.
+  if (options.ca_file.empty()) SSL_CTX_set_default_verify_dir(raw);
+  if (error.empty() && !options.certificate_file.empty()) {
+    error = loader.load_certificate(options.certificate_file);
+    const std::string& key_file = options.key_file.empty() ? options.certificate_file : options.key_file;
+    if (error.empty()) error = loader.load_key(key_file, options.key_password.reveal());
+  }
   if (!error.empty()) return error;
   return std::make_shared<const TlsContext>(std::move(context));
 }

@@ -9,6 +9,7 @@
 #include "base/result.hpp"
 #include "server/settings/cluster_settings.hpp"
 #include "server/settings/tls_settings.hpp"
+#include "shovel/definitions/uri.hpp"
 
 namespace warren::server {
 
@@ -23,6 +24,9 @@ class TlsContext {
   // For a server. Clients resume sessions with tickets, which cost the server no memory. `section` is the common part
   // of the settings' names: "ssl_options".
   static ReadResult read(const TlsSettings& settings, const std::string& section);
+
+  // For a connection to another broker.
+  static ReadResult read(const shovel::TlsOptions& options);
 
   explicit TlsContext(std::shared_ptr<SSL_CTX> context) : context_(std::move(context)) {}
   SSL_CTX* get() const { return context_.get(); }

@@ -59,6 +59,12 @@ TlsSession::TlsSession(const TlsContext& context, TlsSide side, int socket) : tl
   side == TlsSide::accepting ? SSL_set_accept_state(tls_.get()) : SSL_set_connect_state(tls_.get());
 }
 
+bool TlsSession::expect_server(const std::string& name) {
+  // An address is not sent as a server name (RFC 6066, 3).
+  if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_.get()), name.c_str()) == 1) return true;
+  return SSL_set_tlsext_host_name(tls_.get(), name.c_str()) == 1 && SSL_set1_host(tls_.get(), name.c_str()) == 1;
+}
+
 bool TlsSession::is_ready() const { return SSL_is_init_finished(tls_.get()) == 1; }
 
 void TlsSession::shake_hands(Error& error) {

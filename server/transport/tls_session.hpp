@@ -29,6 +29,8 @@ class TlsSession {
   // Requires: the socket does not block, and outlives the session. The process ignores SIGPIPE.
   TlsSession(const TlsContext& context, TlsSide side, int socket);
 
+  // Before the handshake: the certificate must have this name or address. Returns false if it is invalid.
+  bool expect_server(const std::string& name);
   // Carries out the handshake alone, and leaves later input in the socket. Sets would_block until it is done.
   void shake_hands(Error& error);
   // Like a socket, these set would_block, eof or the socket's error; and protocol_error after a failure of TLS.

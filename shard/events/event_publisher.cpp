@@ -244,6 +244,7 @@ Events describe_parameter(std::string_view key, VhostId vhost, std::string_view 
 }
 
 Events describe(const broker::ParameterSet& change, const Names& names) {
+  if (change.is_progress) return {};
   return describe_parameter("parameter.set", change.vhost, change.component, change.name, names);
 }
 

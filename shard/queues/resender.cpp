@@ -28,8 +28,13 @@ ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefin
   const std::int64_t bytes = broker::delivery_window_bytes(*publish.message);
   stream.bytes += bytes;
   sender_.windows().add_kept(stream.owner, bytes);
-  stream.kept.push_back(
-      {std::move(publish.message), publish.publisher, publish.channel, publish.sequence, queue.ref.epoch});
+  stream.kept.push_back({.message = std::move(publish.message),
+                         .publisher = publish.publisher,
+                         .channel = publish.channel,
+                         .sequence = publish.sequence,
+                         .first_sent_in = queue.ref.epoch,
+                         .redelivered = publish.redelivered,
+                         .is_migrated = publish.is_migrated});
   publish = numbered(*id, stream, stream.kept.size() - 1);
   return stream.owner;
 }
@@ -39,6 +44,8 @@ broker::Enqueue Resender::numbered(StreamId id, const Stream& stream, std::size_
           .publisher = {broker::kResenderSession, self_.node, self_.shard},
           .channel = {id, 0},
           .sequence = stream.first + index,
+          .redelivered = stream.kept[index].redelivered,
+          .is_migrated = stream.kept[index].is_migrated,
           .starts = index == 0,
           .is_awaited = stream.kept[index].sequence != 0};
 }

@@ -59,6 +59,8 @@ class Resender {
     broker::ChannelRef channel;
     std::uint64_t sequence = 0;  // of the publisher; 0: it wants no confirm, or has got it
     Epoch first_sent_in;
+    bool redelivered = false;
+    bool is_migrated = false;
     bool is_answered = false;
   };
   struct Stream {

@@ -13,7 +13,7 @@ bool accepts_session(const SessionMoved& moved, const broker::Catalog& catalog, 
 
 std::optional<std::string> missed_close(const broker::session::SessionState& session, const broker::Catalog& catalog) {
   if (catalog.vhost(session.vhost) == nullptr) return vhost_deleted_reason(session.vhost_name);
-  if (catalog.find_user(session.user) == nullptr) return user_deleted_reason(session.user);
+  if (!session.user.empty() && catalog.find_user(session.user) == nullptr) return user_deleted_reason(session.user);
   const broker::NodeDefinition* node = catalog.node(session.self.node);
   if (node == nullptr) return kNodeRemovedReason;
   if (node->draining) return kMaintenanceReason;

@@ -88,6 +88,10 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
       if (!read_as<broker::Enqueue>(reader, to, items)) return false;
       std::get<broker::Enqueue>(items.back().command).redelivered = true;
       return true;
+    case WireTag::enqueue_migrated:
+      items.push_back({to, broker::Enqueue{.message = {}, .publisher = {}, .channel = {}, .is_migrated = true}});
+      message_fields(std::get<broker::Enqueue>(items.back().command), reader);
+      return reader.ok();
     case WireTag::consume: return read_as<broker::Consume>(reader, to, items);
     case WireTag::cancel: return read_as<broker::Cancel>(reader, to, items);
     case WireTag::get: return read_as<broker::Get>(reader, to, items);
@@ -100,6 +104,10 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
     case WireTag::window_update: return read_as<broker::WindowUpdate>(reader, to, items);
     case WireTag::pause: return read_as<broker::Pause>(reader, to, items);
     case WireTag::inspect: return read_as<broker::Inspect>(reader, to, items);
+    case WireTag::inspect_demand:
+      if (!read_as<broker::Inspect>(reader, to, items)) return false;
+      std::get<broker::Inspect>(items.back().command).counts_demand = true;
+      return true;
     case WireTag::purge: return read_as<broker::Purge>(reader, to, items);
     case WireTag::delete_queue: return read_as<broker::Delete>(reader, to, items);
     case WireTag::claim: return read_as<broker::Claim>(reader, to, items);

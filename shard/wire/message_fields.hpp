@@ -30,6 +30,8 @@ enum class WireTag : std::uint8_t {
   routes_flushed = 14,
   ack_with_cause = 15,
   reclaim = 16,
+  enqueue_migrated = 17,
+  inspect_demand = 18,
   delivery = 32,
   publish_confirmed = 33,
   publish_rejected = 34,
@@ -64,6 +66,7 @@ concept Of = std::same_as<std::remove_const_t<Self>, Kind>;
 // ---- commands ----
 
 constexpr WireTag tag_of(const broker::Enqueue& item) {
+  if (item.is_migrated) return WireTag::enqueue_migrated;
   return item.redelivered ? WireTag::enqueue_redelivered : WireTag::enqueue;
 }
 void message_fields(Of<broker::Enqueue> auto& item, auto& visit) {
@@ -71,6 +74,7 @@ void message_fields(Of<broker::Enqueue> auto& item, auto& visit) {
   visit.session(item.publisher);
   visit.channel(item.channel);
   visit.number(item.sequence);
+  if (item.is_migrated) visit.flag(item.redelivered);
   if (!item.is_numbered()) return;
   visit.flag(item.starts);
   visit.flag(item.is_awaited);
@@ -139,7 +143,9 @@ void message_fields(Of<broker::Pause> auto& item, auto& visit) {
   visit.number(item.after);
 }
 
-constexpr WireTag tag_of(const broker::Inspect&) { return WireTag::inspect; }
+constexpr WireTag tag_of(const broker::Inspect& item) {
+  return item.counts_demand ? WireTag::inspect_demand : WireTag::inspect;
+}
 void message_fields(Of<broker::Inspect> auto& item, auto& visit) {
   visit.session(item.session);
   visit.channel(item.channel);

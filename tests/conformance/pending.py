@@ -30,7 +30,7 @@ MANAGEMENT = [
     (125, "an unknown registry gets 404", "clients metrics_client.unknown"),
     (126, "the Accept headers of Prometheus 2 and 3 get the text format", "clients metrics_client.accepted"),
     (127, "promtool accepts all metrics, except RabbitMQ's name unreachable_cluster_peers_count", "clients metrics_client.lint"),
-    (130, "the Nagios checks are OK on a healthy cluster and CRITICAL otherwise (shovels: never OK)", "operators monitoring"),
+    (130, "the Nagios checks are OK on a healthy cluster and CRITICAL otherwise (also without any shovel)", "operators monitoring"),
     (135, "the metrics that the Grafana dashboards query exist (their names, not Grafana)", "clients metrics_client.dashboards"),
     (137, "RabbitMQ 3.10 imports an export of Warren", EXCHANGING),
 ]

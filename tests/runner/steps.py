@@ -18,7 +18,7 @@ LONG_PROGRAMS = [f"tests/{name}-tests" for name in ("broker", "cluster", "shard"
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
 # Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
 SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30, "registry": 30}
-SEEDS |= {"quorum": 60}
+SEEDS |= {"quorum": 60, "shovels": 40}
 BROWSER = "chromium chromium-driver python3-selenium fonts-inter fonts-dejavu-core"
 
 
@@ -88,6 +88,7 @@ def continuous():
         scenarios("partitions", clients, operators),
         scenarios("registry", "install-registry"),
         scenarios("operators", operators),
+        scenarios("shovels", operators),
         scenarios("management", clients, operators),
         live("conformance-1-shard", "tests/conformance/run.py --shards 1"),
         live("conformance-no-affinity", "tests/conformance/run.py --shards 2 --no-affinity"),
@@ -120,6 +121,7 @@ def remaining():
         # The sanitizer never frees its own memory, so a memory alarm would not end.
         live("conformance-tsan", "tests/conformance/run.py --bin build/tsan/warren --shards 3 --jobs 8 --without little_memory", "build-tsan"),
         live("differential", "CLUSTER_PATIENCE=5 tests/differential/run.py", "install-rabbitmq"),
+        live("shovels-reference", "CLUSTER_PATIENCE=5 tests/scenarios/shovels/reference/run.py", "install-rabbitmq"),
         live("package", "tests/package/run.sh", "build-package"),
         live("upgrade", "CLUSTER_PATIENCE=5 tests/scenarios/care/upgrade/run.sh", "build-baseline"),
     ]

@@ -26,6 +26,7 @@ server_tests = files(
   'http/http_quota_test.cpp',
   'http/http_server_test.cpp',
   'http/request_checks_test.cpp',
+  'links/link_socket_test.cpp',
   'log/log_format_test.cpp',
   'log/log_history_test.cpp',
   'log/log_limiter_test.cpp',

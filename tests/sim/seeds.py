@@ -26,10 +26,11 @@ SIMULATORS = {
     "partitions": "cluster-sim --mix partitions",
     "registry": "cluster-sim --mix registry",
     "quorum": "cluster-sim --mix quorum",
+    "shovels": "cluster-sim --mix shovels",
 }
 # The simulator for each group of mutants, and how many seeds it may need.
 SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
-SEARCHES |= {"partitions": "partitions", "registry": "registry", "quorum": "quorum"}
+SEARCHES |= {"partitions": "partitions", "registry": "registry", "quorum": "quorum", "shovels": "shovels"}
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 

@@ -4,8 +4,9 @@
 MAY_INCLUDE = {
     "persist/store": {"persist", "base"},
     "persist/disk": {"persist", "base"},
-    "manage/protocol": {"manage/protocol", "base"},
-    "manage/client": {"manage/client", "amqp", "base"},
+    "manage/protocol": {"manage/protocol", "amqp", "base"},
+    "manage/client": {"manage/client", "shovel", "amqp", "base"},
+    "manage/links": {"manage/links", "manage/doctor", "manage/service", "shovel", "broker", "base"},
     "manage/service": {"manage/service", "manage/listings", "manage/definitions", "manage/client", "manage/protocol"}
     | {"broker", "cluster", "registry", "amqp", "base"},
     "manage/registry": {"manage/registry", "manage/listings", "manage/definitions", "manage/protocol", "broker", "registry", "base"},
@@ -24,6 +25,7 @@ MAY_INCLUDE = {
     "manage/reference": {"manage", "base"},
     "registry/nacos": {"registry", "manage/protocol", "base"},
     "registry": {"registry", "broker", "base"},
+    "shovel": {"shovel", "manage/protocol", "cluster", "broker", "amqp", "base"},
     "base": {"base"},
     "amqp": {"amqp", "base"},
     "mirror": {"mirror", "broker", "amqp", "base"},
@@ -37,8 +39,10 @@ MAY_INCLUDE = {
     "tools/logdump": {"tools/logdump", "shard/storage", "broker", "persist", "amqp", "base"},
     "tools": {"tools", "persist", "manage", "amqp", "base"},
 }
+for user in ("manage/definitions", "manage/listings", "manage/metrics", "manage/doctor", "manage/operations", "server"):
+    MAY_INCLUDE[user].add("shovel")
 IO_MODULES = {"persist/disk", "persist/store", "manage/http", "manage/local", "server", "tools", "tools/logdump"}
-FOLDERS = ["amqp", "base", "broker", "cluster", "manage", "mirror", "persist", "registry", "server", "shard", "tools"]
+FOLDERS = ["amqp", "base", "broker", "cluster", "manage", "mirror", "persist", "registry", "server", "shard", "shovel", "tools"]
 
 # Headers of the standard library that do I/O, read a clock or block.
 IO_HEADERS = set(

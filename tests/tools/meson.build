@@ -9,6 +9,7 @@ tools_tests = files(
   'ctl/completion_test.cpp',
   'ctl/eval_test.cpp',
   'ctl/invocation_test.cpp',
+  'ctl/migrate/survey_test.cpp',
   'ctl/node/find_node_test.cpp',
   'ctl/node/http_client_test.cpp',
   'ctl/node/socket_client_test.cpp',

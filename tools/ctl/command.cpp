@@ -6,6 +6,7 @@
 
 #include "manage/protocol/json.hpp"
 #include "tools/ctl/banner.hpp"
+#include "tools/ctl/migrate/migrate.hpp"
 #include "tools/ctl/print/cells.hpp"
 #include "tools/ctl/print/erlang.hpp"
 #include "tools/ctl/print/rows.hpp"
@@ -77,6 +78,8 @@ int CommandRun::run() {
   if (is("check_port_connectivity")) return check_port_connectivity();
   if (is("export_definitions")) return export_definitions();
   if (is("import_definitions")) return import_definitions();
+  if (is("check_definitions")) return check_definitions();
+  if (is("migrate")) return run_migrate(invocation_, client_, environment_);
   if (is("set_config")) return set_config();
   if (is("backup")) return backup();
   if (const std::optional<int> code = run_diagnostics()) return *code;

@@ -37,6 +37,7 @@ class CommandRun {
   int check_port_connectivity();
   int export_definitions();
   int import_definitions();
+  int check_definitions();
   int set_config();
   int backup();
   int await_end(std::int64_t process);

@@ -38,6 +38,13 @@ int CommandRun::import_definitions() {
   return manage::kOk;
 }
 
+int CommandRun::check_definitions() {
+  const std::string file(manage::text_of(invocation_.arguments, "definitions"));
+  const std::optional<std::string> text = environment_.read_file(file.empty() ? "-" : file);
+  if (!text) return print_error(fmt::format("Error:\nfile '{}' cannot be read", file), manage::kDataError);
+  return request_and_print({{"definitions", *text}});
+}
+
 int CommandRun::set_config() {
   manage::JsonMap arguments = invocation_.arguments;
   if (!arguments.contains("content") || manage::text_of(arguments, "content") == "-") {

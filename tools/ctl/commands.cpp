@@ -31,8 +31,6 @@ std::string_view why_unsupported(std::string_view name) {
   static const Unsupported kAll[] = {
       {"Warren does not have RabbitMQ's stream protocol",
        {"add_super_stream", "delete_super_stream", "list_stream_connections"}},
-      {"Warren runs no shovels and federation links",
-       {"shovel_status", "delete_shovel", "restart_shovel", "federation_status", "restart_federation_link"}},
       {"Warren does not run on Erlang",
        {"eval_file", "exec", "remote_shell", "observer", "erlang_cookie_hash", "erlang_cookie_sources"}},
       {"Warren reads no encrypted settings", {"encode", "decode", "encrypt_conf_value", "decrypt_conf_value"}},

@@ -31,6 +31,7 @@ struct ToolEnvironment {
   std::string plugins_file = {};  // see plugins.hpp
   // Opens a TCP connection and closes it. Returns the error; empty: success.
   std::function<std::string(const std::string& host, std::uint16_t port, std::int64_t timeout_ms)> try_connection = {};
+  bool is_terminal = false;  // of `out`
 };
 
 // Runs the command in the words after the program's name. Returns the exit code.

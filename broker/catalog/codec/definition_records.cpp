@@ -69,6 +69,9 @@ void fields(IsOne<UserDefinition> auto& user, Visitor& visit) {
 template <class Visitor>
 void fields(IsOne<ParameterDefinition> auto& parameter, Visitor& visit) {
   visit.text(1, parameter.value);
+  visit.number(2, parameter.id);
+  visit.text(3, parameter.author);
+  visit.records(4, parameter.progress, limits::kProgressMarksMax);
 }
 
 template <class Visitor>

@@ -173,6 +173,13 @@ bool Consumers::can_receive() const {
   });
 }
 
+std::size_t Consumers::count_waiting() const {
+  return static_cast<std::size_t>(std::ranges::count_if(entries_, [this](const QueueConsumer& consumer) {
+    return consumer.slot && consumer.priority >= 0 && consumer.can_receive() &&
+           (!single_active_ || active_ == consumer.slot);
+  }));
+}
+
 const QueueConsumer* Consumers::active() const {
   return single_active_ && active_ ? &entries_[entry_index(active_)] : nullptr;
 }

@@ -118,6 +118,8 @@ class Consumers {
 
   // Whether a consumer can receive now.
   bool can_receive() const;
+  // Counts the consumers that can receive now, and have a priority of 0 or more.
+  std::size_t count_waiting() const;
   // With single_active: the consumer that receives, or null.
   const QueueConsumer* active() const;
 

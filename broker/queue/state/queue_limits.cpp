@@ -28,6 +28,7 @@ QueueLimits::QueueLimits(const QueueSettings& settings, Instant now)
 
 void QueueLimits::continue_from(const QueueLimits& former) {
   last_used_ = former.last_used_;
+  has_newer_messages_ = former.has_newer_messages_;
   if (share_ && !former.share_) apply_share(former.max_length_, former.max_body_bytes_);
 }
 

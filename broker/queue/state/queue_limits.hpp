@@ -47,6 +47,14 @@ class QueueLimits {
   bool rejects(const Message& message, std::size_t count, std::uint64_t body_bytes) const {
     return overflow_ != Overflow::drop_head && is_exceeded(count + 1, body_bytes + message.body_bytes());
   }
+  // Must see every publish. Returns false for a migrated message that does not fit, or that would wait behind a newer
+  // one: at the limit the queue would then drop the newer one first.
+  bool admit(const Message& message, bool is_migrated, std::size_t count, std::uint64_t body_bytes) {
+    has_newer_messages_ = !is_migrated || (has_newer_messages_ && count != 0);
+    if (!is_migrated) return true;
+    const bool may_drop = is_over_limit(kNoLimit, kNoLimit);
+    return !(may_drop && has_newer_messages_) && !is_exceeded(count + 1, body_bytes + message.body_bytes());
+  }
   bool dead_letters_rejected() const { return overflow_ == Overflow::reject_publish_dlx; }
 
   // Restarts the time until the queue expires.
@@ -74,6 +82,7 @@ class QueueLimits {
   std::optional<Share> share_;
   Instant last_used_ = 0;
   Overflow overflow_ = Overflow::drop_head;
+  bool has_newer_messages_ = false;  // the last ready one was published here, since this node has owned the queue
 };
 
 }  // namespace warren::broker

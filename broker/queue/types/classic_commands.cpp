@@ -56,6 +56,9 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
     ttl_ms = limits_->message_ttl_ms();
     if (partition_ != nullptr) has_requeued_ |= partition_->prepare_limits(*limits_, *enqueue.message);
     discard_expired(now.instant_ms, effects);
+    if (!limits_->admit(*enqueue.message, enqueue.is_migrated, messages_.ready().size(),
+                        messages_.ready().body_bytes()))
+      return nack(enqueue);
     if (is_full_for(*enqueue.message, *limits_, messages_, quorum_.get(), dead_lettering_)) {
       // The dead-letter session repeats rejected publishes, and each time there would be another dead letter. So the
       // queue accepts the message and dead-letters it.
@@ -236,8 +239,10 @@ void ClassicQueue::on(const Pause& pause, const Now& now, QueueEffects& effects)
 void ClassicQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects) {
   if (inspect.declared) touch(now.instant_ms);
   discard_expired(now.instant_ms, effects);
+  const std::size_t counted =
+      inspect.counts_demand && consumers_ != nullptr ? consumers_->count_waiting() : consumers();
   effects.events.push_back({inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(ready_count()),
-                                                          as_count(consumers()), closed_}});
+                                                          as_count(counted), closed_}});
 }
 
 void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {

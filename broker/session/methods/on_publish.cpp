@@ -9,6 +9,7 @@
 #include "amqp/frame_writer.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/delayed/delay_headers.hpp"
+#include "broker/partitions/partitions.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -153,6 +154,24 @@ void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& 
   trace_publish(ctx, *message, more_keys, targets.queues);
 }
 
+// See LinkRole::migration. Only operators run migrations, so there is no permission to check.
+MethodError publish_migrated(MethodContext& ctx, IncomingPublish& publish) {
+  if (MethodError failure = check_size(ctx, publish)) return failure;
+  const Catalog& catalog = ctx.step.catalog;
+  const QueueDefinition* queue = catalog.find_queue(ctx.session.vhost, ctx.channel.last_queue);
+  if (queue == nullptr) return queue_not_found(ctx.channel.last_queue, ctx.session.vhost_name);
+  MessageRef message = publish.builder.finish();
+  RouteTargets& targets = ctx.step.route_targets;
+  resolve_targets(catalog, ctx.session.self.node, {&current_partition(catalog, *queue, *message).ref, 1}, targets);
+  ctx.count(&MessageCounts::publish);
+  enqueue(ctx, std::move(message), targets.queues, expect_confirms(ctx, ctx.channel.unconfirmed, targets));
+  if (targets.queues.empty()) return {};
+  Enqueue& sent = std::get<Enqueue>(ctx.step.queue_commands.back().command);
+  sent.is_migrated = true;
+  sent.redelivered = publish.method.ticket == kRedeliveredTicket;
+  return {};
+}
+
 }  // namespace
 
 MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming) {
@@ -162,6 +181,7 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
     dispatch(ctx, publish, publish.builder.finish(), cached.targets, *cached.exchange_counts);
     return {};
   }
+  if (ctx.session.client.link == LinkRole::migration) return publish_migrated(ctx, publish);
   const Exchange* exchange = nullptr;
   if (MethodError failure = check_publish(ctx, publish, exchange)) return failure;
   const MessageRef message = publish.builder.finish();

@@ -38,7 +38,8 @@ bool lacks_owner(const MethodContext& ctx, const QueueDefinition* queue) {
 
 // Asks for the counts of queue.declare-ok.
 void inspect(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& queue) {
-  if (!queue.is_partition()) return ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, true});
+  const bool for_link = ctx.session.client.link == LinkRole::federation;
+  if (!queue.is_partition()) return ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, !for_link, for_link});
   if (const std::optional<PartitionTotals> totals = count_partitions(ctx, queue))
     reply_declared(ctx, method, queue.name, totals->ready, totals->consumers);
 }

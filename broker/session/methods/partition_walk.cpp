@@ -37,7 +37,8 @@ std::optional<PartitionTotals> ask_all(MethodContext& ctx, const QueueDefinition
 }  // namespace
 
 std::optional<PartitionTotals> count_partitions(MethodContext& ctx, const QueueDefinition& first) {
-  return ask_all(ctx, first, Inspect{ctx.session.self, ctx.channel.ref, false});
+  const bool for_link = ctx.session.client.link == LinkRole::federation;
+  return ask_all(ctx, first, Inspect{ctx.session.self, ctx.channel.ref, false, for_link});
 }
 
 std::optional<PartitionTotals> purge_partitions(MethodContext& ctx, const QueueDefinition& first) {

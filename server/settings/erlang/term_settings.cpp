@@ -183,7 +183,10 @@ class ParameterReader {
     TermLines translated{erlang::setting_name_of(path)};
     if (translated.name.empty())
       return add_notice(path, value,
-                        path.starts_with("rabbitmq_") ? "Warren does not have this plugin" : kNoSuchSetting);
+                        path.starts_with("rabbitmq_shovel")
+                            ? "Warren runs no static shovels; use 'warrenctl set_parameter shovel'"
+                        : path.starts_with("rabbitmq_") ? "Warren does not have this plugin"
+                                                        : kNoSuchSetting);
     const Translation special = special_translation(translated.name);
     const bool is_list = value.kind == Term::Kind::list;
     if (special == nullptr && is_list && std::ranges::any_of(value.items, &Term::is_property))

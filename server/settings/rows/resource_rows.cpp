@@ -55,7 +55,7 @@ constexpr SettingRow kUnusedRows[] = {
     ignored("product.version", "the product is Warren"),
     ignored("motd_file", "Warren prints no banner"),
     ignored("channel_interceptor.priorities.NAME", "Warren has no interceptors"),
-    ignored("shovel.*", "Warren has no shovels"),
+    ignored("shovel.*", "each shovel has its settings in its parameter"),
     ignored("amqp_client.*", "Warren connects to no other broker"),
     rejected("message_interceptors.*", "Warren has no interceptors"),
     rejected("stream.*", "Warren serves streams only over AMQP 0-9-1"),

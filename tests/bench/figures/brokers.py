@@ -6,7 +6,6 @@ import os
 import pathlib
 import re
 import shutil
-import signal
 import socket
 import subprocess
 import sys
@@ -18,7 +17,7 @@ sys.path += [str(ROOT / "tests/scenarios" / folder) for folder in ("cluster", "o
 
 from nodes import free_port
 from operated import CACHE
-from rabbitmq import children
+from rabbitmq import children, kill_with_children
 
 BUILD = ROOT / "build/release"
 RABBITMQ_PROGRAMS = CACHE / "rabbitmq-3.13.7/bin"
@@ -104,13 +103,6 @@ class Node(contextlib.ExitStack):
     def load(self, arguments):
         """Runs warren-perf, which checks the messages, and returns its result."""
         return json.loads(output_of(*self.load_command(arguments)))
-
-
-def kill_with_children(process):
-    for pid in (*children(process.pid), process.pid):
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGKILL)
-    process.wait()
 
 
 class Warren(Node):

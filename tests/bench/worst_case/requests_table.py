@@ -15,8 +15,9 @@ NOT_RUN = {
     "needs a stopped broker or a lost cluster": "change_cluster_node_type force_boot restore",
     "needs a quorum queue or a stream": "add_member delete_member convert_queue list_members quorum_status peek "
     "reclaim_quorum_memory add_replica delete_replica restart_stream stream_status",
+    "needs another broker": "migrate set_migration restart_federation_link",
     "does not end": "log_tail_stream wait",
-    "measured with its own input": "delete_vhost import_definitions join_cluster forget_cluster_node sync_queue cancel_sync_queue "
+    "measured with its own input": "delete_vhost check_definitions import_definitions join_cluster forget_cluster_node sync_queue cancel_sync_queue "
     "sync_state verify_queue transfer_queue run_queue_action",
 }
 
@@ -31,7 +32,9 @@ VALUES = {
     "encoding": "auto", "level": "info", "hostname": "localhost", "shell": "bash", "users": "user", "tags": "",
     "expression": "node().", "strategy": "all",
 }  # fmt: skip
+SHOVEL = '{"src-uri":"amqp://","src-exchange":"amq.match","dest-uri":"amqp://"}'
 OWN_VALUES = {
+    "set_parameter": {"value": SHOVEL},
     "get_messages": {"count": "1000"},
     "list_queues": {"name": "full"},
     "list_exchanges": {"name": "x"},
@@ -82,7 +85,7 @@ PREPARATIONS = {
     "clear_topic_permissions": [f"set_topic_permissions -p {VHOST} user x .* .*"],
     "clear_policy": [f'set_policy -p {VHOST} name ^q {{"max-length":5}}'],
     "clear_operator_policy": [f'set_operator_policy -p {VHOST} name ^q {{"max-length":5}}'],
-    "clear_parameter": [f"set_parameter -p {VHOST} shovel name {{}}"],
+    **dict.fromkeys(("clear_parameter", "delete_shovel"), [f"set_parameter -p {VHOST} shovel name {SHOVEL}"]),
     "clear_global_parameter": ["set_global_parameter name {}"],
     "list_bindings": BIND,
     "delete_binding": BIND,

@@ -10,12 +10,11 @@ namespace {
 
 // A broker that answers with given frames.
 struct TaskFixture {
-  TaskFixture() : runner(task(), "bob", "v", out) {
-    CHECK(out.view() == amqp::kProtocolHeader);
+  TaskFixture() : runner(task(), "bob", "v") {
+    CHECK(runner.client().take_output({}).view() == amqp::kProtocolHeader);
     reply(0, amqp::ConnectionStart{});
     reply(0, amqp::ConnectionTune{.channel_max = 10, .frame_max = 8192});
     reply(0, amqp::ConnectionOpenOk{});
-    reply(1, amqp::ChannelOpenOk{});
   }
   static AmqpTask task() {
     AmqpTask task;
@@ -27,8 +26,8 @@ struct TaskFixture {
   void reply(ChannelNumber channel, const M& method) {
     ByteBuffer frames;
     amqp::append_method_frame(frames, channel, method);
-    out.clear();
-    runner.on_bytes(frames.view(), out);
+    runner.client().on_bytes(frames.view());
+    out = runner.client().take_output({});
   }
   bool sent(std::string_view text) const { return out.view().find(text) != std::string_view::npos; }
 
@@ -40,20 +39,21 @@ struct TaskFixture {
 
 TEST_CASE_FIXTURE(TaskFixture, "each step is sent after the replies to the last one, and the replies are the result") {
   CHECK(sent("q"));
+  reply(1, amqp::ChannelOpenOk{});
   reply(1, amqp::QueueDeclareOk{.queue = "q"});
   CHECK_FALSE(runner.finished());
   ByteBuffer message;
   amqp::append_method_frame(message, 1, amqp::BasicGetOk{.delivery_tag = 1, .routing_key = "q"});
   amqp::append_content_header_frame(message, 1, 5, amqp::kNoProperties);
   amqp::append_body_frame(message, 1, "hello");
-  runner.on_bytes(message.view(), out);
+  runner.client().on_bytes(message.view());
   reply(0, amqp::ConnectionCloseOk{});
   REQUIRE(runner.finished());
   const AmqpTaskResult result = runner.take_result();
   REQUIRE(result.ok());
   REQUIRE(result->size() == 2);
   CHECK(result->front().id == amqp::QueueDeclareOk::id);
-  CHECK(result->back().body == "hello");
+  CHECK(result->back().message->body() == "hello");
 }
 
 TEST_CASE_FIXTURE(TaskFixture, "an error of the broker ends the task") {
@@ -66,7 +66,7 @@ TEST_CASE_FIXTURE(TaskFixture, "an error of the broker ends the task") {
 }
 
 TEST_CASE_FIXTURE(TaskFixture, "a lost connection ends the task with an error") {
-  runner.on_closed();
+  runner.client().fail({0, "closed"});
   REQUIRE(runner.finished());
   CHECK_FALSE(runner.take_result().ok());
 }

@@ -11,7 +11,7 @@ TEST_CASE("a definition is one line with the keys of RabbitMQ") {
     "vhosts": [{"name": "v"}],
     "permissions": [{"user": "u", "vhost": "v", "configure": "c", "write": "w", "read": "r"}],
     "global_parameters": [{"name": "cluster_name", "value": "c"}],
-    "parameters": [{"component": "shovel", "vhost": "v", "name": "s", "value": {"a": 1}}],
+    "parameters": [{"component": "other", "vhost": "v", "name": "s", "value": {"a": 1}}],
     "queues": [{"name": "q", "vhost": "v"}],
     "exchanges": [{"name": "x", "vhost": "v", "type": "fanout"}],
     "bindings": [{"source": "x", "vhost": "v", "destination": "q", "routing_key": "k"}]})");
@@ -31,7 +31,7 @@ TEST_CASE("a definition is one line with the keys of RabbitMQ") {
 {"name":"cluster_name","value":"c"}
 ],
 "parameters":[
-{"component":"shovel","name":"s","value":{"a":1},"vhost":"v"}
+{"component":"other","name":"s","value":{"a":1},"vhost":"v"}
 ],
 "policies":[],
 "queues":[

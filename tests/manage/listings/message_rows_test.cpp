@@ -10,8 +10,8 @@ AmqpReply reply_with(std::string body, const amqp::Properties& properties = {}) 
   amqp::encode(amqp::BasicGetOk{.delivery_tag = 1, .exchange = "x", .routing_key = "k", .message_count = 3}, arguments);
   ByteBuffer raw;
   amqp::encode_properties(properties, raw);
-  return {amqp::BasicGetOk::id, std::string(amqp::method_arguments(arguments.view())), std::string(raw.view()),
-          std::move(body)};
+  return {amqp::BasicGetOk::id, std::string(amqp::method_arguments(arguments.view())),
+          broker::make_message("x", "k", raw.view(), body, {}), body.size()};
 }
 
 auto properties_in(std::string_view json) { return read_properties(read_json(json)->as_object()); }
@@ -38,7 +38,7 @@ TEST_CASE("properties of a wrong type are rejected with their name") {
 
 TEST_CASE("a payload that is no text is encoded, and a long one is cut") {
   AmqpReply cut = reply_with("he");
-  cut.cut_bytes = 3;
+  cut.body_bytes = 5;
   const JsonMap text = message_cells(cut, false);
   CHECK(text.at("payload") == "he");
   CHECK(text.at("payload_bytes") == 5);

@@ -6,23 +6,26 @@
 namespace warren::manage::testing {
 namespace {
 
-JsonMap shovel(std::string value = "{}") {
-  return JsonMap{{"component", "shovel"}, {"name", "s"}, {"value", std::move(value)}};
+JsonMap upstream(std::string value = "{}") {
+  return JsonMap{{"component", "federation-upstream"}, {"name", "s"}, {"value", std::move(value)}};
 }
 
 }  // namespace
 
 TEST_CASE("a parameter is set as JSON, listed and cleared") {
   AdminFixture fixture;
-  const auto set = catalog_command<broker::SetParameter>(fixture, "set_parameter", shovel(R"( {"a" : 1} )"));
+  const auto set =
+      catalog_command<broker::SetParameter>(fixture, "set_parameter", upstream(R"( {"uri" : "amqp://"} )"));
   CHECK(set.vhost == "/");
-  CHECK(set.value == R"({"a":1})");
+  CHECK(set.value == R"({"uri":"amqp://"})");
   fixture.apply(set);
-  CHECK(to_json(value(fixture, "list_parameters", {})) == R"([{"component":"shovel","name":"s","value":"{\"a\":1}"}])");
-  const auto clear =
-      catalog_command<broker::ClearParameter>(fixture, "clear_parameter", {{"component", "shovel"}, {"name", "s"}});
+  CHECK(to_json(value(fixture, "list_parameters", {})) ==
+        R"([{"component":"federation-upstream","name":"s","value":"{\"uri\":\"amqp://\"}"}])");
+  const auto clear = catalog_command<broker::ClearParameter>(fixture, "clear_parameter",
+                                                             {{"component", "federation-upstream"}, {"name", "s"}});
   fixture.apply(clear);
-  const AdminError unknown = request_error(fixture, "clear_parameter", {{"component", "shovel"}, {"name", "s"}});
+  const AdminError unknown =
+      request_error(fixture, "clear_parameter", {{"component", "federation-upstream"}, {"name", "s"}});
   CHECK(unknown.message == "Parameter does not exist");
   CHECK(unknown.code == kUnavailable);
 }
@@ -39,10 +42,10 @@ TEST_CASE("a global parameter has no component") {
 
 TEST_CASE("invalid parameters are rejected with the texts of RabbitMQ") {
   const AdminFixture fixture;
-  CHECK(request_error(fixture, "set_parameter", with(shovel(), {{"component", "bogus"}})).message ==
+  CHECK(request_error(fixture, "set_parameter", with(upstream(), {{"component", "bogus"}})).message ==
         "Validation failed\n\ncomponent bogus not found");
-  CHECK(request_error(fixture, "set_parameter", shovel("{")).message.starts_with("JSON decoding error"));
-  CHECK(request_error(fixture, "set_parameter", with(shovel(), {{"vhost", "gone"}})).kind == "no_such_vhost");
+  CHECK(request_error(fixture, "set_parameter", upstream("{")).message.starts_with("JSON decoding error"));
+  CHECK(request_error(fixture, "set_parameter", with(upstream(), {{"vhost", "gone"}})).kind == "no_such_vhost");
   CHECK(request_error(fixture, "set_global_parameter", {{"name", ""}, {"value", "1"}}).code == kUnavailable);
 }
 

@@ -62,7 +62,8 @@ TEST_CASE("no route hides another one, and a path that changes something names o
   for (const Route& route : routes()) {
     CAPTURE(route.path);
     CHECK(api_request(route.method, route.path).route == &route);
-    if (route.method == "GET") continue;
+    // RabbitMQ's path names the node of a link, which its id implies here.
+    if (route.method == "GET" || route.operation->name == "restart_federation_link") continue;
     for (const std::string_view name : placeholders_in(route.path)) CHECK(has_parameter(*route.operation, name));
   }
 }

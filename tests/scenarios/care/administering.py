@@ -37,23 +37,14 @@ def a_node_that_is_down_is_named_while_it_may_run(cluster):
     wait_for(lambda: Api(a).send("GET", "connections", status=200).headers["x-unanswered-nodes"] is None)
 
 
-def stored_shovels_cause_warnings(cluster):
-    """a shovel, upstream or federation policy that is set or imported causes a warning of the command, and in the log"""
+def unknown_components_cause_warnings(cluster):
+    """an imported parameter of a plugin that Warren lacks causes a warning of the command, and in the log"""
     node = cluster.node("a").start()
-    upstream = {"vhost": "/", "component": "federation-upstream", "name": "u", "value": {}}
-    (cluster.folder / "d.json").write_text(json.dumps({"parameters": [upstream]}))
-    federated = {"federation-upstream-set": "all"}
-    (cluster.folder / "p.json").write_text(json.dumps({"policies": [{"vhost": "/", "name": "p", "pattern": "^p", "definition": federated}]}))
-    for name, words in {
-        "s": ("set_parameter", "shovel", "s", "{}"),
-        "u": ("import_definitions", cluster.folder / "d.json"),
-        "f": ("set_policy", "f", "^f", json.dumps(federated)),
-        "p": ("import_definitions", cluster.folder / "p.json"),
-    }.items():
-        done = node.run_ctl(nodes.programs, words, 60)
-        warning = f"'{name}' in vhost '/' is stored, but has no effect"
-        same((done.returncode, warning in done.stderr), (0, True), done.stderr)
-        wait_for(lambda warning=warning: warning in node.log())
+    (cluster.folder / "d.json").write_text(json.dumps({"parameters": [{"vhost": "/", "component": "other", "name": "u", "value": {}}]}))
+    done = node.run_ctl(nodes.programs, ("import_definitions", cluster.folder / "d.json"), 60)
+    warning = "'u' in vhost '/' is stored, but has no effect"
+    same((done.returncode, warning in done.stderr), (0, True), done.stderr)
+    wait_for(lambda: warning in node.log())
 
 
 def no_path_sets_an_unknown_default_type(cluster):

@@ -185,13 +185,31 @@ def tracing_on(cluster):
     repair(a, "tracing_on")
 
 
-def parameter_without_effect(cluster):
-    """the shovel and the keys of federation are removed, and this is announced"""
+def forwarding_down(cluster):
+    """a shovel that has given up runs again"""
     (a,) = healthy(cluster)
-    a.ctl("set_parameter", "shovel", "s", '{"src-uri": "amqp://", "src-queue": "a", "dest-uri": "amqp://", "dest-queue": "b"}')
+    a.ctl("set_parameter", "shovel", "s", '{"src-uri": "amqp://", "src-exchange": "x", "dest-uri": "amqp://", "reconnect-delay": 0}')
+    repair(a, "forwarding_down", by_hand=lambda: a.ctl("declare_exchange", "x"))
+    wait_for(lambda: a.rows("shovel_status", "state") == [{"state": "running"}])
+
+
+def forwarding_refused(cluster):
+    """the message that a shovel holds reaches a new queue"""
+    (a,) = healthy(cluster)
+    a.declare(queue="a")
+    a.channel().publish("a", b"held")
+    keys = '"src-uri": "amqp://", "src-queue": "a", "dest-uri": "amqp://", "dest-exchange-key": "b", "reconnect-delay": 1'
+    a.ctl("set_parameter", "shovel", "s", f"{{{keys}}}")
+    repair(a, "forwarding_refused", by_hand=lambda: a.declare(queue="b"))
+    same(a.channel().drain("b"), [b"held"])
+
+
+def upstream_missing(cluster):
+    """the keys of federation are removed, and this is announced"""
+    (a,) = healthy(cluster)
     a.ctl("set_policy", "only", "^only", '{"federation-upstream-set": "all"}')
     a.ctl("set_policy", "also", "^also", '{"federation-upstream": "u", "max-length": 7}')
-    repair(a, "parameter_without_effect", loses=True)
+    repair(a, "upstream_missing", loses=True)
     same({row["name"] for row in a.rows("list_policies")} & {"only", "also"}, {"also"})
 
 

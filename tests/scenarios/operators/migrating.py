@@ -1,16 +1,18 @@
 """The commands that docs/migration.md has for a migration, on hosts of their own."""
 
+import contextlib
+import json
 import os
 import re
-import shlex
 import signal
 import subprocess
 
 import nodes
 import wire
-from exchanging import ALGORITHMS, PASSWORD, a_shop
+from exchanging import ALGORITHMS, EVERYTHING, PASSWORD, a_shop
 from harness.frames import plain_response
 from hosts import Hosts
+from migrated import Clients, check_inputs, fill_inputs
 from nodes import same, wait_for
 from operated import request
 from places import HERE
@@ -19,78 +21,83 @@ from rabbitmq import RabbitMQ
 ROOT = HERE.parents[2]
 NEW = ("new1", "new2", "new3")
 SEEDS = "".join(f"cluster_formation.classic_config.nodes.{i} = rabbit@old{i}\n" for i in (1, 2, 3))
-REMOTE = """#!/bin/bash
-# ssh root@old1 COMMAND
-shift
-exec {command} "$*"
-"""
 COPY = """#!/bin/bash
 # scp root@old1:FILE... FOLDER
 for file in "${{@:1:$#-1}}"; do cp "{folder}/${{file##*/}}" "${{!#}}"; done
 """
+LONG = 120  # seconds
 
 
-class OldCluster(RabbitMQ):
-    """The node of the old cluster that still runs, with RabbitMQ's ports and default name."""
+class OldNode(RabbitMQ):
+    """A node of the old cluster, with RabbitMQ's ports and default name."""
 
     port, http_port = 5672, 15672
 
-    def __init__(self, cluster, hosts):
-        self.hosts, self.address = hosts, hosts.address("old1")
-        super().__init__(cluster, "old1", "loopback_users = none\nheartbeat = 20\n")
+    def __init__(self, cluster, hosts, name):
+        self.hosts, self.name, self.address = hosts, name, hosts.address(name)
+        super().__init__(cluster, name, "loopback_users = none\nheartbeat = 20\ncollect_statistics_interval = 1000\n")
 
     def choose_ports(self):
-        pass
+        self.cookie.write_text("THECOOKIEOFTHEOLDCLUSTER")
+        self.cookie.chmod(0o600)
 
     def command(self, *words):
-        return self.hosts.command("old1", *words)
+        return self.hosts.command(self.name, *words)
 
-    def api(self, path, **options):
-        return request(self.http_port, path, host=self.address, **options)
-
-    def messages(self):
-        return sum(queue.get("messages", 1) for queue in self.api("queues")[1])
+    def join(self):
+        for words in (["stop_app"], ["join_cluster", "rabbit@old1"], ["start_app"]):
+            assert self.succeeds("rabbitmqctl", *words), words
 
 
 class Machines:
-    """The new machines, with a terminal each, and ssh and scp to the old one."""
+    """The new machines, with a terminal each, and scp from the old one."""
 
     def __init__(self, cluster, hosts, old):
         self.cluster, self.hosts = cluster, hosts
-        tools = cluster.folder / "tools"
-        tools.mkdir()
-        settings = [f"{key}={value}" for key, value in old.environment.items() if os.environ.get(key) != value]
-        remote = shlex.join(old.command("env", *settings, "bash", "-c"))
-        for name, text in (("ssh", REMOTE.format(command=remote)), ("scp", COPY.format(folder=old.folder))):
-            (tools / name).write_text(text)
-            (tools / name).chmod(0o755)
-        self.path = f"{tools}:{nodes.programs}:{os.environ['PATH']}"
+        scp = cluster.folder / "tools/scp"
+        scp.parent.mkdir()
+        scp.write_text(COPY.format(folder=old.folder))
+        scp.chmod(0o755)
+        self.path = f"{scp.parent}:{nodes.programs}:{os.environ['PATH']}"
         for name in NEW:
             (cluster.folder / name / "run").mkdir(parents=True, mode=0o700)
-            (cluster.folder / name / "etc").symlink_to(ROOT / "etc")
 
-    def run(self, host, command, within=120):
-        """Runs a command line on a machine until it ends, or, if it ends with '&', until the test ends. Returns its output."""
+    def start(self, host, command, stdout=None):
+        """Starts a command line on a machine. It ends with the test at the latest."""
         folder = self.cluster.folder / host
         environment = {**os.environ, "PATH": self.path, "HOME": str(folder), "WARREN_RUN_DIR": str(folder / "run")}
-        words = self.hosts.command(host, "bash", "-o", "pipefail", "-c", command.removesuffix("&"))
+        words = self.hosts.command(host, "bash", "-c", command.removesuffix("&"))
         with open(folder / "log", "ab") as log:
-            process = subprocess.Popen(
-                words, env=environment, cwd=folder, text=True, start_new_session=True, stderr=log,
-                stdout=log if command.endswith("&") else subprocess.PIPE,
-            )  # fmt: skip
-        if command.endswith("&"):
-            self.cluster.cleanup.callback(process.wait)
-            self.cluster.cleanup.callback(os.killpg, process.pid, signal.SIGKILL)
-            return ""
-        output, _ = process.communicate(timeout=within)
-        same(process.returncode, 0, f"the exit code of '{command}', which prints {(output + (folder / 'log').read_text())[-900:]!r}")
+            process = subprocess.Popen(words, env=environment, cwd=folder, text=True, start_new_session=True, stderr=log, stdout=stdout or log)
+        self.cluster.cleanup.callback(kill, process)
+        return process
+
+    def run(self, host, command):
+        process = self.start(host, command, subprocess.PIPE)
+        output, _ = process.communicate(timeout=LONG)
+        log = (self.cluster.folder / host / "log").read_text()
+        same(process.returncode, 0, f"the exit code of '{command}', which prints {output[-1500:] + log[-400:]!r}")
         return output
 
-    def connect(self, host, user, password):
+    def status(self):
+        """Returns the rows of the migration by queue."""
+        process = self.start("new3", "warrenctl migration_status --formatter json", subprocess.PIPE)
+        return {row["queue"]: row for row in json.loads(process.communicate()[0] or "[]")}
+
+    def await_moving(self):
+        wait_for(lambda: any(row["moved"] for name, row in self.status().items() if name in Clients.QUEUES), LONG, "messages move")
+
+    def connect(self, host="new3", user="guest", password="guest", vhost="/"):
         connection = wire.Connection((self.hosts.address(host), 5672))
         self.cluster.sockets.append(connection.socket)
-        return connection.open("shop", response=plain_response(user, password))
+        return connection.open(vhost, response=plain_response(user, password))
+
+
+def kill(process):
+    if process.poll() is None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+    process.wait()
 
 
 def commands():
@@ -99,49 +106,76 @@ def commands():
     return [line for line in section[1].splitlines() if not line.startswith("#")]
 
 
-def fill(old):
-    """Gives the old cluster definitions and messages. One message is held by a consumer."""
+def start_old_cluster(cluster, hosts, kind, names):
+    first, *others = old = [node.await_serving() for node in [kind(cluster, hosts, name) for name in names]]
+    for node in others:
+        node.join()
     shop = a_shop()
     shop["users"].append({"name": "operator", "password": "PASSWORD", "tags": "administrator"})
-    shop["permissions"].append({"user": "operator", "vhost": "shop", "configure": ".*", "write": ".*", "read": ".*"})
-    same(old.api("definitions", method="POST", body=shop)[0], 204, "the status of the definitions")
-    channel = old.connect(vhost="shop").channel()
+    shop["permissions"] += [{"user": "operator", "vhost": vhost, **EVERYTHING} for vhost in ("shop", "/")]
+    mirrors = {"ha-mode": "all", "ha-sync-mode": "automatic"}
+    shop["policies"].append({"vhost": "/", "name": "mirrored", "pattern": "^mirrored$", "definition": mirrors})
+    same(request(first.http_port, "definitions", method="POST", body=shop, host=first.address)[0], 204, "the status of the definitions")
+    with open(first.config, "a") as config:
+        config.write(SEEDS)
+    return old
+
+
+def move_back(machines, old, command):
+    channel = machines.connect().channel()
     channel.call("confirm.select")
-    for number in range(100):
-        channel.publish_confirmed("sale", b"%d" % number, exchange="sales", delivery_mode=2, message_id=f"m{number}")
-    consumer = old.connect(vhost="shop").channel()
-    consumer.call("basic.qos", prefetch_count=1)
-    consumer.consume("orders.new")
-    consumer.expect("basic.deliver")
-    return channel, consumer
+    channel.call("queue.declare", queue="newer", durable=True)
+    channel.publish_confirmed("newer", b"back", delivery_mode=2, user_id="guest", headers={"CC": ["copy"]})
+    channel.connection.close()
+    for words in (command, f"{command} --finish"):
+        machines.run("new3", words.replace("--from", "--to"))
+    channel = old.connect().channel()
+    same((channel.get("newer").properties["headers"]["x-original-user-id"], channel.drain("copy")), ("guest", [b"back"]))
 
 
-def migration_in_six_commands(cluster):
-    """the commands in docs/migration.md move a running RabbitMQ with its users, definitions and messages to three new nodes"""
-    _, copy, start, import_definitions, enable, forward = commands()
-    hosts = Hosts(cluster, ("old1", *NEW))
-    old = OldCluster(cluster, hosts).await_serving()
-    publisher, consumer = fill(old)
-    with open(old.config, "a") as config:
-        config.write(SEEDS)  # of the nodes that are not part of the test
-
-    machines = Machines(cluster, hosts, old)
+def migrate(cluster, kind, old_names):
+    _, copy, start, check, move, finish = commands()
+    hosts = Hosts(cluster, (*old_names, *NEW))
+    old = start_old_cluster(cluster, hosts, kind, old_names)
+    machines = Machines(cluster, hosts, old[0])
     for host in NEW:
         machines.run(host, copy)
-        machines.run(host, start)
+    running = [machines.start(host, start) for host in NEW]
     machines.run("new1", "warrenctl await_online_nodes 3")
-    machines.run("new1", import_definitions)
-    for host, user in zip(NEW, ALGORITHMS):
-        machines.connect(host, user, PASSWORD).close()
+    holder = fill_inputs(old[0])
+    clients = cluster.cleanup.enter_context(Clients(old[-1].connect))
+    assert "amq.gen-" in machines.run("new1", check)
+    same(machines.run("new1", "warrenctl -s list_vhosts"), "/\n", "the vhosts after the check")
 
-    consumer.connection.close()
-    machines.run("new1", enable)
-    machines.run("new1", forward)
-    publisher.publish_confirmed("sale", b"late", exchange="sales", delivery_mode=2)
-    publisher.connection.close()
-    wait_for(lambda: old.messages() == 0, 60, "the old cluster is empty")
-    channel = machines.connect("new2", "sha256", PASSWORD).channel()
-    wait_for(lambda: channel.ready("orders.new") == 101, 30, "all messages have moved")
-    first = channel.get("orders.new")
-    same((first.body, first.properties["message_id"], first.properties["delivery_mode"]), (b"0", "m0", 2), "the first message")
-    same(channel.drain("orders.new"), [*(b"%d" % number for number in range(1, 100)), b"late"], "the other messages")
+    tool = machines.start("new1", move)
+    machines.await_moving()
+    for process in (tool, running[0]):
+        kill(process)
+    machines.await_moving()
+    clients.move_consumer(machines.connect)
+    machines.start("new1", start)
+    machines.run("new1", "warrenctl await_online_nodes 3")
+    wait_for(lambda: "served first" in machines.status().get("capped", {}).get("reason", ""), LONG, "the consumer of capped is seen")
+    channel = machines.connect().channel()
+    channel.call("confirm.select")
+    for _ in range(6):
+        channel.publish_confirmed("capped", b"new", delivery_mode=2)
+    channel.connection.close()
+    holder.close()
+    clients.add_backlog()
+    old[-1].crash_and_restart()
+    clients.move_publisher(machines.connect)
+
+    resumed = machines.run("new2", move)
+    assert "length limit" in resumed.partition("Resuming")[2], resumed
+    check_inputs(machines)
+    assert "is finished" in machines.run("new2", finish)
+    clients.check()
+    for host, user in zip(NEW, ALGORITHMS):
+        machines.connect(host, user, PASSWORD, "shop").close()
+    move_back(machines, old[0], move)
+
+
+def migration_of_one_node(cluster):
+    """the commands in docs/migration.md move Debian's RabbitMQ with its clients to three nodes, although each side is killed, and back"""
+    migrate(cluster, OldNode, ("old1",))

@@ -52,8 +52,8 @@ def operated(cluster, names=("rabbit", "b", "c"), settings="", host=HOST, option
 
 def link_tools(folder):
     """Gives warrenctl the names of RabbitMQ's tools. Returns a PATH that begins with them."""
-    folder.mkdir()
-    for name in TOOLS:
+    folder.mkdir(exist_ok=True)
+    for name in set(TOOLS) - set(os.listdir(folder)):
         (folder / name).symlink_to(nodes.programs / "warrenctl")
     return f"{folder}:{os.environ['PATH']}"
 

@@ -1,6 +1,8 @@
 """Debian's real RabbitMQ: a node in a folder of its own, with its own ports."""
 
+import contextlib
 import os
+import signal
 import subprocess
 
 import nodes
@@ -17,7 +19,7 @@ class RabbitMQ:
     address = "127.0.0.1"
     programs = (INSTALLED / "rabbitmq/bin", INSTALLED / "erlang/bin")  # the last one has erl
     plugins = ("rabbitmq_management",)
-    erlang_flags = ""
+    erlang_flags = "+sbwt none +sbwtdcpu none +sbwtdio none"  # idle schedulers do not spin
 
     def __init__(self, cluster, name="old", settings=""):
         if not (self.programs[-1] / "erl").exists():
@@ -89,12 +91,22 @@ class RabbitMQ:
         self.cluster.sockets.append(connection.socket)
         return connection.open(**open_arguments)
 
+    def crash_and_restart(self):
+        kill_with_children(self.processes.pop())
+        self.processes.append(self.run("rabbitmq-server"))
+        self.await_serving()
+
     def end(self):
         """Kills the node at once; nobody needs its data."""
         for process in reversed(self.processes):
-            for pid in (*children(process.pid), process.pid):
-                subprocess.run(["kill", "-9", str(pid)], capture_output=True, check=False)
-            process.wait()
+            kill_with_children(process)
+
+
+def kill_with_children(process):
+    for pid in (*children(process.pid), process.pid):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
+    process.wait()
 
 
 def children(pid):

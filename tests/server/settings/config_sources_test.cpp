@@ -90,9 +90,9 @@ TEST_CASE("a variable that names no file causes a notice") {
 
 TEST_CASE("each enabled plugin that Warren does not have causes a notice") {
   const FakeHost host{{{"/c/rabbitmq.conf", ""}, {"/c/enabled_plugins", "[rabbitmq_management,\n rabbitmq_mqtt].\n"}},
-                      {{"RABBITMQ_ENABLED_PLUGINS", "rabbitmq_shovel, rabbitmq_prometheus"}}};
+                      {{"RABBITMQ_ENABLED_PLUGINS", "rabbitmq_stomp, rabbitmq_prometheus"}}};
   CHECK(host.settings().notices ==
-        Texts{"RABBITMQ_ENABLED_PLUGINS: rabbitmq_shovel has no effect: Warren does not have this plugin",
+        Texts{"RABBITMQ_ENABLED_PLUGINS: rabbitmq_stomp has no effect: Warren does not have this plugin",
               "/c/enabled_plugins: rabbitmq_mqtt has no effect: Warren does not have this plugin"});
 }
 

@@ -111,6 +111,8 @@ inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId cons
   attach.arguments.set("x-priority", amqp::Value(std::int32_t{-5}));
   return {Enqueue{sample_message("hello"), kSession, kChannel, 77},
           Enqueue{sample_message("hello"), kSession, kChannel, 78, true},
+          Enqueue{sample_message("hello"), kSession, kChannel, 79, true, true},
+          Inspect{kSession, kChannel, false, true},
           attach,
           Cancel{kSession, kChannel, consumer, slot},
           Get{kSession, kChannel, true},

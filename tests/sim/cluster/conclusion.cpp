@@ -42,6 +42,7 @@ void World::check_end() {
   if (!has_converged(&why)) return sim_.fail("the cluster stays converged", "{}", why);
   checks_.check_definitions(*leader());
   if (registry_) return registry_->check_end();
+  if (links_) return links_->check_end();
   slow_clients_ = std::min(slow_clients_, clients_.size());
   if (delays_) delays_->check_end();
   if (streams_) streams_->check_end();
@@ -121,6 +122,7 @@ bool World::force_recovery() {
   if (mix_ == Mix::mirrors) mirrors_.allow_loss_of_unknown(best->shard->catalog());
   if (delays_) delays_->excuse();
   if (streams_) streams_->excuse();
+  if (links_) links_->excuse();
   feed(*best, shard::ForceRecovery{});
   return true;
 }

@@ -56,10 +56,11 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   if (mix == Mix::quorum) quorum_.emplace(*this, rng_.next());
   if (mix == Mix::quorum) delays_.emplace(*this, broker::hash_number(~seed));
   if (mix == Mix::quorum) streams_.emplace(*this, seed ^ 0x5712);
+  if (mix == Mix::shovels) links_.emplace(*this, rng_.next());
   const bool two = scenario_ == Scenario::split;
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
-  if (!is_for_counting) nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(quorum_ ? 4 : 6);
+  if (!is_for_counting) nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(quorum_ || links_ ? 4 : 6);
   create_members(nodes);
   if (is_for_counting) return;
   if (mix == Mix::partitions) {
@@ -67,10 +68,8 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
     return;
   }
   mix == Mix::failovers ? plan_failovers() : choose_settings();
-  if (mix == Mix::registry) {
-    registry_.emplace(*this, rng_.next());
-    return;
-  }
+  if (mix == Mix::registry) registry_.emplace(*this, rng_.next());
+  if (registry_ || links_) return;
   const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
   for (std::uint32_t number = clients; number > 0; --number)
     clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,
@@ -101,11 +100,12 @@ void World::form_cluster() {
   mix_ == Mix::membership ? form_by_search() : form_by_operator();
   if (delays_) delays_->start();
   if (streams_) streams_->start();
+  if (links_) links_->start();
   schedule(0, 0, CheckTimeouts{});
   schedule(random(2 * kSecond), 0, Fault{});
   schedule(random(200 * kMilli), 0, OperatorTurn{});
   if (quorum_) slow_clients_ = connections_.size();
-  const std::size_t clients = registry_ ? registry_->client_count() : connections_.size();
+  const std::size_t clients = registry_ ? registry_->client_count() : links_ ? 0 : connections_.size();
   for (std::size_t client = 0; client < clients; ++client) schedule(random(kSecond), 0, ClientTurn{client});
 }
 
@@ -202,6 +202,7 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
     request = pending_requests_.erase(request);
   }
   if (registry_) registry_->on_crash(member, kind);
+  if (links_) links_->on_crash(member, kind);
   mirrors_.on_crash(member, power);
   restarts_.crashes(member, kind);
   network_.end_process(member.index);
@@ -284,7 +285,7 @@ void World::one_fault(Member& member) {
       if (Member* at = any_up()) add_node(*at);
       return;
     case 12:
-      if (Member* at = any_up(); at != nullptr && rng_.one_in(3)) remove_node(*at);
+      if (Member* at = any_up(); at != nullptr && !links_ && rng_.one_in(3)) remove_node(*at);
       return;
     default:
       if (const Member& other = any(); member.up() && other.up()) reset_stream(member, other.identity.self);

@@ -1,6 +1,6 @@
-// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions|registry|quorum] [--story]:
-// simulates one cluster per seed. Exits with 1 if a check fails. With --count-messages NODES it counts the messages
-// between nodes.
+// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions|registry|quorum|shovels]
+// [--story]: simulates one cluster per seed. Exits with 1 if a check fails. With --count-messages NODES it counts the
+// messages between nodes.
 #include <fmt/core.h>
 
 #include <cstdlib>
@@ -50,6 +50,8 @@ std::optional<Options> read_options(int count, char** arguments) {
       options.mix = warren::sim::multi_node::Mix::registry;
     else if (argument == "--mix" && std::string_view(value) == "quorum")
       options.mix = warren::sim::multi_node::Mix::quorum;
+    else if (argument == "--mix" && std::string_view(value) == "shovels")
+      options.mix = warren::sim::multi_node::Mix::shovels;
     else if (argument != "--mutant" || !warren::enable_mutant(value))
       return std::nullopt;
   }
@@ -65,7 +67,7 @@ int main(int count, char** arguments) {
   const std::optional<Options> options = read_options(count, arguments);
   if (!options) {
     fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
-    fmt::print("MIX: mirrors, failovers, membership, partitions, registry or quorum\n");
+    fmt::print("MIX: mirrors, failovers, membership, partitions, registry, quorum or shovels\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
     return 64;

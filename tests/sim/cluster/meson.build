@@ -8,6 +8,8 @@ sim_sources += files(
   'faults.cpp',
   'cluster_client.cpp',
   'cluster_checks.cpp',
+  'links/link_work.cpp',
+  'links/pipes.cpp',
   'mirrors/failovers.cpp',
   'mirrors/mirror_faults.cpp',
   'mirrors/mirror_checks.cpp',

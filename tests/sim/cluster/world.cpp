@@ -12,17 +12,6 @@ constexpr std::uint64_t kTicksAtOnceMax = 1000;
 // The longest delay before a busy node continues its work, in microseconds.
 constexpr std::uint64_t kBusyFor = 300;
 
-void append_output(std::string& to, const broker::session::Output& output) {
-  const std::string_view bytes = output.bytes().view();
-  std::size_t at = 0;
-  for (const broker::session::BodySlice& piece : output.slices()) {
-    to.append(bytes.substr(at, piece.offset - at));
-    to.append(piece.message->body().substr(piece.first, piece.bytes));
-    at = piece.offset;
-  }
-  to.append(bytes.substr(at));
-}
-
 }  // namespace
 
 Outcome World::run() {

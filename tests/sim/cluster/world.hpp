@@ -18,6 +18,7 @@
 #include "tests/sim/cluster/cluster_checks.hpp"
 #include "tests/sim/cluster/cluster_client.hpp"
 #include "tests/sim/cluster/delayed/delay_work.hpp"
+#include "tests/sim/cluster/links/link_work.hpp"
 #include "tests/sim/cluster/membership/node_process.hpp"
 #include "tests/sim/cluster/mirrors/mirror_checks.hpp"
 #include "tests/sim/cluster/mirrors/restart_check.hpp"
@@ -43,6 +44,7 @@ class World {
 
  private:
   friend class DelayWork;
+  friend class LinkWork;
   friend class QuorumWork;
   friend class RegistryWork;
   friend class StreamWork;
@@ -104,7 +106,7 @@ class World {
   void feed_all_shards(Member& member, const Input& input) {
     for (ShardIndex to = 0; member.up() && to < member.shards; ++to) feed_from_controller_thread(member, to, input);
   }
-  void open_session(Member& server, std::size_t client);
+  void open_session(Member& server, std::size_t client, broker::session::LinkRole role = {});
   void adopt_session(Member& server, shard::MoveSession move);
   Connection* client_of(const Member& server, SessionId session);
   void send_client_output(Connection& client);
@@ -311,6 +313,7 @@ class World {
   std::optional<DelayWork> delays_;
   std::size_t slow_clients_ = 0;  // the first ones of them, after the faults: long waits would fill the queues
   std::optional<RegistryWork> registry_;
+  std::optional<LinkWork> links_;
   std::optional<QuorumWork> quorum_;
   std::optional<StreamWork> streams_;
   std::multimap<Micros, ScheduledEvent> schedule_;

@@ -4,6 +4,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ssl.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http/parser.hpp>
@@ -49,20 +50,37 @@ class Exchange {
     asio::ip::tcp::resolver resolver(context_);
     const auto found = resolver.resolve(url.host, std::to_string(url.port), error_);
     if (!error_) run([&](auto done) { stream_.async_connect(found, [done](error_code e, auto) { done(e); }); });
+    if (!error_ && url.has_tls) shake_hands(url);
   }
 
   error_code write(const http::request<http::string_body>& request) {
-    run([&](auto done) { http::async_write(stream_, request, [done](error_code e, std::size_t) { done(e); }); });
+    transfer([&](auto& stream, auto done) { http::async_write(stream, request, done); });
     return error_;
   }
   error_code read(http::response_parser<http::string_body>& parser) {
     beast::flat_buffer buffer;
-    run([&](auto done) { http::async_read(stream_, buffer, parser, [done](error_code e, std::size_t) { done(e); }); });
+    transfer([&](auto& stream, auto done) { http::async_read(stream, buffer, parser, done); });
     return error_;
   }
   error_code error() const { return error_; }
 
  private:
+  void shake_hands(const NodeUrl& url) {
+    asio::ssl::context authorities(asio::ssl::context::tls_client);
+    url.ca_file.empty() ? authorities.set_default_verify_paths(error_)
+                        : authorities.load_verify_file(url.ca_file, error_);
+    if (error_) return;
+    tls_.emplace(stream_, authorities);
+    tls_->set_verify_mode(asio::ssl::verify_peer);
+    tls_->set_verify_callback(asio::ssl::host_name_verification(url.host));
+    SSL_set_tlsext_host_name(tls_->native_handle(), url.host.c_str());
+    run([&](auto done) { tls_->async_handshake(asio::ssl::stream_base::client, done); });
+  }
+  template <class Start>
+  void transfer(const Start& start) {
+    const auto done = [this](error_code error, std::size_t) { error_ = error; };
+    run([&](auto) { tls_ ? start(*tls_, done) : start(stream_, done); });
+  }
   template <class Start>
   void run(Start&& start) {
     start([this](error_code error) { error_ = error; });
@@ -72,17 +90,21 @@ class Exchange {
 
   asio::io_context context_{1};
   beast::tcp_stream stream_;
+  std::optional<asio::ssl::stream<beast::tcp_stream&>> tls_;
   error_code error_;
 };
 
-ConnectError connect_error(const NodeUrl& url, const error_code& error, bool sent) {
+ConnectError connect_error(const error_code& error, bool sent) {
   if (error == beast::error::timeout) return {ConnectError::Kind::timed_out, {}};
-  if (sent)
-    return {ConnectError::Kind::broken,
-            fmt::format("the connection to the node broke before it answered: {}", error.message())};
-  return {ConnectError::Kind::unreachable,
-          fmt::format("Error: unable to perform an operation on the node at http://{}:{}: {}\n", url.host, url.port,
-                      error.message())};
+  return {sent ? ConnectError::Kind::broken : ConnectError::Kind::unreachable, error.message()};
+}
+
+ConnectError about_node(const std::string& node, ConnectError error) {
+  if (error.kind == ConnectError::Kind::broken)
+    error.why = "the connection to the node broke before it answered: " + error.why;
+  if (error.kind == ConnectError::Kind::unreachable)
+    error.why = fmt::format("Error: unable to perform an operation on the node at http://{}: {}\n", node, error.why);
+  return error;
 }
 
 }  // namespace
@@ -122,31 +144,40 @@ std::string try_connection(const std::string& host, std::uint16_t port, std::int
   return error ? error.message() : std::string();
 }
 
+Result<HttpReply, ConnectError> send_http(const NodeUrl& url, std::string_view path, std::string body,
+                                          std::int64_t timeout_ms) {
+  Exchange exchange(url, timeout_ms);
+  if (exchange.error()) return connect_error(exchange.error(), false);
+  http::request<http::string_body> message{body.empty() ? http::verb::get : http::verb::post,
+                                           url.prefix + std::string(path), 11};
+  message.set(
+      http::field::host,
+      fmt::format(fmt::runtime(url.host.find(':') == std::string::npos ? "{}:{}" : "[{}]:{}"), url.host, url.port));
+  message.set(http::field::authorization, manage::encode_basic_credentials({url.user, url.password}));
+  message.set(http::field::content_type, "application/json");
+  message.keep_alive(false);
+  message.body() = std::move(body);
+  message.prepare_payload();
+  if (const error_code error = exchange.write(message)) return connect_error(error, true);
+  http::response_parser<http::string_body> parser;
+  parser.body_limit(manage::limits::kResponseBytesMax);
+  if (const error_code error = exchange.read(parser)) return connect_error(error, true);
+  return HttpReply{parser.get().result_int(), std::move(parser.get().body())};
+}
+
 HttpNodeClient::HttpNodeClient(NodeUrl url) : url_(std::move(url)), name_(fmt::format("{}:{}", url_.host, url_.port)) {}
 
 Result<manage::AdminResult, ConnectError> HttpNodeClient::send_request(const manage::AdminRequest& request,
                                                                        std::int64_t timeout_ms) {
-  Exchange exchange(url_, timeout_ms);
-  if (exchange.error()) return connect_error(url_, exchange.error(), false);
-  http::request<http::string_body> message{http::verb::post, std::string(manage::kOperationsPath), 11};
-  message.set(http::field::host, name_);
-  message.set(http::field::authorization, manage::encode_basic_credentials({url_.user, url_.password}));
-  message.set(http::field::content_type, "application/json");
-  message.keep_alive(false);
-  message.body() = manage::encode_request(request);
-  message.prepare_payload();
-  if (const error_code error = exchange.write(message)) return connect_error(url_, error, true);
-  http::response_parser<http::string_body> parser;
-  parser.body_limit(manage::limits::kResponseBytesMax);
-  if (const error_code error = exchange.read(parser)) return connect_error(url_, error, true);
-  const http::response<http::string_body>& response = parser.get();
-  if (response.result() == http::status::unauthorized)
+  const auto response = send_http(url_, manage::kOperationsPath, manage::encode_request(request), timeout_ms);
+  if (!response) return about_node(name_, response.error());
+  if (response->status == static_cast<unsigned>(http::status::unauthorized))
     return ConnectError{ConnectError::Kind::unreachable,
                         fmt::format("Error: the node at http://{} rejected user '{}': {}\n", name_, url_.user,
-                                    response.body().find("not_authorised") != std::string::npos
+                                    response->body.find("not_authorised") != std::string::npos
                                         ? "the user needs the tag administrator"
                                         : "wrong name or password, or no permission to log in from this address")};
-  auto answer = manage::decode_result(response.body());
+  auto answer = manage::decode_result(response->body);
   if (answer) return std::move(*answer);
   return ConnectError{ConnectError::Kind::broken,
                       fmt::format("the server at http://{} is not a Warren node: {}", name_, answer.error())};

@@ -15,10 +15,21 @@ struct NodeUrl {
   std::uint16_t port = 15672;
   std::string user = "guest";
   std::string password = "guest";
+  bool has_tls = false;
+  std::string ca_file = {};  // empty: the authorities of the system
+  std::string prefix = {};   // of all paths
 };
 
 // http://[USER:PASSWORD@]HOST[:PORT][/]; user and password may contain %XX.
 Result<NodeUrl, std::string> read_url(const std::string& text);
+
+struct HttpReply {
+  unsigned status = 0;
+  std::string body;
+};
+// Sends a GET, or with a body a POST of JSON. The text of an error is that of the system.
+Result<HttpReply, ConnectError> send_http(const NodeUrl& url, std::string_view path, std::string body,
+                                          std::int64_t timeout_ms);
 
 class HttpNodeClient : public NodeClient {
  public:

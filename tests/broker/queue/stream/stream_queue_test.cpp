@@ -134,7 +134,11 @@ TEST_CASE_FIXTURE(Stream, "a new owner drops the messages of an owner that it ha
 }
 
 TEST_CASE_FIXTURE(Stream, "a stream appends a numbered publish once, also after a change of its owner") {
-  const Enqueue numbered{message("m"), {kResenderSession, NodeId(2), 0}, kChannel, 1, false, true};
+  const Enqueue numbered{.message = message("m"),
+                         .publisher = {kResenderSession, NodeId(2), 0},
+                         .channel = kChannel,
+                         .sequence = 1,
+                         .starts = true};
   run(numbered);
   restart(stop());
   run(numbered);

@@ -11,7 +11,7 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.support.select import Select
 
 QUIET = "headless disable-gpu disable-quic no-first-run disable-background-networking disable-component-update disable-sync"
-PAGES = ("Overview", "Queues", "Exchanges", "Connections", "Channels", "Consumers", "Cluster", "Nodes", "Policies", "Users", "Virtual hosts", "Definitions")
+PAGES = ("Overview", "Queues", "Exchanges", "Connections", "Channels", "Consumers", "Shovels", "Cluster", "Nodes", "Policies", "Users", "Virtual hosts", "Definitions")
 
 
 class Browser:

@@ -81,6 +81,21 @@ def a_connection_has_a_chart_and_silent_nodes_are_named(cluster):
         browser.see(f"This page is incomplete: no answer from {b.name}")
 
 
+def a_shovel_is_added_and_deleted(cluster):
+    """the page shows why a shovel does not run, and never its password"""
+    node = single(cluster).node
+    browser = Browser(node).log_in()
+    browser.open("Shovels")
+    browser.submit("Set shovel", name="mover", **{"src-uri": "amqp://", "src-queue": "in", "dest-uri": f"amqp://u:SECRET@localhost:{node.port}"})
+    browser.see("mover", "ACCESS_REFUSED")
+    assert "SECRET" not in browser.script("return document.body.innerText")
+    browser.click("Restart")
+    browser.see("Restarted.")
+    browser.click("Delete", confirm=True)
+    wait_for(lambda: node.rows("shovel_status") == [])
+    browser.check_console()
+
+
 def an_administrator_sets_up_a_tenant(cluster):
     """vhosts, users, permissions, exchanges and policies, behind a path prefix; then the new user's view, by keyboard"""
     node = single(cluster, "management.path_prefix = /mq").node

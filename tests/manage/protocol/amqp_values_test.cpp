@@ -1,4 +1,4 @@
-#include "manage/service/amqp_values.hpp"
+#include "manage/protocol/amqp_values.hpp"
 
 #include <doctest/doctest.h>
 

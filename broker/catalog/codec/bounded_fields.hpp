@@ -1,0 +1,64 @@
+// Fields of commands with limits on lengths and counts, which the reader enforces.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/limits.hpp"
+#include "broker/catalog/codec/catalog_fields.hpp"
+#include "broker/catalog/codec/definition_records.hpp"
+
+namespace warren::broker {
+
+class BoundedWriter : public CatalogFieldWriter {
+ public:
+  using CatalogFieldWriter::CatalogFieldWriter;
+
+  void name(FieldNumber field, std::string_view value, std::size_t /*bytes_max*/ = 0) { text(field, value); }
+  void names(FieldNumber field, const std::vector<std::string>& values, std::size_t /*count_max*/) {
+    texts(field, values);
+  }
+  // Writes the limit plus one; zero means no limit.
+  void limit(FieldNumber field, const std::optional<std::uint32_t>& value) {
+    number(field, value ? std::uint64_t{*value} + 1 : std::uint64_t{0});
+  }
+  template <class Definition>
+  void definition(FieldNumber field, const Definition& value) {
+    text(field, encode(value));
+  }
+};
+
+class BoundedReader : public CatalogFieldReader {
+ public:
+  using CatalogFieldReader::CatalogFieldReader;
+
+  // Reads a string of at most `bytes_max` bytes.
+  void name(FieldNumber field, std::string& value, std::size_t bytes_max = limits::kShortStringBytesMax) {
+    if (!seek(field)) return;
+    if (bytes().size() > bytes_max) return fail();
+    text(field, value);
+  }
+  // Reads a list of short strings.
+  void names(FieldNumber field, std::vector<std::string>& values, std::size_t count_max) {
+    for (; seek(field); advance()) {
+      if (values.size() >= count_max || bytes().size() > limits::kShortStringBytesMax) return fail();
+      values.emplace_back(bytes());
+    }
+  }
+  void limit(FieldNumber field, std::optional<std::uint32_t>& value) {
+    std::uint64_t plus_one = 0;
+    number(field, plus_one);
+    if (plus_one > std::uint64_t{1} << 32) return fail();
+    if (plus_one != 0) value = static_cast<std::uint32_t>(plus_one - 1);
+  }
+  // Reads a definition in its stored encoding.
+  template <class Definition>
+  void definition(FieldNumber field, Definition& value) {
+    if (!seek(field)) return;
+    if (!decode(bytes(), value)) return fail();
+    advance_past(field);
+  }
+};
+
+}  // namespace warren::broker

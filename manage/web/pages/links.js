@@ -1,0 +1,110 @@
+// Shovels, federation links and migrations.
+import m from "mithril";
+import { get, path, send } from "../lib/api.js";
+import { count } from "../lib/format.js";
+import { area, deleteButton, filled, form, input, jsonObject, required, select, vhostSelect } from "../lib/forms.js";
+import { act, hasTag, inVhost, state } from "../lib/state.js";
+import { LocalTable, table } from "../lib/table.js";
+import { badge, folded, link, name, section } from "../lib/widgets.js";
+
+/** @typedef {Record<string, string> & {forwarded: number, pending: number, moved: number, left: number}} Row */
+
+/** @param {string} label @param {string | undefined} reason */
+function condition(label, reason) {
+  const tone = ["terminated", "error", "failed"].includes(label) ? "critical" : reason ? "warning" : label === "starting" ? "" : "good";
+  return [badge(label, tone), reason && m("div", name(reason))];
+}
+
+/** @param {string} uri @param {string | undefined} object */
+const place = (uri, object) => [name(object ?? "as published"), m("div", m("code", name(uri ?? "")))];
+
+/** @param {string} target */
+const restartButton = (target) => m("button", { onclick: () => act(() => send("DELETE", `${target}/restart`).then(() => "Restarted.")) }, "Restart");
+
+/** @type {Column<Row>[]} */
+const COMMON = [
+  { title: "Vhost", optional: true, cell: (row) => name(row.vhost) },
+  { title: "Node", optional: true, cell: (row) => name(row.node) },
+  { title: "Forwarded", numeric: true, optional: true, cell: (row) => count(row.forwarded) },
+  { title: "Pending", numeric: true, optional: true, cell: (row) => count(row.pending) },
+];
+
+/** @type {Column<Row>[]} */
+const SHOVELS = [
+  { title: "Name", cell: (row) => name(row.name) },
+  { title: "State", cell: (row) => condition(row.state, row.reason) },
+  { title: "Source", optional: true, cell: (row) => place(row.src_uri, row.src_queue ?? row.src_exchange) },
+  { title: "Destination", optional: true, cell: (row) => place(row.dest_uri, row.dest_queue ?? row.dest_exchange) },
+  ...COMMON,
+  {
+    title: "",
+    cell: (row) => hasTag("policymaker") && m(".buttons", restartButton(path("shovels", "vhost", row.vhost, row.name)),
+      deleteButton("Delete", `Delete shovel '${row.name}'?`, () => path("shovels", "vhost", row.vhost, row.name))),
+  },
+];
+
+/** @type {Column<Row>[]} */
+const LINKS = [
+  { title: "Federated", cell: (row) => link(`${row.type}s`, row.vhost, row[row.type]) },
+  { title: "State", cell: (row) => condition(row.status, row.error) },
+  { title: "Upstream", optional: true, cell: (row) => place(row.uri, row.upstream) },
+  ...COMMON,
+  { title: "", cell: (row) => hasTag("policymaker") && restartButton(path("federation-links", "vhost", row.vhost, row.id, row.node)) },
+];
+
+/** @type {Column<Row>[]} */
+const UPSTREAMS = [
+  { title: "Name", cell: (row) => name(row.name) },
+  COMMON[0],
+  {
+    title: "",
+    cell: (row) => deleteButton("Delete", `Delete upstream '${row.name}', and the messages that wait there for exchanges?`,
+      () => path("parameters", "federation-upstream", row.vhost, row.name)),
+  },
+];
+
+/** @type {Column<Row>[]} */
+const MIGRATIONS = [
+  { title: "Queue", cell: (row) => link("queues", row.vhost, row.queue) },
+  { title: "State", cell: (row) => condition(row.state, row.reason) },
+  { title: "Direction", optional: true, cell: (row) => place(row.peer, row.direction) },
+  { title: "Moved", numeric: true, cell: (row) => count(row.moved) },
+  { title: "Left", numeric: true, cell: (row) => count(row.left) },
+];
+
+/** @param {string} component @param {string} message */
+const setParameter = (component, message) => async (/** @type {Fields} */ { vhost, name: title, more, ...keys }) => {
+  await send("PUT", path("parameters", component, vhost, title), { value: { ...filled(keys), ...jsonObject(more) } });
+  return message;
+};
+
+const LOCAL = { required: true, placeholder: "amqp://user:password@host/vhost, or amqp:///vhost" };
+
+const shovelForm = () => folded("Add or update a shovel", form({ "Set shovel": setParameter("shovel", "Shovel set.") },
+  vhostSelect(), required("Name", "name"), input("Source URI", "src-uri", LOCAL), input("Source queue", "src-queue"),
+  input("Destination URI", "dest-uri", LOCAL), input("Destination queue", "dest-queue"),
+  select("Delete after", "src-delete-after", ["never", "queue-length"]), area("Further keys", "more", '{"dest-exchange": "orders"}')));
+
+const upstreamForm = () => folded("Add or update an upstream",
+  form({ "Set upstream": setParameter("federation-upstream", "Upstream set. Name it in a policy, with the key federation-upstream.") },
+    vhostSelect(), required("Name", "name"), input("URI", "uri", LOCAL), area("Further keys", "more", '{"max-hops": 2}')));
+
+/** @returns {Page} */
+export function linksPage() {
+  const tables = [new LocalTable(), new LocalTable(), new LocalTable()];
+  /** @type {Row[][]} */ let [shovels, links, migrations, upstreams] = [[], [], [], []];
+  const isShown = (/** @type {Row} */ row) => !state.vhost || row.vhost === state.vhost;
+  return {
+    title: "Shovels and federation",
+    async load() {
+      [shovels, links, migrations, upstreams] = await Promise.all([get(inVhost("shovels")), get(inVhost("federation-links")), get("migrations"),
+        hasTag("policymaker") ? get("parameters/federation-upstream", { columns: "vhost,name" }) : []]);
+    },
+    view: () => [
+      migrations.length > 0 && section("Migration", tables[2].view(MIGRATIONS, migrations.filter(isShown))),
+      section("Shovels", tables[0].view(SHOVELS, shovels)),
+      section("Federation links", tables[1].view(LINKS, links)),
+      hasTag("policymaker") && [section("Upstreams", table(UPSTREAMS, upstreams.filter(isShown))), shovelForm(), upstreamForm()],
+    ],
+  };
+}

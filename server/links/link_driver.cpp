@@ -1,0 +1,141 @@
+#include "server/links/link_driver.hpp"
+
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "manage/links/link_rows.hpp"
+#include "server/clocks.hpp"
+#include "server/descriptor_limit.hpp"
+#include "server/log.hpp"
+#include "server/shard_thread.hpp"
+
+namespace warren::server {
+namespace {
+
+// No event reports that the majority is out of reach.
+constexpr Instant kConditionsEach_ms = 500;
+constexpr std::int64_t kLinkVisitUnits = 50'000;
+// NodeAdmin never reaches this number, and so ignores the reply.
+constexpr cluster::AdminRequestId kProgressRequest = cluster::AdminRequestId{1} << 61;
+
+}  // namespace
+
+LinkDriver::LinkDriver(ShardThread& thread, NodeId self, std::string node, std::string default_cluster_name)
+    : thread_(thread),
+      node_(std::move(node)),
+      sockets_max_(raise_descriptor_limit() / 4),
+      supervisor_(self, {thread.shard().catalog(), node_, std::move(default_cluster_name),
+                         Rng(static_cast<std::uint64_t>(read_clocks().wall_ms()))}),
+      timer_(thread.context()) {}
+
+LinkDriver::~LinkDriver() {
+  for (const auto& [id, socket] : sockets_) socket->close();
+}
+
+// ---- inputs ----
+
+void LinkDriver::on_shard_stepped(bool has_serving_changed) {
+  wake_at(has_serving_changed ? 0 : supervisor_.deadline());
+}
+
+void LinkDriver::wake_at(Instant at_ms) {
+  if (at_ms >= wakeup_at_ms_) return;
+  wakeup_at_ms_ = at_ms;
+  timer_.expires_at(std::chrono::steady_clock::time_point(std::chrono::milliseconds(at_ms)));
+  timer_.async_wait([this](boost::system::error_code error) {
+    if (error) return;
+    wakeup_at_ms_ = kNever;
+    tick();
+  });
+}
+
+void LinkDriver::tick() {
+  const Now now = read_clocks();
+  supervisor_.tick(shovel::conditions_of(thread_.shard().controller()->view(), thread_.shard().serving()), now);
+  apply_effects();
+  if (supervisor_.has_links()) wake_at(now.instant_ms + kConditionsEach_ms);
+}
+
+void LinkDriver::on_bytes(shovel::SocketId socket, std::string_view bytes) {
+  supervisor_.on_bytes(socket, bytes, read_clocks());
+  apply_effects();
+}
+
+void LinkDriver::on_written(shovel::SocketId socket, ByteBuffer buffer) {
+  supervisor_.on_written(socket, std::move(buffer), read_clocks());
+  apply_effects();
+}
+
+void LinkDriver::on_closed(shovel::SocketId socket, std::string reason) {
+  supervisor_.on_closed(socket, std::move(reason), read_clocks());
+  apply_effects();
+}
+
+// ---- effects ----
+
+void LinkDriver::apply_effects() {
+  for (shovel::Effect& effect : supervisor_.effects()) std::visit([this](auto& one) { this->apply(one); }, effect);
+  supervisor_.effects().clear();
+  wake_at(supervisor_.deadline());
+}
+
+void LinkDriver::apply(shovel::Connect& connect) {
+  Owner& owner = *this;
+  LinkSocket& socket =
+      *(sockets_[connect.socket] = std::make_shared<LinkSocket>(thread_.context(), connect.socket, owner));
+  if (sockets_.size() > sockets_max_) return socket.fail("the node has too few file descriptors for further links");
+  connect.uri.is_local() ? socket.connect(thread_, std::move(connect.client)) : socket.connect(std::move(connect.uri));
+}
+
+void LinkDriver::apply(broker::Command& command) {
+  thread_.post_input(shard::AdminProposal{kProgressRequest, {}, std::move(command)});
+}
+
+void LinkDriver::apply(const LogLine& line) { log(line); }
+
+// ---- queries ----
+
+void LinkDriver::visit(std::uint64_t pass, shovel::LinkKey cursor, shovel::Supervisor::Visitor visitor,
+                       std::function<void()> done) {
+  boost::asio::post(thread_.context(),
+                    [this, pass, cursor, visitor = std::move(visitor), done = std::move(done)]() mutable {
+                      if (supervisor_.passes() < pass) tick();
+                      WorkBudget work;
+                      work.refill(kLinkVisitUnits);
+                      if (supervisor_.passes() >= pass && supervisor_.visit(cursor, work, visitor)) return done();
+                      visit(pass, std::move(cursor), std::move(visitor), std::move(done));
+                    });
+}
+
+void LinkDriver::run(manage::ShardQuery query, std::function<void(manage::Rows)> done) {
+  struct Found {
+    manage::Rows rows;
+    manage::ProblemList problems;
+    std::vector<shovel::LinkKey> restarted;
+  };
+  const auto found = std::make_shared<Found>();
+  const auto examine = [this, query, found](const shovel::LinkStatus& status, const shovel::Link* link,
+                                            const shovel::Plan& latest) {
+    if (query.kind == manage::QueryKind::problems) manage::find_link_problems(status, found->problems);
+    if (manage::is_restarted_by(query, latest.key)) found->restarted.push_back(latest.key);
+    manage::add_link_rows(query, {thread_.shard().catalog(), node_, status, link, latest}, found->rows);
+  };
+  visit(supervisor_.plan_soon(), {}, examine, [this, found, done = std::move(done)] {
+    for (const shovel::LinkKey& key : found->restarted) {
+      supervisor_.restart(key, read_clocks());
+      found->rows.push_back({key.name, {}});
+    }
+    apply_effects();
+    found->problems.append_rows(found->rows);
+    done(std::move(found->rows));
+  });
+}
+
+void LinkDriver::sample(manage::MetricSamples& samples, std::function<void()> done) {
+  const auto add = [&samples](const shovel::LinkStatus& status, const shovel::Link*, const shovel::Plan& latest) {
+    if (status.is_here && samples.request().wants_vhost(latest.key.vhost)) samples.add(manage::LinkStats{status});
+  };
+  visit(0, {}, add, std::move(done));
+}
+
+}  // namespace warren::server

@@ -1,0 +1,56 @@
+// Runs shovel::Supervisor with sockets and a timer, on the thread of the first shard, and answers queries about its
+// links.
+#pragma once
+
+#include <boost/asio/steady_timer.hpp>
+#include <functional>
+#include <memory>
+#include <unordered_map>
+
+#include "manage/metrics/metric_samples.hpp"
+#include "manage/service/shard_query.hpp"
+#include "server/links/link_socket.hpp"
+#include "shovel/supervisor.hpp"
+
+namespace warren::server {
+
+class LinkDriver final : private LinkSocket::Owner {
+ public:
+  // Requires: the thread outlives the driver.
+  LinkDriver(ShardThread& thread, NodeId self, std::string node, std::string default_cluster_name);
+  ~LinkDriver();
+
+  // Must follow each step of the shard.
+  void on_shard_stepped(bool has_serving_changed);
+  // For `problems`, and the kinds from `shovels` on.
+  void run(manage::ShardQuery query, std::function<void(manage::Rows)> done);
+  // Requires: the samples last until `done` is called.
+  void sample(manage::MetricSamples& samples, std::function<void()> done);
+
+ private:
+  // Visits all links in steps, once the supervisor has completed that pass.
+  void visit(std::uint64_t pass, shovel::LinkKey cursor, shovel::Supervisor::Visitor visitor,
+             std::function<void()> done);
+  void tick();
+  void wake_at(Instant at_ms);
+  void on_bytes(shovel::SocketId socket, std::string_view bytes) override;
+  void on_written(shovel::SocketId socket, ByteBuffer buffer) override;
+  void on_closed(shovel::SocketId socket, std::string reason) override;
+  void apply_effects();
+  void apply(shovel::Connect& connect);
+  void apply(shovel::Write& write) { sockets_.at(write.socket)->write(std::move(write.bytes)); }
+  void apply(const shovel::SetReading& reading) { sockets_.at(reading.socket)->set_reading(reading.on); }
+  void apply(const shovel::Close& close) { sockets_.extract(close.socket).mapped()->close(); }
+  void apply(broker::Command& command);
+  void apply(const LogLine& line);
+
+  ShardThread& thread_;
+  const std::string node_;
+  const std::size_t sockets_max_;  // leaves half of the file descriptors to clients
+  shovel::Supervisor supervisor_;
+  std::unordered_map<shovel::SocketId, std::shared_ptr<LinkSocket>> sockets_;
+  boost::asio::steady_timer timer_;
+  Instant wakeup_at_ms_ = kNever;
+};
+
+}  // namespace warren::server

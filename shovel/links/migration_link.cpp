@@ -1,0 +1,348 @@
+// A part of a migration: visits its queues in turn, and moves the messages of each to the queue of the same name
+// (decision 68).
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "broker/queue/arguments.hpp"
+#include "shovel/links/headers.hpp"
+#include "shovel/links/links.hpp"
+
+namespace warren::shovel {
+namespace {
+
+constexpr Instant kShortestVisitPause_ms = 25;
+constexpr Instant kIdleVisitPause_ms = 1000;
+constexpr Instant kPausePerQueue_ms = 8;  // all parts together count about 1,000 idle queues per second
+constexpr Instant kErrorPauseMax_ms = 30'000;
+constexpr Instant kRecountEach_ms = 200;
+constexpr Instant kLongestVisit_ms = 3000;  // if other queues wait
+constexpr Instant kGiveBackAfter_ms = 1000;
+// While the source has consumers of its own.
+constexpr std::uint64_t kSharedPrefetch = 20;
+constexpr std::string_view kFullReason =
+    "the destination has a length limit and other messages; these follow when it is empty";
+// The offset of a copied message in the stream that it came from.
+constexpr std::string_view kSourceOffset = "x-source-offset";
+constexpr std::string_view kStreamOffset = "x-stream-offset";
+
+class MigrationLink final : public Link {
+ public:
+  MigrationLink(Plan first, std::uint32_t number, Environment& environment)
+      : Link(std::move(first), number, environment) {
+    on_planned(plan());
+  }
+
+  void on_planned(const Plan& next) override {
+    std::erase_if(queues_, [&](const auto& one) { return !std::ranges::binary_search(next.queues, one.first); });
+    for (const QueueId id : next.queues)
+      if (queues_.try_emplace(id).second) due_.emplace(now(), id);
+  }
+
+  // Counts all queues again.
+  void restart() override {
+    due_.clear();
+    for (auto& [id, queue] : queues_) {
+      queue.is_counted = false;
+      if (!visit_ || visit_->id != id) due_.emplace(now(), id);
+    }
+  }
+
+  const MigratedQueue* migrated(QueueId id) const override {
+    const auto found = queues_.find(id);
+    return found == queues_.end() ? nullptr : &found->second;
+  }
+
+ private:
+  struct Queue : MigratedQueue {
+    Instant pause_ms = kShortestVisitPause_ms;
+  };
+  enum class Stage : std::uint8_t { counting, moving, ending, closing };
+  struct Visit {
+    QueueId id;
+    std::string name;
+    bool is_stream = false;
+    bool uses_get = false;     // the end of a consumer would delete the queue
+    bool may_requeue = false;  // no delivery limit or offset depends on it
+    bool is_limited = false;
+    Instant began_at = 0;
+    Stage stage = Stage::counting;
+    bool is_getting = false;
+    std::uint64_t received = 0;  // since the last count
+    std::uint64_t expected = 0;  // deliveries until the next one
+    Instant count_at = kNever;   // kNever: a reply is awaited
+    Instant give_back_at = kNever;
+    std::string error = {};
+    Ring<std::pair<std::uint64_t, std::uint64_t>> offsets = {};  // of unacked deliveries of a stream, after their tags
+  };
+
+  bool is_outbound() const { return migration_.direction == MigrationDefinition::Direction::to; }
+  // A queue may leave the plan during its visit.
+  Queue& visited() { return queues_.contains(visit_->id) ? queues_[visit_->id] : (dropped_ = {}); }
+  // A stream that is declared again starts from the beginning.
+  std::string offset_mark() const { return (is_outbound() ? "to " : "from ") + std::to_string(visit_->id.value); }
+
+  void start() override {
+    const Client& peer = is_outbound() ? destination() : source();
+    if (!migration_.is_peer_warren && peer.server_property("information").starts_with("Warren"))
+      return fail(peer.uri().shown + " is a node of Warren; give the address of RabbitMQ with --amqp");
+    visit_.reset();
+    restart();
+    set_running();
+  }
+
+  Instant poll() override {
+    if (visit_) continue_visit();
+    while (!visit_ && !due_.empty() && due_.begin()->first <= now())
+      begin_visit(due_.extract(due_.begin()).value().second);
+    if (!visit_) return due_.empty() ? kNever : due_.begin()->first;
+    return std::min(visit_->stage == Stage::moving ? visit_->count_at : kNever,
+                    visit_->give_back_at > now() ? visit_->give_back_at : kNever);
+  }
+
+  // ---- counting ----
+
+  void begin_visit(QueueId id) {
+    const broker::QueueDefinition* queue = environment().catalog.queue(id);
+    if (queue == nullptr || !queues_.contains(id)) return;
+    visit_ = Visit{.id = id,
+                   .name = queue->name,
+                   .is_stream = queue->type == broker::QueueType::stream,
+                   .uses_get = queue->auto_delete,
+                   .may_requeue = !queue->has_members(),
+                   .is_limited = has_length_limit(environment().catalog, *queue),
+                   .began_at = now()};
+    ++visits_;
+    count();
+  }
+
+  // Passive declarations also keep the queues from expiring.
+  void ask(Client& client, std::function<void(const amqp::QueueDeclareOk&)> then) {
+    const auto is_current = [this, number = visits_] {
+      return visit_ && visits_ == number && visit_->stage <= Stage::moving;
+    };
+    client.call(
+        kControlChannel, amqp::QueueDeclare{.queue = visit_->name, .passive = true},
+        [is_current, then](const Received& reply) {
+          if (is_current()) then(*reply.as<amqp::QueueDeclareOk>());
+        },
+        [this, is_current](const amqp::ChannelClose& error) {
+          if (is_current()) on_error(error);
+        });
+  }
+
+  void count() {
+    visit_->count_at = kNever;
+    ask(source(), [this](const amqp::QueueDeclareOk& counts) {
+      Queue& queue = visited();
+      queue.left = counts.message_count;
+      if (visit_->is_stream) return on_stream_counted(queue);
+      queue.consumers = counts.consumer_count - (is_consuming() && counts.consumer_count != 0 ? 1 : 0);
+      queue.is_counted = true;
+      queue.reason = refusal();
+      queue.waits_for_room &= queue.left + queue.held != 0;
+      if (queue.left == 0) return end_visit();
+      ask(destination(), [this](const amqp::QueueDeclareOk& there) { on_counted(there); });
+    });
+  }
+
+  // The count of a stream is late, and leaves out what has expired. So only silence shows its end.
+  void on_stream_counted(Queue& queue) {
+    queue.left -= std::min(queue.left, mark(offset_mark()).value_or(0));
+    queue.reason = refusal();
+    if (visit_->stage == Stage::moving) queue.is_counted = visit_->received == 0 && relay().empty();
+    move(UINT64_MAX);
+  }
+
+  void on_counted(const amqp::QueueDeclareOk& there) {
+    Queue& queue = visited();
+    // Only Warren rejects an old message that would displace a newer one, and trying may count as a delivery.
+    const bool may_try = !is_outbound() && (visit_->may_requeue || there.message_count <= queue.moved);
+    const bool needs_room = queue.waits_for_room || (!may_try && visit_->stage == Stage::counting);
+    if (needs_room && there.message_count != 0 && visit_->is_limited) {
+      queue.waits_for_room = true;
+      queue.reason = kFullReason;
+    } else if (queue.consumers != 0 && (there.consumer_count == 0 || there.message_count != 0)) {
+      queue.reason = "consumers at the source are served first";
+    } else {
+      queue.waits_for_room = false;
+      return move(queue.consumers == 0 ? queue.left : std::min(queue.left, kSharedPrefetch));
+    }
+    end_visit();
+  }
+
+  // ---- moving ----
+
+  void move(std::uint64_t expected) {
+    Visit& visit = *visit_;
+    visit.expected = expected;
+    if (visit.stage == Stage::counting) return subscribe();
+    const bool is_silent = std::exchange(visit.received, 0) == 0 && relay().empty();
+    const bool may_resume = !is_outbound() || !visit.is_limited;
+    const bool must_yield =
+        may_resume && now() > visit.began_at + kLongestVisit_ms && !due_.empty() && due_.begin()->first <= now();
+    if (is_silent || must_yield) return end_visit();
+    visit.count_at = now() + kRecountEach_ms;
+  }
+
+  void prepare_destination(Then then) override {
+    // See LinkRole::migration.
+    if (visit_ && !is_outbound())
+      destination().call(kDataChannel, amqp::QueueDeclare{.queue = visit_->name, .passive = true});
+    then();
+  }
+
+  void subscribe() {
+    visit_->stage = Stage::moving;
+    Address address = is_outbound() ? Address{"", visit_->name} : Address{.carries_redelivered = true};
+    address.keeps_order = visit_->is_stream;
+    relay().set_address(std::move(address));
+    prepare_destination([] {});
+    const auto plan_count = [this] { visit_->count_at = now() + kRecountEach_ms; };
+    if (visit_->uses_get) return plan_count();
+    amqp::Table arguments{{{"x-priority", -1}}};
+    if (visit_->is_stream)
+      arguments = {{{std::string(kStreamOffset), static_cast<std::int64_t>(mark(offset_mark()).value_or(0))}}};
+    consume({.queue = visit_->name, .consumer_tag = "warren-migration", .arguments = std::move(arguments)},
+            visited().consumers == 0 ? UINT16_MAX : kSharedPrefetch, plan_count,
+            [this](const amqp::ChannelClose& error) { on_error(error); });
+  }
+
+  void get() {
+    visit_->is_getting = true;
+    source().call(kDataChannel, amqp::BasicGet{.queue = visit_->name}, [this](const Received& reply) {
+      const auto* got = reply.as<amqp::BasicGetOk>();
+      if (got == nullptr) return end_visit();
+      visit_->is_getting = false;
+      forward({reply.message, got->delivery_tag, got->redelivered});
+    });
+  }
+
+  void forward(Delivered delivered) override {
+    if (!visit_) return fail("the source has delivered a message without a consumer");
+    ++visit_->received;
+    if (!visit_->is_stream && !is_outbound()) return relay().add(std::move(delivered));
+    amqp::Properties properties = properties_of(delivered);
+    if (visit_->is_stream) {
+      const amqp::Value* header = properties.headers.find(kStreamOffset);
+      // Warren leaves the header out if the frame has no room for it.
+      std::optional<std::uint64_t> offset =
+          visit_->offsets.empty() ? mark(offset_mark()) : visit_->offsets.back().second + 1;
+      if (header != nullptr) offset = amqp::as_integer(*header);
+      if (!offset) return fail("queue '" + visit_->name + "' is a stream here, but not at the source");
+      visit_->offsets.push_back({delivered.tag, *offset});
+      // It is a copy of a message that the destination has.
+      const bool has_copied_back =
+          mark((is_outbound() ? "from " : "to ") + std::to_string(visit_->id.value)).has_value();
+      if (has_copied_back && properties.headers.find(kSourceOffset) != nullptr) return relay().skip(delivered.tag);
+      properties.headers.erase(kStreamOffset);
+      properties.headers.set(kSourceOffset, static_cast<std::int64_t>(*offset));
+    }
+    if (is_outbound()) adapt_to_publish(delivered, properties);
+    set_properties(delivered, std::move(properties));
+    relay().add(std::move(delivered));
+  }
+
+  // Keeps in headers what an ordinary publish cannot carry.
+  void adapt_to_publish(const Delivered& delivered, amqp::Properties& properties) {
+    keep_original_route(*delivered.message, properties.headers);
+    if (delivered.redelivered) properties.headers.set("x-redelivered", true);
+    if (!properties.user_id || properties.user_id == destination().uri().user || migration_.may_impersonate) return;
+    properties.headers.set("x-original-user-id", std::string_view(*properties.user_id));
+    properties.user_id.reset();
+  }
+
+  void on_confirmed(std::uint64_t messages) override {
+    if (!visit_) return;
+    visited().held = relay().size();
+    visited().moved += messages;
+    if (messages != 0) visited().pause_ms = kShortestVisitPause_ms;
+    std::optional<std::uint64_t> last;
+    while (!visit_->offsets.empty() && visit_->offsets.front().first <= relay().acked_tag())
+      last = visit_->offsets.pop_front().second;
+    if (last) set_mark(offset_mark(), *last + 1);
+  }
+
+  // ---- the end of a visit ----
+
+  void on_error(const amqp::ChannelClose& error) {
+    visit_->error = error.reply_text;
+    end_visit();
+  }
+
+  void end_visit() {
+    visit_->stage = Stage::ending;
+    cancel();
+  }
+
+  bool is_full() { return visit_->is_limited && relay().is_nacked(); }
+  std::string refusal() { return is_full() ? std::string(kFullReason) : relay().refusal(); }
+
+  // Returns refused messages to the source, if that cannot lose them.
+  void give_back() {
+    Queue& queue = visited();
+    queue.waits_for_room = is_full();
+    if (!visit_->may_requeue && queues_.contains(visit_->id)) {
+      for (auto& [id, other] : queues_) other.reason = "it waits behind a refused message of '" + visit_->name + "'";
+      queue.reason = refusal();
+      visit_->give_back_at = now() + kGiveBackAfter_ms;
+      return;
+    }
+    queue.left += std::exchange(queue.held, 0);
+    visit_->error = refusal();
+    end_visit();
+    close_visit();
+  }
+
+  void continue_visit() {
+    Visit& visit = *visit_;
+    if (visit.stage == Stage::closing) return;
+    visit.give_back_at = relay().refusal().empty() ? kNever : std::min(visit.give_back_at, now() + kGiveBackAfter_ms);
+    if (visit.give_back_at <= now() && !relay().has_unconfirmed()) give_back();
+    if (visit.stage == Stage::ending && relay().empty() && !source().has_calls()) return close_visit();
+    if (visit.stage != Stage::moving) return;
+    if (visit.count_at != kNever && (visit.count_at <= now() || visit.received >= visit.expected)) count();
+    if (visit.uses_get && !visit.is_getting && relay().size() < migration_.prefetch) get();
+  }
+
+  // The end of the channel returns what the source has still assigned to the consumer.
+  void close_visit() {
+    visit_->stage = Stage::closing;
+    relay().reset_source();
+    source().close_channel([this] {
+      Queue& queue = visited();
+      Instant longest_ms = std::max<Instant>(kIdleVisitPause_ms, kPausePerQueue_ms * std::ssize(queues_));
+      if (!visit_->error.empty()) {
+        queue.reason = visit_->error;
+        queue.pause_ms = std::max(queue.pause_ms, kIdleVisitPause_ms / 2);
+        longest_ms = std::max(longest_ms, kErrorPauseMax_ms);
+      }
+      queue.pause_ms = std::min(2 * queue.pause_ms, longest_ms);
+      due_.emplace(now() + (queue.left != 0 && queue.reason.empty() && queue.consumers == 0 ? 1 : queue.pause_ms),
+                   visit_->id);
+      visit_.reset();
+    });
+  }
+
+  const MigrationDefinition& migration_ = std::get<MigrationDefinition>(plan().definition);
+  std::map<QueueId, Queue> queues_;
+  Queue dropped_;
+  std::set<std::pair<Instant, QueueId>> due_;  // has all of queues_ except the visited one
+  std::optional<Visit> visit_;
+  std::uint64_t visits_ = 0;
+};
+
+}  // namespace
+
+bool has_length_limit(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const broker::PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
+  const broker::QueueSettings settings = broker::settings_of(queue, policy ? &policy->settings : nullptr);
+  return queue.type != broker::QueueType::stream && (settings.max_length || settings.max_length_bytes);
+}
+
+std::unique_ptr<Link> make_migration_link(Plan plan, std::uint32_t number, Environment& environment) {
+  return std::make_unique<MigrationLink>(std::move(plan), number, environment);
+}
+
+}  // namespace warren::shovel

@@ -1,0 +1,141 @@
+// A shovel: consumes one queue, and publishes where its definition says.
+#include <algorithm>
+#include <utility>
+
+#include "manage/protocol/amqp_values.hpp"
+#include "shovel/links/headers.hpp"
+#include "shovel/links/links.hpp"
+
+namespace warren::shovel {
+namespace {
+
+// The marks of a shovel that deletes itself.
+constexpr const char* kRemainingMark = "remaining";
+constexpr const char* kStartedMark = "started";  // seconds since 1970
+constexpr Instant kEmptyCheck_ms = 2000;
+
+class ShovelLink final : public Link {
+ public:
+  ShovelLink(Plan plan, std::uint32_t number, Environment& environment) : Link(std::move(plan), number, environment) {
+    remaining_ = mark(kRemainingMark);
+    if (!remaining_) remaining_ = shovel_.delete_after;
+    if (!shovel_.delete_after_s) return;
+    if (!mark(kStartedMark)) set_mark(kStartedMark, static_cast<std::uint64_t>(environment.now.wall_s));
+    finish_at(
+        to_instant((static_cast<WallSeconds>(*mark(kStartedMark)) + *shovel_.delete_after_s) * 1000, environment.now));
+  }
+
+ private:
+  void start() override {
+    const ShovelEnd& to = shovel_.destination;
+    relay().set_address(to.queue ? Address{"", to.queue} : Address{to.exchange, to.key});
+    check_at_ = kNever;
+    prepare_destination([this] { prepare_source(); });
+  }
+
+  static amqp::QueueDeclare declaration_of(const ShovelEnd& end) {
+    return {.queue = *end.queue, .passive = end.is_predeclared, .durable = true, .arguments = end.queue_arguments};
+  }
+
+  void prepare_destination(Then then) override {
+    const ShovelEnd& to = shovel_.destination;
+    if (to.queue) return ensure_queue(destination(), declaration_of(to), [then](std::uint32_t) { then(); });
+    if (to.exchange.value_or("").empty()) return then();
+    destination().call(kControlChannel,
+                       amqp::ExchangeDeclare{.exchange = *to.exchange, .type = "direct", .passive = true},
+                       [then](const Received&) { then(); });
+  }
+
+  void prepare_source() {
+    if (shovel_.source.queue) {
+      queue_ = *shovel_.source.queue;
+      return ensure_queue(source(), declaration_of(shovel_.source), [this](std::uint32_t ready) { subscribe(ready); });
+    }
+    source().call(kControlChannel, amqp::QueueDeclare{.exclusive = true}, [this](const Received& reply) {
+      queue_ = reply.as<amqp::QueueDeclareOk>()->queue;
+      const std::string key = shovel_.source.key.value_or("");
+      source().call(kControlChannel,
+                    amqp::QueueBind{.queue = queue_, .exchange = *shovel_.source.exchange, .routing_key = key},
+                    [this](const Received&) { subscribe(0); });
+    });
+  }
+
+  void subscribe(std::uint32_t ready) {
+    if (shovel_.deletes_after_queue_length) {
+      if (!remaining_) set_mark(kRemainingMark, remaining_.emplace(ready));
+      check_at_ = now() + kEmptyCheck_ms;
+    }
+    wanted_ = remaining_.value_or(UINT64_MAX);
+    if (wanted_ == 0) return;
+    const std::string tag = shovel_.consumer_tag.empty() ? "shovel-" + plan().key.name : shovel_.consumer_tag;
+    consume({.queue = queue_, .consumer_tag = tag, .arguments = shovel_.consumer_arguments}, wanted_,
+            [this] { set_running(); });
+  }
+
+  void forward(Delivered delivered) override {
+    if (wanted_ == 0) return;  // it returns to the queue when the connection closes
+    if (--wanted_ == 0) cancel();
+    const bool has_copies = shovel_.destination.queue && find_header(delivered, "CC");
+    if (has_copies || shovel_.adds_forward_headers || shovel_.adds_timestamp || !shovel_.properties.empty()) {
+      amqp::Properties properties = properties_of(delivered);
+      manage::overwrite_properties(shovel_.properties, properties);
+      if (has_copies) rename_carbon_copies(properties.headers);
+      if (shovel_.adds_forward_headers) prepend_hop(properties.headers, "x-shovelled", forward_header());
+      if (shovel_.adds_timestamp) properties.headers.set("x-shovelled-timestamp", environment().now.wall_s);
+      set_properties(delivered, std::move(properties));
+    }
+    relay().add(std::move(delivered));
+  }
+
+  amqp::Table forward_header() {
+    amqp::Table header{{{"shovelled-by", environment().cluster_name()}, {"shovel-type", "dynamic"}}};
+    const auto add = [&header](const std::string& name, const std::optional<std::string>& text) {
+      if (text) header.set(name, std::string_view(*text));
+    };
+    const auto add_end = [&add](const std::string& side, const ShovelEnd& end, const Client& client) {
+      add(side + "-uri", client.uri().shown);
+      add(side + "-queue", end.queue);
+      add(side + "-exchange", end.exchange);
+      add(side + "-exchange-key", end.key);
+    };
+    add("shovel-name", plan().key.name);
+    add("shovel-vhost", plan().key.vhost);
+    add_end("src", shovel_.source, source());
+    add_end("dest", shovel_.destination, destination());
+    return header;
+  }
+
+  void on_confirmed(std::uint64_t messages) override {
+    if (remaining_ && messages != 0) set_mark(kRemainingMark, *remaining_ -= messages);
+  }
+
+  // The queue may end before the count: other consumers take messages, and the mark of a node that died is behind.
+  Instant poll() override {
+    if (remaining_ == 0u) finish();
+    if (now() < check_at_) return check_at_;
+    source().call(kControlChannel, amqp::QueueDeclare{.queue = queue_, .passive = true}, [this](const Received& reply) {
+      const auto* counts = reply.as<amqp::QueueDeclareOk>();
+      const bool is_idle = std::exchange(wanted_at_check_, wanted_) == wanted_ && relay().empty();
+      // A second consumer may be a former connection, whose messages will return.
+      if (is_idle && counts->message_count == 0 && counts->consumer_count == 1) finish();
+      check_at_ = now() + kEmptyCheck_ms;
+    });
+    return check_at_ = kNever;
+  }
+
+  const ShovelDefinition& shovel_ = std::get<ShovelDefinition>(plan().definition);
+  std::string queue_;  // the source
+  std::optional<std::uint64_t>
+      remaining_;             // confirms until the shovel deletes itself; none: no limit, or not counted yet
+  std::uint64_t wanted_ = 0;  // further deliveries on this connection
+  std::uint64_t wanted_at_check_ = 0;
+  Instant check_at_ = kNever;
+};
+
+}  // namespace
+
+std::unique_ptr<Link> make_shovel_link(Plan plan, std::uint32_t number, Environment& environment) {
+  return std::make_unique<ShovelLink>(std::move(plan), number, environment);
+}
+
+}  // namespace warren::shovel

@@ -1,0 +1,54 @@
+// The bindings that an upstream needs for those of a federated exchange, and the changes that it has not got yet.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+
+namespace warren::shovel {
+
+class UpstreamBindings {
+ public:
+  struct Path {
+    amqp::Table downstream;  // its entry in x-bound-from, without "hops"
+    std::string upstream_cluster;
+    std::string upstream_vhost;
+    std::int64_t max_hops = 1;
+  };
+  struct Change {
+    bool binds = true;
+    std::string key;
+    amqp::Table arguments;
+  };
+
+  explicit UpstreamBindings(Path path) : path_(std::move(path)) {}
+
+  // Reads a limited number of new bindings. Returns false if there are more.
+  bool update(const broker::Exchange& exchange);
+  // None: the upstream has been given all that was read.
+  std::optional<Change> take_change();
+
+ private:
+  using Distinct = std::pair<std::string, std::string>;  // key and encoded arguments
+  using Counts = std::map<Distinct, std::size_t>;
+  struct Known {
+    std::uint64_t number = 0;  // of the binding in the catalog
+    Counts::iterator wanted;   // the end: it does not travel further
+  };
+
+  Counts::iterator add(const broker::BindingDefinition& binding);
+  void remove(Counts::iterator wanted);
+
+  Path path_;
+  std::vector<Known> known_;  // ascending
+  Counts counts_;             // of the known bindings; none is zero
+  std::set<Distinct> to_bind_;
+  std::set<Distinct> to_unbind_;
+};
+
+}  // namespace warren::shovel

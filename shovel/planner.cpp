@@ -1,0 +1,226 @@
+#include "shovel/planner.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hash.hpp"
+#include "base/regex.hpp"
+#include "shovel/links/links.hpp"
+
+namespace warren::shovel {
+namespace {
+
+using broker::ParameterDefinition;
+using manage::JsonMap;
+using manage::JsonValue;
+
+constexpr std::uint64_t kObjectUnits = 10;
+constexpr std::uint64_t kPlanUnits = 500;
+constexpr std::int64_t kUpstreamSearchUnitsMax = 1000;
+constexpr std::uint64_t kMigrationParts = 8;
+constexpr std::size_t kMigrationPartsMax = 64;
+constexpr const char* kUncheckedReason = "it was stored by a version of Warren that did not run it; set it again";
+
+JsonValue value_of(const ParameterDefinition& parameter) {
+  WorkBudget::spend_from_all(parameter.value.size());
+  Result<JsonValue, std::string> value = manage::read_json(parameter.value);
+  return value ? std::move(*value) : JsonValue();
+}
+
+template <class Definition>
+void define(Plan& plan, const ParameterDefinition& parameter, Result<Definition, std::string> definition) {
+  plan.parameter_id = parameter.id;
+  plan.version = broker::hash_text(parameter.value, plan.version ^ parameter.id);
+  if (parameter.id != 0 && definition)
+    plan.definition = std::move(*definition);
+  else
+    plan.definition = parameter.id == 0 ? kUncheckedReason : definition.error();
+}
+
+template <class Item>
+Item take_last(std::vector<Item>& items) {
+  Item last = std::move(items.back());
+  items.pop_back();
+  return last;
+}
+
+}  // namespace
+
+Planner::Planner(const broker::Catalog& catalog, std::vector<NodeId> nodes, std::function<void(Plan)> on_plan)
+    : catalog_(catalog), nodes_(std::move(nodes)), on_plan_(std::move(on_plan)) {
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    WorkBudget::spend_from_all(kObjectUnits);
+    if (!catalog.parameters(vhost.id).empty()) vhosts_.push_back(vhost.id);
+  });
+}
+
+bool Planner::step(const WorkBudget& work) {
+  for (; !work.spent(); WorkBudget::spend_from_all(kObjectUnits)) {
+    if (!shovels_.empty())
+      plan_shovel(take_last(shovels_));
+    else if (!exchanges_.empty())
+      plan_exchange(take_last(exchanges_));
+    else if (!queues_.empty())
+      plan_queue(take_last(queues_));
+    else if (!migrations_.empty())
+      plan_migration(take_last(migrations_));
+    else if (!vhosts_.empty())
+      enter_vhost(take_last(vhosts_));
+    else
+      return true;
+  }
+  return false;
+}
+
+const ParameterDefinition* Planner::parameter(std::string_view component, std::string_view name) const {
+  return broker::find_parameter(catalog_.parameters(vhost_), component, name);
+}
+
+std::vector<std::string> Planner::names_of(std::string_view component) const {
+  const broker::Parameters& all = catalog_.parameters(vhost_);
+  std::vector<std::string> names;
+  for (auto at = all.lower_bound({std::string(component), {}}); at != all.end() && at->second.component == component;
+       ++at)
+    names.push_back(at->second.name);
+  WorkBudget::spend_from_all(kObjectUnits * names.size());
+  return names;
+}
+
+void Planner::enter_vhost(VhostId id) {
+  if (catalog_.vhost(id) == nullptr) return;
+  vhost_ = id;
+  vhost_name_ = catalog_.vhost(id)->name;
+  links_ = 0;
+  parts_.clear();
+  shovels_ = names_of(kShovelComponent);
+  migrations_ = names_of(kMigrationComponent);
+  std::erase_if(migrations_, [this](const std::string& name) {
+    const auto migration = read_migration(value_of(*parameter(kMigrationComponent, name)), vhost_name_);
+    return !migration || migration->direction == MigrationDefinition::Direction::finished;
+  });
+  const bool has_upstreams = !names_of(kUpstreamComponent).empty();
+  if (!has_upstreams && migrations_.empty()) return;
+  catalog_.for_each_exchange(id, [this](const broker::Exchange& one) { exchanges_.push_back(one.definition.id); });
+  catalog_.for_each_queue(id, [this](const broker::QueueDefinition& one) { queues_.push_back(one.ref.id); });
+  std::ranges::sort(queues_, std::greater());
+}
+
+// Rendezvous hashing (Thaler and Ravishankar, 1996): the end of a node moves only its own links.
+void Planner::place(Plan plan) {
+  WorkBudget::spend_from_all(kPlanUnits);
+  plan.key.vhost = vhost_name_;
+  const bool is_federation = plan.key.kind == LinkKind::exchange || plan.key.kind == LinkKind::queue;
+  if (is_federation && ++links_ > kLinksPerVhostMax)
+    plan.definition =
+        fmt::format("a vhost has at most {} federation links; further ones are not listed", kLinksPerVhostMax);
+  if (std::ranges::count(nodes_, plan.node) == 0) {
+    const auto weight = [hash = hash_of(plan.key)](NodeId node) { return broker::hash_number(hash ^ node.value); };
+    plan.node = nodes_.empty() ? NodeId() : *std::ranges::max_element(nodes_, {}, weight);
+  }
+  on_plan_(std::move(plan));
+}
+
+void Planner::plan_shovel(const std::string& name) {
+  const ParameterDefinition* found = parameter(kShovelComponent, name);
+  if (found == nullptr) return;
+  Plan plan{.key = {.kind = LinkKind::shovel, .name = name}};
+  define(plan, *found, read_shovel(value_of(*found), found->author));
+  const auto* shovel = std::get_if<ShovelDefinition>(&plan.definition);
+  if (shovel != nullptr && shovel->source.queue && shovel->sources.front().is_local())
+    if (const broker::VhostDefinition* vhost = catalog_.find_vhost(shovel->sources.front().vhost))
+      if (const broker::QueueDefinition* queue = catalog_.find_queue(vhost->id, *shovel->source.queue))
+        plan.node = queue->owner;
+  place(std::move(plan));
+}
+
+void Planner::plan_exchange(ExchangeId id) {
+  const broker::Exchange* exchange = catalog_.exchange(id);
+  if (exchange == nullptr || exchange->is_default() || exchange->definition.internal) return;
+  // Another generation numbers its bindings differently.
+  const std::vector<std::uint64_t>& generations = catalog_.counters().generations.ids;
+  const std::uint64_t version =
+      broker::hash_text(catalog_.cluster_name(), id.value ^ (generations.empty() ? 0 : generations.back()));
+  plan_federation({.key = {.kind = LinkKind::exchange, .name = exchange->definition.name}, .version = version},
+                  catalog_.policy_of(*exchange).get());
+}
+
+void Planner::plan_queue(QueueId id) {
+  const broker::QueueDefinition* queue = catalog_.queue(id);
+  if (queue == nullptr || queue->exclusive() || queue->name.starts_with("amq.")) return;
+  if (!migrations_.empty()) {
+    // The messages of a full quorum queue are not requeued, so it would hold up the other queues of its part.
+    const bool is_alone =
+        queue->has_members() && parts_.size() < kMigrationPartsMax && has_length_limit(catalog_, *queue);
+    parts_[is_alone ? "queue " + queue->name : std::to_string(id.value % kMigrationParts)].push_back(id);
+  }
+  if (queue->type != broker::QueueType::stream && queue->arguments.find("x-internal-purpose") == nullptr)
+    plan_federation({.key = {.kind = LinkKind::queue, .name = queue->name}, .node = queue->owner},
+                    catalog_.policy_of(id).get());
+}
+
+void Planner::plan_migration(const std::string& name) {
+  const ParameterDefinition* found = parameter(kMigrationComponent, name);
+  if (found == nullptr) return;
+  Plan plan{.key = {.kind = LinkKind::migration, .name = name}};
+  define(plan, *found, read_migration(value_of(*found), vhost_name_));
+  const auto* migration = std::get_if<MigrationDefinition>(&plan.definition);
+  if (migration == nullptr || migration->direction == MigrationDefinition::Direction::finished) return;
+  if (const broker::NodeDefinition* node = catalog_.find_node(migration->node)) plan.node = node->id;
+  for (const auto& [part, queues] : parts_) {
+    plan.key.source = part;
+    plan.queues = queues;
+    place(plan);
+  }
+}
+
+void Planner::plan_federation(const Plan& object, const broker::EffectivePolicy* policy) {
+  const auto text_of = [policy](std::string_view key) {
+    const amqp::Value* value = policy == nullptr ? nullptr : policy->settings.find(key);
+    return value == nullptr ? nullptr : value->text();
+  };
+  const std::string* set_name = text_of("federation-upstream-set");
+  const std::string* pattern = text_of("federation-upstream-pattern");
+  const ParameterDefinition* set = nullptr;
+  JsonValue entries;
+  if (const std::string* name = text_of("federation-upstream")) {
+    entries.emplace_array().emplace_back(JsonMap{{"upstream", *name}});
+  } else if (pattern != nullptr || (set_name != nullptr && *set_name == "all")) {
+    const Result<Regex, std::string> wanted = Regex::compile(pattern == nullptr ? "" : *pattern);
+    manage::JsonList& list = entries.emplace_array();
+    for (const std::string& one : names_of(kUpstreamComponent))
+      if (wanted && wanted->matches(one, kUpstreamSearchUnitsMax)) list.emplace_back(JsonMap{{"upstream", one}});
+  } else if (set_name != nullptr && (set = parameter(kUpstreamSetComponent, *set_name)) != nullptr) {
+    entries = value_of(*set);
+  }
+  if (!entries.is_array() || links_ > kLinksPerVhostMax) return;
+  for (std::size_t count = 0; const JsonValue& entry : entries.get_array()) {
+    if (++count > kUpstreamsPerObjectMax)
+      return place({.key = object.key,
+                    .definition = fmt::format("only the first {} upstreams are used", kUpstreamsPerObjectMax)});
+    if (entry.is_object()) plan_upstream(object, entry.get_object(), set);
+  }
+}
+
+void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefinition* set) {
+  plan.key.upstream = manage::text_of(entry, "upstream");
+  const ParameterDefinition* found = parameter(kUpstreamComponent, plan.key.upstream);
+  if (found == nullptr) return;
+  JsonValue value = value_of(*found);
+  // Each user who has a part in the definition must be allowed to read the source.
+  const bool is_set_restricted = entry.size() > 1 && has_restricted_author(*set, catalog_);
+  const ParameterDefinition& decisive = is_set_restricted || (entry.size() > 1 && set->id == 0) ? *set : *found;
+  if (value.is_object()) value = with_overrides(std::move(value.get_object()), entry);
+  plan.version = broker::hash_text(manage::to_json(value), plan.version);
+  define(plan, decisive, read_upstream(value, vhost_name_, decisive.author));
+  if (found->id == 0) plan.definition = kUncheckedReason;
+  if (is_set_restricted && has_restricted_author(*found, catalog_) && set->author != found->author)
+    plan.definition = "an upstream and the set that overrides its keys need the same author, or an administrator";
+  if (const auto* upstream = std::get_if<Upstream>(&plan.definition))
+    plan.key.source = plan.key.kind == LinkKind::queue ? upstream->queue : upstream->exchange;
+  if (plan.key.source.empty()) plan.key.source = plan.key.name;
+  place(std::move(plan));
+}
+
+}  // namespace warren::shovel

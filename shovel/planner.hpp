@@ -1,0 +1,57 @@
+// Finds all links that the catalog asks for, in steps, and chooses a node for each. Equal catalogs give equal plans.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "base/work_budget.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "shovel/plan.hpp"
+
+namespace warren::shovel {
+
+// One pass over the catalog, which may change between the steps.
+class Planner {
+ public:
+  static constexpr std::size_t kLinksPerVhostMax = 20'000;
+  static constexpr std::size_t kUpstreamsPerObjectMax = 100;
+
+  // `nodes` can run links. Requires: the catalog outlives the planner.
+  Planner(const broker::Catalog& catalog, std::vector<NodeId> nodes, std::function<void(Plan)> on_plan);
+
+  // Returns true when the pass is complete. Its work counts against all budgets of the thread.
+  bool step(const WorkBudget& work);
+
+ private:
+  const broker::ParameterDefinition* parameter(std::string_view component, std::string_view name) const;
+  std::vector<std::string> names_of(std::string_view component) const;
+  void enter_vhost(VhostId id);
+  void plan_shovel(const std::string& name);
+  void plan_exchange(ExchangeId id);
+  void plan_queue(QueueId id);
+  void plan_migration(const std::string& name);
+  // `object`: has the kind, name, version and preferred node.
+  void plan_federation(const Plan& object, const broker::EffectivePolicy* policy);
+  // `set`: the parameter that has `entry`; null: none.
+  void plan_upstream(Plan plan, const manage::JsonMap& entry, const broker::ParameterDefinition* set);
+  // Keeps the node of the plan if that can run it.
+  void place(Plan plan);
+
+  const broker::Catalog& catalog_;
+  const std::vector<NodeId> nodes_;
+  const std::function<void(Plan)> on_plan_;
+  std::vector<VhostId> vhosts_;  // not entered yet
+
+  // The vhost that is being visited, and what is left of it.
+  VhostId vhost_;
+  std::string vhost_name_;
+  std::size_t links_ = 0;
+  std::vector<std::string> shovels_;
+  std::vector<ExchangeId> exchanges_;
+  std::vector<QueueId> queues_;  // descending
+  std::vector<std::string> migrations_;
+  std::map<std::string, std::vector<QueueId>> parts_;  // of each of these
+};
+
+}  // namespace warren::shovel

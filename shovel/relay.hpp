@@ -1,0 +1,114 @@
+// The messages between a source and a destination: publishes them, acks them at the source, and repeats refused ones.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/ring.hpp"
+#include "shovel/client.hpp"
+#include "shovel/definitions/definitions.hpp"
+
+namespace warren::shovel {
+
+struct Delivered {
+  broker::MessageRef message;
+  std::uint64_t tag = 0;
+  bool redelivered = false;
+  std::string new_properties = {};  // encoded; empty: they stay as they are
+
+  std::string_view properties() const { return new_properties.empty() ? message->properties() : new_properties; }
+};
+
+// Where messages are published. None stands for the message's own.
+struct Address {
+  std::optional<std::string> exchange = {};
+  std::optional<std::string> key = {};
+  bool is_mandatory = true;
+  bool carries_redelivered = false;  // see broker::session::kRedeliveredTicket
+  bool keeps_order = false;          // no message passes a refused one
+};
+
+// A refused message stays unacked at the source, and is published again from here: each requeue would count towards a
+// delivery limit. After a nack all messages wait. One that is returned, or closes the channel, lets later ones pass.
+class Relay {
+ public:
+  // Requires: the references outlive the relay, and it alone publishes and acks on the data channels.
+  Relay(Client& source, Client& destination, const LinkSettings& settings, const Now& now)
+      : source_(source), destination_(destination), settings_(settings), now_(now) {}
+
+  // Requires: empty().
+  void set_address(Address address) { address_ = std::move(address); }
+  void add(Delivered delivered);
+  // Acks a delivery without publishing it.
+  void skip(std::uint64_t tag);
+  // An event of the destination's data channel.
+  void on_event(const Received& event);
+  // Publishes what the destination can take, and sends the acks. Returns the messages confirmed since the last call.
+  std::uint64_t flush();
+  // Drops all messages, because the source's channel closes. Requires: !has_unconfirmed().
+  void reset_source();
+
+  // When a pause ends. The caller then calls begin_retry(), declares what the destination needs, and calls retry().
+  Instant retry_at() const { return retry_at_; }
+  void begin_retry();
+  void retry();
+
+  std::size_t size() const { return unsent_.size() + sent_.size() + nacked_.size() + parked_.size(); }
+  bool empty() const { return size() == 0; }
+  std::size_t bytes() const { return bytes_; }
+  bool has_unconfirmed() const { return !sent_.empty(); }
+  // All deliveries up to this tag are acked.
+  std::uint64_t acked_tag() const { return acked_tag_; }
+  // Why messages wait; empty: none was refused.
+  const std::string& refusal() const { return refusal_; }
+  bool is_nacked() const { return refusal_ == kNackRefusal; }
+
+ private:
+  enum class Answer : std::uint8_t { none, ack, nack };
+  struct Held : Delivered {
+    Answer answer = Answer::none;
+    bool is_returned = false;
+    bool is_sent_alone = false;  // it may be the cause of a refusal that names no message
+    bool is_acked = false;       // at the source
+  };
+
+  static constexpr std::string_view kNackRefusal =
+      "the destination rejects messages (nack): a queue is full or unavailable";
+  static constexpr std::size_t kWindowMax = 2048;
+  static constexpr Instant kFirstPause_ms = 20;
+
+  amqp::BasicPublish method_for(const Held& held) const;
+  bool has_next() const { return !unsent_.empty() && (parked_.empty() || !address_.keeps_order); }
+  void publish_next();
+  void on_answer(std::uint64_t sequence, bool is_multiple, Answer answer);
+  void on_returned(const broker::Message& message);
+  void on_channel_closed();
+  void settle(Held held);
+  void ack(std::uint64_t tag);
+  void plan_retry();
+
+  Client& source_;
+  Client& destination_;
+  const LinkSettings& settings_;
+  const Now& now_;
+  Address address_;
+  Ring<Held> unsent_;
+  Ring<Held> sent_;    // with consecutive sequence numbers; the first one has no answer
+  Ring<Held> nacked_;  // only while is_paused_
+  Ring<Held> parked_;
+  std::size_t bytes_ = 0;             // of these four
+  std::uint64_t first_sequence_ = 0;  // of sent_; 0: the channel is not in confirm mode
+  std::size_t window_ = kWindowMax;   // limits sent_; grows from 1 after a pause
+  std::uint64_t confirmed_ = 0;       // since flush()
+  std::uint64_t last_tag_ = 0;
+  std::uint64_t acked_tag_ = 0;
+  bool is_ack_due_ = false;  // for all up to acked_tag_
+  bool is_paused_ = false;
+  bool is_retrying_ = false;  // between begin_retry() and retry()
+  Instant pause_ms_ = kFirstPause_ms;
+  Instant retry_at_ = kNever;
+  std::string refusal_;
+};
+
+}  // namespace warren::shovel

@@ -1,0 +1,85 @@
+#include "shovel/client.hpp"
+
+#include <doctest/doctest.h>
+
+#include "amqp/frame_writer.hpp"
+#include "amqp/properties.hpp"
+#include "base/rng.hpp"
+#include "shovel/relay.hpp"
+
+namespace warren::shovel {
+namespace {
+
+struct OpenClient {
+  OpenClient() {
+    receive(0, amqp::ConnectionStart{});
+    receive(0, amqp::ConnectionTune{.frame_max = 4096});
+    receive(0, amqp::ConnectionOpenOk{});
+    client.call(kDataChannel, amqp::BasicQos{});
+    receive(kDataChannel, amqp::ChannelOpenOk{});
+    client.take_output({});
+  }
+  void receive(ChannelNumber channel, const amqp::Method& method) {
+    ByteBuffer frame;
+    amqp::append_method_frame(frame, channel, method);
+    client.on_bytes(frame.view());
+  }
+
+  Now now;
+  LinkSettings settings;
+  Client client{*read_uri("amqp://host", "/"), "name", now, [this](const Received& event) { relay.on_event(event); }};
+  Relay relay{client, client, settings, now};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(OpenClient, "a large body leaves in parts, and later methods wait for its end") {
+  client.publish({}, amqp::kNoProperties,
+                 broker::make_message({}, {}, {}, std::string(3 * Client::kWriteBytes, 'x'), {}));
+  client.send(amqp::BasicCancel{"later"});
+  for (const bool is_last : {false, false, true}) {
+    CHECK_FALSE(client.can_publish());
+    CHECK((client.take_output({}).view().find("later") != std::string_view::npos) == is_last);
+  }
+  CHECK(client.can_publish());
+}
+
+TEST_CASE_FIXTURE(OpenClient, "a call times out although the broker sends heartbeats") {
+  for (; client.failure() == nullptr; client.tick()) {
+    now.instant_ms += 1000;
+    client.on_bytes(amqp::kHeartbeatFrame);
+  }
+  CHECK(now.instant_ms == Client::kReplyTimeout_ms);
+}
+
+TEST_CASE_FIXTURE(OpenClient, "silence is no failure while the socket is not read") {
+  client.set_reading(false);
+  now.instant_ms = 10 * Client::kReplyTimeout_ms;
+  client.tick();
+  client.set_reading(true);
+  client.tick();
+  CHECK(client.is_open());
+}
+
+TEST_CASE("damaged input leaves a connection open, or ends it with a reason") {
+  ByteBuffer valid;
+  amqp::append_method_frame(valid, kDataChannel, amqp::BasicReturn{});
+  amqp::append_content_header_frame(valid, kDataChannel, 2, amqp::kNoProperties);
+  amqp::append_body_frame(valid, kDataChannel, "ab");
+  amqp::append_method_frame(valid, kDataChannel, amqp::BasicAck{1, true});
+  amqp::append_method_frame(valid, kDataChannel, amqp::ChannelClose{});
+  Rng rng(1);
+  for (int round = 0; round < 2000; ++round) {
+    OpenClient open;
+    open.relay.add({broker::make_message({}, {}, amqp::kNoProperties, "ab", {}), 1});
+    open.relay.flush();
+    std::string bytes(valid.view());
+    bytes[rng.below(bytes.size())] = static_cast<char>(rng.below(rng.one_in(2) ? 4 : 256));
+    const std::size_t split = rng.below(bytes.size());
+    open.client.on_bytes(bytes.substr(0, split));
+    open.client.on_bytes(bytes.substr(split));
+    REQUIRE((open.client.is_open() || !open.client.failure()->text.empty()));
+  }
+}
+
+}  // namespace warren::shovel

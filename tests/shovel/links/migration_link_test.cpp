@@ -1,0 +1,102 @@
+#include "tests/shovel/linked_brokers.hpp"
+
+namespace warren::shovel::testing {
+namespace {
+
+// `a` migrates the queue "q" from `b`.
+struct Migrating : LinkedBrokers {
+  void declare(const amqp::Table& arguments = {}) { a.declare("q", arguments), b.declare("q", arguments); }
+  void start(const std::string& direction = "from") {
+    a.set(kMigrationComponent, "b", R"({"uri":"amqp://b","is-warren":true,"direction":")" + direction + "\"}");
+    pass(4000);
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Migrating, "a migrated message keeps its route, its user and its flag, and is not routed again") {
+  declare();
+  a.declare("copy");
+  b.call(amqp::QueueBind{.queue = "q", .exchange = "amq.fanout"});
+  const std::string properties = encoded({.headers = {{{"CC", amqp::Array{"copy"}}}}, .user_id = "other"});
+  for (const char* body : {"1", "2"}) b.publish("amq.fanout", "key", body, properties);
+  b.call(amqp::BasicGet{.queue = "q"});
+  b.call(amqp::BasicRecover{true});
+  start();
+  REQUIRE(a.take("q") == "12");
+  CHECK(a.received[0].message->exchange() == "amq.fanout");
+  CHECK(a.received[0].message->routing_key() == "key");
+  CHECK(a.received[0].properties() == properties);
+  CHECK(a.received[0].redelivered);
+  CHECK_FALSE(a.received[1].redelivered);
+  CHECK(a.stats("copy").ready == 0);
+}
+
+TEST_CASE_FIXTURE(Migrating, "old messages enter a limited queue only when it has no newer ones") {
+  SUBCASE("classic") { declare({{{"x-max-length", 3}}}); }
+  SUBCASE("quorum") { declare({{{"x-max-length", 3}, {"x-queue-type", "quorum"}, {"x-delivery-limit", 0}}}); }
+  b.fill("q", "old");
+  a.fill("q", "N");
+  start();
+  a.fill("q", "EW");
+  CHECK(a.take("q") == "NEW");
+  pass(3000);
+  CHECK(a.take("q") == "old");
+}
+
+TEST_CASE_FIXTURE(Migrating,
+                  "the backlog of a busy consumer at the source moves only for a consumer at the destination") {
+  declare();
+  b.fill("q", "123");
+  b.call(amqp::BasicQos{.prefetch_count = 1});
+  b.call(amqp::BasicConsume{.queue = "q"});
+  start();
+  CHECK(b.stats("q").ready == 2);
+  a.call(amqp::BasicConsume{.queue = "q", .no_ack = true});
+  pass();
+  CHECK(a.bodies() == "23");
+}
+
+TEST_CASE_FIXTURE(Migrating, "an auto-delete queue survives its migration") {
+  for (Broker* one : {&a, &b}) one->call(amqp::QueueDeclare{.queue = "q", .auto_delete = true});
+  b.fill("q", "12");
+  start();
+  b.fill("q", "3");
+  pass();
+  CHECK(a.take("q") == "123");
+}
+
+TEST_CASE_FIXTURE(Migrating, "a stream is copied once, however often the direction changes") {
+  declare({{{"x-queue-type", "stream"}}});
+  b.fill("q", "12");
+  start();
+  a.fill("q", "3");
+  start("to");
+  b.fill("q", "4");
+  start();
+  CHECK(a.stats("q").ready == 4);
+  CHECK(b.stats("q").ready == 4);
+}
+
+TEST_CASE_FIXTURE(Migrating, "a backlog that cannot enter does not use up its delivery limit") {
+  declare({{{"x-max-length", 3}, {"x-queue-type", "quorum"}, {"x-delivery-limit", 0}}});
+  b.fill("q", "old");
+  a.fill("q", "N");
+  start();
+  b.cut();
+  pass();
+  CHECK(b.take("q") == "old");
+}
+
+TEST_CASE_FIXTURE(Migrating, "nothing in a stream passes a refused message") {
+  declare({{{"x-queue-type", "stream"}}});
+  const std::string text(131'030, 'x');
+  b.fill("q", "1");
+  b.publish("", "q", "L", encoded({.headers = {{{"h", std::string_view(text)}}}}));
+  b.fill("q", "2");
+  start();
+  CHECK(a.reports("frame_max"));
+  CHECK(a.stats("q").ready == 1);
+}
+
+}  // namespace warren::shovel::testing

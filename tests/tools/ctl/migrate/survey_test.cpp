@@ -1,0 +1,55 @@
+#include "tools/ctl/migrate/survey.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tools/ctl/migrate/brokers.hpp"
+#include "tools/ctl/migrate/progress.hpp"
+
+namespace warren::ctl {
+namespace {
+
+manage::JsonMap surveyed(std::string_view json) { return manage::read_json(json)->as_object(); }
+
+}  // namespace
+
+TEST_CASE("a resumed migration leaves the definitions alone that Warren has, even if they differ") {
+  const auto wanted = surveyed(R"({"users":[{"name":"a","tags":"x"},{"name":"b"}],"queues":[{"name":"amq.gen-1"}]})");
+  const auto missing = missing_definitions(wanted, surveyed(R"({"users":[{"name":"a"}]})"));
+  CHECK(manage::to_json(missing.at("users")) == R"([{"name":"b"}])");
+  CHECK(manage::list_of(missing, "queues").empty());
+}
+
+TEST_CASE(
+    "a queue keeps the type that it has from a default of RabbitMQ, and a vhost without permissions is a problem") {
+  Survey survey;
+  survey.definitions = surveyed(R"({"queues":[{"vhost":"v","name":"q"}]})");
+  survey.queues.emplace_back(surveyed(R"({"vhost":"v","name":"q","type":"quorum"})"));
+  complete_definitions(survey);
+  CHECK(survey.definitions.at("queues").at(0).at("arguments").at("x-queue-type") == "quorum");
+  const std::vector<Finding> findings = findings_of(survey, {});
+  REQUIRE(findings.size() == 1);
+  CHECK(findings[0].is_serious);
+}
+
+TEST_CASE("a migration over HTTPS uses no listener without TLS") {
+  const auto overview = surveyed(
+      R"({"node":"r@a","listeners":[{"node":"r@a","protocol":"amqp","port":1},{"node":"r@b","protocol":"amqp","port":2}]})");
+  CHECK(amqp_addresses(overview, "url", false) == std::vector<std::string>{"amqp://b:2", "amqp://url:1"});
+  CHECK(amqp_addresses(overview, "url", true).empty());
+  const auto url = read_rabbit_url("https://u:p@host/rabbit/api/");
+  CHECK(url->port == 443);
+  CHECK(url->prefix == "/rabbit");
+}
+
+TEST_CASE("the remaining time of a queue follows from how fast it has become shorter") {
+  MigrationProgress progress;
+  manage::JsonList rows;
+  rows.emplace_back(surveyed(R"({"vhost":"/","queue":"q","moved":0,"left":400})"));
+  progress.draw(rows, 0);
+  rows[0] = surveyed(R"({"vhost":"/","queue":"q","moved":100,"left":300})");
+  const std::string text = progress.draw(rows, 25'000);
+  CHECK(text.find("[#####...............]  25%") != text.npos);
+  CHECK(text.find("1:16 remaining") != text.npos);
+}
+
+}  // namespace warren::ctl

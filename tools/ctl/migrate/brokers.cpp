@@ -1,0 +1,138 @@
+#include "tools/ctl/migrate/brokers.hpp"
+
+#include <fmt/core.h>
+
+#include "manage/protocol/utf8.hpp"
+
+namespace warren::ctl {
+namespace {
+
+using manage::JsonList;
+using manage::JsonMap;
+using manage::JsonValue;
+using manage::text_of;
+
+constexpr std::int64_t kRabbitTimeout_ms = 120'000;
+
+JsonList items_of(JsonValue value) { return value.is_array() ? std::move(value.get_array()) : JsonList(); }
+
+void add_queue(std::string_view vhost, const JsonMap& queue, Usage& usage) {
+  if (is_skipped_queue(queue)) return;
+  const QueueName name(vhost, text_of(queue, "name"));
+  usage.messages[name] = manage::integer_of(queue, "messages").value_or(0);
+  usage.is_stream[name] = text_of(queue, "type") == "stream";
+}
+
+void add_clients(const JsonList& connections, Usage& usage) {
+  for (const JsonValue& value : connections) {
+    const JsonMap& one = fields_of(value);
+    const std::string_view label = text_of(one, "user_provided_name");
+    const bool is_own_link = (label.starts_with("Shovel ") || label.starts_with("Federation link")) &&
+                             text_of(one, "host") == text_of(one, "peer_host");
+    if (text_of(one, "name").starts_with('<') || label == "Warren migration" || is_own_link) continue;
+    usage.clients.push_back(manage::utf8::printable_text(fmt::format(
+        "{} of user '{}'{}{}", text_of(one, "name"), text_of(one, "user"), label.empty() ? "" : ": ", label)));
+  }
+}
+
+}  // namespace
+
+Result<NodeUrl, std::string> read_rabbit_url(std::string text) {
+  const bool has_tls = text.starts_with("https://");
+  if (has_tls) text.erase(4, 1);
+  const std::size_t host = text.find('@') != text.npos ? text.rfind('@') + 1 : std::string_view("http://").size();
+  const std::size_t path = std::min(text.find('/', host), text.size());
+  Result<NodeUrl, std::string> url = read_url(text.substr(0, path));
+  if (!url) return std::string("the URL is that of RabbitMQ's HTTP API: http[s]://USER:PASSWORD@HOST:15672");
+  url->has_tls = has_tls;
+  if (has_tls && (text[path - 1] == ']' || text.find(':', host) > path)) url->port = 443;
+  url->prefix = text.substr(path, text.find('#', path) - path);
+  for (const std::string_view end : {"/", "/api"})
+    if (url->prefix.ends_with(end)) url->prefix.resize(url->prefix.size() - end.size());
+  return url;
+}
+
+void Brokers::fail(std::string error) {
+  if (ok()) error_ = std::move(error);
+}
+
+// ---- Warren ----
+
+JsonValue Brokers::ask_warren(std::string operation, JsonMap arguments) {
+  if (!ok()) return {};
+  auto answer = warren_.send_request({std::move(operation), std::move(arguments)}, -1);
+  if (answer && *answer) return std::move(**answer);
+  fail(answer ? answer->error().message : fmt::format("node {} does not answer", warren_.name()));
+  return {};
+}
+
+JsonList Brokers::warren_rows(std::string operation, JsonMap arguments) {
+  return items_of(ask_warren(std::move(operation), std::move(arguments)));
+}
+
+JsonMap Brokers::warren_definitions() {
+  const JsonValue text = ask_warren("export_definitions");
+  const auto value = manage::read_json(text.is_string() ? std::string_view(text.get_string()) : "");
+  if (!value) fail("the node has sent no definitions");
+  return value ? fields_of(*value) : JsonMap();
+}
+
+Usage Brokers::warren_usage() {
+  Usage usage;
+  for (const JsonValue& row : warren_rows("list_vhosts")) {
+    const std::string_view vhost = text_of(fields_of(row), "name");
+    for (const JsonValue& queue :
+         warren_rows("list_queues", {{"vhost", vhost}, {"columns", JsonList{"name", "type", "exclusive", "messages"}}}))
+      add_queue(vhost, fields_of(queue), usage);
+    for (const JsonValue& exchange : warren_rows("list_delayed", {{"vhost", vhost}}))
+      if (const std::int64_t count = manage::integer_of(fields_of(exchange), "messages_delayed").value_or(0))
+        usage.messages[QueueName(vhost, fmt::format("{}{}", kDelayedPrefix, text_of(fields_of(exchange), "name")))] =
+            count;
+  }
+  add_clients(warren_rows("list_connections", {{"columns", JsonList{"name", "user"}}}), usage);
+  return usage;
+}
+
+// ---- RabbitMQ ----
+
+JsonValue Brokers::ask_rabbit(const std::string& path, std::string body) {
+  if (!ok()) return {};
+  const auto failure = [&](std::string_view why) {
+    fail(fmt::format("RabbitMQ at {}:{}: {}", rabbit_.host, rabbit_.port, why));
+    return JsonValue();
+  };
+  const auto reply = send_http(rabbit_, "/api/" + path, std::move(body), kRabbitTimeout_ms);
+  if (!reply && reply.error().kind == ConnectError::Kind::timed_out) return failure("timeout");
+  if (!reply)
+    return failure(reply.error().why + "; the URL needs the scheme and port of its HTTP API" +
+                   (rabbit_.has_tls ? ", and a private authority needs --cacertfile" : ""));
+  if (reply->status == 401)
+    return failure(fmt::format("user '{}' has another password, or is no administrator", rabbit_.user));
+  auto value = manage::read_json(reply->body.empty() ? "null" : reply->body);
+  if (!value) return failure("this is not its HTTP API, which needs the plugin rabbitmq_management");
+  if (reply->status / 100 == 2) return std::move(*value);
+  return failure(fmt::format("status {} for {}: {}", reply->status, path, text_of(fields_of(*value), "reason")));
+}
+
+Survey Brokers::survey() {
+  Survey survey{
+      .overview = fields_of(ask_rabbit("overview")),
+      .user = fields_of(ask_rabbit("whoami")),
+      .definitions = fields_of(ask_rabbit("definitions")),
+      .queues = items_of(ask_rabbit(
+          "queues?columns=vhost,name,type,durable,exclusive,auto_delete,arguments,effective_policy_definition")),
+      .nodes = items_of(ask_rabbit("nodes?columns=name,enabled_plugins"))};
+  complete_definitions(survey);
+  return survey;
+}
+
+Usage Brokers::rabbit_usage() {
+  Usage usage;
+  for (const JsonValue& queue : items_of(
+           ask_rabbit("queues?disable_stats=true&enable_queue_totals=true&columns=vhost,name,type,exclusive,messages")))
+    add_queue(text_of(fields_of(queue), "vhost"), fields_of(queue), usage);
+  add_clients(items_of(ask_rabbit("connections?columns=name,user_provided_name,user,host,peer_host")), usage);
+  return usage;
+}
+
+}  // namespace warren::ctl

@@ -1,0 +1,57 @@
+// The requests of a migration to its two brokers.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/ctl/migrate/survey.hpp"
+#include "tools/ctl/node/http_client.hpp"
+
+namespace warren::ctl {
+
+// Reads http[s]://[USER:PASSWORD@]HOST[:PORT][/PREFIX].
+Result<NodeUrl, std::string> read_rabbit_url(std::string text);
+
+using QueueName = std::pair<std::string, std::string>;  // with the vhost first
+
+// Begins the name under which Usage has the messages of a delayed exchange.
+inline constexpr std::string_view kDelayedPrefix = "delayed in exchange ";
+
+// The present use of one broker.
+struct Usage {
+  std::map<QueueName, std::int64_t> messages;  // ready and unacked; without skipped queues
+  std::map<QueueName, bool> is_stream;         // has only queues
+  std::vector<std::string> clients;            // names of connections, except those of the brokers themselves
+};
+
+// After the first error all requests do nothing, and return empty values.
+class Brokers {
+ public:
+  // Requires: the client outlives this object.
+  Brokers(NodeClient& warren, NodeUrl rabbit) : warren_(warren), rabbit_(std::move(rabbit)) {}
+
+  manage::JsonValue ask_warren(std::string operation, manage::JsonMap arguments = {});
+  manage::JsonList warren_rows(std::string operation, manage::JsonMap arguments = {});
+  manage::JsonMap warren_definitions();
+  Usage warren_usage();
+
+  // A body makes it a POST.
+  manage::JsonValue ask_rabbit(const std::string& path, std::string body = {});
+  Survey survey();
+  Usage rabbit_usage();
+  const NodeUrl& rabbit() const { return rabbit_; }
+
+  bool ok() const { return error_.empty(); }
+  void fail(std::string error);
+  std::string take_error() { return std::exchange(error_, {}); }
+
+ private:
+  NodeClient& warren_;
+  const NodeUrl rabbit_;
+  std::string error_;
+};
+
+}  // namespace warren::ctl
