@@ -141,6 +141,7 @@ def migrate(cluster, kind, old_names):
     for host in NEW:
         machines.run(host, copy)
     running = [machines.start(host, start) for host in NEW]
+    wait_for(lambda: machines.start("new1", "warrenctl ping").wait() == 0, LONG, "new1 runs")
     machines.run("new1", "warrenctl await_online_nodes 3")
     holder = fill_inputs(old[0])
     clients = cluster.cleanup.enter_context(Clients(old[-1].connect))
@@ -154,7 +155,7 @@ def migrate(cluster, kind, old_names):
     machines.await_moving()
     clients.move_consumer(machines.connect)
     machines.start("new1", start)
-    machines.run("new1", "warrenctl await_online_nodes 3")
+    machines.run("new2", "warrenctl await_online_nodes 3")
     wait_for(lambda: "served first" in machines.status().get("capped", {}).get("reason", ""), LONG, "the consumer of capped is seen")
     channel = machines.connect().channel()
     channel.call("confirm.select")
