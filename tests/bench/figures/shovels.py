@@ -28,23 +28,24 @@ def fill(node, count, queues=1):
     node.load(f"{LOAD} --consumers 0 --confirms 1000 --count {count} --queues {queues}")
 
 
-def drain_rate(node, count, start):
-    """Of the middle 80 % of a backlog, so that the time to connect does not count. `start` gets the name of the queue."""
-    fill(node, count)
-    queue = json.loads(node.ctl("list_queues", "name", "--formatter", "json"))[0]["name"]
-    channel = wire.Connection((node.host, node.port)).open().channel()
+def move_rate(source, destination, count, start):
+    """From the first arrival to the last, so that the time to connect does not count. `start` gets the name of the queue."""
+    fill(source, count)
+    queue = json.loads(source.ctl("list_queues", "name", "--formatter", "json"))[0]["name"]
+    channel = wire.Connection((destination.host, destination.port)).open().channel()
+    channel.call("queue.declare", queue=queue, durable=True)
 
-    def sample_at(limit):
-        def sample():
-            left = channel.ready(queue)
-            return left <= limit and (left, time.monotonic())
+    def sample_at(least):
+        deadline = time.monotonic() + 300
+        while (arrived := channel.ready(queue)) < least:
+            assert time.monotonic() < deadline, f"only {arrived} messages have arrived"
+            time.sleep(0.01)
+        return arrived, time.monotonic()
 
-        return wait_for(sample, 300, f"at most {limit} messages are left")
-
+    before = channel.ready(queue)
     start(queue)
-    (first, began), (last, ended) = sample_at(count * 0.9), sample_at(count * 0.1)
-    sample_at(0)
-    return (first - last) / (ended - began)
+    (first, began), (last, ended) = sample_at(before + 1), sample_at(before + count)
+    return (last - first) / (ended - began)
 
 
 def compare(meaning, ours, theirs, options):
@@ -59,7 +60,7 @@ def shovel_keys(queue, far):
 
 def shovel(options):
     def rate(near, far):
-        found = drain_rate(near, options.messages, lambda queue: near.ctl("set_parameter", "shovel", "s", json.dumps(shovel_keys(queue, far))))
+        found = move_rate(near, far, options.messages, lambda queue: near.ctl("set_parameter", "shovel", "s", json.dumps(shovel_keys(queue, far))))
         near.ctl("clear_parameter", "shovel", "s")
         return found
 
@@ -90,23 +91,20 @@ def migrate(node, old):
 def migration(options):
     def migrated():
         with Warren() as node:
-            rate = drain_rate(old, options.messages, lambda _: migrate(node, old))
+            rate = move_rate(old, node, options.messages, lambda _: migrate(node, old))
             node.ctl("migrate", "--cancel")
             return rate
 
     def consumed():
-        command = old.load_command(f"{LOAD} --publishers 0 --prefetch 1000 --acks 100 --duration 300")
-        consumers = []
-        rate = drain_rate(old, options.messages, lambda _: consumers.append(old.spawn(*command)))
-        consumers[0].kill()
-        return rate
+        fill(old, options.messages)
+        return old.load(f"{LOAD} --publishers 0 --no-declare --prefetch 1000 --acks 100 --count {options.messages}")["delivered_per_s"]
 
     with RabbitMQ(["http"]) as old:
         compare("draining RabbitMQ: a migration and a plain consumer", migrated, consumed, options)
 
 
-def many(options):
-    with (RabbitMQ if options.source == "rabbitmq" else Warren)(["http"]) as old, Warren() as node:
+def many(_):
+    with RabbitMQ(["http"]) as old, Warren() as node:
         fill(old, 100_000, queues=10_000)
         began = time.monotonic()
         migrate(node, old)
@@ -121,7 +119,6 @@ def main():
     parser.add_argument("--only", nargs="+", choices=figures, default=figures)
     parser.add_argument("--messages", type=int, default=200_000)
     parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("--source", choices=("rabbitmq", "warren"), default="rabbitmq", help="of the many queues")
     options = parser.parse_args()
     for name in options.only:
         figures[name](options)
