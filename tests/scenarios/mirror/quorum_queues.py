@@ -127,6 +127,8 @@ def any_majority_has_all_messages_after_a_crash(cluster):
         node.kill()
     for node in [b.launch(), c.launch()]:
         node.await_serving()
+    wait_for(lambda: c.queues(columns=("state",)) == ["running"], what="the queue has an owner")
+    await_members(c, "bc")
     same(drained(c), [*OLD, b"transient"], "the messages")
     a.start()
     await_members(a, "abc")
