@@ -154,13 +154,23 @@ void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& 
   trace_publish(ctx, *message, more_keys, targets.queues);
 }
 
+// The history from the other broker is trusted, so that its dead letters can be redriven.
+MessageRef with_trusted_deaths(MessageRef message) {
+  amqp::PropertiesView view;
+  if (!amqp::scan_properties(message->properties(), view) || !amqp::find_in_table(view.headers, "x-death"))
+    return message;
+  MessageTraits traits = message->traits();
+  traits.dead_lettered = true;
+  return make_message(message->exchange(), message->routing_key(), message->properties(), message->body(), traits);
+}
+
 // See LinkRole::migration. Only operators run migrations, so there is no permission to check.
 MethodError publish_migrated(MethodContext& ctx, IncomingPublish& publish) {
   if (MethodError failure = check_size(ctx, publish)) return failure;
   const Catalog& catalog = ctx.step.catalog;
   const QueueDefinition* queue = catalog.find_queue(ctx.session.vhost, ctx.channel.last_queue);
   if (queue == nullptr) return queue_not_found(ctx.channel.last_queue, ctx.session.vhost_name);
-  MessageRef message = publish.builder.finish();
+  MessageRef message = with_trusted_deaths(publish.builder.finish());
   RouteTargets& targets = ctx.step.route_targets;
   resolve_targets(catalog, ctx.session.self.node, {&current_partition(catalog, *queue, *message).ref, 1}, targets);
   ctx.count(&MessageCounts::publish);

@@ -57,7 +57,8 @@ def check_inputs(machines):
          {("amq.topic", "a.key", body, "guest" if body == b"signed" else None) for body in SIGNED})  # fmt: skip
     for queue in ("first", "copy"):
         same({(one.routing_key, *one.properties["headers"]["CC"]) for one in take(channel, queue, 5)}, {("first", "copy")})
-    same({one.properties["headers"]["x-death"][0]["queue"] for one in take(channel, "dead", 1)}, {"work"})
+    machines.run("new3", "warrenctl redrive dead")
+    wait_for(lambda: channel.ready("work") >= 1, what="the dead letter is back in its queue")
     count = channel.ready("log")
     channel.call("basic.qos", prefetch_count=100)
     channel.consume("log", arguments={"x-stream-offset": "first"})
