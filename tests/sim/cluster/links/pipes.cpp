@@ -85,7 +85,7 @@ void LoneBroker::turn() {
   }
   if (wake_at_ms_ <= now_.instant_ms) feed(shard::Tick{});
   client_.on_bytes(std::exchange(pipes_.front()->to_client, {}));
-  std::erase_if(pipes_, [](const PipePtr& pipe) { return !pipe->connected(); });
+  std::erase_if(pipes_, [own = pipes_.front()](const PipePtr& pipe) { return pipe != own && !pipe->connected(); });
 }
 
 void LoneBroker::call(const amqp::Method& method) {
