@@ -5,7 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "amqp/reply_codes.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "shovel/links/headers.hpp"
 #include "shovel/links/links.hpp"
 
@@ -58,6 +60,7 @@ class MigrationLink final : public Link {
   struct Queue : MigratedQueue {
     Instant pause_ms = kShortestVisitPause_ms;
   };
+  using OnDeclared = std::function<void(const amqp::QueueDeclareOk&)>;
   enum class Stage : std::uint8_t { counting, moving, ending, closing };
   struct Visit {
     QueueId id;
@@ -117,19 +120,25 @@ class MigrationLink final : public Link {
     count();
   }
 
-  // Passive declarations also keep the queues from expiring.
-  void ask(Client& client, std::function<void(const amqp::QueueDeclareOk&)> then) {
+  // The handlers run only if the visit still counts or moves.
+  void declare(Client& client, const amqp::QueueDeclare& method, OnDeclared then, Client::ErrorHandler on_refused) {
     const auto is_current = [this, number = visits_] {
       return visit_ && visits_ == number && visit_->stage <= Stage::moving;
     };
     client.call(
-        kControlChannel, amqp::QueueDeclare{.queue = visit_->name, .passive = true},
+        kControlChannel, method,
         [is_current, then](const Received& reply) {
           if (is_current()) then(*reply.as<amqp::QueueDeclareOk>());
         },
-        [this, is_current](const amqp::ChannelClose& error) {
-          if (is_current()) on_error(error);
+        [is_current, on_refused](const amqp::ChannelClose& error) {
+          if (is_current()) on_refused(error);
         });
+  }
+
+  // Passive declarations also keep the queues from expiring.
+  void ask(Client& client, OnDeclared then) {
+    declare(client, {.queue = visit_->name, .passive = true}, std::move(then),
+            [this](const amqp::ChannelClose& error) { on_error(error); });
   }
 
   void count() {
@@ -143,8 +152,32 @@ class MigrationLink final : public Link {
       queue.reason = refusal();
       queue.waits_for_room &= queue.left + queue.held != 0;
       if (queue.left == 0) return end_visit();
-      ask(destination(), [this](const amqp::QueueDeclareOk& there) { on_counted(there); });
+      compare([this] { ask(destination(), [this](const amqp::QueueDeclareOk& there) { on_counted(there); }); });
     });
+  }
+
+  // A visit must not delete its source by auto-delete, or use up a delivery limit there. Clients may have declared the
+  // queue differently on the two brokers, and AMQP shows that only by refusing a declaration.
+  void compare(Then then) {
+    const broker::QueueDefinition* queue = environment().catalog.queue(visit_->id);
+    if (queue == nullptr) return end_visit();
+    if (is_outbound() || visit_->stage != Stage::counting) return then();
+    amqp::QueueDeclare same{.queue = queue->name,
+                            .durable = queue->durable,
+                            .auto_delete = queue->auto_delete,
+                            .arguments = queue->arguments};
+    same.arguments.set("x-queue-type", broker::queue_type_name(queue->type));
+    declare(
+        source(), same, [then](const amqp::QueueDeclareOk&) { then(); },
+        [this, then](const amqp::ChannelClose& error) {
+          // Brokers compare the arguments last, so such an error proves that the lifetime is equal.
+          const bool has_other_arguments = error.reply_text.find("inequivalent arg 'x-") != std::string_view::npos;
+          const bool is_unknown = error.reply_code == static_cast<std::uint16_t>(amqp::ReplyCode::access_refused);
+          if (visit_->is_stream || (!has_other_arguments && !is_unknown)) return on_error(error);
+          visit_->may_requeue = false;
+          visit_->uses_get |= is_unknown;
+          then();
+        });
   }
 
   // The count of a stream is late, and leaves out what has expired. So only silence shows its end.
@@ -152,7 +185,7 @@ class MigrationLink final : public Link {
     queue.left -= std::min(queue.left, mark(offset_mark()).value_or(0));
     queue.reason = refusal();
     if (visit_->stage == Stage::moving) queue.is_counted = visit_->received == 0 && relay().empty();
-    move(UINT64_MAX);
+    compare([this] { move(UINT64_MAX); });
   }
 
   void on_counted(const amqp::QueueDeclareOk& there) {

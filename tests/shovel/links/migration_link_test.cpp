@@ -66,6 +66,25 @@ TEST_CASE_FIXTURE(Migrating, "an auto-delete queue survives its migration") {
   CHECK(a.take("q") == "123");
 }
 
+TEST_CASE_FIXTURE(Migrating, "a queue that is auto-delete only at the source keeps its messages") {
+  SUBCASE("classic") { a.declare("q", {{{"x-max-length", 1}}}); }
+  SUBCASE("stream") { a.declare("q", {{{"x-queue-type", "stream"}}}); }
+  b.call(amqp::QueueDeclare{.queue = "q", .durable = true, .auto_delete = true});
+  b.fill("q", "123");
+  start();
+  CHECK(b.take("q") == "123");
+}
+
+TEST_CASE_FIXTURE(Migrating, "a delivery limit that only the source has loses no message") {
+  a.declare("q", {{{"x-max-length", 1}}});
+  b.declare("q", {{{"x-queue-type", "quorum"}, {"x-delivery-limit", 0}}});
+  b.fill("q", "123");
+  start();
+  std::string arrived;
+  for (int round = 0; round < 3; ++round, pass(6000)) arrived += a.take("q");
+  CHECK(arrived == "123");
+}
+
 TEST_CASE_FIXTURE(Migrating, "a stream is copied once, however often the direction changes") {
   declare({{{"x-queue-type", "stream"}}});
   b.fill("q", "12");
