@@ -37,7 +37,7 @@ Conditions conditions_of(const cluster::ClusterView& view, bool is_serving) {
   std::size_t missing = 0;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.id == view.identity.self || view.reaches(node.id)) return;
-    if (view.outages.has_ended(node)) return conditions.ended.push_back(node.id);
+    if (view.outages.is_stopped(node)) return conditions.ended.push_back(node.id);
     ++missing;
   });
   // If one node is out of reach, those that have ended may have started again beside it.

@@ -81,6 +81,7 @@ void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, S
 
 void Liveness::step(const IncarnationEnded& input, const ClusterView& view, Instant now, StepEffects& effects) {
   const broker::NodeDefinition* known = view.catalog.node(input.node);
+  outages_.on_gone(input.node, input.incarnation);
   // The end of another process must not hide that the one in the catalog has ended: clients would wait for it.
   if (known != nullptr && known->running && outages_.has_ended(*known)) return;
   outages_.on_process_ended(input.node, input.incarnation, now);
@@ -92,6 +93,7 @@ void Liveness::step(const IncarnationEnded& input, const ClusterView& view, Inst
 
 void Liveness::step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects&) {
   const broker::NodeDefinition* known = view.catalog.node(input.node);
+  outages_.on_connected(input.node, input.incarnation);
   if (known != nullptr && known->running && known->incarnation != input.incarnation)
     outages_.on_process_ended(input.node, known->incarnation, now);
 }

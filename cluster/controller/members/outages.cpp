@@ -2,6 +2,11 @@
 
 namespace warren::cluster {
 
+void Outages::on_gone(NodeId node, std::uint64_t incarnation) {
+  if (const auto found = connected_.find(node); found != connected_.end() && found->second == incarnation)
+    connected_.erase(found);
+}
+
 bool Outages::has_ended(const broker::NodeDefinition& node) const {
   const auto found = ended_processes_.find(node.id);
   return found != ended_processes_.end() && found->second.incarnation == node.incarnation;
@@ -14,6 +19,7 @@ bool Outages::ended_long_ago(const broker::NodeDefinition& node, Instant now) co
 std::vector<broker::NodeDefinition> Outages::ended_nodes(const broker::Catalog& catalog, Instant now) {
   std::vector<broker::NodeDefinition> gone;
   std::erase_if(ended_processes_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
+  std::erase_if(connected_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
   std::erase_if(down_since_, [&](const auto& entry) {
     const broker::NodeDefinition* node = catalog.node(entry.first);
     return node == nullptr || !node->may_return;

@@ -24,7 +24,13 @@ class Outages {
   void on_process_ended(NodeId node, std::uint64_t incarnation, Instant now) {
     ended_processes_[node] = {incarnation, now};
   }
+  // A connection of a process begins, or that process ends.
+  void on_connected(NodeId node, std::uint64_t incarnation) { connected_[node] = incarnation; }
+  void on_gone(NodeId node, std::uint64_t incarnation);
+  // Whether the process that the catalog knows has ended. The node may run a later one.
   bool has_ended(const broker::NodeDefinition& node) const;
+  // Whether no later process is known to run either.
+  bool is_stopped(const broker::NodeDefinition& node) const { return has_ended(node) && !connected_.contains(node.id); }
   // Marks the node as down. An unreachable process may still run, so its exclusive queues and the like stay until it is
   // known to have ended. `may_continue`: a partition without a majority keeps running.
   broker::NodeDown down_command(const broker::NodeDefinition& node, bool may_continue) const {
@@ -48,6 +54,7 @@ class Outages {
 
   Instant ended_after_ms_;
   std::map<NodeId, EndedProcess> ended_processes_;  // last ended process of each node
+  std::map<NodeId, std::uint64_t> connected_;       // last connected process of each node, unless it has ended
   std::map<NodeId, Instant> down_since_;            // nodes that may return, as seen by this node
   Instant quorum_lost_at_ = -kQuorumGrace_ms;       // last loss of the quorum
   bool has_quorum_ = true;

@@ -116,6 +116,18 @@ TEST_CASE("a node that restarts without a majority becomes unavailable, also if 
   CHECK(observer.unavailable_nodes(cluster.now + Outages::kQuorumGrace_ms) == std::vector{NodeId(1)});
 }
 
+TEST_CASE("a node that has started again counts as stopped only when the new process has ended too") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  Controller& observer = *cluster.node(2).controller;
+  const broker::NodeDefinition known = *cluster.node(2).catalog->node(NodeId(1));
+  observer.on_process_connected(known.id, known.incarnation + 1, cluster.now);
+  observer.on_process_ended(known.id, known.incarnation, cluster.now);
+  CHECK_FALSE(observer.view().outages.is_stopped(known));
+  observer.on_process_ended(known.id, known.incarnation + 1, cluster.now);
+  CHECK(observer.view().outages.is_stopped(known));
+}
+
 TEST_CASE("a node whose process is known to have ended is marked as down without a timeout, also the leader") {
   for (const std::uint32_t victim : {1u, 2u, 3u}) {
     ControllerCluster cluster;
