@@ -14,6 +14,9 @@ from nodes import Node, Tally, parser, watched
 SIZE = 300 << 10  # one message keeps the disk busy
 DISK_MB = 320
 KILLS = 10
+# The publisher and the filler race for the rest of the disk, so only this much is certain to be free afterwards.
+RESERVE = 128 * MIB
+RESUMED = 100  # messages; with the window, they fit the reserve even while they are in both the WAL and the store
 
 
 class Backlog(Disk):
@@ -32,6 +35,7 @@ class Backlog(Disk):
 
     def fill_while_publishing(self):
         """The disk becomes full sooner than the disk alarm notices, so a commit of the store fails."""
+        fill(self.point / "reserve", RESERVE)
         self.publisher = Publisher(self.broker, self.history, KILLS)
         # The window is larger than the buffers of the socket, and a blocked connection is not read.
         sender, socket = concurrent.futures.ThreadPoolExecutor(1), self.publisher.client.socket.dup()
@@ -54,7 +58,7 @@ def main():
                 logdump = pathlib.Path(options.bin).with_name("logdump")
                 disk.check("all confirmed messages survive kill -9", disk.kill_while_publishing, logdump, random.Random(options.seed))
                 disk.check("the publisher is blocked when the disk fills up", disk.fill_while_publishing)
-                disk.check("the publisher continues when space is freed", disk.free_space_and_resume)
+                disk.check("the publisher continues when space is freed", disk.free_space_and_resume, RESUMED)
                 disk.check("no confirmed message is lost", disk.check_losses)
     except MountError as error:
         tally.skip("a small disk", str(error))

@@ -215,12 +215,12 @@ class Disk:
         missing = self.history.confirmed - found - self.history.acked[QUEUE]
         return f"{len(missing)} of {len(self.history.confirmed)} are missing, {count} counted" if missing else None
 
-    def free_space_and_resume(self):
+    def free_space_and_resume(self, count=500):
         """A blocked publisher can continue soon after space is freed."""
         was_blocked = self.publisher.reason is not None
         for name in ("filler", "reserve"):
             (self.point / name).unlink(missing_ok=True)
-        first = self.publisher.resume(500)
+        first = self.publisher.resume(count)
         if first > RESUMES_WITHIN:
             return f"after {first:.1f} s"
         return "no connection.unblocked" if was_blocked and not self.publisher.unblocked else None
