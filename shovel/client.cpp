@@ -1,5 +1,7 @@
 #include "shovel/client.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -33,6 +35,12 @@ std::pair<std::string_view, std::string_view> exchange_and_key(const amqp::Metho
   if (const auto* got = std::get_if<amqp::BasicGetOk>(&method)) return {got->exchange, got->routing_key};
   const auto& returned = std::get<amqp::BasicReturn>(method);
   return {returned.exchange, returned.routing_key};
+}
+
+// Requires: a well placed content header.
+std::uint64_t announced_body_bytes(const amqp::Frame& header) {
+  constexpr std::size_t kBodySizeAt = 4;  // behind the class and the weight
+  return load_big<std::uint64_t>(header.payload.data() + kBodySizeAt);
 }
 
 Failure protocol_failure() {
@@ -94,21 +102,27 @@ void Client::on_content(const amqp::Frame& frame) {
   const bool is_header = frame.is(amqp::FrameType::header);
   const Step step =
       is_header ? incoming_.order.header(frame.payload, header) : incoming_.order.body(frame.payload, frame.last);
+  if (step == Step::error && is_header && announced_body_bytes(frame) > limits::kBodyBytesCeiling)
+    return fail({0, fmt::format("the broker has announced a message of {} bytes, but max_message_size is {}",
+                                announced_body_bytes(frame), body_limit_)});
   if (step == Step::error || frame.channel != kDataChannel) return fail(protocol_failure());
   if (is_header) {
     if (amqp::PropertiesView view; !amqp::scan_properties(header.properties, view))
       return fail({0, "the broker has sent a message whose properties cannot be decoded"});
     const auto [exchange, key] = exchange_and_key(incoming_.method);
     incoming_.body_bytes = header.body_bytes;
-    incoming_.wanted_bytes = std::min<std::size_t>(header.body_bytes, body_bytes_max_);
+    incoming_.wanted_bytes =
+        header.body_bytes > body_limit_ ? 0 : std::min<std::size_t>(header.body_bytes, body_bytes_max_);
     incoming_.builder = broker::MessageBuilder(exchange, key, header.properties, incoming_.wanted_bytes, {});
   } else {
     const std::string_view part = frame.payload.substr(0, incoming_.wanted_bytes);
     incoming_.builder.append(part);
     incoming_.wanted_bytes -= part.size();
+    incoming_.kept_bytes += part.size();
   }
-  if (step == Step::complete)
-    on_channel_method({kDataChannel, incoming_.method, incoming_.builder.finish(), incoming_.body_bytes});
+  if (step != Step::complete) return;
+  incoming_.kept_bytes = 0;
+  on_channel_method({kDataChannel, incoming_.method, incoming_.builder.finish(), incoming_.body_bytes});
 }
 
 void Client::on_connection_method(const Received& received) {
@@ -215,6 +229,7 @@ void Client::call(ChannelNumber channel, const amqp::Method& method, Handler on_
 void Client::publish(const amqp::BasicPublish& method, std::string_view properties, broker::MessageRef message) {
   amqp::append_method_frame(output_for(kDataChannel), kDataChannel, method);
   amqp::append_content_header_frame(output_, kDataChannel, message->body_bytes(), properties);
+  body_limit_ = std::max<std::uint64_t>(body_limit_, message->body_bytes());
   outgoing_ = std::move(message);
   outgoing_bytes_ = 0;
   continue_body();

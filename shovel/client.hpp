@@ -27,6 +27,9 @@ struct Received {
   broker::MessageRef message = {};  // null unless the method carries one; its properties are valid
   std::uint64_t body_bytes = 0;     // as sent
 
+  // The size of a body that the client has not kept whole; 0: it has. Requires: a message.
+  std::uint64_t dropped_body_bytes() const { return body_bytes == message->body_bytes() ? 0 : body_bytes; }
+
   template <class Method>
   const Method* as() const {
     return std::get_if<Method>(&method);
@@ -54,6 +57,13 @@ class Client {
   Client(Uri uri, std::string name, const Now& now, Handler on_event, std::size_t body_bytes_max = SIZE_MAX);
 
   // ---- for the driver ----
+
+  // A longer body is not kept: its message arrives with an empty one. Publishing a longer message raises the limit,
+  // because the broker may return it.
+  void set_body_limit(std::uint64_t bytes) { body_limit_ = bytes; }
+  std::uint64_t body_limit() const { return body_limit_; }
+  // What the client holds of a body that is still arriving.
+  std::size_t partial_body_bytes() const { return incoming_.kept_bytes; }
 
   void on_bytes(std::string_view input);
   // Ends the connection at once. Only the first reason counts.
@@ -114,6 +124,7 @@ class Client {
     broker::MessageBuilder builder;
     std::uint64_t body_bytes = 0;
     std::size_t wanted_bytes = 0;  // that the builder lacks
+    std::size_t kept_bytes = 0;    // that it has
   };
 
   void on_method(const amqp::Frame& frame);
@@ -136,6 +147,7 @@ class Client {
   const Now& now_;
   const Handler on_event_;
   const std::size_t body_bytes_max_;
+  std::uint64_t body_limit_ = limits::kBodyBytesCeiling;
   State state_ = State::starting;
   Failure failure_;
   amqp::Table server_properties_;  // only short texts

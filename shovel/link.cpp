@@ -74,7 +74,7 @@ void Link::stop(bool is_removed) {
 
 void Link::on_source_event(const Received& event) {
   if (const auto* delivery = event.as<amqp::BasicDeliver>(); delivery != nullptr && phase_ != Phase::connecting)
-    return forward({event.message, delivery->delivery_tag, delivery->redelivered});
+    return forward({event.message, delivery->delivery_tag, delivery->redelivered, {}, event.dropped_body_bytes()});
   if (event.as<amqp::BasicCancel>()) {
     consumer_tag_.clear();
     fail_at(ends_[0], "the queue was deleted, or is unavailable");
@@ -123,6 +123,7 @@ void Link::connect() {
     const auto on_event = &end == &ends_[0] ? &Link::on_source_event : &Link::on_destination_event;
     end.client =
         std::make_unique<Client>(uri, connection_name(plan_.key), environment_.now, std::bind_front(on_event, this));
+    if (!uri.is_local()) end.client->set_body_limit(environment_.max_message_size);
     end.socket = ++last_socket_;
     end.spare.emplace();
     environment_.effects.emplace_back(Connect{
@@ -219,7 +220,10 @@ void Link::flush_sockets() {
       environment_.effects.emplace_back(
           Write{end.socket, end.client->take_output(*std::exchange(end.spare, std::nullopt))});
   }
-  const bool may_read = relay_->bytes() < environment_.held_bytes_max || !source().is_open();
+  // A partial body counts only while the destination can end the wait. Otherwise a long message would never arrive.
+  const bool awaits_destination = destination().blocked() || (!relay_->empty() && relay_->refusal().empty());
+  const std::size_t held = relay_->bytes() + (awaits_destination ? source().partial_body_bytes() : 0);
+  const bool may_read = held < environment_.held_bytes_max || !source().is_open();
   if (std::exchange(is_reading_, may_read) == may_read) return;
   source().set_reading(may_read);
   environment_.effects.emplace_back(SetReading{ends_[0].socket, may_read});

@@ -22,6 +22,7 @@ struct Environment {
   std::string node_name;
   std::string default_cluster_name;
   Rng rng;
+  std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;  // of bodies from other brokers
   Now now = {};
   std::size_t held_bytes_max = 0;  // a link that holds more does not read its source
   Effects effects = {};

@@ -74,6 +74,11 @@ void Relay::publish_next() {
     first_sequence_ = 1;
   }
   Held held = unsent_.pop_front();
+  if (held.dropped_body_bytes != 0) {
+    refusal_ = fmt::format("a message of {} bytes exceeds this node's max_message_size of {}", held.dropped_body_bytes,
+                           source_.body_limit());
+    return parked_.push_back(std::move(held));
+  }
   if (!destination_.fits_in_frame(amqp::kContentHeadBytes + held.properties().size())) {
     refusal_ = fmt::format("the properties of a message ({} bytes) exceed the destination's frame_max",
                            held.properties().size());

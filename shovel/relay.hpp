@@ -15,7 +15,8 @@ struct Delivered {
   broker::MessageRef message;
   std::uint64_t tag = 0;
   bool redelivered = false;
-  std::string new_properties = {};  // encoded; empty: they stay as they are
+  std::string new_properties = {};       // encoded; empty: they stay as they are
+  std::uint64_t dropped_body_bytes = 0;  // not 0: the body was too long to keep, so the message is never published
 
   std::string_view properties() const { return new_properties.empty() ? message->properties() : new_properties; }
 };

@@ -20,12 +20,13 @@ constexpr cluster::AdminRequestId kProgressRequest = cluster::AdminRequestId{1} 
 
 }  // namespace
 
-LinkDriver::LinkDriver(ShardThread& thread, NodeId self, std::string node, std::string default_cluster_name)
+LinkDriver::LinkDriver(ShardThread& thread, NodeId self, std::string node, std::string default_cluster_name,
+                       std::uint64_t max_message_size)
     : thread_(thread),
       node_(std::move(node)),
       sockets_max_(raise_descriptor_limit() / 4),
       supervisor_(self, {thread.shard().catalog(), node_, std::move(default_cluster_name),
-                         Rng(static_cast<std::uint64_t>(read_clocks().wall_ms()))}),
+                         Rng(static_cast<std::uint64_t>(read_clocks().wall_ms())), max_message_size}),
       timer_(thread.context()) {}
 
 LinkDriver::~LinkDriver() {

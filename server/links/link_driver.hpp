@@ -17,7 +17,8 @@ namespace warren::server {
 class LinkDriver final : private LinkSocket::Owner {
  public:
   // Requires: the thread outlives the driver.
-  LinkDriver(ShardThread& thread, NodeId self, std::string node, std::string default_cluster_name);
+  LinkDriver(ShardThread& thread, NodeId self, std::string node, std::string default_cluster_name,
+             std::uint64_t max_message_size);
   ~LinkDriver();
 
   // Must follow each step of the shard.

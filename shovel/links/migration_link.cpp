@@ -248,7 +248,7 @@ class MigrationLink final : public Link {
       const auto* got = reply.as<amqp::BasicGetOk>();
       if (got == nullptr) return end_visit();
       visit_->is_getting = false;
-      forward({reply.message, got->delivery_tag, got->redelivered});
+      forward({reply.message, got->delivery_tag, got->redelivered, {}, reply.dropped_body_bytes()});
     });
   }
 

@@ -25,9 +25,26 @@ struct OpenClient {
     client.on_bytes(frame.view());
   }
 
+  // Begins a delivery whose body has this size.
+  void announce(std::uint64_t body_bytes) {
+    receive(kDataChannel, amqp::BasicDeliver{});
+    ByteBuffer frame;
+    amqp::append_content_header_frame(frame, kDataChannel, body_bytes, amqp::kNoProperties);
+    client.on_bytes(frame.view());
+  }
+  void receive_body(std::string_view part) {
+    ByteBuffer frame;
+    amqp::append_body_frame(frame, kDataChannel, part);
+    client.on_bytes(frame.view());
+  }
+  void on_event(const Received& event) {
+    if (event.as<amqp::BasicDeliver>()) relay.add({event.message, 1, false, {}, event.dropped_body_bytes()});
+    relay.on_event(event);
+  }
+
   Now now;
   LinkSettings settings;
-  Client client{*read_uri("amqp://host", "/"), "name", now, [this](const Received& event) { relay.on_event(event); }};
+  Client client{*read_uri("amqp://host", "/"), "name", now, [this](const Received& event) { on_event(event); }};
   Relay relay{client, client, settings, now};
 };
 
@@ -80,6 +97,44 @@ TEST_CASE("damaged input leaves a connection open, or ends it with a reason") {
     open.client.on_bytes(bytes.substr(split));
     REQUIRE((open.client.is_open() || !open.client.failure()->text.empty()));
   }
+}
+
+TEST_CASE_FIXTURE(OpenClient, "a body within the limit counts as partial until it is complete") {
+  client.set_body_limit(4);
+  announce(4);
+  receive_body("abc");
+  CHECK(client.partial_body_bytes() == 3);
+  receive_body("d");
+  CHECK(client.partial_body_bytes() == 0);
+  relay.flush();
+  CHECK(relay.has_unconfirmed());
+}
+
+TEST_CASE_FIXTURE(OpenClient,
+                  "a body above the limit takes no memory, and its message is neither published nor acked") {
+  client.set_body_limit(3);
+  announce(4);
+  receive_body("abc");
+  CHECK(client.partial_body_bytes() == 0);
+  receive_body("d");
+  relay.flush();
+  CHECK(client.is_open());
+  CHECK(relay.refusal() == "a message of 4 bytes exceeds this node's max_message_size of 3");
+  CHECK_FALSE(relay.has_unconfirmed());
+  CHECK(relay.acked_tag() == 0);
+}
+
+TEST_CASE_FIXTURE(OpenClient, "a broker may return a published message that exceeds the limit") {
+  client.set_body_limit(3);
+  client.publish({}, amqp::kNoProperties, broker::make_message({}, {}, {}, "abcd", {}));
+  CHECK(client.body_limit() == 4);
+}
+
+TEST_CASE_FIXTURE(OpenClient, "the failure for a body that no node accepts names its size and the limit") {
+  client.set_body_limit(3);
+  announce(std::uint64_t{2} << 30);
+  REQUIRE(client.failure() != nullptr);
+  CHECK(client.failure()->text == "the broker has announced a message of 2147483648 bytes, but max_message_size is 3");
 }
 
 }  // namespace warren::shovel
