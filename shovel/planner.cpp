@@ -21,7 +21,12 @@ constexpr std::uint64_t kPlanUnits = 500;
 constexpr std::int64_t kUpstreamSearchUnitsMax = 1000;
 constexpr std::uint64_t kMigrationParts = 8;
 constexpr std::size_t kMigrationPartsMax = 64;
-constexpr const char* kUncheckedReason = "it was stored by a version of Warren that did not run it; set it again";
+
+// Why a parameter without an id does not run.
+std::string unchecked_reason(const ParameterDefinition& parameter) {
+  if (parameter.author.empty()) return "it was stored by a version of Warren that did not run it; set it again";
+  return fmt::format("its author, user '{}', was deleted; set it again", parameter.author);
+}
 
 JsonValue value_of(const ParameterDefinition& parameter) {
   WorkBudget::spend_from_all(parameter.value.size());
@@ -36,7 +41,7 @@ void define(Plan& plan, const ParameterDefinition& parameter, Result<Definition,
   if (parameter.id != 0 && definition)
     plan.definition = std::move(*definition);
   else
-    plan.definition = parameter.id == 0 ? kUncheckedReason : definition.error();
+    plan.definition = parameter.id == 0 ? unchecked_reason(parameter) : definition.error();
 }
 
 template <class Item>
@@ -214,7 +219,7 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
   if (value.is_object()) value = with_overrides(std::move(value.get_object()), entry);
   plan.version = broker::hash_text(manage::to_json(value), plan.version);
   define(plan, decisive, read_upstream(value, vhost_name_, decisive.author));
-  if (found->id == 0) plan.definition = kUncheckedReason;
+  if (found->id == 0) plan.definition = unchecked_reason(*found);
   if (is_set_restricted && has_restricted_author(*found, catalog_) && set->author != found->author)
     plan.definition = "an upstream and the set that overrides its keys need the same author, or an administrator";
   if (const auto* upstream = std::get_if<Upstream>(&plan.definition))

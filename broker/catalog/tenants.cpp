@@ -172,6 +172,10 @@ Tenants::ApplyResult Tenants::execute(const DeleteUser& command) {
     if (vhost->permissions.erase(command.name) != 0)
       applied.changes.push_back(PermissionCleared{vhost->definition.id, command.name});
     clear_topic_permissions(*vhost, command.name, applied.changes);
+    // Otherwise its links would run again with the permissions of a later user of this name.
+    for (auto& [key, parameter] : vhost->parameters)
+      if (parameter.author == command.name && std::exchange(parameter.id, 0) != 0)
+        applied.changes.push_back(ParameterSet{parameter.vhost, parameter.component, parameter.name});
   }
   applied.changes.push_back(UserDeleted{command.name});
   return applied;

@@ -121,4 +121,30 @@ TEST_CASE_FIXTURE(Shovelling,
   CHECK(b.take("out") == "12");
 }
 
+TEST_CASE_FIXTURE(Shovelling, "the shovel of a deleted user does not run for a new user of that name") {
+  const auto add_user = [this] {
+    a.apply(broker::PutUser{{"bob", "h", {}}});
+    a.apply(broker::SetPermission{"/", "bob", ".*", ".*", ".*"});
+  };
+  const broker::SetParameter wanted{
+      .vhost = "/",
+      .component = std::string(kShovelComponent),
+      .name = "s",
+      .value = R"({"src-uri":"amqp://","src-queue":"in","dest-uri":"amqp://b","dest-queue":"out","reconnect-delay":1})",
+      .id = 1,
+      .author = "bob"};
+  add_user();
+  a.apply(wanted);
+  pass();
+  REQUIRE(a.stats("in").consumers == 1);
+  a.apply(broker::DeleteUser{"bob"});
+  add_user();
+  pass(5000);
+  CHECK(a.reports("user 'bob', was deleted"));
+  CHECK(a.stats("in").consumers == 0);
+  a.apply(wanted);
+  pass();
+  CHECK(a.stats("in").consumers == 1);
+}
+
 }  // namespace warren::shovel::testing
