@@ -96,7 +96,7 @@ Result<Uri, std::string> read_uri(std::string_view text, std::string_view defaul
   const std::string_view address = text.substr(at + 1);
   Uri uri{.port = has_tls ? kTlsPort : kPlainPort};
   // Otherwise a password with a slash could pass for a port and a vhost, and be shown.
-  if (!read_address(address, uri) || (!address.empty() && path.value_or("").find('@') != text.npos))
+  if (!read_address(address, uri) || (!text.empty() && path.value_or("").find('@') != text.npos))
     return std::string("its host or port is invalid; characters such as / ? @ in a password must be written as %XX");
   if (!read_login(at != text.npos ? text.substr(0, at) : uri.is_local() ? "" : "guest", uri))
     return std::string("its login has an incomplete %XX");

@@ -18,9 +18,10 @@ TEST_CASE("a URI is shown without its login and options") {
 }
 
 TEST_CASE("the error about an invalid URI quotes no part of it") {
-  for (const char* text : {"SECRET", "amqp://u:SECRET", "amqp://u:1/SECRET@h", "amqp://u:p@s/SECRET@h",
-                           "amqp://u:1?SECRET@h", "amqp://u:SECRET%@h", "amqp://h:0", "amqp://h/a/SECRET",
-                           "amqp://h?cacertfile=SECRET", "amqp://h?heartbeat=70000", "amqp://h?frame_max=8"}) {
+  for (const char* text :
+       {"SECRET", "amqp://u:SECRET", "amqp://u:1/SECRET@h", "amqp://u:p@s/SECRET@h", "amqp://u:p@/SECRET@h",
+        "amqp://u:1?SECRET@h", "amqp://u:SECRET%@h", "amqp://h:0", "amqp://h/a/SECRET", "amqp://h?cacertfile=SECRET",
+        "amqp://h?heartbeat=70000", "amqp://h?frame_max=8"}) {
     const auto uri = read_uri(text, "/");
     REQUIRE_MESSAGE(!uri.ok(), text);
     CHECK(uri.error().find("SECRET") == std::string::npos);
