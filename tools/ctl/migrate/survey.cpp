@@ -98,7 +98,7 @@ void examine_queues(const Survey& survey, std::vector<Finding>& findings) {
         "The header x-source-offset has the former offset."});
   find([](const JsonMap& one) { return flag_of(one, "auto_delete"); },
        {"RabbitMQ deletes an auto-delete queue when its last consumer leaves",
-        "Keep one consumer there until the publishers have moved."});
+        "Keep one consumer there until the publishers have moved and the queue is empty; else its messages are lost."});
 }
 
 void examine_permissions(const Survey& survey, std::vector<Finding>& findings) {
@@ -106,12 +106,17 @@ void examine_permissions(const Survey& survey, std::vector<Finding>& findings) {
   std::set<std::string_view> vhosts;
   for (const JsonValue& queue : list_of(survey.definitions, "queues"))
     vhosts.insert(text_of(fields_of(queue), "vhost"));
-  for (const JsonValue& value : list_of(survey.definitions, "permissions"))
-    if (const JsonMap& one = fields_of(value);
-        text_of(one, "user") == user && (text_of(one, "read") == ".*" || text_of(one, "read") == "^.*$"))
+  // A link declares each queue to compare it, which needs configure, and write for a dead-letter exchange.
+  for (const JsonValue& value : list_of(survey.definitions, "permissions")) {
+    const JsonMap& one = fields_of(value);
+    const auto is_full = [&one](std::string_view kind) {
+      return text_of(one, kind) == ".*" || text_of(one, kind) == "^.*$";
+    };
+    if (text_of(one, "user") == user && is_full("configure") && is_full("write") && is_full("read"))
       vhosts.erase(text_of(one, "vhost"));
+  }
   for (const std::string_view vhost : vhosts)
-    findings.push_back({fmt::format("User '{}' may not read all queues of vhost '{}'", user, vhost),
+    findings.push_back({fmt::format("User '{}' does not have all permissions in vhost '{}'", user, vhost),
                         fmt::format("rabbitmqctl set_permissions -p '{}' '{}' '.*' '.*' '.*'", vhost, user), true});
 }
 

@@ -52,4 +52,15 @@ TEST_CASE("the remaining time of a queue follows from how fast it has become sho
   CHECK(text.find("1:16 remaining") != text.npos);
 }
 
+TEST_CASE("the user of a migration needs more than the permission to read") {
+  Survey survey;
+  survey.user = surveyed(R"({"name":"u"})");
+  survey.definitions = surveyed(R"({"queues":[{"vhost":"all","name":"q"},{"vhost":"some","name":"q"}],"permissions":[
+      {"user":"u","vhost":"all","configure":".*","write":"^.*$","read":".*"},
+      {"user":"u","vhost":"some","configure":"","write":".*","read":".*"}]})");
+  const std::vector<Finding> findings = findings_of(survey, {});
+  REQUIRE(findings.size() == 1);
+  CHECK(findings[0].text == "User 'u' does not have all permissions in vhost 'some'");
+}
+
 }  // namespace warren::ctl
