@@ -35,6 +35,7 @@ struct MigratedQueue {
   std::uint32_t consumers = 0;  // at the source, without the link
   bool is_counted = false;      // since the last restart
   bool waits_for_room = false;  // until the destination, which has a length limit, is empty
+  bool is_absent = false;       // the source has no such queue
   std::string reason;           // why messages stay
 };
 

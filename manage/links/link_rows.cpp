@@ -85,6 +85,7 @@ JsonMap migration_cells(const ListedLink& listed, const broker::QueueDefinition&
           {"direction", is_outbound ? "to" : "from"},
           {"peer", (is_outbound ? migration.destinations[status.destination] : migration.sources[status.source]).shown},
           {"state", !reason.empty()             ? (!runs                   ? "failed"
+                                                   : counts.is_absent      ? "absent"
                                                    : counts.waits_for_room ? "full"
                                                                            : "waiting")
                     : left != 0                 ? "moving"

@@ -25,6 +25,7 @@ constexpr Instant kGiveBackAfter_ms = 1000;
 constexpr std::uint64_t kSharedPrefetch = 20;
 constexpr std::string_view kFullReason =
     "the destination has a length limit and other messages; these follow when it is empty";
+constexpr std::string_view kAbsentReason = "the source has no queue of this name, so there is nothing to move";
 // The offset of a copied message in the stream that it came from.
 constexpr std::string_view kSourceOffset = "x-source-offset";
 constexpr std::string_view kStreamOffset = "x-stream-offset";
@@ -143,8 +144,17 @@ class MigrationLink final : public Link {
 
   void count() {
     visit_->count_at = kNever;
-    ask(source(), [this](const amqp::QueueDeclareOk& counts) {
+    const auto on_refused = [this](const amqp::ChannelClose& error) {
+      on_error(error);
+      // A queue whose node is down has the same code, but another text.
+      visited().is_absent = error.reply_text.starts_with("NOT_FOUND - no queue");
+      if (!visited().is_absent) return;
+      visited().left = 0;
+      visit_->error = kAbsentReason;
+    };
+    const auto on_declared = [this](const amqp::QueueDeclareOk& counts) {
       Queue& queue = visited();
+      queue.is_absent = false;
       queue.left = counts.message_count;
       if (visit_->is_stream) return on_stream_counted(queue);
       queue.consumers = counts.consumer_count - (is_consuming() && counts.consumer_count != 0 ? 1 : 0);
@@ -153,7 +163,8 @@ class MigrationLink final : public Link {
       queue.waits_for_room &= queue.left + queue.held != 0;
       if (queue.left == 0) return end_visit();
       compare([this] { ask(destination(), [this](const amqp::QueueDeclareOk& there) { on_counted(there); }); });
-    });
+    };
+    declare(source(), {.queue = visit_->name, .passive = true}, on_declared, on_refused);
   }
 
   // A visit must not delete its source by auto-delete, or use up a delivery limit there. Clients may have declared the

@@ -118,4 +118,22 @@ TEST_CASE_FIXTURE(Migrating, "nothing in a stream passes a refused message") {
   CHECK(a.stats("q").ready == 1);
 }
 
+TEST_CASE_FIXTURE(Migrating, "a queue that only the destination has is absent until the source declares it") {
+  const auto state = [this] {
+    MigratedQueue found;
+    a.host.for_each([&](const LinkStatus&, const Link* link, const Plan& plan) {
+      if (link != nullptr) found = *link->migrated(plan.queues.at(0));
+    });
+    return found;
+  };
+  a.declare("q");
+  start();
+  CHECK(state().is_absent);
+  CHECK(state().reason == "the source has no queue of this name, so there is nothing to move");
+  b.declare("q");
+  pass(10'000);
+  CHECK_FALSE(state().is_absent);
+  CHECK(state().reason.empty());
+}
+
 }  // namespace warren::shovel::testing
