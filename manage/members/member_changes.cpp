@@ -14,7 +14,24 @@ namespace {
 
 constexpr std::string_view kChangeFailed = "error: ";
 
-AdminError error_word(const char* word) { return {word, kUnavailable, word, {}}; }
+// Scripts look for RabbitMQ's word, and people need the reason.
+AdminError explained_word(const char* word, std::string_view reason) {
+  return {fmt::format("{}: {}", word, reason), kUnavailable, word, {}};
+}
+
+AdminError no_member_queue(const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view name = text_of(arguments, "queue");
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
+  if (vhost != nullptr && context.catalog.find_queue(vhost->id, name) != nullptr)
+    return explained_word("not_found", fmt::format("queue '{}' has no such partition", name));
+  if (vhost != nullptr && context.catalog.find_delayed_queue(vhost->id, name) != nullptr)
+    return explained_word(
+        "not_found",
+        fmt::format(
+            "'{}' is a delayed exchange, not a queue; list_delayed shows its members, and grow and shrink change them",
+            name));
+  return explained_word("not_found", fmt::format("no queue '{}' in vhost '{}'", name, vhost_in(arguments)));
+}
 
 struct MemberChanges {
   std::vector<QueueId> queues;  // not proposed yet
@@ -46,7 +63,7 @@ RequestStep propose_next_changes(const std::shared_ptr<MemberChanges>& state, co
     if (queue == nullptr || !queue->has_members()) continue;
     if (const auto error = check_member_change(context.catalog, *queue, state->change)) {
       state->add_row(context.catalog, *queue,
-                     error->kind == "last_node" ? "the last node cannot be removed" : error->message);
+                     error->kind == "last_node" ? "the last node cannot be removed" : error->kind);
       continue;
     }
     proposed.push_back(queue->ref.id);
@@ -68,11 +85,14 @@ Result<std::vector<QueueId>, AdminError> named_member_queues(const JsonMap& argu
                                                              std::optional<broker::QueueType> type,
                                                              std::string_view action) {
   const broker::QueueDefinition* queue = queue_in(arguments, context);
-  if (queue == nullptr) return error_word("not_found");
+  if (queue == nullptr) return no_member_queue(arguments, context);
   if (!queue->has_members())
     return AdminError{
         fmt::format("Cannot {} a classic queue", action), kUnavailable, "classic_queue_not_supported", {}};
-  if (type == broker::QueueType::quorum && queue->type != type) return error_word("not_quorum_queue");
+  if (type == broker::QueueType::quorum && queue->type != type)
+    return explained_word("not_quorum_queue",
+                          fmt::format("'{}' is a stream; streams have add_replica, delete_replica and stream_status",
+                                      text_of(arguments, "queue")));
   if (type && queue->type != type)
     return AdminError{fmt::format("Cannot {} a quorum queue", action), kUnavailable, "quorum_queue_not_supported", {}};
   if (arguments.contains("partition")) return std::vector{queue->ref.id};
@@ -83,11 +103,14 @@ Result<std::vector<QueueId>, AdminError> named_member_queues(const JsonMap& argu
 
 std::optional<AdminError> check_member_change(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                               MemberChange change) {
-  if (change.is_member && !catalog.node_running(change.node)) return error_word("node_not_running");
+  if (change.is_member && !catalog.node_running(change.node))
+    return explained_word("node_not_running",
+                          change.node ? "the node must run to become a member"
+                                      : "the cluster has no node of this name; cluster_status lists its nodes");
   const bool begins_to_leave =
       !change.is_member && is_member(queue, change.node) && !contains(queue.group->leaving, change.node);
   if (begins_to_leave && broker::members_of(queue).size() <= queue.group->leaving.size() + 1)
-    return error_word("last_node");
+    return explained_word("last_node", "the last member cannot be removed; add another one first");
   return std::nullopt;
 }
 

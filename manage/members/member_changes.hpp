@@ -21,7 +21,7 @@ struct MemberChange {
   bool is_member = false;
 };
 
-// Returns why the change would be refused, with RabbitMQ's word as the kind and the text.
+// Returns why the change would be refused, with RabbitMQ's word as the kind and at the start of the text.
 std::optional<AdminError> check_member_change(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                               MemberChange change);
 

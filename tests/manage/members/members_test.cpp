@@ -97,4 +97,14 @@ TEST_CASE("shrink reports a last member and a change that must wait, and continu
   CHECK(planned_members(fixture.queue("fine")) == 2);
 }
 
+TEST_CASE("a refused change of members has RabbitMQ's word and a reason") {
+  MemberFixture fixture;
+  fixture.declare_quorum("q", 1);
+  const AdminError unknown = request_error(fixture, "add_member", {{"queue", "q"}, {"member", "x@h"}});
+  CHECK(unknown.kind == "node_not_running");
+  CHECK(unknown.message.starts_with("node_not_running: the cluster has no node of this name"));
+  CHECK(request_error(fixture, "list_members", {{"queue", "none"}}).message ==
+        "not_found: no queue 'none' in vhost '/'");
+}
+
 }  // namespace warren::manage::testing::members_test
