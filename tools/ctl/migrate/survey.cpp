@@ -120,6 +120,21 @@ void examine_permissions(const Survey& survey, std::vector<Finding>& findings) {
                         fmt::format("rabbitmqctl set_permissions -p '{}' '{}' '.*' '.*' '.*'", vhost, user), true});
 }
 
+// `missing`: the definitions that will be copied to RabbitMQ.
+void examine_returning_policies(const JsonMap& missing, std::vector<Finding>& findings) {
+  for (const std::string_view key : {"max-delayed-messages", "partitions"}) {
+    // Operator policies are parameters.
+    const auto has_key = [key](const JsonMap& one) {
+      return map_of(one, "definition").contains(key) || map_of(map_of(one, "value"), "definition").contains(key);
+    };
+    for (const std::string_view list : {"policies", "parameters"})
+      find_objects(list_of(missing, list), has_key,
+                   {fmt::format("RabbitMQ refuses a policy with the key {}", key),
+                    "Define a policy of that name without this key on RabbitMQ.", true},
+                   findings);
+  }
+}
+
 }  // namespace
 
 const JsonMap& fields_of(const JsonValue& value) {
@@ -235,6 +250,8 @@ std::vector<Finding> findings_of_return(const Survey& survey, const JsonMap& pre
   find_objects(
       list_of(present, "exchanges"), [&types](const JsonMap& one) { return !types.contains(text_of(one, "type")); },
       {"RabbitMQ lacks the type of an exchange", "Enable the plugin of that type there.", true}, findings);
+  if (text_of(survey.overview, "product_name") != "Warren")
+    examine_returning_policies(missing_definitions(present, survey.definitions), findings);
   findings.push_back({"Moved messages get the default exchange, and shovels and upstreams are not copied",
                       "The headers x-original-exchange and x-original-routing-key have the former route."});
   return findings;

@@ -77,4 +77,13 @@ TEST_CASE("the objects of federation links are removed with their bindings") {
         R"([{"source":"x","destination":"f A","destination_type":"queue"}])");
 }
 
+TEST_CASE("a policy with a key that only Warren has is a problem on the way back, until RabbitMQ has a replacement") {
+  const auto present = surveyed(R"({"policies":[{"vhost":"/","name":"p","definition":{"max-delayed-messages":1}}]})");
+  Survey survey;
+  CHECK(findings_of_return(survey, present).at(0).text ==
+        "RabbitMQ refuses a policy with the key max-delayed-messages: 'p' in '/'");
+  survey.definitions = surveyed(R"({"policies":[{"vhost":"/","name":"p"}]})");
+  CHECK_FALSE(findings_of_return(survey, present).at(0).is_serious);
+}
+
 }  // namespace warren::ctl
