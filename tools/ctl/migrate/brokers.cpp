@@ -111,7 +111,8 @@ JsonValue Brokers::ask_rabbit(const std::string& path, std::string body) {
   auto value = manage::read_json(reply->body.empty() ? "null" : reply->body);
   if (!value) return failure("this is not its HTTP API, which needs the plugin rabbitmq_management");
   if (reply->status / 100 == 2) return std::move(*value);
-  return failure(fmt::format("status {} for {}: {}", reply->status, path, text_of(fields_of(*value), "reason")));
+  return failure(fmt::format("status {} for {}: {}", reply->status, path,
+                             without_html_escapes(text_of(fields_of(*value), "reason"))));
 }
 
 Survey Brokers::survey() {

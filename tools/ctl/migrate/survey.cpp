@@ -283,6 +283,19 @@ std::vector<Finding> findings_of(const Survey& survey, const JsonMap& present) {
   return findings;
 }
 
+std::string without_html_escapes(std::string_view text) {
+  static constexpr std::pair<std::string_view, char> kEscapes[] = {
+      {"&lt;", '<'}, {"&gt;", '>'}, {"&amp;", '&'}, {"&quot;", '"'}, {"&#39;", '\''}};
+  std::string plain;
+  while (!text.empty()) {
+    const auto* found = std::ranges::find_if(kEscapes, [text](const auto& one) { return text.starts_with(one.first); });
+    const bool is_escape = found != std::end(kEscapes);
+    plain += is_escape ? found->second : text.front();
+    text.remove_prefix(is_escape ? found->first.size() : 1);
+  }
+  return plain;
+}
+
 std::vector<std::string> amqp_addresses(const JsonMap& overview, const std::string& host, bool prefers_tls) {
   std::set<std::string> found[2];  // without and with TLS
   for (const JsonValue& value : list_of(overview, "listeners")) {

@@ -48,6 +48,9 @@ std::vector<Finding> findings_of_return(const Survey& survey, const manage::Json
 // The part of both that forbids a migration.
 std::vector<Finding> conflicts_of(const Survey& survey, const manage::JsonMap& present);
 
+// RabbitMQ's HTTP API escapes the reasons of its errors for HTML. Returns the plain text.
+std::string without_html_escapes(std::string_view text);
+
 // Returns "amqp://HOST:PORT" for each node that listens. `host`: at which the node of the overview was reached.
 std::vector<std::string> amqp_addresses(const manage::JsonMap& overview, const std::string& host, bool prefers_tls);
 

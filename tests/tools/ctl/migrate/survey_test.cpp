@@ -86,4 +86,8 @@ TEST_CASE("a policy with a key that only Warren has is a problem on the way back
   CHECK_FALSE(findings_of_return(survey, present).at(0).is_serious);
 }
 
+TEST_CASE("the HTML escapes in an error of RabbitMQ are undone once") {
+  CHECK(without_html_escapes("&lt;&lt;&quot;a&quot;&gt;&gt; &amp;lt; &") == R"(<<"a">> &lt; &)");
+}
+
 }  // namespace warren::ctl
