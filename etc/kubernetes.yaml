@@ -9,6 +9,8 @@ data:
   rabbitmq.conf: |
     cluster_formation.peer_discovery_backend = k8s
     cluster_formation.target_cluster_size_hint = 3
+    # A durable queue has a copy on each node, unless its client names another type.
+    default_queue_type = quorum
 ---
 apiVersion: v1
 kind: Service
@@ -39,7 +41,7 @@ metadata: {name: warren}
 spec:
   serviceName: warren-nodes
   replicas: 3
-  # OrderedReady works after an orderly stop. After a crash of all pods, the first one would wait for the second.
+  # With OrderedReady the first pod would wait for the other ones: at the first start, and after a crash of all pods.
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: warren}}
   template:
@@ -53,7 +55,7 @@ spec:
         - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: warren}}}
       containers:
         - name: warren
-          image: warren:0.2.0
+          image: warren:0.3.0
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: RABBITMQ_NODENAME, value: "rabbit@$(POD).warren-nodes"}
@@ -61,8 +63,17 @@ spec:
             - {name: RABBITMQ_DEFAULT_USER, value: admin}
             - {name: RABBITMQ_DEFAULT_PASS, valueFrom: {secretKeyRef: {name: warren, key: password}}}
           ports: [{name: amqp, containerPort: 5672}, {name: http, containerPort: 15672}, {name: metrics, containerPort: 15692}]
-          readinessProbe:  # check_running needs a majority, but succeeds on a drained node
-            exec: {command: [sh, -c, "warrenctl -q check_running && warrenctl -q check_ready_for_clients"]}
+          # A new pod waits once for all three nodes, because a queue that is declared earlier would have fewer copies.
+          # check_running needs a majority, but succeeds on a drained node.
+          readinessProbe:
+            exec:
+              command:
+                - sh
+                - -ec
+                - |
+                  test -e ~/formed || { warrenctl -q check_target_cluster_size; touch ~/formed; }
+                  warrenctl -q check_running
+                  warrenctl -q check_ready_for_clients
             periodSeconds: 2
             timeoutSeconds: 2
           lifecycle: {preStop: {exec: {command: [sh, -c, "warrenctl -t 60 await_online_quorum_plus_one; warrenctl -t 60 await_online_synchronized_mirror"]}}}

@@ -1,5 +1,5 @@
 # Warren with the user, paths, variables and commands of the image rabbitmq:3-management.
-# tools/package prepares the context: docker build -t warren build/package/container
+# tools/package prepares the context: docker build -t warren:VERSION build/package/container
 ARG BASE=debian:12-slim
 FROM $BASE
 

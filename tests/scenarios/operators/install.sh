@@ -7,7 +7,7 @@ ERLANG=(base crypto eldap inets mnesia os-mon parsetools public-key runtime-tool
 as_root=$([ "$(id -u)" = 0 ] || echo sudo)
 missing=()
 
-for package in nagios-plugins-rabbitmq ansible-core python3-requests python3-pika jq openssl curl iproute2; do
+for package in nagios-plugins-rabbitmq ansible-core python3-requests python3-pika python3-yaml jq openssl curl iproute2; do
   [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
 done
 [ ${#missing[@]} -gt 0 ] || [ ! -e "$CACHE/ansible_collections" ] || [ ! -e "$CACHE/rabbitmq" ] || exit 0
