@@ -8,6 +8,7 @@ import subprocess
 import time
 
 COUNTS = re.compile(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", re.MULTILINE)
+EXIT_CODE = re.compile(r"^exit code (-?\d+)$", re.MULTILINE)  # the last line of a log
 
 
 @dataclasses.dataclass
@@ -69,6 +70,8 @@ class Schedule:
     def run(self):
         """Returns the sum of all results."""
         self.logs.mkdir(parents=True, exist_ok=True)
+        for step in self.waiting:  # a step that does not run must not keep the log of an earlier success
+            (self.logs / f"{step.name}.log").unlink(missing_ok=True)
         print(f"{'step':22} passed failed skipped  seconds    CPU  ended at", flush=True)
         try:
             while self.waiting or self.running:
@@ -108,6 +111,8 @@ class Schedule:
         process.returncode = code = os.waitstatus_to_exitcode(status)
         log = self.logs / f"{step.name}.log"
         output = log.read_text(errors="replace")
+        with open(log, "a") as file:
+            print(f"\nexit code {code}", file=file)
         result = self.results[step.name] = result_of(step, code, output, self.allows_skips)
         now = time.monotonic()
         counts = [f"{count:6}" if any(dataclasses.astuple(result)) else " " * 6 for count in dataclasses.astuple(result)]
