@@ -1,0 +1,99 @@
+#!/usr/bin/python3
+"""Draws docs/figures.svg, and fills the README's table of figures, from the first table of docs/figures.md."""
+
+import argparse
+import math
+import pathlib
+import re
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+# The chart includes the scenarios in which Warren does worst. Its rows are sorted by their ratios.
+BARS = {
+    "b1kack1c": "transient 1 KiB, each acked",
+    "e10": "fanout to 10 queues",
+    "d100k": "bodies of 100 KiB",
+    "c1": "persistent, 1 in flight",
+    "c100": "persistent, 100 in flight",
+    "n_ha100": "mirrored on 3 nodes, 100 in flight",
+    "h_p50": "latency, median",
+    "n_kill": "pause after the owner is killed",
+    "idle": "memory of an idle node",
+    "g_fill": "filling a backlog of 1 GiB",
+    "g_written": "bytes written for a backlog",
+}
+README_ROWS = {
+    "l": "start, until the first connection",
+    "idle": "memory of an idle node",
+    "b1kack1c": "transient messages of 1 KiB, each acked",
+    "c100": "persistent messages of 1 KiB, confirmed, 100 in flight",
+    "n_ha100": "the same, mirrored on three nodes",
+}
+WIDTH, TOP, ROW_HEIGHT, EQUAL_X, DECADE = 780, 74, 26, 330, 200
+# The chart has its own background, because a page may be dark while the browser prefers light.
+STYLE = """text{font:14px sans-serif;fill:#1f2328}.paper{fill:#fff}.note{fill:#59636e;font-size:12px}line{stroke:#d1d9e0}
+.ahead{fill:#0969da}.behind{fill:#bc4c00}@media(prefers-color-scheme:dark){text{fill:#e6edf3}.paper{fill:#0d1117}.note{fill:#9198a1}
+line{stroke:#3d444d}.ahead{fill:#4493f8}.behind{fill:#f0883e}}"""
+
+
+def figures():
+    """Returns the unit, Warren's median, RabbitMQ's median and their ratio, by scenario."""
+    section = (ROOT / "docs/figures.md").read_text().split("\n## ")[1]
+    rows = re.findall(r"^\| (\w+): [^|]*\| ([^|]*) \|" + r" ([\d,.]+)[^|]*\|" * 3 + "$", section, re.MULTILINE)
+    return {name: (unit, *(float(value.replace(",", "")) for value in values)) for name, unit, *values in rows}
+
+
+def rounded(value, digits):
+    return f"{float(f'{value:.{digits}g}'):,.10g}"
+
+
+def x_of(ratio):
+    return round(EQUAL_X + DECADE * math.log10(ratio))
+
+
+def chart(found):
+    bottom = TOP + len(BARS) * ROW_HEIGHT
+    parts = [
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {bottom + 34}" width="{WIDTH}"><style>{STYLE}</style>',
+        '<rect class="paper" width="100%" height="100%" rx="6"/>',
+        '<text x="16" y="28" style="font-weight:bold">Warren compared with RabbitMQ 3.13.7, on two cores</text>',
+        '<text class="note" x="16" y="48">Times as fast, or as small. To the right of 1 Warren is ahead. The scale is logarithmic.</text>',
+    ]
+    for tick in (1, 3, 10, 30, 100):
+        parts.append(f'<line x1="{x_of(tick)}" x2="{x_of(tick)}" y1="{TOP - 6}" y2="{bottom}"/>')
+        parts.append(f'<text class="note" x="{x_of(tick)}" y="{bottom + 18}" text-anchor="middle">{tick} ×</text>')
+    for row, name in enumerate(sorted(BARS, key=lambda name: -found[name][3])):
+        ratio, y = found[name][3], TOP + row * ROW_HEIGHT
+        left, right = sorted((EQUAL_X, x_of(ratio)))
+        parts.append(f'<text x="16" y="{y + 14}">{BARS[name]}</text>')
+        parts.append(f'<rect class="{"ahead" if ratio >= 1 else "behind"}" x="{left}" y="{y}" width="{right - left}" height="18"/>')
+        parts.append(f'<text x="{right + 6}" y="{y + 14}">{rounded(ratio, 2)}</text>')
+    return "\n".join([*parts, "</svg>\n"])
+
+
+def readme(found):
+    text = (ROOT / "README.md").read_text()
+    for name, label in README_ROWS.items():
+        unit, *medians, _ = found[name]
+        cells = " | ".join(rounded(median, 3) + ("/s" if unit.endswith("/s") else f" {unit}") for median in medians)
+        text, count = re.subn(rf"^\| {re.escape(label)} \|.*$", f"| {label} | {cells} |", text, flags=re.MULTILINE)
+        if count != 1:
+            sys.exit(f"chart.py: README.md needs one row '{label}'")
+    return text
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if a file would change")
+    checks, found = parser.parse_args().check, figures()
+    if missing := sorted({*BARS, *README_ROWS} - found.keys()):
+        sys.exit(f"chart.py: the first table of docs/figures.md lacks {', '.join(missing)}")
+    for name, text in (("docs/figures.svg", chart(found)), ("README.md", readme(found))):
+        if not checks:
+            (ROOT / name).write_text(text)
+        elif (ROOT / name).read_text() != text:
+            sys.exit(f"FAIL {name}: differs from docs/figures.md; run tests/bench/figures/chart.py")
+
+
+if __name__ == "__main__":
+    main()
