@@ -113,11 +113,7 @@ PreparedProperties prepare_properties(std::string_view raw, const PropertyRules&
   amqp::PropertiesView view;
   if (!amqp::scan_properties(raw, view)) {
     result.extras = std::make_unique<PublishExtras>();
-    const Result<amqp::Properties, amqp::DecodeError> decoded = amqp::decode_properties(raw);
-    if (!decoded && decoded.error() == amqp::DecodeError::not_finite)
-      store_error(*result.extras, "a header has the value NaN or infinity");
-    else
-      result.extras->is_undecodable = true;
+    result.extras->is_undecodable = true;
     result.raw = amqp::kNoProperties;
     return result;
   }

@@ -116,16 +116,4 @@ TEST_CASE("properties that cannot be decoded are reported") {
   CHECK(truncated.extras->is_undecodable);
 }
 
-TEST_CASE("a header that is not a finite number is an error with a reason") {
-  using namespace std::string_view_literals;
-  // Only headers: a table of 11 bytes, in which "k" is a double.
-  const std::string_view raw = "\x20\0\0\0\0\x0b\x01kd\x7f\xf8\0\0\0\0\0\0"sv;
-  ByteBuffer scratch;
-  const PreparedProperties result = prepare_properties(raw, {"guest", false, {}}, scratch);
-  REQUIRE(result.extras != nullptr);
-  CHECK_FALSE(result.extras->is_undecodable);
-  REQUIRE(result.extras->error.has_value());
-  CHECK(result.extras->error->text == "a header has the value NaN or infinity");
-}
-
 }  // namespace warren::publish_properties_test
