@@ -62,7 +62,7 @@ class Client {
   // because the broker may return it.
   void set_body_limit(std::uint64_t bytes) { body_limit_ = bytes; }
   std::uint64_t body_limit() const { return body_limit_; }
-  // What the client holds of a body that is still arriving.
+  // The received bytes of a body that is still arriving.
   std::size_t partial_body_bytes() const { return incoming_.kept_bytes; }
 
   void on_bytes(std::string_view input);
