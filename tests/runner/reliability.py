@@ -14,7 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/reliability.md"
 ROW = re.compile(r"^(\|[^|\n]*\|[^|\n]*\| (`[^|\n]*) \|)[^|\n]*\|$", re.MULTILINE)  # promise, conditions, tests, result
 TEST = re.compile(r"`([\w-]+)(?:: ([^`]+))?`")  # a step, and the beginning of the names of some of its tests
-SECTION = r"(<!-- {0} -->\n).*?(<!-- end of {0} -->)"
+SECTION = r"(<!-- Generated: {0} -->\n).*?(<!-- End of {0} -->)"
 LEVEL = re.compile(r"^(PASS|FAIL) (\w+) of (\w+) -- (?:it still grows: )?(.*)$", re.MULTILINE)
 
 
