@@ -84,11 +84,13 @@ class Traffic:
 
     def end(self, longest_gap=1.0):
         """Checks that every confirmed message was consumed, and that no confirm took longer than `longest_gap` seconds."""
-        self.stop.set()
+        try:
+            wait_for(lambda: self.error or self.published > 10, what="some messages are confirmed")
+        finally:
+            self.stop.set()
         for thread in self.threads:
             thread.join()
         if self.error:
             raise self.error
         same(len(self.consumed), self.published, "the number of consumed messages")
-        assert self.published > 10, f"only {self.published} messages were confirmed"
         assert self.longest_gap < longest_gap * PATIENCE, f"a confirm took {self.longest_gap:.2f} s"
