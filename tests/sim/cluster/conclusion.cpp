@@ -39,6 +39,8 @@ void World::check_end() {
   if (sim_.failed()) return;
   if (mix_ == Mix::mirrors) set_draining(*running(leader()->identity.self), false);
   if (!has_converged(&why)) run_until(sim_.now + kSecond);
+  // A link commits its progress once per second, so both samples may have met a commit in flight.
+  if (!has_converged(&why)) run_until(sim_.now + kSecond / 2);
   if (!has_converged(&why)) return sim_.fail("the cluster stays converged", "{}", why);
   checks_.check_definitions(*leader());
   if (registry_) return registry_->check_end();
