@@ -87,7 +87,7 @@ Server::Server(Settings settings, ReadSettings read_settings)
   make_registry();
   if (const std::string why = registry_ ? registry_->open() : ""; !why.empty()) throw std::runtime_error(why);
   entry.publish_address();
-  open_admin_interfaces(std::move(startup));
+  open_admin_interfaces(std::move(startup), entry.secret());
 }
 
 Server::~Server() = default;
@@ -197,8 +197,10 @@ ProcessControl Server::process_control() {
 }
 
 // Serves operators. If that fails, the node still serves its clients.
-void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup) {
-  gateway_ = std::make_unique<AdminGateway>(*admin_, settings_.name, settings_.session, threads_.front()->context());
+void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup, const Secret& secret) {
+  gateway_ = std::make_unique<AdminGateway>(*admin_, settings_.name, settings_.session,
+                                            LoginCookies{secret, settings_.management.login_lifetime_s},
+                                            threads_.front()->context());
   control_socket_ =
       std::make_unique<ControlSocket>(context_, [this](manage::AdminRequest request, ResultHandler answer) {
         asio::post(threads_.front()->context(), [this, request = std::move(request), answer = std::move(answer)] {

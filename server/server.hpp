@@ -64,7 +64,7 @@ class Server {
   shard::ShardSettings shard_settings(ShardIndex shard, ShardIndex shards) const;
   void open_peers(PeerSettings link);
   ProcessControl process_control();
-  void open_admin_interfaces(std::unique_ptr<StartupSocket> startup);
+  void open_admin_interfaces(std::unique_ptr<StartupSocket> startup, const Secret& secret);
   // Clients may connect once the node has the catalog.
   void set_serving(bool on);
   void import_files();

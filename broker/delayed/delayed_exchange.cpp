@@ -10,8 +10,10 @@
 namespace warren::broker {
 namespace {
 
+constexpr std::string_view kDelayedTypeArgument = "x-delayed-type";
+
 const std::string* delayed_type_name(const amqp::Table& arguments) {
-  const amqp::Value* name = arguments.find("x-delayed-type");
+  const amqp::Value* name = arguments.find(kDelayedTypeArgument);
   return name == nullptr ? nullptr : name->text();
 }
 
@@ -39,10 +41,12 @@ std::unique_ptr<ExchangeType> make_delayed_exchange(const amqp::Table& arguments
   return bindings;
 }
 
+constexpr std::string_view kDelayedArguments[] = {kDelayedTypeArgument, kMaxDelayedArgument};
+
 }  // namespace
 
 const ExchangeTypeInfo kDelayedExchange{kDelayedExchangeType, check_delayed_arguments, accept_any_binding,
-                                        make_delayed_exchange};
+                                        make_delayed_exchange, kDelayedArguments};
 
 const ExchangeTypeInfo* routing_type_of(const ExchangeDefinition& exchange) {
   return is_delayed(exchange) ? &delayed_type(exchange.arguments) : find_exchange_type(exchange.type);

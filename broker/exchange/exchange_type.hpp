@@ -147,6 +147,7 @@ struct ExchangeTypeInfo {
                                               DestinationKind destination);
   // Requires: valid arguments.
   std::unique_ptr<ExchangeType> (*make)(const amqp::Table& arguments);
+  std::span<const std::string_view> arguments = {};  // that users may give to this type alone
 };
 
 std::optional<std::string> accept_any_arguments(const amqp::Table& arguments);

@@ -34,6 +34,7 @@ struct ApiRequest {
   WallSeconds now_s = 0;                     // when the request came
   bool existed = false;                      // the object of a PUT exists already
   std::optional<HttpResponse> refusal = {};  // the user may not make this request
+  std::string login_token = {};              // for Route::issues_token, if the request has a password
 };
 
 // `text`: "a=1&b=x%20y". Invalid escapes are kept.

@@ -233,6 +233,17 @@ VhostId vhost_in_path(const JsonMap& path, const broker::Catalog& catalog) {
   return catalog.find_vhost(text_of(path, "vhost"))->id;
 }
 
+bool node_exists(const JsonMap& path, const broker::Catalog& catalog) {
+  return catalog.find_node(text_of(path, "node")) != nullptr;
+}
+
+std::optional<AdminRequest> forwarded_command(const ApiRequest& request, std::string_view self) {
+  if (!request.route->runs_on_node || text_of(request.path, "node") == self) return std::nullopt;
+  AdminRequest command{std::string(request.route->operation->name), {}, text_in(request.path, "node")};
+  for (const auto& [name, word] : parse_query(request.route->preset)) command.arguments[name] = word;
+  return command;
+}
+
 RequiredTag required_tag(const Route& route) {
   return route.tag == RequiredTag::none ? route.operation->required_tag : route.tag;
 }

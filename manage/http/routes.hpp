@@ -2,6 +2,7 @@
 // and the fields of its objects.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -33,6 +34,8 @@ struct Route {
   bool is_open_to_monitors = false;           // the tag `monitoring` replaces permissions in the vhost of the path
   HttpResponse (*without_vhost)() = nullptr;  // the response if the vhost of the path does not exist; null: status 404
   std::string_view absent_reason = {};        // of status 404 after POST; empty: the text of the error
+  bool issues_token = false;                  // see ApiRequest::login_token
+  bool runs_on_node = false;                  // the member {node} runs the command, with only the preset
   const Operation* operation = nullptr;       // set by routes_of()
 };
 
@@ -47,6 +50,12 @@ std::span<const Route> routes();
 
 // The id of the vhost in the path, for Route::exists.
 VhostId vhost_in_path(const JsonMap& path, const broker::Catalog& catalog);
+
+// For Route::exists: whether {node} is a member of the cluster.
+bool node_exists(const JsonMap& path, const broker::Catalog& catalog);
+
+// Returns the command that another node must run for the request; none: this one, named `self`, runs it.
+std::optional<AdminRequest> forwarded_command(const ApiRequest& request, std::string_view self);
 
 // The tag that a user needs for the route.
 RequiredTag required_tag(const Route& route);

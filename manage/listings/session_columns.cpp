@@ -257,6 +257,21 @@ const Column<ConsumerListing> kConsumerRows[] = {
     {"node", node<ConsumerListing>},
 };
 
+// ---- unacked messages ----
+
+const Column<UnackedListing> kUnackedRows[] = {
+    {"age_ms", [](const UnackedListing& listing) { return listing.age_ms; }},
+    {"delivery_tag", [](const UnackedListing& listing) { return listing.delivery.tag; }},
+    {"consumer_tag",
+     [](const UnackedListing& listing) {
+       const auto* consumer = listing.channel.consumers.find(listing.delivery.consumer);
+       return consumer == nullptr ? JsonValue("") : JsonValue(consumer->tag);
+     }},
+    {"channel_name", channel_name<UnackedListing>},
+    {"connection_name", connection_name<UnackedListing>},
+    {"user", user<UnackedListing>},
+};
+
 }  // namespace
 
 std::size_t uncommitted_publishes(const broker::session::Channel& channel) {
@@ -273,5 +288,6 @@ std::size_t uncommitted_acks(const broker::session::Channel& channel) {
 std::span<const Column<SessionListing>> connection_columns() { return kConnectionRows; }
 std::span<const Column<ChannelListing>> channel_columns() { return kChannelRows; }
 std::span<const Column<ConsumerListing>> consumer_columns() { return kConsumerRows; }
+std::span<const Column<UnackedListing>> unacked_columns() { return kUnackedRows; }
 
 }  // namespace warren::manage

@@ -17,7 +17,33 @@ bool is_pid_of(std::string_view text, const SessionRef& session) {
   return text.starts_with('<') && text.ends_with(session_pid({}, session.id).substr(1));
 }
 
+// Once `rows` is full, only an older delivery gets a row. So many channels cause little more than their scan.
+void add_unacked_rows(const ShardQuery& query, const SessionListing& listing, const Channel& channel, Rows& rows) {
+  constexpr Instant kAgeMax_ms = 999'999'999'999;
+  const std::size_t before = rows.size();
+  bool is_complete = false;
+  channel.unacked.for_each_unacked([&](const broker::session::UnackedDelivery& delivery) {
+    if (is_complete || delivery.queue_gone) return;
+    const broker::QueueDefinition* queue = listing.catalog.queue(delivery.queue.id);
+    if (queue == nullptr || queue->whole_id() != query.queue) return;
+    const Instant age_ms = std::clamp<Instant>(listing.now_ms - delivery.delivered_ms, 0, kAgeMax_ms);
+    std::string key = fmt::format("{:012}{:020}", kAgeMax_ms - age_ms, delivery.tag);
+    is_complete =
+        rows.size() - before == kUnackedRowsMax || (before == kUnackedRowsMax && key >= rows[before - 1].sort_key);
+    if (is_complete) return;
+    rows.push_back({std::move(key), select_columns(unacked_columns(), query.columns,
+                                                   {listing.catalog, listing.session, channel, delivery, age_ms})});
+  });
+  WorkBudget::spend_from_all(channel.unacked.size() + rows.size());
+  if (rows.size() != before) keep_oldest_unacked(rows);
+}
+
 }  // namespace
+
+void keep_oldest_unacked(Rows& rows) {
+  std::ranges::sort(rows, {}, &Row::sort_key);
+  if (rows.size() > kUnackedRowsMax) rows.resize(kUnackedRowsMax);
+}
 
 // Keeps the rows of a connection together and sorts connections by node, shard and id.
 std::string consumer_key(const SessionRef& session, ChannelNumber channel, broker::ConsumerId consumer) {
@@ -37,7 +63,7 @@ bool matches_query(const ShardQuery& query, const broker::session::SessionState&
 
 void SessionRows::find_items(const ShardQuery& query, const broker::session::Session& session) {
   session.for_each_channel([&](const Channel& channel) {
-    if (query.kind == QueryKind::channels) return unlisted_.push_back({channel.ref.number, {}});
+    if (query.kind != QueryKind::consumers) return unlisted_.push_back({channel.ref.number, {}});
     channel.consumers.for_each([&](broker::ConsumerId id, const ChannelConsumer& consumer) {
       if (consumer.partition == 0 && (!query.queue || consumer.queue.id == query.queue))
         unlisted_.push_back({channel.ref.number, id});
@@ -58,7 +84,9 @@ void SessionRows::add_rows(const ShardQuery& query, const SessionListing& listin
     const Item item = unlisted_.back();
     const Channel* channel = session.channel(item.channel);
     if (channel == nullptr) continue;
-    if (query.kind == QueryKind::channels)
+    if (query.kind == QueryKind::unacked)
+      add_unacked_rows(query, listing, *channel, rows);
+    else if (query.kind == QueryKind::channels)
       rows.push_back({sort_key_of(listing, item.channel),
                       select_columns(channel_columns(), query.columns,
                                      {listing.catalog, session, *channel, query.samples, listing.now})});

@@ -7,12 +7,14 @@
 #include <set>
 #include <utility>
 
+#include "base/features.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/list_columns.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/erlang_cells.hpp"
+#include "manage/listings/session_rows.hpp"
 #include "manage/operations/table.hpp"
 
 namespace warren::manage {
@@ -30,6 +32,24 @@ RequestStep list_consumers(const JsonMap& arguments, const AdminContext& context
   ShardQuery query{QueryKind::consumers, queried_vhost(arguments), columns_in(arguments)};
   if (!query.vhost.empty() && context.catalog.find_vhost(query.vhost) == nullptr) return AdminResult(JsonList{});
   return consumers_step(std::move(query));
+}
+
+RequestStep list_unacked(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
+  const broker::QueueDefinition* queue = queue_in(arguments, context);
+  if (queue == nullptr)
+    return refuse(fmt::format("there is no queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments)),
+                  kUnavailable, "not_found");
+  if (context.catalog.feature_level() < kShovels.level)
+    return refuse("unacked messages can be listed when all nodes have this version", kUnavailable, "not_supported");
+  ShardQuery query{QueryKind::unacked, vhost_in(arguments), columns_in(arguments)};
+  query.queue = queue->ref.id;
+  if (!has_tag(context, RequiredTag::monitoring)) query.user = context.user;
+  const auto oldest = [](Rows rows, const JsonMap&, const AdminContext&) {
+    keep_oldest_unacked(rows);
+    return rows_result(std::move(rows));
+  };
+  return ShardQueryStep{.query = std::move(query), .next_step = oldest};
 }
 
 RequestStep get_connection(const JsonMap& arguments, const AdminContext&) {
@@ -281,6 +301,17 @@ const Operation kClientOperations[] = {
                  .path = "/api/consumers/{vhost}",
                  .respond = respond_plain_list,
                  .is_open_to_monitors = true}}},
+    {.name = "list_unacked",
+     .meaning = "Lists the 100 oldest unacked messages of a queue, with their consumers",
+     .arguments = {{"queue"}, {"columns", Presence::rest}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing unacked messages of queue '{queue}' in vhost '{vhost}' ...",
+     .columns = {"age_ms", "delivery_tag", "consumer_tag", "channel_name", "connection_name", "user"},
+     .shown = {"age_ms", "delivery_tag", "consumer_tag", "channel_name"},
+     .run = list_unacked,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/queues/{vhost}/{queue}/unacked"}}},
     {.name = "close_connection",
      .meaning = "Closes a connection of a client, given by its name or pid",
      .arguments = {{"name"}, {"reason"}},

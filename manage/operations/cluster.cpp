@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.hpp"
+#include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/operations/table.hpp"
 
@@ -145,12 +146,22 @@ const Operation kClusterOperations[] = {
     {.name = "drain",
      .meaning = "Puts the node into maintenance mode: no clients are served",
      .banner = "Will put node {node} into maintenance mode. The node will no longer serve any client traffic!",
-     .run = set_maintenance<true>},
+     .run = set_maintenance<true>,
+     .routes = {{.method = "POST",
+                 .path = "/api/nodes/{node}/drain",
+                 .respond = respond_done,
+                 .exists = node_exists,
+                 .runs_on_node = true}}},
     {.name = "revive",
      .meaning = "Takes the node out of maintenance mode",
      .banner = "Will put node {node} back into regular operating mode. The node will again serve client traffic and "
                "host primary queue replicas.",
-     .run = set_maintenance<false>},
+     .run = set_maintenance<false>,
+     .routes = {{.method = "POST",
+                 .path = "/api/nodes/{node}/revive",
+                 .respond = respond_done,
+                 .exists = node_exists,
+                 .runs_on_node = true}}},
     {.name = "cluster_status",
      .meaning = "Shows the members of the cluster and their problems",
      .app = AppState::any,

@@ -237,12 +237,13 @@ const Operation kMirrorOperations[] = {
      .run = verify_queue},
     {.name = "transfer_queue",
      .meaning = "Makes a node with an in-sync mirror the owner of a queue",
-     .arguments = {{"queue"}, {"member"}},
+     .arguments = {{"queue"}, {.name = "member", .api_name = "node"}},
      .options = {kPartitionOption},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Transferring queue '{queue}' in vhost '{vhost}' to node {member} ...",
-     .run = transfer_queue},
+     .run = transfer_queue,
+     .routes = {{"POST", "/api/queues/{vhost}/{queue}/transfer", respond_done}}},
 };
 
 }  // namespace

@@ -54,5 +54,6 @@ std::span<const Operation> process_operations();
 std::span<const Operation> statistics_operations();
 std::span<const Operation> feature_operations();
 std::span<const Operation> tool_operations();
+std::span<const Operation> web_operations();
 
 }  // namespace warren::manage

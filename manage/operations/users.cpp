@@ -169,10 +169,8 @@ RequestStep whoami(const JsonMap&, const AdminContext& context) {
   const broker::UserDefinition* user = context.catalog.find_user(context.user);
   if (user == nullptr) return AdminResult(AdminError{"the request has no user", kUsage, "no_user", {}});
   const std::vector<std::string>& tags = user->tags;
-  JsonMap found{{"name", context.user}, {"tags", JsonList(tags.begin(), tags.end())}, {"is_internal_user", true}};
-  // For the web interface. Without the registry the response is that of RabbitMQ.
-  if (has_registry(context)) found["has_registry"] = true;
-  return AdminResult(JsonValue(std::move(found)));
+  return AdminResult(JsonValue(
+      JsonMap{{"name", context.user}, {"tags", JsonList(tags.begin(), tags.end())}, {"is_internal_user", true}}));
 }
 
 RequestStep get_password_hash(const JsonMap& arguments, const AdminContext& context) {

@@ -85,8 +85,8 @@ struct AcceptClients {
 };
 // Returns unused memory to the system.
 struct ReleaseMemory {};
-// Reads complete lines of the log file. The reply is a map of them as "message" and the position behind them as
-// "offset".
+// Reads complete lines of the log file or, without one, of the console's latest output. The reply is a map of them as
+// "message" and the position behind them as "offset".
 struct ReadLog {
   static constexpr std::uint32_t kLinesMax = 10'000;
   static constexpr std::size_t kBytesMax = 1 << 20;  // of one reply

@@ -41,7 +41,9 @@ enum class QueryKind : std::uint8_t {
   jobs,        // a row for each queue's last job
   problems,    // see manage/doctor/problem.hpp
   timeline,    // a row for each recent event of the cluster
-  // Since feature level 7. One part of each node answers these, not its shards.
+  // Since feature level 7.
+  unacked,  // the oldest deliveries of `queue` that wait for an ack
+  // One part of each node answers these, not its shards.
   shovels,  // see manage/links/link_rows.hpp
   federation_links,
   migrations,

@@ -1,14 +1,9 @@
 #include "registry/node/access.hpp"
 
 #include <fmt/format.h>
-#include <openssl/crypto.h>
-#include <openssl/hmac.h>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 
-#include "base/check.hpp"
 #include "base/work_budget.hpp"
 
 namespace warren::registry {
@@ -16,23 +11,6 @@ namespace {
 
 constexpr std::size_t kCachedMax = 4096;
 constexpr std::uint64_t kCheckUnits = 30;
-
-std::string to_hex(std::string_view bytes) {
-  std::string text;
-  for (const char byte : bytes) text += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-  return text;
-}
-
-// Invalid digits give other bytes, and so a token that differs from the signed one.
-std::string from_hex(std::string_view text) {
-  std::string bytes;
-  for (; text.size() >= 2; text.remove_prefix(2)) {
-    unsigned byte = 0;
-    std::from_chars(text.data(), text.data() + 2, byte, 16);
-    bytes += static_cast<char>(byte);
-  }
-  return bytes;
-}
 
 std::string resource_name(Subject subject, const Name& name) {
   std::string resource = subject == Subject::service ? "service:" : "config:";
@@ -43,44 +21,32 @@ std::string resource_name(Subject subject, const Name& name) {
 
 }  // namespace
 
-// The token is USER.END.SIGNATURE, which needs no escapes in a URL.
-std::string Access::sign(const Verified& content) const {
-  const std::string claim = fmt::format("{}.{}", to_hex(content.user), content.end_s);
-  const std::string text = fmt::format("registry token {} {}", claim, content.password_hash);
-  std::array<unsigned char, 32> signature{};
-  const std::string& key = settings_.token_key;
-  WARREN_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-                    reinterpret_cast<const unsigned char*>(text.data()), text.size(), signature.data(), nullptr),
-               "OpenSSL computes an HMAC");
-  return fmt::format("{}.{:02x}", claim, fmt::join(signature, ""));
+TokenSigner Access::signer_for(const broker::UserDefinition& user) const {
+  return {settings_.token_key, "registry", user.password_hash};
 }
 
 Token Access::issue(const std::string& user, const View& view) const {
   const broker::UserDefinition& known = *view.catalog.find_user(user);
-  return {sign({user, std::string(known.password_hash), view.now.wall_s + kTokenLifetime_s}), user, kTokenLifetime_s,
+  return {signer_for(known).sign({user, view.now.wall_s + kTokenLifetime_s}), user, kTokenLifetime_s,
           std::ranges::count(known.tags, "administrator") != 0};
 }
 
-const Access::Verified* Access::verify(const std::string& token, const broker::Catalog& catalog) {
-  const auto cached = tokens_.find(token);
-  const std::size_t dot = std::min(token.find('.'), token.size() - 1);
-  const broker::UserDefinition* user =
-      catalog.find_user(cached != tokens_.end() ? cached->second.user : from_hex(token.substr(0, dot)));
-  if (user == nullptr) return nullptr;
-  if (cached != tokens_.end()) return cached->second.password_hash == user->password_hash ? &cached->second : nullptr;
-  Verified content{user->name, std::string(user->password_hash)};
-  std::from_chars(token.data() + dot + 1, token.data() + token.size(), content.end_s);
-  const std::string expected = sign(content);
-  if (expected.size() != token.size() || CRYPTO_memcmp(expected.data(), token.data(), token.size()) != 0)
-    return nullptr;
+const LoginClaim* Access::verify(const std::string& token, const broker::Catalog& catalog) {
+  if (const auto cached = tokens_.find(token); cached != tokens_.end()) {
+    const broker::UserDefinition* user = catalog.find_user(cached->second.claim.user);
+    return user != nullptr && cached->second.password_hash == user->password_hash ? &cached->second.claim : nullptr;
+  }
+  LoginClaim claim = claim_of(token);
+  const broker::UserDefinition* user = catalog.find_user(claim.user);
+  if (user == nullptr || !signer_for(*user).has_signed(token)) return nullptr;
   if (tokens_.size() == kCachedMax) tokens_.clear();
-  return &tokens_.emplace(token, std::move(content)).first->second;
+  return &tokens_.emplace(token, Verified{std::move(claim), std::string(user->password_hash)}).first->second.claim;
 }
 
 Result<std::string, Error> Access::authenticate(const Credentials& credentials, const View& view) {
   if (credentials.is_operator) return std::string();
   if (!credentials.token.empty() && credentials.user.empty()) {
-    const Verified* verified = verify(credentials.token, view.catalog);
+    const LoginClaim* verified = verify(credentials.token, view.catalog);
     if (verified == nullptr) return Error{Status::forbidden, "token invalid!"};
     if (verified->end_s <= view.now.wall_s) return Error{Status::forbidden, "token expired!"};
     return verified->user;

@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/login_token.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "registry/requests.hpp"
 #include "registry/settings.hpp"
@@ -37,14 +38,13 @@ class Access {
 
  private:
   struct Verified {
-    std::string user;
+    LoginClaim claim;
     std::string password_hash;
-    WallSeconds end_s = 0;
   };
 
-  std::string sign(const Verified& content) const;
+  TokenSigner signer_for(const broker::UserDefinition& user) const;
   // Null: the token is not valid.
-  const Verified* verify(const std::string& token, const broker::Catalog& catalog);
+  const LoginClaim* verify(const std::string& token, const broker::Catalog& catalog);
 
   const Settings& settings_;
   // Both are caches of a limited size.

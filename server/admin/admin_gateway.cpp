@@ -43,10 +43,12 @@ void collect(std::string text, TextReader rest, ResultHandler answer) {
 }  // namespace
 
 AdminGateway::AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
-                           boost::asio::io_context& context)
+                           LoginCookies cookies, boost::asio::io_context& context)
     : context_(context),
       admin_(admin),
       node_(std::move(node)),
+      settings_(settings),
+      cookies_(std::move(cookies)),
       logins_(settings, admin.passwords(), context),
       timer_(context) {
   admin_.set_run([this](const manage::AdminRequest& request, ResultHandler answer) {
@@ -88,9 +90,15 @@ void AdminGateway::check_password(const HttpCaller& caller, std::function<void(H
 }
 
 void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
-  check_password(caller, [this, user = caller.credentials.user, request, answer](HttpAuth login) {
+  const auto conclude = [this, user = caller.credentials.user, request, answer](HttpAuth login) {
     answer({login == HttpAuth::authenticated ? authorize(user, *request) : login});
-  });
+  };
+  const WallSeconds now_s = read_clocks().wall_s;
+  if (!caller.token.empty()) return conclude(cookies_.check(caller, admin_.catalog(), settings_, now_s));
+  // Before the check, which may take long: the token must belong to the password that is checked.
+  if (request->route->issues_token)
+    request->login_token = cookies_.issue(caller.credentials.user, admin_.catalog(), now_s);
+  check_password(caller, conclude);
 }
 
 HttpAuth AdminGateway::authorize(const std::string& user, manage::ApiRequest& request) const {
@@ -109,7 +117,14 @@ void AdminGateway::run_http(const HttpCaller& caller, const ApiRequestPtr& reque
   const std::string& name = caller.credentials.user;
   if (const HttpAuth access = authorize(name, *request); access != HttpAuth::authenticated) return answer({access});
   request->now_s = read_clocks().wall_s;
-  run(manage::first_step(*request, context(name)), name, change_of(*request), answer);
+  const std::optional<manage::AdminRequest> command = manage::forwarded_command(*request, node_);
+  if (!command) return run(manage::first_step(*request, context(name)), name, change_of(*request), answer);
+  admin_.forward(*command, [request, answer, node = command->node](manage::AdminResult result) {
+    Change change = change_of(*request);
+    change.object = fmt::format("node '{}'", node);
+    if (request->route->method != "GET") log(describe_change(change, result.ok()));
+    answer({.result = std::move(result)});
+  });
 }
 
 void AdminGateway::run(manage::RequestStep step, std::string user, Change change, HttpResultHandler answer) {

@@ -24,7 +24,7 @@ namespace warren::server {
 class AdminGateway {
  public:
   AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
-               boost::asio::io_context& context);
+               LoginCookies cookies, boost::asio::io_context& context);
 
   // Calls `answer` once, on the NodeAdmin's thread. Another node runs the request if it names one. `author`: for the
   // log (change_log.hpp).
@@ -81,6 +81,8 @@ class AdminGateway {
   boost::asio::io_context& context_;
   NodeAdmin& admin_;
   const std::string node_;
+  const broker::session::SessionSettings& settings_;
+  const LoginCookies cookies_;
   HttpLogins logins_;
   RequestId last_id_ = 0;
   std::map<RequestId, PendingRequest> pending_;  // also in the order of their deadlines

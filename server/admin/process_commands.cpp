@@ -83,6 +83,16 @@ std::size_t start_of_lines(std::string_view text, std::size_t lines) {
   return at + 1;
 }
 
+// `begin`: the position of the text in the log.
+JsonMap complete_lines(std::string text, std::uint64_t begin, const manage::ReadLog& wanted) {
+  // The last line may not be complete yet.
+  text.resize(text.rfind('\n') + 1);
+  const std::uint64_t offset = begin + text.size();
+  if (!wanted.offset) text.erase(0, start_of_lines(text, wanted.lines));
+  if (text.ends_with('\n')) text.pop_back();
+  return JsonMap{{"message", text}, {"offset", offset}};
+}
+
 }  // namespace
 
 Result<JsonMap, std::string> read_log(const std::string& path, const manage::ReadLog& wanted) {
@@ -97,12 +107,7 @@ Result<JsonMap, std::string> read_log(const std::string& path, const manage::Rea
   file.seekg(static_cast<std::streamoff>(begin));
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<std::size_t>(file.gcount()));
-  // The last line may not be complete yet.
-  text.resize(text.rfind('\n') + 1);
-  const std::uint64_t offset = begin + text.size();
-  if (!wanted.offset) text.erase(0, start_of_lines(text, wanted.lines));
-  if (text.ends_with('\n')) text.pop_back();
-  return JsonMap{{"message", text}, {"offset", offset}};
+  return complete_lines(std::move(text), begin, wanted);
 }
 
 manage::NodeReply ProcessCommands::run(const manage::ProcessCommand& command) {
@@ -135,11 +140,11 @@ manage::NodeReply ProcessCommands::on(const manage::SetLogLevel& command) {
 
 manage::NodeReply ProcessCommands::on(const manage::ReadLog& command) {
   const std::string& path = log_.settings().file;
-  if (path.empty())
-    return manage::AdminError{"the node writes its log to standard error only; log.file sets a file",
-                              manage::kUnavailable,
-                              "no_log_file",
-                              {}};
+  if (path.empty()) {
+    RecentLog recent = log_.recent();
+    recent.skip_to(command.offset.value_or(0));
+    return manage::JsonReply{complete_lines(std::move(recent.text), recent.begin, command)};
+  }
   auto text = read_log(path, command);
   if (!text) return manage::AdminError{text.error(), manage::kUnavailable, "no_log_file", {}};
   return manage::JsonReply{*std::move(text)};

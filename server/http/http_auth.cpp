@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/login_token.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 
@@ -13,6 +14,30 @@ namespace warren::server {
 
 using broker::session::Authentication;
 using broker::session::AuthenticationResult;
+
+namespace {
+
+TokenSigner cookie_signer(const Secret& key, const broker::UserDefinition& user) {
+  return {key.reveal(), "cookie", user.password_hash};
+}
+
+}  // namespace
+
+std::string LoginCookies::issue(const std::string& user, const broker::Catalog& catalog, WallSeconds now_s) const {
+  const broker::UserDefinition* known = catalog.find_user(user);
+  return known == nullptr ? std::string() : cookie_signer(key, *known).sign({user, now_s + lifetime_s});
+}
+
+// A signature cannot be guessed, so failures are neither throttled nor logged. Most are expired logins.
+HttpAuth LoginCookies::check(const HttpCaller& caller, const broker::Catalog& catalog,
+                             const broker::session::SessionSettings& settings, WallSeconds now_s) const {
+  const LoginClaim claim = claim_of(caller.token.reveal());
+  const broker::UserDefinition* user = catalog.find_user(claim.user);
+  if (user == nullptr || claim.end_s <= now_s || !cookie_signer(key, *user).has_signed(caller.token.reveal()))
+    return HttpAuth::unknown;
+  const bool may_connect = caller.origin.loopback || !settings.loopback_users.contains(claim.user);
+  return may_connect ? HttpAuth::authenticated : HttpAuth::not_local;
+}
 
 // The mechanisms that AMQP clients may choose do not matter here.
 void HttpLogins::check(const HttpCaller& caller, const broker::Catalog& catalog, Instant now,

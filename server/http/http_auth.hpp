@@ -35,6 +35,18 @@ struct HttpCaller {
   HttpOrigin origin;
   bool was_delayed = false;                // has waited after HttpAuth::delayed
   std::weak_ptr<const bool> waiting = {};  // expires when the client no longer waits for the result of its login
+  Secret token = {};                       // of a cookie, in place of the password; it claims the user of `credentials`
+};
+
+// Issues and checks the tokens in the login cookies of the web interface.
+struct LoginCookies {
+  Secret key;
+  WallSeconds lifetime_s = 0;
+
+  // Empty: there is no such user.
+  std::string issue(const std::string& user, const broker::Catalog& catalog, WallSeconds now_s) const;
+  HttpAuth check(const HttpCaller& caller, const broker::Catalog& catalog,
+                 const broker::session::SessionSettings& settings, WallSeconds now_s) const;
 };
 
 // Checks passwords and counts failed logins. Lives on the context's thread. Requires: the constructor's references

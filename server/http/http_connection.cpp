@@ -151,7 +151,7 @@ std::optional<manage::HttpResponse> HttpConnection::check_header() {
   if (is_forged_by_other_site(request(), site_->settings)) return manage::not_authorised("Origin not allowed");
   call_ = std::make_shared<manage::ApiRequest>(*std::move(found));
   call_->vhost = request()["x-vhost"];
-  if (site_->on_login && request()[http::field::authorization].empty())
+  if (site_->on_login && request()[http::field::authorization].empty() && login_cookie(request()).empty())
     return manage::HttpResponse{.status = 401, .asks_for_login = true};
   if (body_bytes() > site_->settings.body_bytes_max) return too_long(site_->settings.body_bytes_max);
   // Without a login there is no quota.

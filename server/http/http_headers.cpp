@@ -57,7 +57,33 @@ void add_cors(ResponseHeader& header, const RequestHeader& request, const HttpLi
   if (!headers.empty()) header.set(http::field::access_control_allow_headers, headers);
 }
 
+// Browsers share cookies among the ports of a host, and tunnels to several clusters differ only in their ports.
+std::string cookie_name(const RequestHeader& request) {
+  const std::string_view host = request[http::field::host];
+  const std::size_t end = host.find_last_not_of("0123456789");
+  const bool has_port = end != std::string_view::npos && host[end] == ':';
+  return fmt::format("warren_login{}", has_port ? host.substr(end + 1) : "");
+}
+
+// Without a path the cookie belongs to the folder of the request, also behind a proxy (RFC 6265, 5.1.4).
+std::string cookie_header(std::string_view token, const RequestHeader& request, const HttpListenerSettings& settings) {
+  return fmt::format("{}={}; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(request), token,
+                     token.empty() ? 0 : settings.login_lifetime_s,
+                     request[http::field::origin].starts_with("https:") ? "; Secure" : "");
+}
+
 }  // namespace
+
+// SameSite admits the pages of other ports and sibling hosts, but they cannot add the header of the web interface.
+std::string_view login_cookie(const RequestHeader& request) {
+  const std::string_view site = request["sec-fetch-site"];
+  if (request["x-requested-with"] != "warren" || (!site.empty() && site != "same-origin")) return {};
+  if (!request[http::field::authorization].empty()) return {};
+  const std::string start = cookie_name(request) + '=';
+  for (std::string_view cookies = request[http::field::cookie]; !cookies.empty();)
+    if (const std::string_view one = take_item(cookies, ';'); one.starts_with(start)) return one.substr(start.size());
+  return {};
+}
 
 bool accepts_type(const RequestHeader& request, std::string_view type) {
   const std::string_view accepted = request[http::field::accept];
@@ -84,6 +110,8 @@ ResponseHeader response_header(const manage::HttpResponse& response, const Reque
   // The web interface has its own form, so the browser must not ask.
   if (response.asks_for_login && request["x-requested-with"] != "warren")
     header.set(http::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
+  if (response.login_token)
+    header.set(http::field::set_cookie, cookie_header(*response.login_token, request, settings));
   if (!response.allow.empty()) header.set(http::field::allow, response.allow);
   if (!response.location.empty()) header.set(http::field::location, response.location);
   if (!response.unanswered.empty()) header.set("x-unanswered-nodes", response.unanswered);

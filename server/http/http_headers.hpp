@@ -20,6 +20,10 @@ using ResponseHeader = boost::beast::http::response<boost::beast::http::empty_bo
 bool accepts_type(const RequestHeader& request, std::string_view type);
 bool accepts_gzip(const RequestHeader& request);
 
+// Returns the token in the login cookie. Empty: there is none, the request has a password, or it does not come from the
+// web interface.
+std::string_view login_cookie(const RequestHeader& request);
+
 // The header of the response, without the length of its body.
 ResponseHeader response_header(const manage::HttpResponse& response, const RequestHeader& request,
                                const HttpListenerSettings& settings);

@@ -72,6 +72,11 @@ std::vector<manage::LoggedProblem> LogWriter::problems() {
   return history_.problems(read_clocks().instant_ms);
 }
 
+RecentLog LogWriter::recent() {
+  const std::lock_guard lock(mutex_);
+  return recent_;
+}
+
 void LogWriter::flush() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return lines_.empty() && !is_writing_; });
@@ -150,6 +155,9 @@ void LogWriter::write(const TimedLine& timed, Outputs& outputs) {
   // A pipe keeps a write of this size apart from those of other processes.
   if (outputs.for_console.size() + text.size() > PIPE_BUF) flush_console(outputs);
   outputs.for_console += text;
+  if (outputs.file) return;
+  const std::lock_guard lock(mutex_);
+  recent_.add(text);
 }
 
 void LogWriter::flush_console(Outputs& outputs) {

@@ -17,6 +17,7 @@
 #include "server/log/log_history.hpp"
 #include "server/log/log_limiter.hpp"
 #include "server/log/log_outputs.hpp"
+#include "server/log/recent_log.hpp"
 #include "server/settings/log_settings.hpp"
 
 namespace warren::server {
@@ -40,6 +41,8 @@ class LogWriter {
   void configure(const LogSettings& settings);
   // Includes lines that the settings or limits have left out. Callable from any thread.
   std::vector<manage::LoggedProblem> problems();
+  // What the console has got lately, while there was no file. Callable from any thread.
+  RecentLog recent();
   // The last ones. Requires: configure() does not run.
   const LogSettings& settings() const { return settings_; }
 
@@ -75,6 +78,7 @@ class LogWriter {
   std::size_t bytes_ = 0;  // of lines_
   LogLimiter limiter_;
   LogHistory history_;
+  RecentLog recent_;
   bool has_left_out_ = false;
   std::unique_ptr<Outputs> new_outputs_;
   bool is_writing_ = false;

@@ -101,9 +101,10 @@ void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, 
   if (query.kind >= manage::QueryKind::browsing && query.kind <= manage::QueryKind::jobs)
     return messages_.start(input, catalog, queues, now);
   if (query.kind <= manage::QueryKind::consumers || query.kind == manage::QueryKind::problems ||
-      query.kind == manage::QueryKind::vhost_counts || query.kind == manage::QueryKind::exchange_counts)
-    return start_listing({.query_id = input.query_id, .query = std::move(query), .started_s = now.wall_s}, catalog,
-                         queues, sessions);
+      query.kind == manage::QueryKind::vhost_counts || query.kind == manage::QueryKind::exchange_counts ||
+      query.kind == manage::QueryKind::unacked)
+    return start_listing({.query_id = input.query_id, .query = std::move(query), .started = now}, catalog, queues,
+                         sessions);
   results_.push_back({input.query_id, rows_of(query, catalog, queues, sessions, now)});
 }
 
@@ -140,17 +141,22 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
   if (query.only.empty() && query.samples.exceed_limit(listing.rows.size())) return false;
   if (!listing.queues.empty()) {
     if (query.kind == manage::QueryKind::problems)
-      examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.started_s,
+      examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.started.wall_s,
                     listing.problems);
     else
       add_queue_row(query, catalog, listing.queues.back(), queues, listing.rows);
     listing.queues.pop_back();
   } else if (!listing.sessions.empty()) {
     if (const broker::session::Session* session = sessions.session(listing.sessions.back()))
-      listing.of_session.add_rows(
-          query,
-          {catalog, *session, {}, sessions.consumer_timeout_ms(), sessions.has_alarm(), sessions.counts().interval()},
-          work, listing.rows);
+      listing.of_session.add_rows(query,
+                                  {catalog,
+                                   *session,
+                                   {},
+                                   sessions.consumer_timeout_ms(),
+                                   sessions.has_alarm(),
+                                   sessions.counts().interval(),
+                                   listing.started.instant_ms},
+                                  work, listing.rows);
     else
       listing.of_session = {};
     if (!listing.of_session.is_midway()) listing.sessions.pop_back();

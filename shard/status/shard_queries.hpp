@@ -51,7 +51,7 @@ class ShardQueries {
     std::vector<VhostId> vhosts = {};
     std::vector<ExchangeId> exchanges = {};
     manage::SessionRows of_session = {};  // the last of `sessions`
-    WallSeconds started_s = 0;
+    Now started = {};
   };
 
   void start_listing(Listing started, const broker::Catalog& catalog, const QueueHost& queues,

@@ -64,6 +64,8 @@ std::pair<std::int64_t, std::size_t> size(const Value& params) {
 
 }  // namespace
 
+std::span<const std::string_view> mirror_keys() { return kMirrorKeys; }
+
 bool is_mirror_key(std::string_view key) { return std::ranges::find(kMirrorKeys, key) != kMirrorKeys.end(); }
 
 bool is_operator_mirror_key(std::string_view key) {

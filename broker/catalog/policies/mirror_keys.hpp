@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,7 @@ inline constexpr std::string_view kMirrorParamsKey = "ha-params";
 inline constexpr std::string_view kPromoteOnShutdownKey = "ha-promote-on-shutdown";
 inline constexpr std::string_view kPromoteOnFailureKey = "ha-promote-on-failure";
 
+std::span<const std::string_view> mirror_keys();
 bool is_mirror_key(std::string_view key);
 // Returns whether operator policies may set the key.
 bool is_operator_mirror_key(std::string_view key);

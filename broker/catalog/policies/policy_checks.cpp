@@ -141,6 +141,13 @@ std::string_view federation_key(const PolicyDefinition& policy) {
   return {};
 }
 
+std::vector<std::string_view> policy_keys(PolicyKind kind) {
+  std::vector<std::string_view> keys(mirror_keys().begin(), mirror_keys().end());
+  for (const KeyRow& row : kPolicyKeys) keys.push_back(row.key);
+  std::erase_if(keys, [kind](std::string_view key) { return !is_recognised(key, kind); });
+  return keys;
+}
+
 std::optional<ClientError> check_policy(const PolicyDefinition& policy) {
   if (PolicyKeyError error = check_fields(policy)) return validation_failed(*error);
   return {};

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/catalog/policies/policy.hpp"
 #include "broker/client_error.hpp"
@@ -13,8 +14,11 @@ namespace warren::broker {
 // "Validation failed", an empty line, and the reason.
 ClientError validation_failed(const std::string& reason);
 
-// Returns the key with which the policy asks for federation; empty: none. Such a key is stored, but has no effect.
+// Returns the key with which the policy asks for federation; empty: none.
 std::string_view federation_key(const PolicyDefinition& policy);
+
+// Returns all keys that a policy of this kind may have.
+std::vector<std::string_view> policy_keys(PolicyKind kind);
 
 // Checks the name, and each key of the definition with its value.
 std::optional<ClientError> check_policy(const PolicyDefinition& policy);

@@ -173,9 +173,11 @@ std::unique_ptr<ExchangeType> make_consistent_hash(const amqp::Table& arguments)
   return std::make_unique<ConsistentHashExchange>(std::move(source));
 }
 
+constexpr std::string_view kHashArguments[] = {kHashHeader, kHashProperty};
+
 }  // namespace
 
 const ExchangeTypeInfo kConsistentHashExchange{"x-consistent-hash", check_hash_arguments, check_hash_binding,
-                                               make_consistent_hash};
+                                               make_consistent_hash, kHashArguments};
 
 }  // namespace warren::broker

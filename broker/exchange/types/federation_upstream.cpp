@@ -68,9 +68,11 @@ std::unique_ptr<ExchangeType> make_federation_upstream(const amqp::Table& argume
   return std::make_unique<FederationUpstreamExchange>(arguments);
 }
 
+constexpr std::string_view kUpstreamArguments[] = {kMaxHops, kDownstreamName, kDownstreamVhost};
+
 }  // namespace
 
 const ExchangeTypeInfo kFederationUpstream{"x-federation-upstream", check_federation_arguments, accept_any_binding,
-                                           make_federation_upstream};
+                                           make_federation_upstream, kUpstreamArguments};
 
 }  // namespace warren::broker

@@ -51,9 +51,11 @@ std::unique_ptr<ExchangeType> make_recent_history(const amqp::Table& arguments) 
       length == nullptr ? kLengthDefault : static_cast<std::uint64_t>(*amqp::as_integer(*length)));
 }
 
+constexpr std::string_view kHistoryArguments[] = {kLengthArgument};
+
 }  // namespace
 
 const ExchangeTypeInfo kRecentHistoryExchange{"x-recent-history", check_history_arguments, accept_any_binding,
-                                              make_recent_history};
+                                              make_recent_history, kHistoryArguments};
 
 }  // namespace warren::broker

@@ -7,8 +7,6 @@
 namespace warren::broker::session {
 namespace {
 
-constexpr std::string_view kConsumerTimeoutArgument = "x-consumer-timeout";
-
 std::optional<std::int64_t> duration_of(const amqp::Value* value) {
   const std::optional<std::int64_t> duration_ms = value == nullptr ? std::nullopt : amqp::as_integer(*value);
   return duration_ms && *duration_ms >= 0 ? duration_ms : std::nullopt;

@@ -2,12 +2,15 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/session/channel/unacked.hpp"
 
 namespace warren::broker::session {
+
+inline constexpr std::string_view kConsumerTimeoutArgument = "x-consumer-timeout";
 
 // Returns the time limit for acks of the queue's consumers; 0: none. The smaller one of x-consumer-timeout and policy
 // replaces the limit of the node, even if it is longer.

@@ -88,8 +88,7 @@ constexpr SettingRow kHttpListenerRows[] = {
     ignored("ssl.max_connections", kHttpTimes),
 };
 
-constexpr std::string_view kNoPageSetting =
-    "Warren's web interface keeps a login only as long as its tab, and has no such setting";
+constexpr std::string_view kNoPageSetting = "Warren's web interface has no such setting";
 constexpr std::string_view kFixedSamples = "Warren samples every 5 seconds, and keeps samples for fixed times";
 constexpr std::string_view kAlwaysCounts = "Warren always counts";
 constexpr std::string_view kNoOauth = "Warren has no OAuth";
@@ -159,7 +158,14 @@ constexpr SettingRow kHttpRows[] = {
     ignored("management.http.hide_allow_header", kHttpTimes),
     ignored("management.http_log_dir", "Warren does not log HTTP requests"),
     ignored("http_dispatch.access_log_dir", "Warren does not log HTTP requests"),
-    ignored("management.login_session_timeout", kNoPageSetting),
+    {"management.login_session_timeout", "minutes", "how long a login in the web interface lasts (480)",
+     [](V v, S s) {
+       constexpr int kYear_minutes = 365 * 24 * 60;
+       int minutes = 0;
+       if (!parse_number(v.text, 1, kYear_minutes, minutes)) return false;
+       s.management.login_lifetime_s = 60 * minutes;
+       return true;
+     }},
     {"management.allowed_hosts.N", "host name",
      "name by which clients reach the HTTP API, without a port; other names of DNS are then refused (all)",
      [](V v, S s) {

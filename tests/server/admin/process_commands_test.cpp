@@ -29,6 +29,17 @@ TEST_CASE("the last lines of a log are read, without an incomplete one") {
   CHECK_FALSE(read_log(folder.name("missing"), {1}).ok());
 }
 
+TEST_CASE("the log in memory keeps whole lines within its limit, and their positions") {
+  RecentLog log;
+  const std::string line = std::string(99, 'x') + '\n';
+  for (int i = 0; i < 2000; ++i) log.add(line);
+  CHECK(log.text.size() <= RecentLog::kBytesMax);
+  CHECK(log.text.starts_with(line));
+  log.add("last\n");
+  log.skip_to(2000 * line.size());
+  CHECK(log.text == "last\n");
+}
+
 TEST_CASE("a log is continued at a position, and at the beginning of a shorter file") {
   const LogFolder folder;
   const std::string path = folder.name("log");

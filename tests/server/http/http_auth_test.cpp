@@ -47,6 +47,28 @@ TEST_CASE_FIXTURE(LoginsFixture, "users log in with their password, guest only f
   }
 }
 
+TEST_CASE_FIXTURE(LoginsFixture, "a cookie holds until its time is up or the password changes, on nodes with its key") {
+  add("boss");
+  add("guest");
+  const LoginCookies cookies{"key", 60};
+  const auto check = [&](const LoginCookies& node, const std::string& token, WallSeconds now_s = 1000) {
+    return node.check({.credentials = {}, .origin = {"10.0.0.1"}, .token = token}, catalog, settings, now_s);
+  };
+  const std::string token = cookies.issue("boss", catalog, 1000);
+  CHECK(check(cookies, token, 1059) == HttpAuth::authenticated);
+  CHECK(check(cookies, token, 1060) == HttpAuth::unknown);
+  CHECK(check({"other", 60}, token) == HttpAuth::unknown);
+  CHECK(check(cookies, cookies.issue("guest", catalog, 1000)) == HttpAuth::not_local);
+  for (std::size_t at = 0; at < token.size(); ++at) {
+    std::string forged = token;
+    forged[at] = forged[at] == '9' ? '8' : '9';
+    CHECK(check(cookies, forged) == HttpAuth::unknown);
+    CHECK(check(cookies, token.substr(0, at)) == HttpAuth::unknown);
+  }
+  add("boss", hash_password("new", 7));
+  CHECK(check(cookies, token) == HttpAuth::unknown);
+}
+
 TEST_CASE_FIXTURE(LoginsFixture, "after too many wrong passwords all logins are delayed, and the right one gets in") {
   add("boss");
   for (int i = 0; i < broker::session::LoginThrottle::kFailuresPerUser; ++i)

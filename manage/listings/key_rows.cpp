@@ -1,0 +1,150 @@
+#include "manage/listings/key_rows.hpp"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/check.hpp"
+#include "broker/catalog/checks.hpp"
+#include "broker/catalog/policies/policy_checks.hpp"
+#include "broker/exchange/types.hpp"
+#include "broker/queue/queue_types.hpp"
+#include "broker/session/checks/consumer_timeout.hpp"
+
+namespace warren::manage {
+namespace {
+
+// An argument and the policy key without its "x-" share a row.
+struct KeyHelp {
+  std::string_view key;
+  std::string_view value;  // a type, or the choices with spaces between them
+  std::string_view meaning;
+  std::string_view types = {};  // of a policy key; empty: those of the argument
+};
+
+constexpr std::string_view kNotNeeded = "Accepted for RabbitMQ's clients; Warren does not need it.";
+constexpr std::string_view kFederated = "exchange classic quorum";
+
+constexpr KeyHelp kKeyHelp[] = {
+    {"expires", "integer", "Deletes the queue when it has not been used for so many milliseconds."},
+    {"message-ttl", "integer", "A message expires after so many milliseconds in the queue."},
+    {"dead-letter-exchange", "text", "Gets the messages that expire, are rejected or exceed a limit."},
+    {"dead-letter-routing-key", "text", "Replaces the routing key of dead letters."},
+    {"dead-letter-strategy", "at-least-once at-most-once", "Whether a dead letter is kept until it is confirmed."},
+    {"max-length", "integer", "The most ready messages; the overflow says what happens then."},
+    {"max-length-bytes", "integer", "The most bytes in the bodies of ready messages, or the size of a stream."},
+    {"overflow", "drop-head reject-publish reject-publish-dlx",
+     "A full queue drops its oldest message, or nacks the new one."},
+    {"max-priority", "integer", "The highest priority of messages, up to 255."},
+    {"single-active-consumer", "boolean", "Delivers to one consumer at a time."},
+    {"consumer-timeout", "integer", "Closes a channel that leaves a message unacked for so many milliseconds."},
+    {"partitions", "integer", "Spreads the queue over 1 to 256 partitions; each key keeps its order."},
+    {"queue-type", "classic quorum stream", "The type of the queue."},
+    {"queue-master-locator", "client-local min-masters random", "Chooses the node that owns a new classic queue."},
+    {"queue-leader-locator", "client-local balanced", "Chooses the node that owns a new queue."},
+    {"queue-mode", "default lazy", kNotNeeded},
+    {"queue-version", "integer", kNotNeeded},
+    {"max-in-memory-length", "integer", kNotNeeded},
+    {"max-in-memory-bytes", "integer", kNotNeeded},
+    {"quorum-initial-group-size", "integer", "The number of members at the declaration (3)."},
+    {"target-group-size", "integer", "The number of members at the declaration (3).", "quorum"},
+    {"delivery-limit", "integer", "A message that returns more often is dead-lettered or dropped."},
+    {"delayed-retry-type", "all failed returned disabled", "Which returned messages wait before their next delivery."},
+    {"delayed-retry-min", "integer", "A returned message waits for its delivery count times so many milliseconds."},
+    {"delayed-retry-max", "integer", "The longest wait of a returned message, in milliseconds."},
+    {"max-age", "text", "Removes older messages: a number and Y, M, D, h, m or s, such as 7D."},
+    {"stream-max-segment-size-bytes", "integer",
+     "Retention removes about 64 KiB at a time; a smaller value makes that less."},
+    {"stream-filter-size-bytes", "integer", kNotNeeded},
+    {"initial-cluster-size", "integer", "The number of members at the declaration (all nodes)."},
+    {"ha-mode", "all exactly nodes", "Mirrors the queue on all nodes, or as ha-params says.", "classic"},
+    {"ha-params", "json", "The number of copies for 'exactly', or a list of names for 'nodes'.", "classic"},
+    {"ha-sync-mode", "automatic manual", "Whether a new mirror gets the old messages by itself.", "classic"},
+    {"ha-sync-batch-size", "integer", kNotNeeded, "classic"},
+    {"ha-promote-on-shutdown", "when-synced always",
+     "With 'always', a mirror that lacks messages takes over from a stopped owner.", "classic"},
+    {"ha-promote-on-failure", "when-synced always",
+     "With 'always', a mirror that lacks messages takes over from a failed owner.", "classic"},
+    {"federation-upstream", "text", "Gets messages from this upstream.", kFederated},
+    {"federation-upstream-set", "text", "Gets messages from the upstreams of this set, or from 'all'.", kFederated},
+    {"federation-upstream-pattern", "text", "Gets messages from the upstreams whose names match.", kFederated},
+    {"alternate-exchange", "text", "Gets the messages that match no binding.", "exchange"},
+    {"max-delayed-messages", "integer", "The most messages that a delayed exchange holds.", "exchange"},
+    {"delayed-type", "text", "Required: the exchange type that routes a message when it is due."},
+    {"hash-header", "text", "Hashes this header instead of the routing key."},
+    {"hash-property", "correlation_id message_id timestamp", "Hashes this property instead of the routing key."},
+    {"recent-history-length", "integer", "How many messages a new binding gets (20)."},
+    {"max-hops", "integer", "Required: the most brokers on the path of a message."},
+    {"downstream-name", "text", "The cluster to which no message returns."},
+    {"downstream-vhost", "text", "The virtual host in that cluster."},
+};
+
+JsonList words_of(std::string_view text) {
+  JsonList words;
+  for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
+    end = std::min(text.find(' ', at), text.size());
+    words.emplace_back(text.substr(at, end - at));
+  }
+  return words;
+}
+
+const KeyHelp& help_for(std::string_view name) {
+  const KeyHelp* found = std::ranges::find(kKeyHelp, name.substr(name.starts_with("x-") ? 2 : 0), &KeyHelp::key);
+  WARREN_CHECK(found != std::end(kKeyHelp), "every argument and policy key has a help text");
+  return *found;
+}
+
+// Returns the types of the name's row, which is added if it is missing.
+JsonList& types_in(JsonList& rows, std::string_view name) {
+  for (JsonValue& row : rows)
+    if (text_of(row.get_object(), "name") == name) return row.get_object()["types"].get_array();
+  const KeyHelp& help = help_for(name);
+  const bool has_choices = help.value.find(' ') != std::string_view::npos;
+  rows.emplace_back(JsonMap{{"name", name},
+                            {"meaning", help.meaning},
+                            {"value", has_choices ? "text" : help.value},
+                            {"choices", words_of(has_choices ? help.value : "")},
+                            {"types", JsonList()}});
+  return rows.back().get_object()["types"].get_array();
+}
+
+JsonList queue_argument_rows() {
+  JsonList rows;
+  for (const auto type : {broker::QueueType::classic, broker::QueueType::quorum, broker::QueueType::stream}) {
+    for (const broker::ArgumentSpec& argument : broker::queue_type_info(type).arguments)
+      types_in(rows, argument.name).emplace_back(broker::queue_type_name(type));
+    types_in(rows, broker::session::kConsumerTimeoutArgument).emplace_back(broker::queue_type_name(type));
+  }
+  return rows;
+}
+
+JsonList exchange_argument_rows() {
+  JsonList rows;
+  for (const broker::ExchangeTypeInfo* type : broker::exchange_types()) {
+    types_in(rows, broker::kAlternateExchange).emplace_back(type->name);
+    for (const std::string_view argument : type->arguments) types_in(rows, argument).emplace_back(type->name);
+  }
+  return rows;
+}
+
+JsonList policy_key_rows(broker::PolicyKind kind) {
+  JsonList arguments = queue_argument_rows();
+  JsonList rows;
+  for (const std::string_view key : broker::policy_keys(kind)) {
+    const std::string_view types = help_for(key).types;
+    types_in(rows, key) = types.empty() ? types_in(arguments, "x-" + std::string(key)) : words_of(types);
+  }
+  return rows;
+}
+
+}  // namespace
+
+JsonMap known_keys() {
+  return {{"queue", queue_argument_rows()},
+          {"exchange", exchange_argument_rows()},
+          {"policies", policy_key_rows(broker::PolicyKind::user)},
+          {"operator-policies", policy_key_rows(broker::PolicyKind::operators)}};
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,36 @@
+// The end of the log in memory, for nodes without a log file.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace warren::server {
+
+struct RecentLog {
+  static constexpr std::size_t kBytesMax = 64 << 10;
+
+  std::string text;         // whole lines; at most kBytesMax
+  std::uint64_t begin = 0;  // the number of bytes that were removed from its front
+
+  // Requires: it ends with a line feed.
+  void add(std::string_view line) {
+    text += line;
+    if (text.size() <= kBytesMax) return;
+    // A quarter goes at once, so that not every line moves the text.
+    const std::size_t removed = text.find('\n', text.size() - kBytesMax * 3 / 4) + 1;
+    text.erase(0, removed);
+    begin += removed;
+  }
+
+  // Removes the text before this position, unless the position is one of an earlier process.
+  void skip_to(std::uint64_t offset) {
+    if (offset > begin + text.size()) return;
+    text.erase(0, std::max(offset, begin) - begin);
+    begin = std::max(offset, begin);
+  }
+};
+
+}  // namespace warren::server
