@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "server/log/log_format.hpp"
+#include "server/log/log_outputs.hpp"
 #include "server/log/log_writer.hpp"
 
 namespace warren::server {
@@ -19,7 +20,7 @@ std::atomic<LogWriter*> current_writer{nullptr};
 
 void log(LogLine line) {
   if (LogWriter* writer = current_writer.load(std::memory_order_acquire)) return writer->add(std::move(line));
-  const std::string whole = text_line(line, std::chrono::system_clock::now());
+  const std::string whole = std::string(console_prefix(line.level)) + text_line(line, std::chrono::system_clock::now());
   // One write per line, so that lines of several threads do not mix. Errors are ignored.
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, whole.data(), whole.size());
 }

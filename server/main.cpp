@@ -17,6 +17,7 @@
 
 #include "manage/local/run_directory.hpp"
 #include "server/descriptor_limit.hpp"
+#include "server/log/log_outputs.hpp"
 #include "server/named_files.hpp"
 #include "server/server.hpp"
 #include "server/settings/settings.hpp"
@@ -54,7 +55,10 @@ std::vector<std::string> list_variables() {
 }
 
 int report_error(const std::string& message, int code) {
-  fmt::print(stderr, "warren: {}\n", message);
+  const std::string_view prefix = warren::server::console_prefix(warren::LogLevel::error);
+  std::string text = "warren: ";
+  for (const char c : message) (text += c) += c == '\n' ? prefix : std::string_view();
+  fmt::print(stderr, "{}{}\n", prefix, text);
   return code;
 }
 

@@ -1,6 +1,6 @@
 #include "server/server.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,6 +23,7 @@
 #include "server/named_files.hpp"
 #include "server/resources/host_resources.hpp"
 #include "server/service_manager.hpp"
+#include "server/settings/effective_settings.hpp"
 
 namespace warren::server {
 
@@ -331,7 +332,9 @@ void Server::reload() {
     resources_->set_limits(*settings);
     log_writer_.configure(settings->log);
     log_notices(*settings);
-    log("configuration reloaded: memory watermark, disk limit and log are in effect; other settings need a restart");
+    log("configuration reloaded: memory watermark, disk limit and log are in effect");
+    if (const std::vector<std::string> names = settings_awaiting_restart(settings_, *settings); !names.empty())
+      log({fmt::format("changed settings that wait for a restart: {}", fmt::join(names, ", ")), LogLevel::notice});
   }
   notify_service_manager("READY=1");
 }

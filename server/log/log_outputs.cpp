@@ -7,9 +7,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 
@@ -20,6 +22,22 @@ constexpr int kReaderTimeout_ms = 1000;
 constexpr mode_t kLogFileMode = 0640;
 
 }  // namespace
+
+bool is_journal_stream(int descriptor, const char* stream) {
+  struct stat status {};
+  return stream != nullptr && ::fstat(descriptor, &status) == 0 &&
+         fmt::format("{}:{}", status.st_dev, status.st_ino) == stream;
+}
+
+std::string_view journal_priority(LogLevel level) {
+  constexpr std::array<std::string_view, 7> kPriorities{"<7>", "<6>", "<5>", "<4>", "<3>", "<2>", "<2>"};
+  return kPriorities[static_cast<std::size_t>(level)];
+}
+
+std::string_view console_prefix(LogLevel level) {
+  static const bool kIsJournal = is_journal_stream(STDERR_FILENO, std::getenv("JOURNAL_STREAM"));
+  return kIsJournal ? journal_priority(level) : std::string_view();
+}
 
 bool LogConsole::write(std::string_view line) {
   while (!line.empty()) {

@@ -152,9 +152,10 @@ void LogWriter::write(const TimedLine& timed, Outputs& outputs) {
   // Without its file, the log must be readable somewhere.
   if (!(settings.console && timed.line.level >= settings.console_level) && !outputs.file_failed) return;
   const std::string text = text_of(timed, settings.console_format);
+  const std::string_view prefix = console_prefix(timed.line.level);
   // A pipe keeps a write of this size apart from those of other processes.
-  if (outputs.for_console.size() + text.size() > PIPE_BUF) flush_console(outputs);
-  outputs.for_console += text;
+  if (outputs.for_console.size() + prefix.size() + text.size() > PIPE_BUF) flush_console(outputs);
+  outputs.for_console.append(prefix).append(text);
   if (outputs.file) return;
   const std::lock_guard lock(mutex_);
   recent_.add(text);
@@ -172,6 +173,7 @@ void LogWriter::write_to_file(const TimedLine& timed, Outputs& outputs) {
   if (!failed) return history_.clear(LastingFault::log_unwritable);
   const LogLine line = fault_line(LastingFault::log_unwritable, "log: " + outputs.file->error());
   history_.add(line, read_clocks().instant_ms);
+  outputs.for_console += console_prefix(line.level);
   outputs.for_console += text_of({line, timed.time}, outputs.settings.console_format);
 }
 

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <set>
 #include <string_view>
 
 #include "broker/queue/queue_types.hpp"
@@ -136,6 +138,12 @@ void add_log(const LogSettings& log, Lines& lines) {
   for (const auto& [category, level] : log.categories) lines.add(fmt::format("log.{}.level", category), name_of(level));
 }
 
+bool is_applied_by_reload(std::string_view name) {
+  constexpr std::string_view kPrefixes[] = {"log.", "vm_memory_high_watermark", "disk_free_limit",
+                                            "total_memory_available_override_value"};
+  return std::ranges::any_of(kPrefixes, [name](std::string_view prefix) { return name.starts_with(prefix); });
+}
+
 }  // namespace
 
 std::vector<std::pair<std::string, std::string>> effective_settings(const Settings& settings) {
@@ -147,6 +155,18 @@ std::vector<std::pair<std::string, std::string>> effective_settings(const Settin
   add_registry(settings, lines);
   add_log(settings.log, lines);
   return lines.take();
+}
+
+std::vector<std::string> settings_awaiting_restart(const Settings& at_start, const Settings& reloaded) {
+  std::set<std::string> names;
+  for (const auto& [name, hash] : at_start.value_hashes) {
+    const auto now = reloaded.value_hashes.find(name);
+    if (now == reloaded.value_hashes.end() || now->second != hash) names.insert(name);
+  }
+  for (const auto& entry : reloaded.value_hashes)
+    if (!at_start.value_hashes.contains(entry.first)) names.insert(entry.first);
+  std::erase_if(names, is_applied_by_reload);
+  return std::vector<std::string>(names.begin(), names.end());
 }
 
 }  // namespace warren::server

@@ -12,4 +12,8 @@ struct Settings;
 // Returns names and values as in a configuration file. Leaves out secrets, TLS files and the first user.
 std::vector<std::pair<std::string, std::string>> effective_settings(const Settings& settings);
 
+// Returns the names of the settings that were added, changed or removed since the start, and that a reload does not
+// apply. They are sorted.
+std::vector<std::string> settings_awaiting_restart(const Settings& at_start, const Settings& reloaded);
+
 }  // namespace warren::server

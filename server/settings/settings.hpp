@@ -1,7 +1,9 @@
 // Settings of a node. The command line overrides the environment, which overrides the configuration files.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -58,6 +60,8 @@ struct Settings {
   broker::FirstUser first_user;
   bool has_slow_password_hashes = false;  // every hash that this node stores is made a slow one
   std::vector<std::string> notices;       // for the operator: settings without effect
+  // The settings that were given, by name. Values may be secrets, so only their hashes are kept.
+  std::map<std::string, std::size_t> value_hashes;
 };
 
 // Renames the node, and the cluster if it has the default name.

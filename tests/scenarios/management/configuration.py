@@ -2,6 +2,7 @@
 
 import json
 import re
+import signal
 import socket
 import ssl
 import subprocess
@@ -182,3 +183,11 @@ def line_117_log_layout(cluster):
     node = configured(cluster, "log.console.formatter = json").start()
     node.stop()
     same({json.loads(line).keys() >= {"time", "level", "msg", "pid"} for line in node.log().splitlines()}, {True})
+
+
+def reload_names_settings_that_wait(cluster):
+    """a reload names the changed settings that wait for a restart, and no others"""
+    node = configured(cluster, "heartbeat = 10\nchannel_max = 5").start()
+    (node.folder / "rabbitmq.conf").write_text("heartbeat = 20\nchannel_max = 5\ndisk_free_limit.absolute = 3MB")
+    node.process.send_signal(signal.SIGHUP)
+    await_log(node, "changed settings that wait for a restart: heartbeat$")

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -57,6 +58,25 @@ TEST_CASE("a console whose reader has stopped loses lines, and does not block") 
   CHECK(console.write(line));
   ::close(ends[0]);
   ::close(ends[1]);
+}
+
+TEST_CASE("only the descriptor that JOURNAL_STREAM names is the journal") {
+  int ends[2];
+  REQUIRE(::pipe(ends) == 0);
+  struct stat status {};
+  REQUIRE(::fstat(ends[1], &status) == 0);
+  const std::string stream = std::to_string(status.st_dev) + ":" + std::to_string(status.st_ino);
+  CHECK(server::is_journal_stream(ends[1], stream.c_str()));
+  CHECK_FALSE(server::is_journal_stream(STDERR_FILENO, stream.c_str()));
+  CHECK_FALSE(server::is_journal_stream(ends[1], nullptr));
+  ::close(ends[0]);
+  ::close(ends[1]);
+}
+
+TEST_CASE("a level has the priority of syslog with the same name") {
+  CHECK(server::journal_priority(LogLevel::debug) == "<7>");
+  CHECK(server::journal_priority(LogLevel::warning) == "<4>");
+  CHECK(server::journal_priority(LogLevel::critical) == "<2>");
 }
 
 }  // namespace warren::log_outputs_test

@@ -34,4 +34,19 @@ TEST_CASE("the effective settings are a valid configuration file with the same e
   CHECK(again.log.categories.at("connection") == LogLevel::error);
 }
 
+TEST_CASE("added, changed and removed settings wait for a restart, unless a reload applies them") {
+  const auto read = [](const char* text) {
+    Settings settings;
+    REQUIRE(apply_config({{"a.conf", text}}, settings).ok());
+    return settings;
+  };
+  const Settings at_start = read("heartbeat = 10\nchannel_max = 5\nframe_max = 8192\nlog.console.level = info");
+  const Settings reloaded = read(
+      "frame_max = 8192\nheartbeat = 20\ndefault_pass = secret\nlog.console.level = debug\n"
+      "disk_free_limit.absolute = 1GB\nvm_memory_high_watermark.relative = 0.5");
+  const std::vector<std::string> expected{"channel_max", "default_pass", "heartbeat"};
+  CHECK(settings_awaiting_restart(at_start, reloaded) == expected);
+  CHECK(settings_awaiting_restart(at_start, at_start).empty());
+}
+
 }  // namespace warren::server
