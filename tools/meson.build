@@ -59,6 +59,7 @@ ctl_sources = files(
   'ctl/plugins.cpp',
   'ctl/print/cells.cpp',
   'ctl/print/erlang.cpp',
+  'ctl/print/progress_line.cpp',
   'ctl/print/rows.cpp',
   'ctl/print/sections.cpp',
   'ctl/print/sizes.cpp',

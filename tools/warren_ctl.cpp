@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
@@ -21,11 +22,13 @@
 #include "tools/ctl/node/http_client.hpp"
 #include "tools/ctl/node/socket_client.hpp"
 #include "tools/ctl/plugins.hpp"
+#include "tools/ctl/print/progress_line.hpp"
 #include "tools/ctl/run.hpp"
 
 namespace {
 
 constexpr int kCrashed = 1;
+constexpr std::chrono::seconds kProgressAfter{2};
 
 const char* environment(const char* name) { return std::getenv(name); }
 
@@ -69,6 +72,15 @@ std::unique_ptr<warren::ctl::NodeClient> open_node(const std::string& named, boo
   return std::make_unique<warren::ctl::SocketNodeClient>(std::move(node), std::move(folders));
 }
 
+std::vector<std::string> local_nodes() { return warren::ctl::all_nodes(warren::manage::run_directories(environment)); }
+
+// In a pipe, another program may write to the terminal at any time.
+bool can_draw_progress() {
+  const char* terminal = environment("TERM");
+  return ::isatty(STDOUT_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1 &&
+         (terminal == nullptr || std::string_view(terminal) != "dumb");
+}
+
 std::string base_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 // Scripts compare the version of RabbitMQ's tools.
@@ -80,11 +92,14 @@ std::string version_of(const std::string& program) {
 
 int main(int argc, char** argv) {
   const std::string program = argc > 0 ? base_name(argv[0]) : "warrenctl";
+  warren::ctl::ProgressLine progress([](std::string_view text) { print(stderr, text); }, kProgressAfter);
+  std::function<void(std::string_view)> show_progress;
+  if (can_draw_progress()) show_progress = [&progress](std::string_view text) { progress.show(text); };
   const warren::ctl::ToolEnvironment tool_environment{
       .program = program,
       .version = version_of(program),
-      .out = [](std::string_view text) { print(stdout, text); },
-      .err = [](std::string_view text) { print(stderr, text); },
+      .out = [&progress](std::string_view text) { progress.hide(), print(stdout, text); },
+      .err = [&progress](std::string_view text) { progress.hide(), print(stderr, text); },
       .read_password = read_password,
       .open = open_node,
       .open_url = [](const warren::ctl::NodeUrl& url) { return std::make_unique<warren::ctl::HttpNodeClient>(url); },
@@ -93,10 +108,13 @@ int main(int argc, char** argv) {
       .plugins_file = warren::ctl::plugins_file(environment),
       .try_connection = warren::ctl::try_connection,
       .is_terminal = ::isatty(STDOUT_FILENO) == 1,
+      .show_progress = show_progress,
+      .local_nodes = local_nodes,
   };
   try {
     return warren::ctl::run({argv + std::min(argc, 1), argv + argc}, tool_environment);
   } catch (const std::exception& error) {
+    progress.hide();
     fmt::print(stderr, "Error:\n{}\n", error.what());
     return kCrashed;
   }

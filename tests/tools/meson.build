@@ -18,6 +18,7 @@ tools_tests = files(
   'ctl/plugins_test.cpp',
   'ctl/print/cells_test.cpp',
   'ctl/print/erlang_test.cpp',
+  'ctl/print/progress_line_test.cpp',
   'ctl/print/rows_test.cpp',
   'ctl/print/sections_test.cpp',
   'ctl/print/sizes_test.cpp',

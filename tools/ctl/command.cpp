@@ -99,6 +99,8 @@ std::int64_t CommandRun::remaining_ms() const {
 
 int CommandRun::request_and_print(JsonMap arguments) {
   if (is_timed_out()) return print_timeout();
+  const bool transfers = is("rebalance") || is("post_upgrade");
+  show_waiting(transfers ? std::string("Transferring queues") : fmt::format("Waiting for node {}", client_.name()));
   auto answer = client_.send_request({std::string(invocation_.operation->name), std::move(arguments)}, timeout_ms());
   if (!answer) return print_error(answer.error());
   accept_incomplete(*answer);
@@ -138,11 +140,15 @@ void CommandRun::print_progress(std::string_view line) {
   if (!invocation_.common.quiet && !is_machine_readable()) environment_.out(fmt::format("{}\n", line));
 }
 
+void CommandRun::show_waiting(std::string_view text) {
+  if (environment_.show_progress && !invocation_.common.quiet) environment_.show_progress(cell(JsonValue(text)));
+}
+
 void CommandRun::print(const JsonValue& value) {
   const CommonOptions& common = invocation_.common;
   if (invocation_.operation->shape == ResultShape::rows) {
     // A result that is not a list is printed as JSON.
-    if (const auto* rows = value.if_array()) return environment_.out(print_rows(*rows, common.format, common.headers));
+    if (const auto* rows = value.if_array()) return print_table(*rows);
     return environment_.out(manage::to_json(value) + '\n');
   }
   if (invocation_.operation->shape == ResultShape::tables && common.format != Format::json) return print_tables(value);
@@ -154,12 +160,20 @@ void CommandRun::print(const JsonValue& value) {
   environment_.out(manage::to_json(value.if_object() != nullptr ? value : JsonValue(JsonMap{{"result", "ok"}})) + '\n');
 }
 
+void CommandRun::print_table(const manage::JsonList& rows) {
+  const CommonOptions& common = invocation_.common;
+  // rabbitmqctl does not have these commands, so no script expects its terms.
+  const bool has_messages = is("browse_queue") || is("browse_delayed") || is("get_messages");
+  if (has_messages && common.format != Format::json && common.format != Format::erlang)
+    return environment_.out(print_rows(with_json_cells(rows), common.format, common.headers));
+  environment_.out(print_rows(rows, common.format, common.headers));
+}
+
 void CommandRun::print_tables(const JsonValue& value) {
   const JsonMap* tables = value.if_object();
   if (tables == nullptr) return;
   for (const auto& entry : *tables)
-    if (const auto* rows = entry.value().if_array())
-      environment_.out(print_rows(*rows, invocation_.common.format, invocation_.common.headers));
+    if (const auto* rows = entry.value().if_array()) print_table(*rows);
 }
 
 void CommandRun::print_plain(const JsonValue& value) {
@@ -174,7 +188,10 @@ void CommandRun::print_plain(const JsonValue& value) {
   if (const auto* text = value.if_string()) environment_.out(std::string(*text) + '\n');
 }
 
-int CommandRun::print_error(const AdminError& failure) {
+int CommandRun::print_error(AdminError failure) {
+  // Scripts for RabbitMQ's tools may compare the whole term.
+  if (!environment_.program.starts_with("rabbitmq") && invocation_.common.format != Format::erlang)
+    failure.message = without_error_term(failure.message);
   if (invocation_.common.format != Format::json) {
     environment_.err(error_text(failure));
     return failure.code;
@@ -193,6 +210,7 @@ int CommandRun::print_error(const ConnectError& error) {
                                      invocation_.operation->name, client_.name(), timeout_ms()),
                          manage::kTemporary);
     case ConnectError::Kind::broken: return print_error("Error:\n" + error.why, manage::kUnavailable);
+    case ConnectError::Kind::denied: return environment_.err(error.why), manage::kUnavailable;
     case ConnectError::Kind::unreachable: break;
   }
   if (is("ping"))

@@ -56,10 +56,13 @@ class CommandRun {
   void print_banner();
   // Prints a progress line, unless --quiet is set.
   void print_progress(std::string_view line);
+  // Tells a terminal what the command waits for, if that takes long. The next output removes the text.
+  void show_waiting(std::string_view text);
   void print(const manage::JsonValue& value);
+  void print_table(const manage::JsonList& rows);
   void print_tables(const manage::JsonValue& value);
   void print_plain(const manage::JsonValue& value);
-  int print_error(const manage::AdminError& failure);
+  int print_error(manage::AdminError failure);
   int print_error(const ConnectError& error);
   int print_error(std::string_view line, int code);
   int print_timeout() { return print_error(ConnectError{ConnectError::Kind::timed_out, {}}); }

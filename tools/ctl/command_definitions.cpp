@@ -12,6 +12,7 @@ int CommandRun::export_definitions() {
   arguments.erase("file");
   const bool to_file = !file.empty() && file != "-";
   if (to_file) print_progress(fmt::format("Exporting definitions in JSON to a file at \"{}\" ...", file));
+  show_waiting("Exporting definitions");
   auto answer = client_.send_request({"export_definitions", std::move(arguments)}, timeout_ms());
   if (!answer) return print_error(answer.error());
   if (!*answer) return print_error(answer->error());
@@ -31,6 +32,7 @@ int CommandRun::import_definitions() {
   const std::optional<std::string> text = environment_.read_file(from_file ? file : "-");
   if (!text) return print_error(fmt::format("Error:\nfile '{}' cannot be read", file), manage::kDataError);
   arguments["definitions"] = *text;
+  show_waiting(fmt::format("Importing {} bytes of definitions", text->size()));
   auto answer = client_.send_request({"import_definitions", std::move(arguments)}, timeout_ms());
   if (!answer) return print_error(answer.error());
   if (!*answer) return print_error(answer->error());
@@ -68,6 +70,7 @@ int CommandRun::backup() {
                                           manage::kUnavailable,
                                           "backup_failed",
                                           {}});
+  show_waiting(fmt::format("Copying definitions and messages to {}", folder));
   auto answer = client_.send_request({"backup", invocation_.arguments}, timeout_ms());
   if (!answer) return print_error(answer.error());
   if (!*answer) return print_error(answer->error());

@@ -194,6 +194,7 @@ int CommandRun::change_members() {
     if (!*answer) return print_error(answer->error());
     const MemberWait wait = member_wait((*answer)->as_array(), manage::text_of(invocation_.arguments, "member"));
     if (!wait.is_pending) break;
+    show_waiting("Waiting for the members to be in sync");
     if (wait.blocked_by.empty()) unblocked_at_ms = client_.now_ms();
     if (client_.now_ms() - unblocked_at_ms >= kBlockedChangeTimeout_ms)
       return print_error(
@@ -221,6 +222,8 @@ int CommandRun::sync_queue() {
     if (mirrors == nullptr || synchronised == nullptr || *mirrors == *synchronised) break;
     if (!manage::flag_of(*row, "syncing"))
       return print_error("Error:\nthe synchronisation was cancelled", manage::kUnavailable);
+    show_waiting(
+        fmt::format("{} of {} mirrors are in sync", manage::to_json(*synchronised), manage::to_json(*mirrors)));
     if (is_timed_out()) return print_timeout();
     client_.pause_ms(kPollInterval_ms);
   }
@@ -240,7 +243,7 @@ int CommandRun::run_job() {
     if (const manage::JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
   for (int polls = 0; !flag("no_wait") && manage::text_of(job, "state") == "running"; ++polls) {
     if (is_timed_out()) return print_timeout();
-    if (polls % 5 == 4) print_progress(manage::text_of(job, "message"));
+    show_waiting(manage::text_of(job, "message"));
     if (polls != 0) client_.pause_ms(kPollInterval_ms);
     auto answer = client_.send_request({"list_message_jobs", queue}, remaining_ms());
     if (!answer) return print_error(answer.error());

@@ -32,6 +32,10 @@ struct ToolEnvironment {
   // Opens a TCP connection and closes it. Returns the error; empty: success.
   std::function<std::string(const std::string& host, std::uint16_t port, std::int64_t timeout_ms)> try_connection = {};
   bool is_terminal = false;  // of `out`
+  // Shows what a long command waits for, until the next output. Null: there is no terminal.
+  std::function<void(std::string_view)> show_progress = {};
+  // Returns the names of the nodes with a control socket on this machine.
+  std::function<std::vector<std::string>()> local_nodes = {};
 };
 
 // Runs the command in the words after the program's name. Returns the exit code.

@@ -7,14 +7,14 @@ from nodes import same, wait_for
 def row_11_forget_refused(cluster):
     """forget_cluster_node refuses unknown nodes, running nodes and a wrong use of --offline, each with its own error"""
     a, b = cluster.form("disc", "disc")
-    unknown = "{:not_a_cluster_node, 'The node selected is not in the cluster.'}"
+    unknown = "The node selected is not in the cluster. (not_a_cluster_node)"
     a.ctl("forget_cluster_node", "x@localhost", exit_code=69, output=unknown)
     for name in (a.name, b.name):
         must_stop = f"node {name} must be stopped with 'warrenctl -n {name} stop_app' before it can be removed"
         a.ctl("forget_cluster_node", name, exit_code=69, output=must_stop)
-    a.ctl("forget_cluster_node", "--offline", b.name, exit_code=69, output="{:online_node_offline_flag, 'You set the")
+    a.ctl("forget_cluster_node", "--offline", b.name, exit_code=69, output="(online_node_offline_flag)")
     b.ctl("stop_app")
-    b.ctl("forget_cluster_node", a.name, exit_code=69, output="{:offline_node_no_offline_flag, 'You are trying to remove")
+    b.ctl("forget_cluster_node", a.name, exit_code=69, output="(offline_node_no_offline_flag)")
     b.ctl("start_app")
     cluster.await_running(a, b)
 

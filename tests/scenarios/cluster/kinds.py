@@ -5,7 +5,7 @@ import json
 from clients import accepted, await_definition_change, confirming
 from nodes import same, wait_for
 
-NOT_CLUSTERED = "{:not_clustered, 'Non-clustered nodes can only be disc nodes.'}"
+NOT_CLUSTERED = "Non-clustered nodes can only be disc nodes. (not_clustered)"
 
 
 def change_type(node, kind, *options, **expected):
@@ -29,7 +29,7 @@ def row_20_change_node_type(cluster):
     change_type(b, "moon", exit_code=65, output="The node type must be either disc or ram.")
     change_type(b, "ram")
     check_types(cluster.await_running(a, b), "a", "b")
-    change_type(a, "ram", exit_code=69, output="{:resetting_only_disc_node, 'You cannot reset a node when it is the only disc")
+    change_type(a, "ram", exit_code=69, output="(resetting_only_disc_node)")
     change_type(b, "disc")
     check_types(cluster.await_running(a, b), "ab", "")
     change_type(a, "ram")

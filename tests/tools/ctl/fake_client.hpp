@@ -34,6 +34,7 @@ struct FakeNode {
   std::map<std::string, std::string> files = {};  // of the tool, by path; "-" is standard input
   std::vector<std::string> connections = {};      // "HOST:PORT" of tested listeners
   std::uint16_t closed_port = 0;                  // refuses connections
+  std::vector<std::string> progress = {};         // what a terminal would have shown
 };
 
 class FakeNodeClient : public NodeClient {
@@ -112,6 +113,8 @@ inline ToolOutput run_arguments(FakeNode& node, const std::vector<std::string>& 
         node.connections.push_back(host + ":" + std::to_string(port));
         return port == node.closed_port ? "refused" : "";
       },
+      .show_progress = [&](std::string_view text) { node.progress.emplace_back(text); },
+      .local_nodes = [&] { return std::vector<std::string>{node.name}; },
   };
   printed.code = run(words, environment);
   return printed;

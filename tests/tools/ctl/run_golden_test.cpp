@@ -63,7 +63,7 @@ TEST_CASE("topic permissions and limits of vhosts") {
   check(node, "set_topic_permissions guest amq.topic ^a ^b", 0,
         "Setting topic permissions on \"amq.topic\" for user \"guest\" in vhost \"/\" ...\n");
   check(node, "set_topic_permissions guest amq.topic ( b -q", 65, "",
-        "Error:\n{:invalid_regexp, '(', 'missing closing parenthesis'}\n");
+        "Error:\n'(': missing closing parenthesis (invalid_regexp)\n");
   check(node, "list_topic_permissions", 0,
         "Listing topic permissions for vhost \"/\" ...\nuser\texchange\twrite\tread\nguest\tamq.topic\t^a\t^b\n");
   check(node, "list_user_topic_permissions guest -s", 0, "/\tamq.topic\t^a\t^b\n");
@@ -110,7 +110,7 @@ TEST_CASE("listings") {
 TEST_CASE("membership commands and their errors") {
   SimulatedNode node;
   check(node, "forget_cluster_node x@h", 69, "Removing node x@h from the cluster\n",
-        "Error:\n{:not_a_cluster_node, 'The node selected is not in the cluster.'}\n");
+        "Error:\nThe node selected is not in the cluster. (not_a_cluster_node)\n");
   check(node, "forget_cluster_node a@h", 69, "Removing node a@h from the cluster\n",
         "Error:\nRabbitMQ on node a@h must be stopped with 'warrenctl -n a@h stop_app' before it can be removed\n");
   check(node, "forget_cluster_node b@h", 0, "Removing node b@h from the cluster\n");

@@ -94,4 +94,54 @@ TEST_CASE("invalid arguments are reported before any request is sent") {
   CHECK(node.requests.empty());
 }
 
+TEST_CASE("a node that the user may not reach is not reported as stopped") {
+  FakeNode node;
+  node.respond = [](const AdminRequest&) { return Response(ConnectError{ConnectError::Kind::denied, "denied\n"}); };
+  for (const char* line : {"status -q", "ping -q", "stop --idempotent -q"}) {
+    const ToolOutput printed = run_line(node, line);
+    CHECK(printed.code == 69);
+    CHECK(printed.out.empty());
+    CHECK(printed.err == "denied\n");
+  }
+}
+
+TEST_CASE("an error is an Erlang term only for that formatter, and under the names of RabbitMQ's tools") {
+  FakeNode node;
+  node.respond = [](const AdminRequest&) {
+    return Response(AdminResult(AdminError{"{:some_tag, 'It\\'s wrong.'}", 69, "some_tag", {}}));
+  };
+  const std::string term = "Error:\n{:some_tag, 'It\\'s wrong.'}\n";
+  CHECK(run_line(node, "reset").err == "Error:\nIt's wrong. (some_tag)\n");
+  CHECK(run_line(node, "reset --formatter erlang").err == term);
+  node.program = "rabbitmqctl";
+  CHECK(run_line(node, "reset").err == term);
+}
+
+TEST_CASE("browse_queue shows properties as JSON, unless the formatter asks for Erlang terms") {
+  FakeNode node;
+  node.respond = [](const AdminRequest&) {
+    return Response(AdminResult(*manage::read_json(R"({"messages": [{"properties": {"headers": {"a": "b"}}}]})")));
+  };
+  CHECK(run_line(node, "browse_queue q -s").out == "{\"headers\":{\"a\":\"b\"}}\n");
+  CHECK(run_line(node, "browse_queue q -s --formatter erlang").out == "[[{properties,[{headers,[{a,<<\"b\">>}]}]}]]\n");
+}
+
+TEST_CASE("the progress of a job is not part of the output, and --quiet hides it") {
+  FakeNode node;
+  node.respond = [&](const AdminRequest& request) {
+    const char* state = node.now_ms < 3000 ? "running" : "finished";
+    JsonValue job = JsonMap{{"id", 1}, {"state", state}, {"message", state}};
+    if (request.operation != "list_message_jobs") return Response(AdminResult(std::move(job)));
+    JsonList jobs;
+    jobs.push_back(std::move(job));
+    return Response(AdminResult(JsonValue(std::move(jobs))));
+  };
+  CHECK(run_line(node, "move_messages a b -q").out == "finished\n");
+  CHECK(node.progress.empty());
+  node.now_ms = 0;
+  CHECK(run_line(node, "move_messages a b").out.find("running") == std::string::npos);
+  REQUIRE_FALSE(node.progress.empty());
+  CHECK(node.progress.back() == "running");
+}
+
 }  // namespace warren::ctl::testing

@@ -1,7 +1,11 @@
 #include "tools/ctl/node/find_node.hpp"
 
 #include <fmt/core.h>
+#include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include <cerrno>
 
 namespace warren::ctl {
 namespace {
@@ -22,13 +26,6 @@ std::string process_text(std::string_view node, const std::string& directory) {
                      manage::is_process_running(*pid) ? "runs" : "not running at all");
 }
 
-std::vector<std::string> all_nodes(const std::vector<std::string>& directories) {
-  std::vector<std::string> nodes;
-  for (const std::string& directory : directories)
-    for (std::string& node : manage::nodes_in(directory)) nodes.push_back(std::move(node));
-  return nodes;
-}
-
 std::string with_host(const std::string& named, bool long_names, const std::vector<std::string>& directories) {
   if (named.find('@') != std::string::npos) return named;
   const std::string default_name = manage::default_node_name();
@@ -41,7 +38,21 @@ std::string with_host(const std::string& named, bool long_names, const std::vect
   return long_names ? as_long : as_short;
 }
 
+std::string owner_of_file(const std::string& path) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0) return "another user";
+  const passwd* user = ::getpwuid(status.st_uid);
+  return user == nullptr ? fmt::format("user {}", status.st_uid) : fmt::format("user '{}'", user->pw_name);
+}
+
 }  // namespace
+
+std::vector<std::string> all_nodes(const std::vector<std::string>& directories) {
+  std::vector<std::string> nodes;
+  for (const std::string& directory : directories)
+    for (std::string& node : manage::nodes_in(directory)) nodes.push_back(std::move(node));
+  return nodes;
+}
 
 std::string resolve_node_name(const std::string& named, bool long_names, manage::GetEnv environment,
                               const std::vector<std::string>& directories) {
@@ -84,6 +95,20 @@ std::string diagnostics(std::string_view node, std::string_view why, const std::
   text += fmt::format("suggestion: start the node, or name another with -n\n\n");
   return text +
          fmt::format("Current node details:\n * user: {}\n * folders looked at: {}\n", ::getuid(), joined(directories));
+}
+
+std::string find_closed_directory(const std::vector<std::string>& directories) {
+  for (const std::string& directory : directories)
+    if (manage::is_private(directory) && ::access(directory.c_str(), X_OK) != 0 && errno == EACCES) return directory;
+  return {};
+}
+
+std::string permission_error(std::string_view node, const std::string& path) {
+  return fmt::format(
+      "Error: unable to perform an operation on node '{}': permission denied.\n\n"
+      "This user may not open {}, which belongs to {}.\n"
+      "Run the command as that user or with sudo, or use --url with the login of an administrator.\n",
+      node, path, owner_of_file(path));
 }
 
 }  // namespace warren::ctl

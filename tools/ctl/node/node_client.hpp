@@ -13,6 +13,7 @@ namespace warren::ctl {
 struct ConnectError {
   enum class Kind : std::uint8_t {
     unreachable,  // the request was not sent; `why` is the text of the diagnostics
+    denied,       // the same, but the node may run: this user has no permission to reach it
     timed_out,
     broken,  // the connection closed before the response
   };

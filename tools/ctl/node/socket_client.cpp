@@ -122,6 +122,10 @@ Result<AdminResult, ConnectError> SocketNodeClient::send_request(const manage::A
       pause_ms(kRestartPollInterval_ms);
       continue;
     }
+    const std::string closed = error == EACCES     ? manage::socket_path(directory, node_)
+                               : directory.empty() ? find_closed_directory(directories_)
+                                                   : std::string();
+    if (!closed.empty()) return ConnectError{ConnectError::Kind::denied, permission_error(node_, closed)};
     const auto process = directory.empty() ? std::nullopt : manage::read_pid(manage::pid_path(directory, node_));
     const bool returns = (error == ENOENT || error == ECONNREFUSED) && process && is_running(*process);
     if (!returns || now_ms() - began_ms >= kRestartWaitMax_ms)
@@ -139,6 +143,7 @@ std::optional<Result<AdminResult, ConnectError>> SocketNodeClient::send_through_
     for (const std::string& name : manage::nodes_in(directory)) {
       auto answer = SocketNodeClient(name, {directory}).send_request(request, timeout_ms);
       if (!answer && answer.error().kind == ConnectError::Kind::unreachable) continue;
+      if (!answer && answer.error().kind == ConnectError::Kind::denied) continue;
       const bool is_final = !answer || *answer || answer->error().kind != manage::kNotForwarded;
       if (is_final) return answer;
       reasons += fmt::format(" * node {} of this machine: {}\n", name, answer->error().message);

@@ -84,4 +84,20 @@ std::string erlang_cluster_status(const manage::JsonMap& status) {
   return fmt::format("[{}]", fmt::join(parts, ",\n "));
 }
 
+std::string without_error_term(std::string_view message) {
+  const std::size_t begin = message.find("{:");
+  const std::size_t tag_end = message.find(", '", begin);
+  if (tag_end == std::string_view::npos || !message.ends_with("'}") || tag_end + 5 > message.size())
+    return std::string(message);
+  const std::string_view tag = message.substr(begin + 2, tag_end - begin - 2);
+  if (tag.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") != std::string_view::npos) return std::string(message);
+  std::string text(message.substr(tag_end + 3, message.size() - tag_end - 5));
+  // A term with two texts has a value and what is wrong with it.
+  if (const std::size_t between = text.rfind("', '"); between != std::string::npos)
+    text = fmt::format("'{}': {}", text.substr(0, between), text.substr(between + 4));
+  else
+    std::erase(text, '\\');
+  return fmt::format("{}{} ({})", message.substr(0, begin), text, tag);
+}
+
 }  // namespace warren::ctl

@@ -114,4 +114,12 @@ std::string print_rows(const JsonList& rows, Format format, bool headers) {
   return tabbed(lines_of(rows, headers));
 }
 
+JsonList with_json_cells(JsonList rows) {
+  for (JsonValue& row : rows)
+    if (JsonMap* map = row.if_object())
+      for (auto& entry : *map)
+        if (entry.value().is_structured()) entry.value() = JsonValue(manage::to_json(entry.value()));
+  return rows;
+}
+
 }  // namespace warren::ctl

@@ -1,6 +1,8 @@
 #include "tools/ctl/node/find_node.hpp"
 
 #include <doctest/doctest.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <fstream>
@@ -70,6 +72,18 @@ TEST_CASE("diagnostics list every check and its result") {
   CHECK(dead.find("b@h.sock: Connection refused\n") != std::string::npos);
   CHECK(dead.find("process 2147483647") != std::string::npos);
   CHECK(dead.find("not running at all") != std::string::npos);
+}
+
+TEST_CASE("a directory is closed if it exists and the user may not enter it") {
+  const Folder folder;
+  CHECK(find_closed_directory({folder.path, folder.path + "/absent"}).empty());
+  REQUIRE(::chmod(folder.path.c_str(), 0) == 0);
+  const std::string expected = ::getuid() == 0 ? std::string() : folder.path;
+  CHECK(find_closed_directory({folder.path}) == expected);
+  CHECK(::chmod(folder.path.c_str(), 0700) == 0);
+  const std::string text = permission_error("a@h", folder.path);
+  CHECK(text.find("permission denied") != std::string::npos);
+  CHECK(text.find(folder.path + ", which belongs to user ") != std::string::npos);
 }
 
 }  // namespace warren::ctl
