@@ -51,6 +51,8 @@ ctl_sources = files(
   'ctl/common_options.cpp',
   'ctl/completion.cpp',
   'ctl/eval.cpp',
+  'ctl/help/candidates.cpp',
+  'ctl/help/subjects.cpp',
   'ctl/invocation.cpp',
   'ctl/node/find_node.cpp',
   'ctl/node/http_client.cpp',

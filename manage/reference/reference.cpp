@@ -22,7 +22,7 @@ control socket may run every command. With `--url http://USER:PASSWORD@HOST:PORT
 [routes](http-api.md) below a command may need less.
 
 The program also runs as `rabbitmqctl`, `rabbitmq-diagnostics`, `rabbitmq-plugins`, `rabbitmq-queues`, `rabbitmq-streams` and
-`rabbitmq-upgrade`. `warrenctl help` lists the options of all commands, such as `--formatter json`. The default virtual host is `/`.
+`rabbitmq-upgrade`. `warrenctl help COMMAND` has an example and all options, such as `--formatter json`. The default virtual host is `/`.
 A listing warns on standard error if a node did not answer.
 )";
 

@@ -12,6 +12,8 @@ systemctl is-enabled warren
 [ "$(stat -c %U "/proc/$(systemctl show -P MainPID warren)")" = warren ]
 zgrep redrive /usr/share/man/man8/rabbitmqctl.8.gz
 bash -n /usr/share/bash-completion/completions/rabbitmqctl
+grep autocomplete /usr/share/zsh/vendor-completions/_warrenctl /usr/share/fish/vendor_completions.d/rabbitmqctl.fish
+setpriv --reuid nobody warrenctl status 2>&1 | grep 'permission denied'
 warrenctl declare_queue q
 warrenctl publish_message amq.default '{"delivery_mode":2}' q precious string
 

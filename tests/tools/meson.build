@@ -8,6 +8,8 @@ tools_tests = files(
   'ctl/common_options_test.cpp',
   'ctl/completion_test.cpp',
   'ctl/eval_test.cpp',
+  'ctl/help/candidates_test.cpp',
+  'ctl/help/subjects_test.cpp',
   'ctl/invocation_test.cpp',
   'ctl/migrate/survey_test.cpp',
   'ctl/node/find_node_test.cpp',

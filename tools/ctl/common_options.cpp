@@ -46,7 +46,7 @@ std::optional<ParsedOption> parse_option(std::string_view word) {
 const std::vector<manage::Option>& common_options() {
   static const std::vector<manage::Option> kAll{
       {"node", 'n', "node", "the node to connect to"},
-      {"url", 0, "url", "the node's HTTP port instead: http://USER:PASSWORD@HOST:PORT"},
+      {"url", 0, "url", "its HTTP port instead: http://USER:PASSWORD@HOST:PORT"},
       {"timeout", 't', "seconds", "how long to wait; 0 does not wait at all"},
       {"quiet", 'q', "", "no line that announces the operation"},
       {"silent", 's', "", "neither that line nor the names of columns"},
@@ -63,6 +63,11 @@ const std::vector<manage::Option>& common_options() {
       {"help", '?', "", "this text"},
   };
   return kAll;
+}
+
+bool is_shown_option(const manage::Option& option) {
+  constexpr std::string_view kShown[] = {"node", "url", "timeout", "quiet", "silent", "formatter", "help"};
+  return std::ranges::count(kShown, option.name) != 0;
 }
 
 std::optional<std::string> set_common(const manage::Option& option, const std::string& value, CommonOptions& common) {

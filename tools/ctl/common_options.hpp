@@ -26,6 +26,11 @@ struct ParsedOption {
 std::optional<ParsedOption> parse_option(std::string_view word);
 
 const std::vector<manage::Option>& common_options();
+// Whether the overview and the completion offer this common option. The help of a command has all.
+bool is_shown_option(const manage::Option& option);
+
+// The option of the commands that take a virtual host. All others accept and ignore it.
+inline constexpr manage::Option kVhostOption{"vhost", 'p', "vhost", "the virtual host; default: '/'"};
 
 // Sets a common option. Returns an error text if its value is invalid.
 std::optional<std::string> set_common(const manage::Option& option, const std::string& value, CommonOptions& common);

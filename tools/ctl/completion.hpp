@@ -1,4 +1,4 @@
-// Completion of command lines in a shell, generated from the list of commands.
+// Completion of command lines in a shell.
 #pragma once
 
 #include <string>
@@ -9,8 +9,8 @@ namespace warren::ctl {
 // Returns the commands that begin with the prefix, one per line.
 std::string commands_with_prefix(std::string_view program, std::string_view prefix);
 
-// Returns a script for bash. It completes commands, options, and the names of queues, exchanges, users and virtual
-// hosts, which it lists with the tool itself.
-std::string bash_completion();
+// Returns the script for "bash", "zsh" or "fish"; empty for another shell. It gets its words from `autocomplete
+// --line`.
+std::string_view completion_script(std::string_view shell);
 
 }  // namespace warren::ctl

@@ -17,8 +17,6 @@ using manage::Operation;
 using manage::Option;
 using manage::Presence;
 
-constexpr Option kVhost{"vhost", 'p', "vhost", ""};
-
 bool is_positive(std::string_view number) {
   constexpr std::size_t kDigitsMax = 9;
   return number.size() <= kDigitsMax && number.find_first_not_of("0123456789") == number.npos &&
@@ -92,7 +90,7 @@ class CommandLineParser {
     const auto own = std::ranges::find_if(operation.options, is_meant);
     const auto common = std::ranges::find_if(common_options(), is_meant);
     const bool is_own = own != operation.options.end();
-    if (word.is(kVhost) && !is_own) return set_vhost(word);
+    if (word.is(kVhostOption) && !is_own) return set_vhost(word);
     if (!is_own && common == common_options().end())
       return invalid(fmt::format("Invalid options for this command: {}", option_name()), manage::kUsage, true);
     const Option& option = is_own ? *own : *common;
@@ -116,7 +114,7 @@ class CommandLineParser {
   // Commands that do not use a vhost accept and ignore one.
   std::optional<UsageError> set_vhost(const ParsedOption& word) {
     std::string value;
-    if (auto error = read_value(kVhost, word, value)) return error;
+    if (auto error = read_value(kVhostOption, word, value)) return error;
     if (invocation_.operation->takes_vhost) invocation_.arguments["vhost"] = value;
     return std::nullopt;
   }
@@ -203,7 +201,7 @@ std::string_view command_of(const std::vector<std::string>& words) {
     const auto takes_next = [&](const Option& option) {
       return word->is(option) && !option.value.empty() && !word->has_value;
     };
-    if (takes_next(kVhost) || std::ranges::any_of(common_options(), takes_next)) ++at;
+    if (takes_next(kVhostOption) || std::ranges::any_of(common_options(), takes_next)) ++at;
   }
   return {};
 }

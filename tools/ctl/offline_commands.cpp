@@ -14,6 +14,7 @@
 #include "persist/disk/backup.hpp"
 #include "tools/ctl/banner.hpp"
 #include "tools/ctl/completion.hpp"
+#include "tools/ctl/help/candidates.hpp"
 #include "tools/ctl/plugins.hpp"
 #include "tools/ctl/usage.hpp"
 
@@ -70,8 +71,15 @@ TextOrError restore(const Invocation& invocation) {
 }
 
 TextOrError completion(const Invocation& invocation) {
-  if (text_of(invocation.arguments, "shell") == "bash") return bash_completion();
-  return bad_argument("there is a completion for bash only");
+  const std::string_view script = completion_script(text_of(invocation.arguments, "shell"));
+  if (script.empty()) return bad_argument("there is a completion for bash, zsh and fish only");
+  return std::string(script);
+}
+
+std::string autocomplete(const Invocation& invocation, const ToolEnvironment& environment) {
+  if (manage::flag_of(invocation.arguments, "line"))
+    return completion_candidates(environment.read_file("-").value_or(""), environment);
+  return commands_with_prefix(environment.program, text_of(invocation.arguments, "prefix"));
 }
 
 }  // namespace
@@ -88,7 +96,7 @@ std::optional<int> run_offline(const Invocation& invocation, const ToolEnvironme
   } else if (name == "erlang_version") {
     text = std::string("none: Warren does not run on Erlang");
   } else if (name == "autocomplete") {
-    text = commands_with_prefix(environment.program, text_of(invocation.arguments, "prefix"));
+    text = autocomplete(invocation, environment);
   } else if (name == "restore") {
     text = restore(invocation);
   } else if (name == "manual") {

@@ -23,6 +23,8 @@ bool wants_help(const std::vector<std::string>& words) { return contains_any(wor
 int help(std::string_view about, const std::vector<std::string>& words, const ToolEnvironment& environment) {
   if (contains_any(words, {"--list-commands"})) return environment.out(command_list(environment.program)), manage::kOk;
   if (about.empty()) return environment.out(usage(environment.program)), manage::kOk;
+  if (const std::string text = subject_usage(environment.program, about); !text.empty())
+    return environment.out(text), manage::kOk;
   const manage::Operation* operation = find_command(environment.program, about);
   if (operation == nullptr) return environment.err(unknown_command(environment.program, about)), manage::kUsage;
   return environment.out(usage(environment.program, *operation)), manage::kOk;

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 #include <vector>
 
 #include "tools/ctl/commands.hpp"
 #include "tools/ctl/common_options.hpp"
+#include "tools/ctl/help/subjects.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -21,8 +23,16 @@ std::string option_help(const Option& option) {
   return fmt::format("{:<38}  {}\n", text, option.meaning);
 }
 
-std::string option_help(const Operation& operation) {
-  return fmt::format("    {:<26}  {}\n", operation.name, operation.meaning);
+// The title, and the names of the commands on few lines.
+std::string subject_overview(const HelpSubject& subject) {
+  constexpr std::size_t kLineWidth = 100;
+  std::string text = fmt::format("{} (help {})\n", subject.title, subject.name);
+  std::string line = "  ";
+  for (const std::string_view command : subject.commands()) {
+    if (line.size() + 2 + command.size() > kLineWidth) text += std::exchange(line, "  ") + '\n';
+    (line += "  ") += command;
+  }
+  return text + line + '\n';
 }
 
 std::string roff(std::string_view text) {
@@ -71,8 +81,9 @@ std::string usage_line(std::string_view program, const Operation& operation) {
 
 std::string usage(std::string_view program, const Operation& operation) {
   std::string text =
-      fmt::format("\nUsage\n\n{}\n\n{}\n\nOptions\n\n", usage_line(program, operation), operation.meaning);
-  if (operation.takes_vhost) text += option_help(Option{"vhost", 'p', "vhost", "the virtual host; default: '/'"});
+      fmt::format("\nUsage\n\n{}\n\n{}\n\nExample\n\n    {} {}\n\nOptions\n\n", usage_line(program, operation),
+                  operation.meaning, program, example_of(operation.name));
+  if (operation.takes_vhost) text += option_help(kVhostOption);
   for (const Option& option : operation.options) text += option_help(option);
   for (const Option& option : common_options()) text += option_help(option);
   if (!std::empty(operation.columns)) text += columns_of(operation);
@@ -82,12 +93,26 @@ std::string usage(std::string_view program, const Operation& operation) {
 std::string usage(std::string_view program) {
   std::string text =
       fmt::format("\nUsage\n\n{} [--node <node>] [--timeout <seconds>] [--quiet] <command> [<arguments>]\n", program);
-  text += "\nCommands\n\n";
-  for (const Operation& operation : commands_of(program)) text += option_help(operation);
-  text += fmt::format("    {:<26}  {}\n", "help", "This text, or all about one command: help <command>");
-  text += fmt::format("    {:<26}  {}\n", "version", "The version of this tool");
+  text += fmt::format(
+      "{0} help <command>    what a command does, its options and an example\n"
+      "{0} help <subject>    the commands of a subject, each with its purpose\n"
+      "{0} version           the version of this tool\n\n",
+      program);
+  for (const HelpSubject& subject : help_subjects(program)) text += subject_overview(subject);
   text += "\nOptions of all commands\n\n";
-  for (const Option& option : common_options()) text += option_help(option);
+  for (const Option& option : common_options())
+    if (is_shown_option(option)) text += option_help(option);
+  return text;
+}
+
+std::string subject_usage(std::string_view program, std::string_view name) {
+  const std::span<const HelpSubject> subjects = help_subjects(program);
+  const auto subject = std::ranges::find(subjects, name, &HelpSubject::name);
+  if (subject == subjects.end()) return {};
+  std::string text = fmt::format("\n{}\n\n", subject->title);
+  for (const std::string_view command : subject->commands())
+    if (const Operation* operation = find_command(program, command))
+      text += fmt::format("    {:<26}  {}\n", command, operation->meaning);
   return text;
 }
 
@@ -99,6 +124,7 @@ std::string manual_page(std::string_view program, std::string_view version) {
   for (const Operation& operation : commands_of(program)) {
     text += fmt::format(".SS {}\n{}\n.PP\n{}.\n{}", operation.name, roff(usage_line(program, operation)),
                         roff(operation.meaning), roff_options(operation.options));
+    text += fmt::format(".PP\nExample: {} {}\n", program, roff(example_of(operation.name)));
     if (!std::empty(operation.columns))
       text += fmt::format(".PP\nColumns: {}.\n", fmt::join(command_columns(operation), ", "));
   }

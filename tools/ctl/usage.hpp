@@ -14,6 +14,8 @@ std::string usage_line(std::string_view program, const manage::Operation& operat
 // Returns the help of one command, and of the tool.
 std::string usage(std::string_view program, const manage::Operation& operation);
 std::string usage(std::string_view program);
+// Returns the commands of a subject with their purposes; empty: there is no such subject.
+std::string subject_usage(std::string_view program, std::string_view name);
 
 // Returns the help of all commands in the format of man(7).
 std::string manual_page(std::string_view program, std::string_view version);

@@ -172,3 +172,13 @@ def deprecated_features(cluster):
     node.ctl("check_if_any_deprecated_features_are_used")
     node.ctl("set_policy", "ha", ".*", '{"ha-mode":"all"}')
     node.ctl("check_if_any_deprecated_features_are_used", exit_code=69, output="classic_queue_mirroring")
+
+
+def names_are_completed(cluster):
+    """the completion offers the names of nodes and queues"""
+    node = single(cluster).node
+    node.declare(queue="orders")
+    for line, name in ((f"-n {node.name} purge_queue or", "orders"), (f"-n {node.name} forget_cluster_node ", node.name)):
+        command = [nodes.programs / "warrenctl", "autocomplete", "--line"]
+        done = subprocess.run(command, input=f"warrenctl {line}", env=node.environment, capture_output=True, text=True, check=True)
+        assert name in done.stdout.split(), f"'{line}' is completed with {done.stdout!r}"

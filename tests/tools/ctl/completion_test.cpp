@@ -9,15 +9,14 @@
 namespace warren::ctl {
 namespace {
 
-// Completes the last word of a command line in bash. The tool is a script that lists two queues.
-std::string complete(std::string_view words) {
+// Completes a line in bash, which replaces `end`. The tool is a script that prints one candidate.
+std::string complete(std::string_view line, std::string_view end, std::string_view candidate) {
   std::string folder = "/tmp/completion_test.XXXXXX";
   REQUIRE(::mkdtemp(folder.data()) != nullptr);
-  std::ofstream(folder + "/warrenctl") << "#!/bin/sh\nprintf 'orders\\nodd $(touch /tmp/never) name\\n'\n";
-  std::ofstream(folder + "/script") << bash_completion() << "COMP_WORDS=(" << words
-                                    << "); COMP_CWORD=$((${#COMP_WORDS[@]} - 1))\n_warrenctl " << folder
-                                    << "/warrenctl \"${COMP_WORDS[COMP_CWORD]}\" \"${COMP_WORDS[COMP_CWORD - 1]}\"\n"
-                                    << "printf '%s|' \"${COMPREPLY[@]}\"\n";
+  std::ofstream(folder + "/warrenctl") << "#!/bin/sh\necho '" << candidate << "'\n";
+  std::ofstream(folder + "/script") << completion_script("bash") << "COMP_LINE='" << line
+                                    << "'; COMP_POINT=${#COMP_LINE}\n_warrenctl " << folder << "/warrenctl '" << end
+                                    << "'\nprintf '%s|' \"${COMPREPLY[@]}\"\n";
   std::FILE* shell =
       ::popen(("chmod +x " + folder + "/warrenctl; bash " + folder + "/script; rm -r " + folder).c_str(), "r");
   REQUIRE(shell != nullptr);
@@ -34,12 +33,17 @@ TEST_CASE("commands are found by their prefix") {
   CHECK(commands_with_prefix("warrenctl", "nothing").empty());
 }
 
-TEST_CASE("bash completes commands, options and names of queues, and evaluates no name") {
-  CHECK(complete("warrenctl list_que") == "list_queues|");
-  CHECK(complete("warrenctl -n a@h purge_queue --vh") == "--vhost|");
-  CHECK(complete("warrenctl purge_queue or") == "orders|");
-  CHECK(complete("warrenctl purge_queue od") == "odd\\ \\$\\(touch\\ /tmp/never\\)\\ name|");
-  CHECK(complete("warrenctl list_queues --formatter js") == "json|");
+TEST_CASE("bash completes a word also after its @, and evaluates no name") {
+  CHECK(complete("warrenctl list_que", "list_que", "list_queues") == "list_queues|");
+  CHECK(complete("warrenctl -n a@h", "@h", "a@host") == "@host|");
+  CHECK(complete("warrenctl purge_queue od", "od", "odd $(touch /tmp/never) name") ==
+        "odd\\ \\$\\(touch\\ /tmp/never\\)\\ name|");
+}
+
+TEST_CASE("bash, zsh and fish have a script") {
+  for (const char* shell : {"bash", "zsh", "fish"})
+    CHECK(completion_script(shell).find("autocomplete --line") != std::string_view::npos);
+  CHECK(completion_script("tcsh").empty());
 }
 
 }  // namespace warren::ctl

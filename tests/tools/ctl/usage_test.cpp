@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <sstream>
+
 #include "tools/ctl/commands.hpp"
 
 namespace warren::ctl {
@@ -16,7 +18,19 @@ TEST_CASE("a usage line shows required and optional arguments") {
 TEST_CASE("the help of the tool lists every command") {
   const std::string text = usage("warrenctl");
   for (const manage::Operation& operation : node_commands())
-    CHECK(text.find("    " + std::string(operation.name) + " ") != std::string::npos);
+    CHECK(text.find("  " + std::string(operation.name)) != std::string::npos);
+}
+
+TEST_CASE("the help of the tool fits two screens") {
+  std::istringstream text(usage("warrenctl"));
+  int lines = 0;
+  for (std::string line; std::getline(text, line); ++lines) CHECK(line.size() <= 100);
+  CHECK(lines <= 100);
+}
+
+TEST_CASE("the help of a subject says what its commands do") {
+  CHECK(subject_usage("warrenctl", "users").find("Deletes a user") != std::string::npos);
+  CHECK(subject_usage("warrenctl", "plugins").empty());
 }
 
 TEST_CASE("a small typo gets a suggestion, and a long word is not compared") {
