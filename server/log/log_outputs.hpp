@@ -11,12 +11,12 @@
 
 namespace warren::server {
 
-// Whether the descriptor leads to the journal of systemd. `stream`: the value of JOURNAL_STREAM, "DEVICE:INODE", or
+// Whether the descriptor leads to journald. `stream`: the value of JOURNAL_STREAM, "DEVICE:INODE", or
 // null. A process also inherits that variable when its output is redirected.
 bool is_journal_stream(int descriptor, const char* stream);
-// "<4>" for a warning: the journal removes it from the beginning of a line, and stores it as the line's priority.
+// "<4>" for a warning: journald removes it from the beginning of a line, and stores it as the line's priority.
 std::string_view journal_priority(LogLevel level);
-// What precedes a line on standard error: its priority if that is the journal, otherwise nothing.
+// The prefix of a line on standard error: its priority if journald reads that, otherwise empty.
 std::string_view console_prefix(LogLevel level);
 
 // Standard error, or any other descriptor. If it is a pipe whose reader has stopped, lines are lost

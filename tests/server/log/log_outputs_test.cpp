@@ -60,7 +60,7 @@ TEST_CASE("a console whose reader has stopped loses lines, and does not block") 
   ::close(ends[1]);
 }
 
-TEST_CASE("only the descriptor that JOURNAL_STREAM names is the journal") {
+TEST_CASE("only the descriptor that JOURNAL_STREAM names leads to journald") {
   int ends[2];
   REQUIRE(::pipe(ends) == 0);
   struct stat status {};

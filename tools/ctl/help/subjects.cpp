@@ -97,6 +97,7 @@ list_global_parameters
     {"queues", "Queues, exchanges and bindings", R"(
 list_queues -p shop name messages consumers
 list_unresponsive_queues --queue-timeout 5
+list_unacked orders
 declare_queue orders --arguments '{"x-queue-type": "quorum"}'
 delete_queue orders --if-empty
 purge_queue orders

@@ -1,4 +1,4 @@
-// The line on a terminal that tells what a long command waits for.
+// The line on a terminal that shows what a long command waits for.
 #pragma once
 
 #include <chrono>
