@@ -83,6 +83,7 @@ broker_sources = files(
   'session/quorum/reclaims.cpp',
   'session/checks/client_limits.cpp',
   'session/checks/consumer_timeout.cpp',
+  'session/checks/login_token.cpp',
   'session/checks/permissions.cpp',
   'session/checks/placement.cpp',
   'session/checks/route_targets.cpp',

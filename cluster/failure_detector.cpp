@@ -1,7 +1,5 @@
 #include "cluster/failure_detector.hpp"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 
 #include "base/mutants.hpp"
@@ -154,13 +152,6 @@ bool FailureDetector::is_silent_since(NodeId node, Instant time) const {
   return found != peers_.end() && found->second.last_received_at <= time;
 }
 
-std::size_t FailureDetector::observers_reporting_unreachable(NodeId node) const {
-  std::size_t count = reachability(self_, node) == Reachability::unreachable ? 1 : 0;
-  for (const auto& [observer, peer] : peers_)
-    count += reachability(observer, node) == Reachability::unreachable ? 1 : 0;
-  return count;
-}
-
 Reachability FailureDetector::reachability(NodeId observer, NodeId node) const {
   if (observer == node) return Reachability::reachable;
   if (observer == self_) {
@@ -180,17 +171,6 @@ std::vector<NodeId> FailureDetector::own_report() const {
   for (const auto& [id, peer] : peers_)
     if (peer.is_unreachable) down.push_back(id);
   return down;
-}
-
-std::string reachability_matrix_text(const FailureDetector& detector, const std::vector<NodeId>& members) {
-  std::string text;
-  for (const NodeId observer : members) {
-    text += fmt::format("{}:", observer.value);
-    for (const NodeId node : members)
-      text += fmt::format(" {}", "?10"[static_cast<int>(detector.reachability(observer, node))]);
-    text += '\n';
-  }
-  return text;
 }
 
 }  // namespace warren::cluster

@@ -85,8 +85,6 @@ class FailureDetector {
   std::vector<NodeId> silent_peers() const;
   // Whether nothing has arrived from this peer after that time.
   bool is_silent_since(NodeId node, Instant time) const;
-  // Counts only observers with a recent report.
-  std::size_t observers_reporting_unreachable(NodeId node) const;
   // Whether a majority of all members reports the node as unreachable or, without `down`, as reachable.
   bool majority_reports(NodeId node, bool down) const;
   Reachability reachability(NodeId observer, NodeId node) const;
@@ -128,8 +126,5 @@ class FailureDetector {
   Instant now_;
   DetectorEffects* effects_ = nullptr;
 };
-
-// The reachability matrix as text, one line per observer: 1 reachable, 0 unreachable, ? unknown.
-std::string reachability_matrix_text(const FailureDetector& detector, const std::vector<NodeId>& members);
 
 }  // namespace warren::cluster

@@ -1,12 +1,12 @@
 # Three nodes on one machine, with AMQP on the ports 5672 to 5674 and the user admin. It needs Docker Compose 2.23.1 or later.
 #
-#   tools/package && docker build -t warren:0.2.0 build/package/container
+#   tools/package && docker build -t warren:0.3.0 build/package/container
 #   printf 'WARREN_COOKIE=%s\nWARREN_PASSWORD=%s\n' "$(openssl rand -hex 24)" PASSWORD >~/warren.env
 #   docker compose --env-file ~/warren.env -f etc/compose.yaml up --wait
 name: warren
 
 x-node: &node
-  image: warren:0.2.0
+  image: warren:0.3.0
   restart: unless-stopped
   stop_grace_period: 1m
   environment:

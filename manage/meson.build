@@ -76,7 +76,7 @@ manage_sources = files(
   'listings/columns.cpp',
   'listings/count_cells.cpp',
   'listings/feature_rows.cpp',
-  'listings/key_rows.cpp',
+  'definitions/known_keys.cpp',
   'listings/verify_text.cpp',
   'listings/policy_rows.cpp',
   'listings/partition_rows.cpp',

@@ -78,9 +78,8 @@ class Catalog {
 
   // Grows by one with every command that changes something.
   Revision revision() const { return counters_.revision; }
-  // Revision of the last change that may have changed a route. Routes of the default exchange do not count.
-  Revision routes_revision() const { return routes_revision_; }
-  // Versions for caches: of the whole catalog, and of the routes as in routes_revision().
+  // Versions for caches: of the whole catalog, and of the last change that may have changed a route. Routes of the
+  // default exchange do not count.
   CatalogVersion version() const { return {instance_, revision()}; }
   CatalogVersion routes_version() const { return {instance_, routes_revision_}; }
 

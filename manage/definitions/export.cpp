@@ -63,6 +63,7 @@ class Exporter final : public TextSource {
     return write_part(context.catalog, text) ? TextProgress(TextContinues{}) : TextEnds{};
   }
 
+ private:
   // False: that was the last part.
   bool write_part(const Catalog& catalog, std::string& text) {
     catalog_ = &catalog;
@@ -95,7 +96,6 @@ class Exporter final : public TextSource {
     return true;
   }
 
- private:
   enum class Section : std::uint8_t {
     start,
     users,
@@ -380,21 +380,10 @@ class Exporter final : public TextSource {
   bool is_first_ = true;  // the current list is empty so far
 };
 
-void export_all(const Catalog& catalog, std::string only, std::string& out) {
-  Exporter exporter(catalog, std::move(only));
-  while (exporter.write_part(catalog, out)) {}
-}
-
 }  // namespace
 
 std::shared_ptr<TextSource> export_source(const Catalog& catalog, std::string vhost) {
   return std::make_shared<Exporter>(catalog, std::move(vhost));
-}
-
-void export_definitions(const Catalog& catalog, std::string& out) { export_all(catalog, {}, out); }
-
-void export_vhost(const Catalog& catalog, const VhostDefinition& vhost, std::string& out) {
-  export_all(catalog, vhost.name, out);
 }
 
 }  // namespace warren::manage

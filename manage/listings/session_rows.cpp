@@ -17,7 +17,7 @@ bool is_pid_of(std::string_view text, const SessionRef& session) {
   return text.starts_with('<') && text.ends_with(session_pid({}, session.id).substr(1));
 }
 
-// Once `rows` is full, only an older delivery gets a row. So many channels cause little more than their scan.
+// Once `rows` is full, only an older delivery gets a row. A further channel then costs only its scan.
 void add_unacked_rows(const ShardQuery& query, const SessionListing& listing, const Channel& channel, Rows& rows) {
   constexpr Instant kAgeMax_ms = 999'999'999'999;
   const std::size_t before = rows.size();

@@ -2,9 +2,9 @@
 #include <utility>
 
 #include "broker/session/checks/permissions.hpp"
+#include "manage/definitions/known_keys.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/listings/key_rows.hpp"
 #include "manage/operations/table.hpp"
 
 namespace warren::manage {

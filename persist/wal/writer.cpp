@@ -67,7 +67,6 @@ AppendResult WalWriter::append(ByteBuffer batch) {
   const std::uint64_t padding = batch_bytes(payload_bytes) - batch.size();
   std::memset(batch.extend(padding), 0, padding);
 
-  unsynced_bytes_ += batch.size();
   unsynced_.push_back({std::move(batch), next_lsn_, payload_bytes});
   next_lsn_ += unsynced_.back().buffer.size();
   AppendResult result;
@@ -154,7 +153,6 @@ void WalWriter::finish_sync(SyncTask task, IoResult outcome) {
   durable_lsn_ = std::max(durable_lsn_, task.end_lsn_);
   while (!unsynced_.empty() && unsynced_.front().first_lsn < durable_lsn_) {
     UnsyncedBatch done = unsynced_.pop_front();
-    unsynced_bytes_ -= done.buffer.size();
     recycle_buffer(std::move(done.buffer));
   }
   task.files_.clear();

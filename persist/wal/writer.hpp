@@ -43,7 +43,7 @@ class SyncTask {
 
 // Owned by one thread. The writer keeps batches in memory until they are durable, so that a failed write or sync loses
 // nothing: retry() writes them again to new segments and does not trust the old ones. After an error it accepts and
-// keeps batches but does not write them; callers must limit unsynced_bytes().
+// keeps batches but does not write them; callers must limit the bytes beyond durable_lsn().
 class WalWriter {
  public:
   // Continues after the last batch that was read, in a new segment that the first append starts. First syncs the
@@ -76,8 +76,6 @@ class WalWriter {
   const std::optional<IoError>& error() const { return error_; }
   // Writes all batches that are not durable to new segments, with the same LSNs. Requires: error().
   IoResult retry();
-  // Size of the batches that are not durable yet.
-  std::uint64_t unsynced_bytes() const { return unsynced_bytes_; }
 
   // The segment of the last append, or of the first one to come.
   SegmentNumber segment() const { return header_.number; }
@@ -86,7 +84,6 @@ class WalWriter {
   // Allows segments below `number` to be overwritten. Requires: number <= segment(), and the reader's stored start is
   // durable and not below `number`.
   void recycle_before(SegmentNumber number);
-  std::size_t live_segments() const { return live_.size(); }
   // The segments that recovery may need, ordered by number.
   const std::vector<SegmentFile>& live_files() const { return live_; }
   std::uint64_t live_bytes() const;
@@ -134,7 +131,6 @@ class WalWriter {
   std::vector<std::shared_ptr<File>> unsynced_files_;  // written since the last begin_sync()
 
   Ring<UnsyncedBatch> unsynced_;
-  std::uint64_t unsynced_bytes_ = 0;
   std::vector<ByteBuffer> free_buffers_;
 };
 

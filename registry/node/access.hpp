@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "base/login_token.hpp"
+#include "broker/session/checks/login_token.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "registry/requests.hpp"
 #include "registry/settings.hpp"

@@ -3,7 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
-#include "base/login_token.hpp"
+#include "broker/session/checks/login_token.hpp"
 #include "server/http/http_connection.hpp"
 #include "server/http/http_headers.hpp"
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/login_token.hpp"
+#include "broker/session/checks/login_token.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 

@@ -41,7 +41,7 @@ class LogWriter {
   void configure(const LogSettings& settings);
   // Includes lines that the settings or limits have left out. Callable from any thread.
   std::vector<manage::LoggedProblem> problems();
-  // What the console has got lately, while there was no file. Callable from any thread.
+  // The last lines of the console, while there was no file. Callable from any thread.
   RecentLog recent();
   // The last ones. Requires: configure() does not run.
   const LogSettings& settings() const { return settings_; }

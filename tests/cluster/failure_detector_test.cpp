@@ -113,8 +113,7 @@ TEST_CASE("a lost connection between two of three nodes marks neither as down") 
   watch.advance(3000, true, {kNodeC});  // B does not reach C, A does
   CHECK(watch.detector.reachability(kNodeB, kNodeC) == Reachability::unreachable);
   CHECK(watch.detector.reachability(kNodeC, kNodeB) == Reachability::reachable);
-  CHECK(watch.detector.observers_reporting_unreachable(kNodeC) == 1);
-  CHECK(reachability_matrix_text(watch.detector, kAll) == "1: 1 1 1\n2: 1 1 0\n3: 1 1 1\n");
+  CHECK(watch.detector.reachability(kNodeA, kNodeC) == Reachability::reachable);
   CHECK(watch.collected.proposals.empty());
 }
 
@@ -123,7 +122,8 @@ TEST_CASE("a node that has just started does not report a peer as reachable befo
   CHECK(watch.detector.silent_peers() == std::vector<NodeId>{kNodeB, kNodeC});
   watch.advance(100, false, {});
   CHECK(watch.detector.silent_peers() == std::vector<NodeId>{kNodeC});
-  CHECK(reachability_matrix_text(watch.detector, {kNodeA, kNodeC}) == "1: 1 ?\n3: ? 1\n");
+  CHECK(watch.detector.reachability(kNodeA, kNodeC) == Reachability::unknown);
+  CHECK(watch.detector.reachability(kNodeC, kNodeA) == Reachability::unknown);
 }
 
 TEST_CASE("a peer is silent after three missed heartbeats, and its last report no longer shows whom it reaches") {

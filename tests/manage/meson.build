@@ -44,7 +44,7 @@ manage_tests = files(
   'metrics/metric_samples_test.cpp',
   'metrics/metric_table_test.cpp',
   'metrics/scrape_request_test.cpp',
-  'listings/key_rows_test.cpp',
+  'definitions/known_keys_test.cpp',
   'operations/api_only_test.cpp',
   'operations/budget_test.cpp',
   'operations/care_test.cpp',

@@ -52,7 +52,7 @@ IO_HEADERS = set(
 # Libraries that a module without I/O may use beside the standard library, fmt and Boost.Intrusive.
 PURE_LIBRARIES = {"base/base64": "openssl/", "base/password": "openssl/", "base/regex": "pcre2.h", "manage/protocol/json": "boost/json/"}
 PURE_LIBRARIES["broker/partitions/slots"] = "boost/crc.hpp"
-PURE_LIBRARIES |= {"registry/model": "openssl/", "base/login_token": "openssl/"}
+PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/session/checks/login_token": "openssl/"}
 PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}
 
 

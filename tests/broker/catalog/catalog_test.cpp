@@ -158,7 +158,7 @@ TEST_CASE("a catalog after reset() behaves like a new one") {
   catalog.reset();
   CHECK(dump(catalog) == dump(Catalog()));
   CHECK(catalog.counters().queue == QueueId());
-  CHECK(catalog.routes_revision() == Revision());
+  CHECK(catalog.routes_version().revision == Revision());
   CHECK(catalog.queue_count() + catalog.exchange_count() + catalog.binding_count() + catalog.node_count() == 0);
   RandomCommands again(1);
   RandomCommands other_again(1);

@@ -106,16 +106,16 @@ TEST_CASE("one command deletes a bounded number of bindings and queues, and the 
 
 TEST_CASE("only queues with bindings invalidate cached routes") {
   CatalogFixture world;
-  const Revision before = world.catalog().routes_revision();
+  const Revision before = world.catalog().routes_version().revision;
   world.declare_queue("q");
   world.delete_queue("q");
-  CHECK(world.catalog().routes_revision() == before);
+  CHECK(world.catalog().routes_version().revision == before);
   world.declare_queue("q");
   world.bind("amq.fanout", "q");
-  const Revision bound = world.catalog().routes_revision();
+  const Revision bound = world.catalog().routes_version().revision;
   CHECK(bound > before);
   world.delete_queue("q");
-  CHECK(world.catalog().routes_revision() > bound);
+  CHECK(world.catalog().routes_version().revision > bound);
 }
 
 TEST_CASE("the catalog counts the queues that a node owns") {

@@ -65,14 +65,12 @@ TEST_CASE("exclusive queues, reserved names and their bindings are not exported"
 TEST_CASE("the definitions of one vhost have no vhost, and are imported into another one") {
   broker::Catalog catalog;
   import_file(catalog, kVersion38);
-  std::string text;
-  export_vhost(catalog, *catalog.find_vhost("orders"), text);
+  const std::string text = exported(catalog, "orders");
   CHECK(text.find("\"vhost\"") == text.npos);
   CHECK(text.find("\"users\"") == text.npos);
   REQUIRE(catalog.apply(broker::AddVhost{"copy"}).ok());
   import_file(catalog, text, "copy");
-  std::string copy;
-  export_vhost(catalog, *catalog.find_vhost("copy"), copy);
+  const std::string copy = exported(catalog, "copy");
   CHECK(copy == text);
   CHECK(copy.find("ha.orders") != copy.npos);
 }

@@ -116,9 +116,10 @@ inline void import_file(broker::Catalog& catalog, std::string_view json, std::st
   CHECK(run_import(catalog, *std::move(commands)) == "");
 }
 
-inline std::string exported(const broker::Catalog& catalog) {
+inline std::string exported(const broker::Catalog& catalog, std::string vhost = {}) {
+  const std::shared_ptr<TextSource> source = export_source(catalog, std::move(vhost));
   std::string text;
-  export_definitions(catalog, text);
+  while (std::holds_alternative<TextContinues>(source->step({}, {catalog, "node"}, text))) {}
   return text;
 }
 

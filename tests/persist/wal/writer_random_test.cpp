@@ -118,7 +118,7 @@ class RandomWalRun {
     WalSettings settings = small_settings();
     settings.salt_seed = rng_.next();
     writer_.emplace(open_writer(folder_, settings, start_));
-    REQUIRE(folder_.files.size() == writer_->live_segments() + writer_->recycled_segments());
+    REQUIRE(folder_.files.size() == writer_->live_files().size() + writer_->recycled_segments());
   }
 
   // Each sector that was not synced keeps its old or its new bytes.

@@ -32,7 +32,6 @@ TEST_CASE("batches are read back in order, across segments and restarts") {
     CHECK(writer.durable_lsn() < position);
     sync(writer);
     CHECK(writer.durable_lsn() == position);
-    CHECK(writer.unsynced_bytes() == 0);
     folder.lose_power();
   }
   const WalContent back = read_all(folder);
@@ -59,7 +58,7 @@ TEST_CASE("a batch larger than a segment gets a file of its own, which is not re
   CHECK(large.new_segment);
   const AppendResult after = append(writer, "after");
   CHECK(after.new_segment);
-  CHECK(writer.live_segments() == 3);
+  CHECK(writer.live_files().size() == 3);
   CHECK(writer.live_bytes() == 8192 + 57'344 + 8192);
   sync(writer);
   CHECK(read_all(folder).payloads == std::vector<std::string>{"before", std::string(50'000, 'L'), "after"});
@@ -81,7 +80,7 @@ TEST_CASE("released segments are overwritten, and their old batches are never re
     writer.recycle_before(result.location.segment);
   }
   CHECK(folder.files.size() <= 3);
-  CHECK(writer.live_segments() == 1);
+  CHECK(writer.live_files().size() == 1);
   const WalContent back = read_all(folder, writer.recovery_start(writer.segment()));
   CHECK(back.payloads == last);
   CHECK(back.report.tail.live.size() == 1);

@@ -76,7 +76,6 @@ TEST_CASE("whichever operation fails, no durable batch is lost and a retry write
       CHECK_FALSE(writer.error().has_value());
       sync(writer);
       REQUIRE(writer.durable_lsn() == life.lsns.back());
-      REQUIRE(writer.unsynced_bytes() == 0);
       folder.lose_power();
       REQUIRE(read_all(folder).payloads == life.written);
       life.durable = writer.durable_lsn();
@@ -102,7 +101,7 @@ TEST_CASE("without disk space batches stay in memory, and are written when there
   CHECK_FALSE(writer.retry().ok());
   const AppendResult second = append(writer, "three");
   CHECK(second.location.lsn == first.location.lsn + 48);
-  CHECK(writer.unsynced_bytes() == second.location.lsn - writer.durable_lsn());
+  CHECK(writer.durable_lsn() < first.location.lsn);
   CHECK(folder.files.size() == 1);
   folder.fail_from = 0;
   CHECK(writer.retry().ok());

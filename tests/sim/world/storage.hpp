@@ -51,7 +51,7 @@ class Storage {
 
   Disk& disk() { return disk_; }
   const Disk& disk() const { return disk_; }
-  std::uint64_t live_segments(std::uint32_t shard) const { return shards_[shard].writer->live_segments(); }
+  std::uint64_t live_segments(std::uint32_t shard) const { return shards_[shard].writer->live_files().size(); }
   std::uint64_t segments_kept() const { return plan_.node.segments_kept; }
   // Whether a store job of the shard is in progress.
   bool has_job(std::uint32_t shard) const { return shards_[shard].job.has_value(); }

@@ -163,7 +163,6 @@ bool AmqpConnection::handle_connection_frame(const amqp::Frame& frame) {
   }
   if (id == amqp::ConnectionBlocked::id) {
     blocked_ = true;
-    ++times_blocked_;
   } else if (id == amqp::ConnectionUnblocked::id) {
     blocked_ = false;
   } else if (id == amqp::ChannelFlow::id) {

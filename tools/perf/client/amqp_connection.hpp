@@ -44,7 +44,6 @@ class AmqpConnection {
   std::uint32_t frame_max() const { return frame_max_; }
   // False while the broker blocks publishers.
   bool may_publish() const { return !blocked_ && flow_; }
-  std::uint64_t times_blocked() const { return times_blocked_; }
 
   // Frames that are sent before any bytes of send_some().
   ByteBuffer& out() { return out_; }
@@ -102,7 +101,6 @@ class AmqpConnection {
   bool full_ = false;
   bool blocked_ = false;
   bool flow_ = true;
-  std::uint64_t times_blocked_ = 0;
 };
 
 }  // namespace warren::perf

@@ -97,7 +97,7 @@ TEST_CASE("the oldest in-sync mirror takes over, with a new epoch") {
   ThreeNodeFixture other("c");
   other.mark_down('a');
   CHECK(other.assignment_text("q") == "c:b 2");
-  CHECK(other.catalog().routes_revision() == other.catalog().revision());
+  CHECK(other.catalog().routes_version().revision == other.catalog().revision());
 }
 
 TEST_CASE("8/54 a transient queue fails over to its mirror, and one without a mirror is deleted") {

@@ -96,7 +96,7 @@ TEST_CASE("a transferred queue has a new epoch, and its former owner is an in-sy
   CHECK(mirrored.queue().in_sync == Nodes{kSecondMirror, kOwner});
   CHECK(mirrored.catalog.queues_of(kOwner) == 0);
   CHECK(mirrored.catalog.queues_of(kFirstMirror) == 1);
-  CHECK(mirrored.catalog.routes_revision() == mirrored.catalog.revision());
+  CHECK(mirrored.catalog.routes_version().revision == mirrored.catalog.revision());
 }
 
 TEST_CASE("only the current owner can transfer a queue, and only to an in-sync mirror") {

@@ -53,7 +53,7 @@ TEST_CASE("a catalog is restored with its ids, epochs and counters") {
   CHECK(restore_warnings(catalog, definitions("fanout")).empty());
   CHECK(catalog.counters().node == NodeId(80));
   CHECK(catalog.revision() == Revision(70));
-  CHECK(catalog.routes_revision() == Revision(70));
+  CHECK(catalog.routes_version().revision == Revision(70));
   CHECK(catalog.find_queue(kVhost, "q")->ref == QueueRef{QueueId(30), Epoch(4)});
   CHECK(catalog.find_queue(kVhost, "q")->declared_on == 5);
   CHECK(catalog.find_exchange(kVhost, "x")->definition.id == ExchangeId(20));

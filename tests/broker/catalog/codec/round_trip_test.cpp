@@ -42,7 +42,7 @@ class RandomHistory {
     (void)image_.restore(other);
     CHECK(catalog_text(other) == catalog_text(*restored));
     CHECK(other.revision() == restored->revision());
-    CHECK(other.routes_revision() == restored->routes_revision());
+    CHECK(other.routes_version().revision == restored->routes_version().revision);
     CHECK(encode(other.counters()) == encode(restored->counters()));
     catalog_ = std::move(restored);
   }

@@ -77,9 +77,9 @@ TEST_CASE("a policy sets the alternate exchange, unless an argument does") {
   world.declare_exchange("x", "direct");
   world.declare_exchange("own", "direct", table({{"alternate-exchange", "b"}}));
   CHECK(world.route("x", "k").empty());
-  const Revision before = world.catalog().routes_revision();
+  const Revision before = world.catalog().routes_version().revision;
   world.apply(with_alternate_exchange("^x|^own", "a"));
-  CHECK(world.catalog().routes_revision() > before);
+  CHECK(world.catalog().routes_version().revision > before);
   CHECK(world.route("x", "k") == Names{"q"});
   CHECK(world.route("own", "k").empty());
   CHECK(world.route("", "nobody").empty());
@@ -93,9 +93,9 @@ TEST_CASE("a policy sets the alternate exchange, unless an argument does") {
 TEST_CASE("a policy without effect on routes does not invalidate cached routes") {
   CatalogFixture world;
   world.declare_exchange("x", "direct");
-  const Revision before = world.catalog().routes_revision();
+  const Revision before = world.catalog().routes_version().revision;
   world.apply(max_length_policy("p", ".*", 3));
-  CHECK(world.catalog().routes_revision() == before);
+  CHECK(world.catalog().routes_version().revision == before);
 }
 
 TEST_CASE("policies are deleted with their vhost") {

@@ -1,4 +1,4 @@
-#include "base/login_token.hpp"
+#include "broker/session/checks/login_token.hpp"
 
 #include <fmt/format.h>
 #include <openssl/crypto.h>

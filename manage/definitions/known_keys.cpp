@@ -1,4 +1,4 @@
-#include "manage/listings/key_rows.hpp"
+#include "manage/definitions/known_keys.hpp"
 
 #include <algorithm>
 #include <string>
@@ -27,8 +27,8 @@ constexpr std::string_view kNotNeeded = "Accepted for RabbitMQ's clients; Warren
 constexpr std::string_view kFederated = "exchange classic quorum";
 
 constexpr KeyHelp kKeyHelp[] = {
-    {"expires", "integer", "Deletes the queue when it has not been used for so many milliseconds."},
-    {"message-ttl", "integer", "A message expires after so many milliseconds in the queue."},
+    {"expires", "integer", "Deletes the queue when it has not been used for this many milliseconds."},
+    {"message-ttl", "integer", "A message expires after this many milliseconds in the queue."},
     {"dead-letter-exchange", "text", "Gets the messages that expire, are rejected or exceed a limit."},
     {"dead-letter-routing-key", "text", "Replaces the routing key of dead letters."},
     {"dead-letter-strategy", "at-least-once at-most-once", "Whether a dead letter is kept until it is confirmed."},
@@ -38,7 +38,7 @@ constexpr KeyHelp kKeyHelp[] = {
      "A full queue drops its oldest message, or nacks the new one."},
     {"max-priority", "integer", "The highest priority of messages, up to 255."},
     {"single-active-consumer", "boolean", "Delivers to one consumer at a time."},
-    {"consumer-timeout", "integer", "Closes a channel that leaves a message unacked for so many milliseconds."},
+    {"consumer-timeout", "integer", "Closes a channel that leaves a message unacked for this many milliseconds."},
     {"partitions", "integer", "Spreads the queue over 1 to 256 partitions; each key keeps its order."},
     {"queue-type", "classic quorum stream", "The type of the queue."},
     {"queue-master-locator", "client-local min-masters random", "Chooses the node that owns a new classic queue."},
@@ -51,7 +51,7 @@ constexpr KeyHelp kKeyHelp[] = {
     {"target-group-size", "integer", "The number of members at the declaration (3).", "quorum"},
     {"delivery-limit", "integer", "A message that returns more often is dead-lettered or dropped."},
     {"delayed-retry-type", "all failed returned disabled", "Which returned messages wait before their next delivery."},
-    {"delayed-retry-min", "integer", "A returned message waits for its delivery count times so many milliseconds."},
+    {"delayed-retry-min", "integer", "A returned message waits for its delivery count times this many milliseconds."},
     {"delayed-retry-max", "integer", "The longest wait of a returned message, in milliseconds."},
     {"max-age", "text", "Removes older messages: a number and Y, M, D, h, m or s, such as 7D."},
     {"stream-max-segment-size-bytes", "integer",

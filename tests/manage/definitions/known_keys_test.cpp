@@ -1,11 +1,11 @@
-#include "manage/listings/key_rows.hpp"
+#include "manage/definitions/known_keys.hpp"
 
 #include <doctest/doctest.h>
 
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/queue/queue_types.hpp"
 
-namespace warren::manage::key_rows_test {
+namespace warren::manage::known_keys_test {
 namespace {
 
 // Values that a user may enter for the row.
@@ -48,4 +48,4 @@ TEST_CASE("policies accept the offered values of each key, which applies to some
   }
 }
 
-}  // namespace warren::manage::key_rows_test
+}  // namespace warren::manage::known_keys_test
