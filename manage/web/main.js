@@ -1,10 +1,12 @@
 // The frame around the pages: login, navigation, theme and keys. Addresses are those of RabbitMQ's interface.
 import m from "mithril";
-import { forgetLogin, get, hasLogin, storeLogin } from "./lib/api.js";
+import { button, hasLongAction, noticesView } from "./lib/actions.js";
+import { address, remember, segments, setting } from "./lib/address.js";
+import { ApiError, logIn, send } from "./lib/api.js";
 import { text } from "./lib/format.js";
 import { form, input } from "./lib/forms.js";
-import { act, hasTag, loadVhosts, logOut, refresh, state } from "./lib/state.js";
-import { address, name } from "./lib/widgets.js";
+import { hasTag, loadLogin, reasonOf, refresh, refreshIfWatched, showLoginForm, state } from "./lib/state.js";
+import { name } from "./lib/widgets.js";
 import { channelsPage, connectionPage, connectionsPage, consumersPage } from "./pages/clients.js";
 import { clusterPage } from "./pages/cluster.js";
 import { configPage, configsPage } from "./pages/configs.js";
@@ -16,7 +18,7 @@ import { overviewPage } from "./pages/overview.js";
 import { policiesPage } from "./pages/policies.js";
 import { queuePage, queuesPage } from "./pages/queues.js";
 import { servicePage, servicesPage } from "./pages/services.js";
-import { usersPage, vhostsPage } from "./pages/users.js";
+import { userPage, usersPage, vhostsPage } from "./pages/users.js";
 
 /** @type {{path: string, label: string, key: string, list(): Page, one?(...names: string[]): Page, tag?: string, needsRegistry?: boolean}[]} */
 const SECTIONS = [
@@ -32,7 +34,7 @@ const SECTIONS = [
   { path: "nodes", label: "Nodes", key: "n", list: nodesPage, one: nodePage, tag: "monitoring" },
   { path: "shovels", label: "Shovels", key: "w", list: linksPage, tag: "monitoring" },
   { path: "policies", label: "Policies", key: "p", list: policiesPage, tag: "policymaker" },
-  { path: "users", label: "Users", key: "u", list: usersPage, tag: "administrator" },
+  { path: "users", label: "Users", key: "u", list: usersPage, one: userPage, tag: "administrator" },
   { path: "vhosts", label: "Virtual hosts", key: "v", list: vhostsPage, tag: "administrator" },
   { path: "definitions", label: "Definitions", key: "d", list: definitionsPage, tag: "administrator" },
 ];
@@ -40,26 +42,19 @@ const THEME = "warren.theme";
 
 let current = SECTIONS[0];
 let visits = 0; // gives each page new elements, so that none inherits the input of another
-let isResuming = hasLogin();
+let isResuming = true; // the browser may have the cookie of a login
 let lastKey = "";
 
-const permitted = () => SECTIONS.filter((section) => (!section.tag || hasTag(section.tag)) && (!section.needsRegistry || state.user?.has_registry));
-
-function segments() {
-  try {
-    return location.hash.slice(2).split("/").map(decodeURIComponent);
-  } catch {
-    return [""];
-  }
-}
+const permitted = () => SECTIONS.filter((section) => (!section.tag || hasTag(section.tag)) && (!section.needsRegistry || state.login?.has_registry));
 
 function navigate() {
-  if (!state.user) return;
+  if (!state.login) return;
+  state.vhost = state.vhosts.includes(setting("vhost")) ? setting("vhost") : "";
   const [first, ...names] = segments();
   current = permitted().find((section) => section.path === first) ?? SECTIONS[0];
   const page = current.one?.length === names.length ? current.one(...names) : current.list();
   Object.assign(state, { page, isLoaded: false, error: "", unanswered: "" });
-  document.title = `${text(page.title)} · Warren`;
+  document.title = `${text(page.title)} · ${text(state.login.cluster_name)} · Warren`;
   visits += 1;
   scrollTo(0, 0);
   refresh();
@@ -67,15 +62,19 @@ function navigate() {
 }
 
 async function enter() {
-  try {
-    const user = await get("whoami");
-    await loadVhosts();
-    state.user = user;
-    navigate();
-  } finally {
-    isResuming = false;
-    if (!state.user) forgetLogin();
-  }
+  await loadLogin();
+  navigate();
+}
+
+async function resume() {
+  await enter().catch((error) => (state.error = error instanceof ApiError && error.needsLogin ? "" : reasonOf(error)));
+  isResuming = false;
+  m.redraw();
+}
+
+async function logOut() {
+  await send("DELETE", "web-login").catch((error) => (error instanceof ApiError && error.needsLogin) || Promise.reject(error));
+  showLoginForm("");
 }
 
 function toggleTheme() {
@@ -102,11 +101,11 @@ function onKey(event) {
 
 function loginView() {
   /** @param {Fields} fields */
-  async function logIn({ username, password }) {
-    storeLogin(username, password);
+  async function submit({ username, password }) {
+    await logIn(username, password);
     await enter();
   }
-  return m(".login", m("h1", "Warren"), !isResuming && m(".card", form({ "Log in": logIn },
+  return m("main.login", m("h1", "Warren"), state.error && m("p.banner", text(state.error)), !isResuming && m(".card", form({ "Log in": submit },
     input("Username", "username", { required: true, autofocus: true, autocomplete: "username" }),
     input("Password", "password", { type: "password", autocomplete: "current-password" }))));
 }
@@ -115,6 +114,7 @@ function sidebar() {
   /** @param {{target: HTMLSelectElement}} event */
   function onchange(event) {
     state.vhost = event.target.value;
+    remember({ vhost: state.vhost });
     refresh();
   }
   const options = ["", ...state.vhosts].map((value) => m("option", { value, selected: value === state.vhost }, text(value || "All vhosts")));
@@ -125,31 +125,40 @@ function sidebar() {
     m(".settings",
       m("select[aria-label=Virtual host]", { onchange }, options),
       m("button", { onclick: toggleTheme }, "Theme"),
-      m("button", { onclick: logOut }, "Log out", m("span.optional", " ", name(state.user?.name)))));
+      button("Log out", logOut)));
+}
+
+/** Tells clusters apart, also by a colour that follows from the name. */
+function identityView() {
+  const { cluster_name: cluster = "", node, version, name: user } = state.login ?? {};
+  const hue = [...cluster].reduce((hash, letter) => (hash * 131 + letter.charCodeAt(0)) % 359, 0);
+  const onclick = () => {
+    state.isPaused = !state.isPaused;
+    refreshIfWatched();
+  };
+  const fact = (/** @type {string} */ label, /** @type {unknown} */ value) => m("span", m("span.muted", `${label} `), name(value));
+  return m(".identity", { style: { borderColor: `hsl(${hue} 60% 50%)` } },
+    m("strong", fact("Cluster", cluster)), fact("Node", node), fact("Version", version), fact("User", user),
+    m("button", { class: state.isPaused ? "warning" : "", onclick }, state.isPaused ? "Resume refreshing" : "Pause refreshing"));
 }
 
 /** @param {Page} page */
 function pageView(page) {
   const oncreate = (/** @type {{dom: HTMLElement}} */ { dom }) => dom.focus({ preventScroll: true });
   return m("main[tabindex=-1]", { key: visits, oncreate, "aria-busy": `${!state.isLoaded}` },
+    identityView(),
     m("h1", name(page.title)),
     m("[role=alert]", state.error && m("p.banner", text(state.error), state.isLoaded && " The data below may be outdated."),
       state.unanswered && m("p.banner", `This page is incomplete: no answer from ${text(state.unanswered)}.`)),
     state.isLoaded && page.view());
 }
 
-function view() {
-  const { notice, page } = state;
-  return [
-    page ? m(".frame", sidebar(), [pageView(page)]) : loginView(),
-    m("aside[role=status]", notice && m(".toast", { class: notice.isError ? "critical" : "good" },
-      text(notice.text), m("button.plain[aria-label=Dismiss]", { onclick: () => (state.notice = null) }, "×"))),
-  ];
-}
+const view = () => [state.page ? m(".frame", sidebar(), [pageView(state.page)]) : loginView(), noticesView()];
 
 document.documentElement.dataset.theme = localStorage.getItem(THEME) ?? (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
 addEventListener("hashchange", navigate);
 addEventListener("keydown", onKey);
-addEventListener("visibilitychange", () => document.hidden || refresh());
+addEventListener("visibilitychange", refreshIfWatched);
+addEventListener("beforeunload", (event) => void (hasLongAction() && event.preventDefault()));
 m.mount(document.body, { view });
-if (isResuming) act(enter);
+resume();

@@ -31,9 +31,17 @@ declare class Chart {
 
 /** load() runs before the first view(), and then periodically. */
 interface Page { title: string; load(): Promise<unknown>; view(): View }
-/** `sort`: the field by which the API sorts. `optional`: hidden on narrow screens. */
-interface Column<Row> { title: string; cell(row: Row): View; sort?: string; numeric?: boolean; optional?: boolean }
-interface Series { label: string; points: { x: number; y: number }[] }
+/**
+ * `title`: empty for a column of controls, whose `heading` may be one, too. `sort`: the field by which it is sorted.
+ * `optional`: hidden on narrow screens. `hidden`: until the user chooses it.
+ */
+interface Column<Row> { title: string; cell(row: Row): View; heading?(): View; sort?: string; numeric?: boolean; optional?: boolean; hidden?: boolean }
+interface Series { label: string; current: number; points: { x: number; y: number }[] }
+/** Without a total it shows only that the work goes on. */
+interface Progress { text: string; done?: number; total?: number }
+type Report = (progress: Progress) => void;
+/** Returns the notice for the user. */
+type Action = (report: Report) => Promise<string | void>;
 type Table = Record<string, unknown>;
 type Fields = Record<string, string>;
 
@@ -41,7 +49,8 @@ interface Paged<Row> { items: Row[]; page_count: number; filtered_count: number;
 interface Details { rate: number; samples?: { sample: number; timestamp: number }[] }
 type Counters<Name extends string> = { [Key in Name]?: number } & { [Key in `${Name}_details`]?: Details };
 type Depth = Counters<"messages" | "messages_ready" | "messages_unacknowledged">;
-type MessageStats = Counters<"publish" | "deliver_get" | "ack" | "redeliver" | "publish_in" | "publish_out">;
+type MessageStats = Counters<"publish" | "deliver_get" | "ack" | "redeliver" | "publish_in" | "publish_out" | "confirm" | "return_unroutable" | "drop_unroutable">;
+type Churn = Counters<"connection_created" | "connection_closed" | "channel_created" | "channel_closed" | "queue_created" | "queue_deleted">;
 
 interface Named { vhost: string; name: string }
 interface Declared extends Named {
@@ -54,10 +63,14 @@ interface Queue extends Declared, Depth {
   node: string; state: string; consumers?: number; memory?: number; effective_policy_definition?: Table;
   slave_nodes?: string[]; synchronised_slave_nodes?: string[]; consumer_details?: Consumer[]; partitions?: number;
   type: string; members?: string[]; online?: string[]; first_offset?: number; committed_offset?: number;
+  message_bytes?: number; consumer_capacity?: number;
 }
+interface Unacked { age_ms: number; delivery_tag: number; consumer_tag: string; channel_name: string; connection_name: string; user: string }
 interface QueueMember { node: string; role: string; membership: string; state: string; partition?: number }
-interface Partition {
-  partition: number; slots: string; slot_count: number; node: string; mirrors: string[]; synchronised_mirrors: string[];
+/** Where a queue or a partition is. */
+interface Place { node: string; mirrors: string[]; synchronised_mirrors: string[] }
+interface Partition extends Place {
+  partition: number; slots: string; slot_count: number;
   state: string; messages?: number; publish_rate?: number; deliver_rate?: number; consumer?: string; waits_for: string;
 }
 interface Binding {
@@ -77,17 +90,23 @@ interface Consumer {
   channel_details: { name: string; connection_name: string };
 }
 interface Overview {
-  cluster_name: string; queue_totals: Depth; message_stats: MessageStats; object_totals: Record<string, number>;
+  churn_rates: Churn; queue_totals: Depth; message_stats: MessageStats; object_totals: Record<string, number>;
 }
 interface BrokerNode extends Counters<"mem_used" | "disk_free"> {
   name: string; type: string; running: boolean; mem_limit: number; disk_free_limit: number; mem_alarm: boolean;
-  disk_free_alarm: boolean; fd_used: number; fd_total: number; uptime: number; processors: number; db_dir: string;
+  disk_free_alarm: boolean; fd_used: number; fd_total: number; uptime: number; processors: number; db_dir: string; being_drained: boolean;
 }
-interface User { name: string; tags: string[]; has_registry?: boolean }
+interface User { name: string; tags: string[] }
+interface Login extends User {
+  permissions: { vhost: string; configure: boolean; read: boolean }[]; cluster_name: string; node: string; version: string; has_registry: boolean;
+}
+interface Rights { configure: boolean; write: boolean; read: boolean }
+interface KnownKey { name: string; meaning: string; value: "integer" | "text" | "boolean" | "json"; choices: string[]; types: string[] }
+interface TopicPermission { vhost: string; exchange: string; write: string; read: string }
 interface Permission { user: string; vhost: string; configure: string; write: string; read: string }
 interface Policy extends Named { pattern: string; "apply-to": string; priority: number; definition: Table }
 interface Message {
-  exchange: string; routing_key: string; redelivered: boolean; properties: Table; payload: string;
+  exchange: string; routing_key: string; redelivered: boolean; properties: Table & { headers?: Table }; payload: string;
   payload_bytes: number; payload_encoding: string; offset?: number; arrived_ms?: number; due_at_ms?: number;
 }
 interface Service extends Named { group: string; instances: number; healthy: number; ephemeral: boolean }

@@ -19,7 +19,6 @@ SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
 # Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
 SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30, "registry": 30}
 SEEDS |= {"quorum": 60, "shovels": 40}
-BROWSER = "chromium chromium-driver python3-selenium fonts-inter fonts-dejavu-core"
 
 
 def build(name, kind, targets):
@@ -80,7 +79,7 @@ def continuous():
         Step(clients, "tools/install e2fsprogs && tests/clients/install.sh", "install"),
         Step(operators, "tests/scenarios/operators/install.sh", "install"),
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
-        Step("install-care", f"tools/install lmdb-utils {BROWSER}", "install"),
+        Step("install-care", "tests/scenarios/care/install.sh", "install"),
         Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
         build("build-tools", "release", "warren-perf logdump"),
         Step("build-asan", f"tools/build asan {SIMULATORS} fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),

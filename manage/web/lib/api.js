@@ -1,6 +1,5 @@
-// Requests to the HTTP API, and the login, which lasts as long as the browser's tab.
-
-const LOGIN = "warren.login";
+// Requests to the HTTP API. The login is a cookie that scripts cannot read.
+import { parse, stringify } from "./json.js";
 
 export class ApiError extends Error {
   /** @param {number} status @param {{error?: string, reason?: string}} body */
@@ -8,6 +7,8 @@ export class ApiError extends Error {
     super(body.reason ?? `HTTP status ${status}`);
     this.status = status;
     this.kind = body.error;
+    /** The login has ended. A missing right has the same status, and the kind "not_authorised". */
+    this.needsLogin = status === 401 && body.error !== "not_authorised";
   }
 }
 
@@ -16,14 +17,6 @@ export class ApiError extends Error {
  * @type {Set<string>}
  */
 export const unanswered = new Set();
-
-export const hasLogin = () => sessionStorage.getItem(LOGIN) !== null;
-export const forgetLogin = () => sessionStorage.removeItem(LOGIN);
-
-/** @param {string} user @param {string} password */
-export function storeLogin(user, password) {
-  sessionStorage.setItem(LOGIN, btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`))));
-}
 
 /**
  * Joins names to a path.
@@ -39,14 +32,10 @@ export function path(...names) {
 
 /**
  * Throws an ApiError.
- * @param {string} method @param {string} target @param {BodyInit} [body] JSON
+ * @param {string} method @param {string} target @param {BodyInit} [body] JSON @param {Fields} [more] headers
  */
-export async function request(method, target, body) {
-  const headers = {
-    authorization: `Basic ${sessionStorage.getItem(LOGIN)}`,
-    "content-type": "application/json",
-    "x-requested-with": "warren",
-  };
+export async function request(method, target, body, more) {
+  const headers = { "content-type": "application/json", "x-requested-with": "warren", ...more };
   const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body })
     .catch(() => Promise.reject(new Error("The node does not respond.")));
   response.headers.get("x-unanswered-nodes")?.split(", ").forEach((node) => unanswered.add(node));
@@ -55,15 +44,30 @@ export async function request(method, target, body) {
 }
 
 /** @param {Response} response */
-const valueOf = async (response) => (response.headers.get("content-type")?.includes("json") ? response.json() : {});
+const valueOf = async (response) => (response.headers.get("content-type")?.includes("json") ? parse((await response.text()) || "{}") : {});
 
 /**
  * Throws an ApiError.
  * @param {string} method @param {string} target @param {object} [body] @returns {Promise<any>}
  */
-export const send = async (method, target, body) => valueOf(await request(method, target, body && JSON.stringify(body)));
+export const send = async (method, target, body) => valueOf(await request(method, target, body && stringify(body)));
 
 /** @param {string} target @param {Record<string, string | number | boolean>} query */
 export function get(target, query = {}) {
   return send("GET", `${target}?${new URLSearchParams(Object.entries(query).map(([name, value]) => [name, `${value}`]))}`);
 }
+
+/**
+ * Sets the cookie. Throws an ApiError.
+ * @param {string} user @param {string} password
+ */
+export function logIn(user, password) {
+  const credentials = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
+  return request("POST", "web-login", "{}", { authorization: `Basic ${credentials}` });
+}
+
+/**
+ * Returns the fallback if the object does not exist.
+ * @template Fallback @param {string} target @param {Fallback} fallback
+ */
+export const getOr = (target, fallback) => get(target).catch((error) => (error instanceof ApiError && error.status === 404 ? fallback : Promise.reject(error)));

@@ -1,8 +1,9 @@
 // Charts of the samples in the API. Chart.js is loaded with the first one.
 import m from "mithril";
+import { remember, setting } from "./address.js";
 import { count, time } from "./format.js";
 import { refresh } from "./state.js";
-import { section } from "./widgets.js";
+import { section, swatch } from "./widgets.js";
 
 // Ages and steps in seconds, as a node keeps its samples.
 const RANGES = [
@@ -11,15 +12,14 @@ const RANGES = [
   { label: "Hour", age: 3600, step: 60 },
   { label: "Day", age: 86400, step: 1800 },
 ];
-const COLOURS = ["#14a38b", "#4f8df0", "#e0912f", "#d2588f"];
+const COLOURS = ["#14a38b", "#4f8df0", "#e0912f", "#d2588f", "#8e6fd8", "#7d8b92"];
 
 /** The time range of a page's charts. */
 export class Range {
-  current = RANGES[0];
-
   /** @param {number} ageMax in seconds: queues and connections have samples of an hour */
   constructor(ageMax = Infinity) {
     this.offered = RANGES.filter((range) => range.age <= ageMax);
+    this.current = this.offered.find((range) => `${range.age}` === setting("range")) ?? RANGES[0];
   }
 
   /** @param {string[]} kinds of samples */
@@ -31,6 +31,7 @@ export class Range {
     return m(".toolbar[role=group][aria-label=Time range]", this.offered.map((range) => {
       const onclick = () => {
         this.current = range;
+        remember({ range: `${range.age}` });
         refresh();
       };
       return m("button", { "aria-pressed": `${range === this.current}`, onclick }, range.label);
@@ -38,9 +39,9 @@ export class Range {
   }
 }
 
-/** @param {string} label @param {Details | undefined} details @returns {Series} */
-export function levels(label, details) {
-  return { label, points: (details?.samples ?? []).map((one) => ({ x: one.timestamp, y: one.sample })).reverse() };
+/** @param {string} label @param {Details | undefined} details @param {number | undefined} current @returns {Series} */
+export function levels(label, details, current) {
+  return { label, current: current ?? 0, points: (details?.samples ?? []).map((one) => ({ x: one.timestamp, y: one.sample })).reverse() };
 }
 
 /**
@@ -48,8 +49,8 @@ export function levels(label, details) {
  * @param {string} label @param {Details | undefined} details @returns {Series}
  */
 export function rates(label, details) {
-  const { points } = levels(label, details);
-  return { label, points: points.slice(1).map(({ x, y }, i) => ({ x, y: Math.max(0, (1000 * (y - points[i].y)) / (x - points[i].x)) })) };
+  const { current, points } = levels(label, details, details?.rate);
+  return { label, current, points: points.slice(1).map(({ x, y }, i) => ({ x, y: Math.max(0, (1000 * (y - points[i].y)) / (x - points[i].x)) })) };
 }
 
 /** @type {Promise<unknown> | undefined} */ let library;
@@ -75,7 +76,7 @@ function options(format) {
     maintainAspectRatio: false,
     interaction: { mode: "index", intersect: false },
     elements: { point: { radius: 0 }, line: { borderWidth: 2 } },
-    plugins: { legend: { position: "bottom", labels: { color, boxWidth: 8, boxHeight: 8 } }, tooltip: { callbacks } },
+    plugins: { legend: { display: false }, tooltip: { callbacks } },
     scales: {
       x: { type: "linear", bounds: "data", grid: { display: false }, ticks: { color, maxTicksLimit: 5, maxRotation: 0, includeBounds: false, callback: clock } },
       y: { min: 0, grid: { color: style.getPropertyValue("--line") }, ticks: { color, maxTicksLimit: 5, precision: 0, callback: format } },
@@ -104,16 +105,23 @@ function Canvas() {
 }
 
 /** @param {string} title @param {Series[]} series @param {(value: number) => string} format */
-export const chart = (title, series, format = count) => section(title, m(".chart", m(Canvas, { title, series, format })));
+export function chart(title, series, format = count) {
+  return section(title, m(".chart", m(Canvas, { title, series, format })),
+    m("ul.legend", series.map(({ label, current }, i) => m("li", swatch(COLOURS[i]), label, m("strong", format(current))))));
+}
 
-/** @param {Depth} depth @param {MessageStats | undefined} stats */
-export function messageCharts(depth, stats) {
-  return m(".columns",
-    chart("Queued messages", [levels("Ready", depth.messages_ready_details), levels("Unacked", depth.messages_unacknowledged_details)]),
+/** @param {Depth} depth @param {MessageStats | undefined} stats @param {View[]} more */
+export function messageCharts(depth, stats, ...more) {
+  return m(".columns.charts",
+    chart("Queued messages", [
+      levels("Ready", depth.messages_ready_details, depth.messages_ready),
+      levels("Unacked", depth.messages_unacknowledged_details, depth.messages_unacknowledged),
+    ]),
     chart("Messages per second", [
       rates("Publish", stats?.publish_details),
       rates("Deliver", stats?.deliver_get_details),
       rates("Ack", stats?.ack_details),
       rates("Redeliver", stats?.redeliver_details),
-    ]));
+    ]),
+    more);
 }

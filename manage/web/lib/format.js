@@ -1,4 +1,5 @@
 // Values as text.
+import { stringify } from "./json.js";
 
 const NONE = "–";
 // Control characters except line feed and tab, invisible characters, and marks that change the direction of text.
@@ -9,9 +10,15 @@ const HIDDEN = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\
  * @param {unknown} value
  */
 export function text(value) {
-  const plain = typeof value === "string" ? value : JSON.stringify(value) ?? "";
+  const plain = typeof value === "string" ? value : stringify(value);
   return plain.replace(HIDDEN, (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
+
+/** @param {string} label @param {number} length in characters */
+export const shortened = (label, length) => text(label.length > length ? `${label.slice(0, length - 1)}…` : label);
+
+/** @param {number | undefined} share from 0 to 1 */
+export const percent = (share) => (typeof share === "number" ? `${Math.round(100 * share)} %` : NONE);
 
 /** @param {number | undefined} value */
 export const count = (value) => value?.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 }) ?? NONE;
@@ -29,6 +36,7 @@ export function bytes(value) {
 /** @param {number} ms */
 export function duration(ms) {
   const minutes = Math.floor(ms / 60000);
+  if (minutes === 0) return `${count(ms / 1000)} s`;
   if (minutes < 60) return `${minutes} min ${Math.floor(ms / 1000) % 60} s`;
   const hours = Math.floor(minutes / 60);
   return hours < 24 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} d ${hours % 24} h`;

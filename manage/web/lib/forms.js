@@ -1,24 +1,26 @@
 // Forms. The browser keeps their values, so a refresh of the page's data leaves the user's input alone.
 import m from "mithril";
+import { act, asking, button, whileRunning } from "./actions.js";
 import { send } from "./api.js";
 import { text } from "./format.js";
-import { act, state } from "./state.js";
+import { parse } from "./json.js";
+import { state } from "./state.js";
 
 /** @param {HTMLFormElement} element @returns {Fields} */
 export const fieldsOf = (element) => Object.fromEntries([...new FormData(element)].map(([name, value]) => [name, `${value}`]));
 
 /**
- * @param {Record<string, (fields: Fields) => Promise<string | void>>} actions by the labels of their buttons; Enter runs the first
+ * @param {Record<string, (fields: Fields, report: Report) => Promise<string | void>>} actions by the labels of their buttons; Enter runs the first
  * @param {View[]} content
  */
 export function form(actions, ...content) {
   /** @param {SubmitEvent & {target: HTMLFormElement}} event */
   function onsubmit(event) {
     event.preventDefault();
-    const action = actions[event.submitter?.textContent ?? Object.keys(actions)[0]];
-    act(() => action(fieldsOf(event.target)));
+    const label = event.submitter?.textContent ?? Object.keys(actions)[0];
+    act(label, (report) => actions[label](fieldsOf(event.target), report));
   }
-  const buttons = Object.keys(actions).map((label, index) => m(index === 0 ? "button.primary" : "button", label));
+  const buttons = Object.keys(actions).map((label, index) => m(index === 0 ? "button.primary" : "button", whileRunning(label), label));
   return m("form", { onsubmit }, content, m(".buttons", buttons));
 }
 
@@ -34,12 +36,13 @@ export const area = (label, name, placeholder) => m("label.wide", label, m("text
 /** @param {string} label @param {string} name @param {boolean} [defaultChecked] */
 export const checkbox = (label, name, defaultChecked) => m("label.check", m("input[type=checkbox]", { name, defaultChecked }), label);
 
-/** @param {string} label @param {string} name @param {string[]} values */
-export function select(label, name, values) {
-  return m("label", label, m("select", { name }, values.map((value) => m("option", { key: `=${value}`, value }, text(value)))));
+/** @param {string} label @param {string} name @param {string[]} values @param {(value: string) => void} [onChange] */
+export function select(label, name, values, onChange) {
+  const onchange = (/** @type {{target: HTMLSelectElement}} */ event) => onChange?.(event.target.value);
+  return m("label", label, m("select", { name, onchange }, values.map((value) => m("option", { key: `=${value}`, value }, text(value)))));
 }
 
-export const vhostSelect = () => select("Virtual host", "vhost", state.vhost ? [state.vhost] : state.vhosts);
+export const vhostSelect = (vhosts = state.vhost ? [state.vhost] : state.vhosts) => select("Virtual host", "vhost", vhosts);
 
 /**
  * Reads a field with a JSON object, which may be empty.
@@ -47,7 +50,7 @@ export const vhostSelect = () => select("Virtual host", "vhost", state.vhost ? [
  */
 export function jsonObject(value) {
   if (!/^\s*(\{|$)/.test(value)) throw new Error('Write a JSON object, such as {"name": "value"}.');
-  return JSON.parse(value.trim() || "{}");
+  return parse(value.trim() || "{}");
 }
 
 /**
@@ -66,5 +69,5 @@ export function deleteButton(label, question, target, next) {
     if (next) location.hash = next;
     return "Done.";
   }
-  return m("button.danger[type=button]", { onclick: () => confirm(text(question)) && act(remove) }, label);
+  return button(label, asking(question, remove), { class: "danger" });
 }

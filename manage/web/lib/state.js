@@ -1,26 +1,42 @@
 // The state that all pages share, and the loading of the current page.
 import m from "mithril";
-import { ApiError, forgetLogin, get, path, unanswered } from "./api.js";
+import { ApiError, get, path, unanswered } from "./api.js";
 
 const REFRESH_MS = 5000;
 
 export const state = {
-  /** @type {User | null} */ user: null,
+  /**
+   * null: the user is not logged in.
+   * @type {Login | null}
+   */
+  login: null,
   /** @type {string[]} */ vhosts: [],
   /** The selected vhost; empty: all. */ vhost: "",
   /** @type {Page | null} */ page: null,
   isLoaded: false,
+  /** Only actions of the user load the page again. */ isPaused: false,
   /** Why the page shows no data, or outdated data. */ error: "",
   /** The nodes whose data the page lacks. */ unanswered: "",
-  /**
-   * The result of the user's last action.
-   * @type {{text: string, isError: boolean} | null}
-   */
-  notice: null,
 };
 
 /** @param {string} tag */
-export const hasTag = (tag) => state.user?.tags.some((one) => one === tag || one === "administrator") ?? false;
+export const hasTag = (tag) => state.login?.tags.some((one) => one === tag || one === "administrator") ?? false;
+
+/**
+ * The vhosts in which the user has a right for some names; only the selected one, if there is one.
+ * @param {"configure" | "read"} right
+ */
+export const vhostsWith = (right) =>
+  (state.login?.permissions ?? []).filter((one) => one[right] && (!state.vhost || one.vhost === state.vhost)).map((one) => one.vhost);
+
+/**
+ * What the user may do with the queue or exchange of this name. The node decides, because it has the regular expressions.
+ * @param {string} vhost @param {string} name @returns {Promise<Rights>}
+ */
+export async function rightsOn(vhost, name) {
+  const hasAccess = state.login?.permissions.some((one) => one.vhost === vhost);
+  return hasAccess ? get(path("rights", vhost, name)) : { configure: false, write: false, read: false };
+}
 
 /**
  * The path of a list in the selected vhost.
@@ -31,16 +47,14 @@ export const inVhost = (list) => (state.vhost ? path(list, state.vhost) : list);
 /** @param {unknown} error */
 export const reasonOf = (error) => (error instanceof Error ? error.message : String(error));
 
-export async function loadVhosts() {
-  /** @type {Named[]} */ const vhosts = await get("vhosts", { columns: "name" });
-  state.vhosts = vhosts.map((vhost) => vhost.name);
+export async function loadLogin() {
+  /** @type {[Login, Named[]]} */ const [login, vhosts] = await Promise.all([get("web-login"), get("vhosts", { columns: "name" })]);
+  Object.assign(state, { login, vhosts: vhosts.map((vhost) => vhost.name) });
   if (!state.vhosts.includes(state.vhost)) state.vhost = "";
 }
 
-export function logOut() {
-  forgetLogin();
-  Object.assign(state, { user: null, page: null, notice: null });
-}
+/** @param {string} error is shown above it */
+export const showLoginForm = (error) => void Object.assign(state, { login: null, page: null, error });
 
 let timer = 0;
 let delayMs = REFRESH_MS;
@@ -54,6 +68,8 @@ export function refreshAfter(afterMs) {
   delayMs = Math.min(delayMs, afterMs);
 }
 
+export const refreshIfWatched = () => void (document.hidden || state.isPaused || refresh());
+
 /** Loads the page. One load runs at a time, so that an older response cannot replace a newer one. */
 export async function refresh() {
   const page = state.page;
@@ -63,33 +79,14 @@ export async function refresh() {
   loading = page;
   delayMs = REFRESH_MS;
   unanswered.clear();
-  const error = await page.load().then(() => null, (thrown) => thrown);
+  // Behind a load balancer another node may answer, and rights change. If the node fails, the page has the better error.
+  const [, error] = await Promise.all([loadLogin().catch(() => {}), page.load().then(() => null, (thrown) => thrown)]);
   if (page !== state.page) return;
   loading = null;
   state.error = error ? reasonOf(error) : "";
   state.unanswered = [...unanswered].join(", ");
   if (!error) state.isLoaded = true;
-  if (error instanceof ApiError && error.kind === "not_authorized") logOut();
-  timer = setTimeout(() => document.hidden || refresh(), delayMs);
+  if (error instanceof ApiError && error.needsLogin) showLoginForm("Your login has ended.");
+  timer = setTimeout(delayMs === 0 ? refresh : refreshIfWatched, delayMs);
   m.redraw();
-}
-
-/**
- * Runs an action of the user, and shows the text that it returns or its error.
- * @param {() => Promise<string | void>} action
- */
-export async function act(action) {
-  state.notice = null;
-  const notice = await action().then(
-    (text) => (text ? { text, isError: false } : null),
-    (error) => ({ text: reasonOf(error), isError: true }),
-  );
-  state.notice = notice;
-  const hide = () => {
-    if (state.notice === notice) state.notice = null;
-    m.redraw();
-  };
-  if (notice && !notice.isError) setTimeout(hide, REFRESH_MS);
-  m.redraw();
-  refresh();
 }

@@ -1,8 +1,11 @@
 // Tables. The node filters, sorts and pages long lists, so the browser never has more than one page of them.
 import m from "mithril";
+import { remember, segments, setting } from "./address.js";
 import { ApiError, get } from "./api.js";
 import { count } from "./format.js";
+import { stringify } from "./json.js";
 import { refresh } from "./state.js";
+import { scrolling } from "./widgets.js";
 
 const PAGE_SIZE = 50;
 
@@ -10,38 +13,82 @@ const PAGE_SIZE = 50;
 export function table(columns, rows, heading = (column) => column.title) {
   /** @param {Column<Row>} column */
   const style = (column) => ({ class: `${column.numeric ? "numeric" : ""} ${column.optional ? "optional" : ""}` });
+  /** @param {Column<Row>} column */
+  const head = (column) => m("th[scope=col]", style(column), column.heading?.() ?? (column.title ? heading(column) : m("span.unseen", "Actions")));
   if (rows.length === 0) return m("p.muted", "None.");
-  return m(".scroll", m("table",
-    m("thead", m("tr", columns.map((column) => m("th[scope=col]", style(column), heading(column))))),
+  return scrolling(m("table",
+    m("thead", m("tr", columns.map(head))),
     m("tbody", rows.map((row) => m("tr", columns.map((column) => m("td", style(column), column.cell(row))))))));
 }
 
-/** The filter and the page of a table. */
-class Pager {
-  filter = "";
-  page = 1;
+/** What the user has chosen for a table. Filter, order and page are in the address; the columns are stored in the browser. */
+class TableSettings {
+  /** @param {string} id unique on its page; empty for the page's main table @param {() => void} onChange */
+  constructor(id, onChange) {
+    this.prefix = id && `${id}.`;
+    this.onChange = onChange;
+    this.columnsKey = `warren.columns.${segments()[0]}.${id}`;
+    /** @type {Record<string, boolean>} whether a column is shown, by title */
+    this.chosen = JSON.parse(localStorage.getItem(this.columnsKey) ?? "{}");
+    this.values = Object.fromEntries(["filter", "regex", "sort", "reverse", "page"].map((key) => [key, setting(this.prefix + key)]));
+  }
 
-  /** @param {number} rows that pass the filter @param {() => void} onChange @param {View} [more] */
-  controls(rows, onChange, more) {
+  get page() {
+    return Math.max(1, parseInt(this.values.page) || 1);
+  }
+
+  /**
+   * Returns to the first page, unless another one is given.
+   * @param {Fields} values
+   */
+  change(values) {
+    Object.assign(this.values, { page: "" }, values);
+    remember(Object.fromEntries(Object.entries(this.values).map(([key, value]) => [this.prefix + key, value])));
+    this.onChange();
+  }
+
+  /** @template Row @param {Column<Row>} column */
+  isShown(column) {
+    return this.chosen[column.title] ?? !column.hidden;
+  }
+
+  /** @template Row @param {Column<Row>[]} columns those without a title, and the first with one, are always shown */
+  chooser(columns) {
+    return m("details.chooser", m("summary", "Columns"), m(".card", columns.filter((column) => column.title).slice(1).map((column) => {
+      const onchange = () => {
+        this.chosen[column.title] = !this.isShown(column);
+        localStorage.setItem(this.columnsKey, JSON.stringify(this.chosen));
+      };
+      return m("label.check", m("input[type=checkbox]", { checked: this.isShown(column), onchange }), column.title);
+    })));
+  }
+
+  /** @template Row @param {Column<Row>[]} columns @param {number} rows that pass the filter @param {View} [more] */
+  controls(columns, rows, more) {
+    const { page } = this;
     const pages = Math.max(1, Math.ceil(rows / PAGE_SIZE));
-    /** @param {number} page */
-    const turn = (page) => {
-      this.page = page;
-      onChange();
-    };
-    /** @param {{target: HTMLInputElement}} event */
-    const oninput = (event) => {
-      this.filter = event.target.value;
-      turn(1);
-    };
+    const oninput = (/** @type {{target: HTMLInputElement}} */ event) => this.change({ filter: event.target.value });
     return m(".toolbar",
-      m("input[type=search]", { placeholder: "Filter (press /)", "aria-label": "Filter", oninput }), more,
+      m("input[type=search]", { placeholder: "Filter (press /)", "aria-label": "Filter", value: this.values.filter, oninput }), more,
       m("span.muted.grow", `${count(rows)} in all`),
       pages > 1 && [
-        m("button", { disabled: this.page <= 1, onclick: () => turn(this.page - 1) }, "Previous"),
-        m("span", `${count(this.page)} of ${count(pages)}`),
-        m("button", { disabled: this.page >= pages, onclick: () => turn(this.page + 1) }, "Next"),
-      ]);
+        m("button", { disabled: page <= 1, onclick: () => this.change({ page: `${page - 1}` }) }, "Previous"),
+        m("span", `${count(page)} of ${count(pages)}`),
+        m("button", { disabled: page >= pages, onclick: () => this.change({ page: `${page + 1}` }) }, "Next"),
+      ],
+      this.chooser(columns));
+  }
+
+  /** @template Row @param {Column<Row>[]} columns @param {Row[]} rows of one page */
+  rowsView(columns, rows) {
+    // A column that the user has chosen is shown on a narrow screen, too.
+    const shown = columns.filter((column) => this.isShown(column)).map((column) => ({ ...column, optional: column.optional && !this.chosen[column.title] }));
+    return table(shown, rows, ({ title, sort, numeric }) => {
+      if (!sort) return title;
+      const isSorted = this.values.sort === sort;
+      const onclick = () => this.change({ sort, reverse: (isSorted ? !this.values.reverse : numeric) ? "true" : "" });
+      return m("button.plain", { onclick }, title, isSorted && (this.values.reverse ? " ↓" : " ↑"));
+    });
   }
 }
 
@@ -49,64 +96,66 @@ class Pager {
  * A list that the node pages.
  * @template Row
  */
-export class RemoteTable extends Pager {
-  sort = "";
-  isReversed = false;
-  isPattern = false;
+export class RemoteTable extends TableSettings {
   /** @type {Paged<Row>} */ result = { items: [], page_count: 0, filtered_count: 0, total_count: 0 };
 
   /** @param {Column<Row>[]} columns */
   constructor(columns) {
-    super();
+    super("", refresh);
     this.columns = columns;
   }
 
   /** @param {string} target @returns {Promise<void>} */
   async load(target) {
-    const order = this.sort ? { sort: this.sort, sort_reverse: this.isReversed } : null;
+    const { filter, regex, sort, reverse } = this.values;
+    const order = sort ? { sort, sort_reverse: Boolean(reverse) } : null;
     try {
-      this.result = await get(target, { page: this.page, page_size: PAGE_SIZE, name: this.filter, use_regex: this.isPattern, ...order });
+      this.result = await get(target, { page: this.page, page_size: PAGE_SIZE, name: filter, use_regex: Boolean(regex), ...order });
     } catch (error) {
+      // Settings from an address may be invalid. The user corrects them with the controls of this table.
+      if (error instanceof ApiError && error.status === 400 && error.kind !== "page_out_of_range") return void (this.refusal = error.message);
       if (!(error instanceof ApiError) || error.kind !== "page_out_of_range" || this.page === 1) throw error;
-      this.page = 1;
+      this.values.page = "";
       return this.load(target);
     }
+    this.refusal = "";
   }
 
-  /** @param {Column<Row>} column */
-  heading({ title, sort, numeric }) {
-    if (!sort) return title;
-    const onclick = () => {
-      this.isReversed = this.sort === sort ? !this.isReversed : Boolean(numeric);
-      Object.assign(this, { sort, page: 1 });
-      refresh();
-    };
-    return m("button.plain", { onclick }, title, this.sort === sort && (this.isReversed ? " ↓" : " ↑"));
-  }
-
-  view() {
-    const onchange = () => {
-      this.isPattern = !this.isPattern;
-      refresh();
-    };
+  /** @param {View} [more] between the controls and the rows */
+  view(more) {
+    const onchange = () => this.change({ regex: this.values.regex ? "" : "true" });
+    const regex = m("label.check", m("input[type=checkbox]", { checked: Boolean(this.values.regex), onchange }), "Regex");
     return [
-      this.controls(this.result.filtered_count, refresh, m("label.check", m("input[type=checkbox]", { onchange }), "Regex")),
-      table(this.columns, this.result.items, (column) => this.heading(column)),
+      this.controls(this.columns, this.result.filtered_count, regex),
+      this.refusal && m("p.hint.warning[role=alert]", this.refusal),
+      more,
+      this.rowsView(this.columns, this.result.items),
     ];
   }
 }
 
-/** A list that the API only has as a whole. The filter searches all values. */
-export class LocalTable extends Pager {
+/** @param {any} row @param {string} field with dots between the levels */
+const valueAt = (row, field) => field.split(".").reduce((value, key) => value?.[key], row) ?? 0;
+
+/** A list that the API only has as a whole. The filter searches all values. A short list has controls only if it is a page's main table. */
+export class LocalTable extends TableSettings {
+  /** @param {string} id */
+  constructor(id) {
+    super(id, () => {});
+  }
+
   /** @template Row @param {Column<Row>[]} columns @param {Row[]} all */
   view(columns, all) {
-    const wanted = JSON.stringify(this.filter).slice(1, -1).toLowerCase();
-    const values = (/** @type {Row} */ row) => JSON.stringify(row).replace(/"\w+":/g, "").toLowerCase();
-    const rows = wanted ? all.filter((row) => values(row).includes(wanted)) : all;
-    if ((this.page - 1) * PAGE_SIZE >= rows.length) this.page = 1;
+    const { filter, sort, reverse } = this.values;
+    const wanted = stringify(filter).slice(1, -1).toLowerCase();
+    const rows = all.filter((row) => !wanted || stringify(row).replace(/"\w+":/g, "").toLowerCase().includes(wanted));
+    const order = (/** @type {string | number} */ one, /** @type {string | number} */ other) => Number(one > other) - Number(one < other);
+    if (sort) rows.sort((one, other) => order(valueAt(one, sort), valueAt(other, sort)) * (reverse ? -1 : 1));
+    if ((this.page - 1) * PAGE_SIZE >= rows.length) this.values.page = "";
+    const hasControls = this.prefix === "" || all.length > 10 || wanted !== "" || Object.values(this.chosen).includes(false);
     return [
-      (all.length > 10 || wanted !== "") && this.controls(rows.length, () => {}),
-      table(columns, rows.slice((this.page - 1) * PAGE_SIZE, this.page * PAGE_SIZE)),
+      hasControls && this.controls(columns, rows.length),
+      this.rowsView(columns, rows.slice((this.page - 1) * PAGE_SIZE, this.page * PAGE_SIZE)),
     ];
   }
 }

@@ -1,12 +1,22 @@
 // Small views that several pages use.
 import m from "mithril";
+import { address } from "./address.js";
 import { text } from "./format.js";
 
-/** @param {unknown} value */
-export const name = (value) => m("bdi", text(value));
+/**
+ * A line may break after a separator, and elsewhere only if a word is longer than the line.
+ * @param {unknown} value
+ */
+export const name = (value) => m("bdi", (text(value).match(/[^._/:@]+[._/:@]*|[._/:@]+/g) ?? []).map((word, i) => [i > 0 && m("wbr"), word]));
 
-/** @param {string[]} segments */
-export const address = (...segments) => `#/${segments.map(encodeURIComponent).join("/")}`;
+/**
+ * Content that may be wider than the page. It takes the focus only then, so that keys can scroll it.
+ * @param {View} content
+ */
+export function scrolling(content) {
+  const fit = (/** @type {Vnode} */ { dom }) => dom.setAttribute("tabindex", dom.scrollWidth > dom.clientWidth ? "0" : "-1");
+  return m(".scroll", { oncreate: fit, onupdate: fit }, content);
+}
 
 /**
  * A link whose text is its last segment.
@@ -16,6 +26,9 @@ export const link = (...segments) => m("a", { href: address(...segments) }, name
 
 /** @param {string} label @param {string} [tone] good, notice, warning or critical */
 export const badge = (label, tone = "") => m("span.badge", { class: tone }, text(label));
+
+/** @param {string} colour */
+export const swatch = (colour) => m("svg[width=10][height=10][aria-hidden=true]", m("rect[width=10][height=10]", { fill: colour }));
 
 /** @param {string} value */
 export function stateBadge(value) {

@@ -1,12 +1,13 @@
 // Connections, channels and consumers, by the names that applications give their connections.
 import m from "mithril";
+import { address } from "../lib/address.js";
 import { get, path } from "../lib/api.js";
 import { chart, Range, rates } from "../lib/chart.js";
 import { bytes, count, text, time } from "../lib/format.js";
 import { deleteButton } from "../lib/forms.js";
-import { inVhost, state } from "../lib/state.js";
+import { hasTag, inVhost, state } from "../lib/state.js";
 import { LocalTable } from "../lib/table.js";
-import { address, badge, facts, link, name, pairs, section, stateBadge } from "../lib/widgets.js";
+import { badge, facts, link, name, pairs, section, stateBadge } from "../lib/widgets.js";
 
 const NAME_FIELDS = "name,client_properties.connection_name,client_properties.product";
 const LIST_FIELDS = `${NAME_FIELDS},vhost,user,node,state,ssl,channels,recv_oct_details,send_oct_details`;
@@ -21,18 +22,18 @@ const ofVhost = (list) => (state.vhost ? path("vhosts", state.vhost, list) : lis
 const byApplication = (rows) => rows.sort((one, other) => one.application.localeCompare(other.application));
 
 /** @param {string} connection @param {string} label */
-const connectionLink = (connection, label) => m("a", { href: address("connections", connection) }, name(label));
+export const connectionLink = (connection, label) => m("a", { href: address("connections", connection) }, name(label));
 
 /** @param {Connection[]} connections @param {"recv_oct_details" | "send_oct_details"} counter */
 const traffic = (connections, counter) => `${bytes(connections.reduce((sum, one) => sum + (one[counter]?.rate ?? 0), 0))}/s`;
 
 /** @type {Column<{application: string}>} */
-const APPLICATION = { title: "Application", cell: (row) => name(row.application) };
+const APPLICATION = { title: "Application", sort: "application", cell: (row) => name(row.application) };
 
 /** @type {Column<{application: string, connections: Connection[]}>[]} */
 const APPLICATION_COLUMNS = [
   APPLICATION,
-  { title: "Connections", numeric: true, cell: ({ connections }) => count(connections.length) },
+  { title: "Connections", sort: "connections.length", numeric: true, cell: ({ connections }) => count(connections.length) },
   { title: "Channels", numeric: true, cell: ({ connections }) => count(connections.reduce((sum, one) => sum + one.channels, 0)) },
   { title: "From client", numeric: true, optional: true, cell: ({ connections }) => traffic(connections, "recv_oct_details") },
   { title: "To client", numeric: true, optional: true, cell: ({ connections }) => traffic(connections, "send_oct_details") },
@@ -41,37 +42,37 @@ const APPLICATION_COLUMNS = [
 /** @type {Column<Connection & {application: string}>[]} */
 const CONNECTION_COLUMNS = [
   APPLICATION,
-  { title: "Connection", cell: (connection) => link("connections", connection.name) },
-  { title: "User", optional: true, cell: (connection) => name(connection.user) },
-  { title: "Vhost", optional: true, cell: (connection) => name(connection.vhost) },
-  { title: "Node", optional: true, cell: (connection) => name(connection.node) },
-  { title: "State", cell: (connection) => [stateBadge(connection.state), connection.ssl && badge("TLS")] },
-  { title: "Channels", numeric: true, optional: true, cell: (connection) => count(connection.channels) },
+  { title: "Connection", sort: "name", cell: (connection) => link("connections", connection.name) },
+  { title: "User", sort: "user", optional: true, cell: (connection) => name(connection.user) },
+  { title: "Vhost", sort: "vhost", optional: true, cell: (connection) => name(connection.vhost) },
+  { title: "Node", sort: "node", optional: true, cell: (connection) => name(connection.node) },
+  { title: "State", sort: "state", cell: (connection) => [stateBadge(connection.state), connection.ssl && badge("TLS")] },
+  { title: "Channels", sort: "channels", numeric: true, optional: true, cell: (connection) => count(connection.channels) },
 ];
 
 /** @type {Column<Channel>[]} */
 const CHANNEL_COLUMNS = [
   { title: "Channel", cell: (channel) => connectionLink(channel.connection_details.name, channel.name) },
   { title: "Mode", optional: true, cell: (channel) => [channel.confirm && badge("confirm"), channel.transactional && badge("transactional")] },
-  { title: "Consumers", numeric: true, optional: true, cell: (channel) => count(channel.consumer_count) },
-  { title: "Prefetch", numeric: true, optional: true, cell: (channel) => count(channel.prefetch_count) },
-  { title: "Unacked", numeric: true, cell: (channel) => count(channel.messages_unacknowledged) },
-  { title: "Publish/s", numeric: true, optional: true, cell: (channel) => count(channel.message_stats?.publish_details?.rate) },
-  { title: "Deliver/s", numeric: true, optional: true, cell: (channel) => count(channel.message_stats?.deliver_get_details?.rate) },
+  { title: "Consumers", sort: "consumer_count", numeric: true, optional: true, cell: (channel) => count(channel.consumer_count) },
+  { title: "Prefetch", sort: "prefetch_count", numeric: true, optional: true, cell: (channel) => count(channel.prefetch_count) },
+  { title: "Unacked", sort: "messages_unacknowledged", numeric: true, cell: (channel) => count(channel.messages_unacknowledged) },
+  { title: "Publish/s", sort: "message_stats.publish_details.rate", numeric: true, optional: true, cell: (channel) => count(channel.message_stats?.publish_details?.rate) },
+  { title: "Deliver/s", sort: "message_stats.deliver_get_details.rate", numeric: true, optional: true, cell: (channel) => count(channel.message_stats?.deliver_get_details?.rate) },
 ];
 
 /** @type {Column<Consumer>[]} */
 export const CONSUMER_COLUMNS = [
-  { title: "Queue", cell: ({ queue }) => link("queues", queue.vhost, queue.name) },
-  { title: "Tag", optional: true, cell: (consumer) => name(consumer.consumer_tag) },
+  { title: "Queue", sort: "queue.name", cell: ({ queue }) => link("queues", queue.vhost, queue.name) },
+  { title: "Tag", sort: "consumer_tag", optional: true, cell: (consumer) => name(consumer.consumer_tag) },
   { title: "Channel", cell: ({ channel_details: channel }) => connectionLink(channel.connection_name, channel.name) },
   { title: "Mode", optional: true, cell: (consumer) => [badge(consumer.ack_required ? "ack" : "no ack"), !consumer.active && badge("waiting")] },
-  { title: "Prefetch", numeric: true, optional: true, cell: (consumer) => consumer.prefetch_count || "no limit" },
+  { title: "Prefetch", sort: "prefetch_count", numeric: true, optional: true, cell: (consumer) => consumer.prefetch_count || "no limit" },
 ];
 
 /** @returns {Page} */
 export function connectionsPage() {
-  const [applicationTable, connectionTable] = [new LocalTable(), new LocalTable()];
+  const [applicationTable, connectionTable] = [new LocalTable("applications"), new LocalTable("")];
   /** @type {(Connection & {application: string})[]} */ let all;
   /** @type {{application: string, connections: Connection[]}[]} */ let groups;
   return {
@@ -96,7 +97,7 @@ export function connectionsPage() {
 export function connectionPage(connectionName) {
   const target = () => path("connections", connectionName);
   const range = new Range(3600);
-  const channelTable = new LocalTable();
+  const channelTable = new LocalTable("channels");
   /** @type {Connection} */ let connection;
   /** @type {Channel[]} */ let channels;
   return {
@@ -116,7 +117,8 @@ export function connectionPage(connectionName) {
       range.view(),
       chart("Bytes per second", [rates("From client", connection.recv_oct_details), rates("To client", connection.send_oct_details)], bytes),
       section("Channels", channelTable.view(CHANNEL_COLUMNS, channels)),
-      m(".buttons", deleteButton("Close connection", `Close ${connectionName}?`, target, address("connections"))),
+      (hasTag("administrator") || connection.user === state.login?.name) &&
+        m(".buttons", deleteButton("Close connection", `Close ${connectionName}?`, target, address("connections"))),
     ],
   };
 }
@@ -128,7 +130,7 @@ export function connectionPage(connectionName) {
  * @returns {Page}
  */
 function listByApplication(title, target, columns, connectionOf) {
-  const list = new LocalTable();
+  const list = new LocalTable("");
   /** @type {Column<Row & {application: string}>[]} */ const all = [APPLICATION, ...columns];
   /** @type {(Row & {application: string})[]} */ let named;
   return {

@@ -1,11 +1,15 @@
 // The members of the cluster, their links and queues, and the advice of the command doctor.
 import m from "mithril";
-import { get } from "../lib/api.js";
+import { asking, button } from "../lib/actions.js";
+import { remember, setting } from "../lib/address.js";
+import { get, path, send } from "../lib/api.js";
 import { count, text, time } from "../lib/format.js";
-import { inVhost } from "../lib/state.js";
+import { hasTag, inVhost, reasonOf, refresh } from "../lib/state.js";
 import { RemoteTable, table } from "../lib/table.js";
 import { badge, link, name, section, stateBadge } from "../lib/widgets.js";
-import { mirrorsOf } from "./queues.js";
+import { clusterDrawing } from "./drawing.js";
+import { mirrorsOf, placeOf } from "./members.js";
+import { maintenanceButton } from "./nodes.js";
 
 /** @param {Remedy} remedy */
 function remedyView(remedy) {
@@ -37,7 +41,8 @@ function memberView(member, leader) {
     stop && [
       m("h3", "If it stops ", stop.safe ? badge("safe", "good") : badge("not safe", "warning")),
       m("ul", stop.effects.map((effect) => m("li", effect))),
-    ]);
+    ],
+    member.state !== "down" && maintenanceButton(member.name, member.state === "maintenance"));
 }
 
 /** @param {Member[]} members */
@@ -54,14 +59,50 @@ function linksView(members) {
   return table([{ title: "Receiver", cell: (member) => name(member.name) }, ...members.map(column)], members);
 }
 
+/** The queue whose places the drawing shows. */
+class ChosenQueue {
+  /** @type {Place[]} */ places = [];
+  label = "";
+
+  async load() {
+    const [vhost, queueName] = [setting("in"), setting("queue")];
+    try {
+      const target = path("queues", vhost, queueName);
+      /** @type {Queue | ""} */ const queue = queueName && (await get(target));
+      this.places = !queue ? [] : queue.partitions ? await get(`${target}/partitions`) : [placeOf(queue)];
+      this.label = queueName && `Queue ${queueName} in ${vhost}`;
+    } catch (error) {
+      Object.assign(this, { places: [], label: `Queue ${queueName}: ${reasonOf(error)}` });
+    }
+  }
+
+  /** @param {Queue} queue */
+  button(queue) {
+    const isChosen = queue.vhost === setting("in") && queue.name === setting("queue");
+    const onclick = () => {
+      remember(isChosen ? { queue: "", in: "" } : { queue: queue.name, in: queue.vhost });
+      document.querySelector("svg.cluster")?.scrollIntoView({ block: "center" });
+      refresh();
+    };
+    return m("button", { "aria-pressed": `${isChosen}`, onclick }, "Draw");
+  }
+}
+
+function rebalanceButton() {
+  const rebalance = () => send("POST", "rebalance/queues", {}).then(() => "The queues are rebalanced.");
+  return hasTag("administrator") && m("p", button("Rebalance", asking("Distribute the owners of all replicated queues evenly over the nodes?", rebalance)));
+}
+
 /** @returns {Page} */
 export function clusterPage() {
+  const chosen = new ChosenQueue();
   /** @type {RemoteTable<Queue>} */
   const queues = new RemoteTable([
     { title: "Queue", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
     { title: "Owner", sort: "node", cell: (queue) => name(queue.node) },
-    { title: "Mirrors", cell: mirrorsOf },
+    { title: "Mirrors", optional: true, cell: mirrorsOf },
     { title: "State", sort: "state", optional: true, cell: (queue) => stateBadge(queue.state) },
+    { title: "", numeric: true, cell: (queue) => chosen.button(queue) },
   ]);
   /** @type {ClusterReport} */ let report;
   /** @type {Diagnosis} */ let diagnosis;
@@ -70,18 +111,20 @@ export function clusterPage() {
     title: "Cluster",
     async load() {
       // The advice matters most when the node cannot list its queues.
-      const listed = queues.load(inVhost("queues")).then(() => true, () => queues.filter !== "");
-      [report, diagnosis, hasQueues] = await Promise.all([get("cluster"), get("doctor"), listed]);
+      const listed = queues.load(inVhost("queues")).then(() => true, () => false);
+      [report, diagnosis, hasQueues] = await Promise.all([get("cluster"), get("doctor"), listed, chosen.load()]);
+      report.nodes.sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
     },
     view: () => [
       problemsView(diagnosis, true),
+      section("Nodes and links", m("p.muted", name(chosen.label || "Choose a queue below to see its owner and mirrors.")), clusterDrawing(report, chosen.places)),
       m(".columns.narrow", report.nodes.map((member) => memberView(member, report.leader))),
       m(".columns",
         section("Heartbeats", linksView(report.nodes)),
         section(`Timeline of ${text(report.node)}`, m("ul.timeline[tabindex=0]",
           report.timeline.length === 0 && m("li.muted", "Nothing has happened since its start."),
           report.timeline.map((event) => m("li", m("time.muted", time(event.time)), text(event.text)))))),
-      section("Owners and mirrors", hasQueues ? queues.view() : m("p.muted", "This node cannot list the queues now.")),
+      section("Owners and mirrors", hasQueues ? queues.view() : m("p.muted", "This node cannot list the queues now."), report.nodes.length > 1 && rebalanceButton()),
     ],
   };
 }

@@ -1,12 +1,14 @@
 // The configuration values of the registry: a list, and an editor with the history of one value.
 import m from "mithril";
-import { ApiError, get, path, send } from "../lib/api.js";
+import { asking, button } from "../lib/actions.js";
+import { address } from "../lib/address.js";
+import { ApiError, get, getOr, path, send } from "../lib/api.js";
 import { diff, diffView } from "../lib/diff.js";
 import { bytes, text, time } from "../lib/format.js";
 import { deleteButton, form, input, required, vhostSelect } from "../lib/forms.js";
-import { act, inVhost } from "../lib/state.js";
+import { inVhost, rightsOn } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
-import { address, badge, facts, folded, link, name, section } from "../lib/widgets.js";
+import { badge, facts, folded, link, name, section } from "../lib/widgets.js";
 
 // No text has this checksum, so a save that expects it can only create a value.
 const ABSENT_MD5 = "0".repeat(32);
@@ -35,7 +37,7 @@ export function configsPage() {
 }
 
 /** @param {string} target @returns {Promise<Config | null>} null: it does not exist */
-const find = (target) => get(target).catch((error) => (error instanceof ApiError && error.status === 404 ? null : Promise.reject(error)));
+const find = (target) => getOr(target, null);
 
 /** A draft, and the stored value on which it is based. */
 class Editor {
@@ -112,7 +114,8 @@ async function changesOf(target, entry, history, stored) {
 export function configPage(vhost, group, id) {
   const target = (/** @type {string[]} */ ...more) => path("registry", "configs", vhost, group, id, ...more);
   const editor = new Editor(target);
-  const historyTable = new LocalTable();
+  const historyTable = new LocalTable("history");
+  let mayChange = false;
   /** @type {Config | null} */ let stored = null;
   /** @type {HistoryEntry[]} */ let history = [];
   /** @type {{entry: number, changes: ReturnType<typeof diff>} | null} */ let shown = null;
@@ -121,8 +124,8 @@ export function configPage(vhost, group, id) {
   /** @param {HistoryEntry} one */
   function rollBack(one) {
     const effect = one.edit === "created" ? "This deletes the value." : "This also undoes all later edits.";
-    if (!confirm(`Return '${text(id)}' to its state before entry ${one.entry}? ${effect}`)) return;
-    act(() => send("POST", target("history", `${one.entry}`, "rollback")).then(() => "Config rolled back."));
+    const question = `Return '${id}' to its state before entry ${one.entry}? ${effect}`;
+    return asking(question, () => send("POST", target("history", `${one.entry}`, "rollback")).then(() => "Config rolled back."));
   }
   /** @type {Column<HistoryEntry>[]} */
   const columns = [
@@ -133,14 +136,14 @@ export function configPage(vhost, group, id) {
     {
       title: "",
       cell: (one) => m(".buttons",
-        m("button", { "aria-pressed": `${shown?.entry === one.entry}`, onclick: () => act(() => show(one)) }, "Show changes"),
-        m("button", { onclick: () => rollBack(one) }, "Roll back")),
+        button("Show changes", () => show(one), { "aria-pressed": `${shown?.entry === one.entry}` }),
+        mayChange && button("Roll back", rollBack(one))),
     },
   ];
   return {
     title: `Config ${id}`,
     async load() {
-      [stored, history] = await Promise.all([find(target()), get(target("history"))]);
+      [stored, history, { write: mayChange }] = await Promise.all([find(target()), get(target("history")), rightsOn(vhost, `config:${group}:${id}`)]);
       if (!editor.isEdited() && !editor.changes) editor.reset(stored);
     },
     view: () => [
@@ -150,9 +153,9 @@ export function configPage(vhost, group, id) {
         Modified: stored ? time(Date.parse(stored.modified)) : "This value does not exist.",
         MD5: stored && name(stored.md5),
       })),
-      section("Value", editor.view(stored)),
+      section("Value", mayChange ? editor.view(stored) : m("pre", text(stored?.content ?? ""))),
       section("History", shown && [m("h3", `Changes of entry ${shown.entry}`), diffView(shown.changes)], historyTable.view(columns, history)),
-      stored && m(".buttons", deleteButton("Delete config", `Delete config '${id}'? Its history stays.`, target)),
+      stored && mayChange && m(".buttons", deleteButton("Delete config", `Delete config '${id}'? Its history stays.`, target)),
     ],
   };
 }

@@ -1,15 +1,44 @@
-// Export and import of definitions files. The page never parses them, because JavaScript would round large integers.
+// Export and import of definitions files. The page passes them on as they are.
 import m from "mithril";
-import { request } from "../lib/api.js";
-import { text } from "../lib/format.js";
+import { get, request } from "../lib/api.js";
+import { count, text } from "../lib/format.js";
 import { form, input } from "../lib/forms.js";
-import { inVhost, loadVhosts, state } from "../lib/state.js";
+import { inVhost, state } from "../lib/state.js";
 import { section } from "../lib/widgets.js";
+
+const POLL_MS = 1000;
 
 async function exportFile() {
   const href = URL.createObjectURL(await (await request("GET", inVhost("definitions"))).blob());
   Object.assign(document.createElement("a"), { href, download: "definitions.json" }).click();
   URL.revokeObjectURL(href);
+}
+
+/**
+ * The node answers when all is imported. Meanwhile its totals show how far it is.
+ * @param {File | undefined} file @param {Report} report
+ */
+async function importFile(file, report) {
+  /** @returns {Promise<Record<string, number> | undefined>} */
+  const totals = () => get("overview", { disable_stats: true }).then((overview) => overview.object_totals, () => undefined);
+  report({ text: "sending the file" });
+  const before = await totals();
+  let timer = 0;
+  async function poll() {
+    const now = await totals();
+    const added = before && now && ["queues", "exchanges"].map((kind) => `${count(Math.max(0, now[kind] - before[kind]))} ${kind}`);
+    if (timer === 0) return;
+    if (added) report({ text: `${added.join(" and ")} added` });
+    timer = setTimeout(poll, POLL_MS);
+  }
+  timer = setTimeout(poll, POLL_MS);
+  try {
+    await request("POST", inVhost("definitions"), file);
+  } finally {
+    clearTimeout(timer);
+    timer = 0;
+  }
+  return "Definitions imported.";
 }
 
 /** @returns {Page} */
@@ -18,17 +47,13 @@ export function definitionsPage() {
   /** @param {{target: HTMLInputElement}} event */
   const onchange = (event) => (file = event.target.files?.[0]);
   const scope = () => (state.vhost ? `the virtual host '${text(state.vhost)}'` : "the cluster");
-  async function importFile() {
-    await request("POST", inVhost("definitions"), file);
-    return "Definitions imported.";
-  }
   return {
     title: "Definitions",
-    load: loadVhosts,
+    load: async () => {},
     view: () => [
       section("Export", form({ Export: exportFile },
         m("p.wide", `Saves the definitions of ${scope()}, without messages.`, !state.vhost && " The file contains password hashes."))),
-      section("Import", form({ Import: importFile },
+      section("Import", form({ Import: (_, report) => importFile(file, report) },
         m("p.wide", `Adds a file of Warren or RabbitMQ to ${scope()}. It replaces users, permissions and policies of the same names.`),
         input("File", "file", { type: "file", accept: ".json", required: true, onchange }))),
     ],

@@ -38,8 +38,10 @@ export class DelayedMessages extends MessageTools {
           Members: held.members.map((member) => badge(member)),
         }),
       ],
-      m("p.muted", "Browsing shows the messages in the order of their arrival, and changes nothing."),
-      form({ Browse: (fields) => this.browse(filled(fields)), Purge: (fields) => this.purge(filled(fields)) }, contentInputs()),
-      this.resultsView());
+      this.rights.read && this.rights.configure && [
+        m("p.muted", "Browsing shows the messages in the order of their arrival, and changes nothing."),
+        form({ Browse: (fields) => this.browse(filled(fields)), Purge: (fields) => this.purge(filled(fields)) }, contentInputs()),
+        this.resultsView(),
+      ]);
   }
 }

@@ -1,11 +1,13 @@
 // The list of exchanges, and one exchange with its routes.
 import m from "mithril";
+import { address } from "../lib/address.js";
 import { get, path, send } from "../lib/api.js";
 import { rate } from "../lib/format.js";
-import { area, checkbox, deleteButton, form, input, jsonObject, required, select, vhostSelect } from "../lib/forms.js";
-import { inVhost } from "../lib/state.js";
+import { checkbox, deleteButton, form, input, required, select, vhostSelect } from "../lib/forms.js";
+import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
+import { inVhost, rightsOn, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
-import { address, badge, facts, features, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
+import { badge, facts, features, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
 import { DelayedMessages } from "./delayed.js";
 import { publishForm } from "./messages.js";
 import { bindForm, bindingColumns, diagram, exchangeName } from "./routing.js";
@@ -20,30 +22,35 @@ const COLUMNS = [
   { title: "Out", numeric: true, optional: true, cell: (exchange) => rate(exchange.message_stats?.publish_out_details) },
 ];
 
-/** @param {Fields} fields */
-async function addExchange(fields) {
-  const flags = Object.fromEntries(["durable", "auto_delete", "internal"].map((flag) => [flag, flag in fields]));
-  await send("PUT", path("exchanges", fields.vhost, fields.name), { type: fields.type, ...flags, arguments: jsonObject(fields.arguments) });
-  return "Exchange added.";
+/** @param {string[]} types @param {KeyEditor} keys */
+function addForm(types, keys) {
+  /** @param {Fields} fields */
+  async function addExchange(fields) {
+    const given = keys.confirmed();
+    if (!given) return;
+    const flags = Object.fromEntries(["durable", "auto_delete", "internal"].map((flag) => [flag, flag in fields]));
+    await send("PUT", path("exchanges", fields.vhost, fields.name), { type: fields.type, ...flags, arguments: given });
+    return "Exchange added.";
+  }
+  const vhosts = vhostsWith("configure");
+  return vhosts.length > 0 && folded("Add a new exchange", form({ "Add exchange": addExchange },
+    vhostSelect(vhosts), required("Name", "name"), select("Type", "type", types, (type) => (keys.types = [type])),
+    checkbox("Durable", "durable", true), checkbox("Auto delete", "auto_delete"), checkbox("Internal", "internal"), keys.view()));
 }
 
 /** @returns {Page} */
 export function exchangesPage() {
   const exchanges = new RemoteTable(COLUMNS);
-  /** @type {{name: string}[]} */ let types;
+  const keys = new KeyEditor("exchange", "Arguments", "arguments");
+  /** @type {string[]} */ let types;
   return {
     title: "Exchanges",
     async load() {
-      types ??= (await get("overview")).exchange_types;
-      await exchanges.load(inVhost("exchanges"));
+      await Promise.all([exchanges.load(inVhost("exchanges")), loadKnownKeys()]);
+      types = [...new Set(keys.keys().flatMap((key) => key.types))];
+      if (keys.types.length === 0) keys.types = [types[0]];
     },
-    view: () => [
-      folded("Add a new exchange", form({ "Add exchange": addExchange },
-        vhostSelect(), required("Name", "name"), select("Type", "type", types.map((type) => type.name)),
-        checkbox("Durable", "durable", true), checkbox("Auto delete", "auto_delete"), checkbox("Internal", "internal"),
-        area("Arguments", "arguments", '{"alternate-exchange": "unrouted"}'))),
-      m(".card", exchanges.view()),
-    ],
+    view: () => [addForm(types, keys), m(".card", exchanges.view())],
   };
 }
 
@@ -51,10 +58,11 @@ export function exchangesPage() {
 export function exchangePage(vhost, source) {
   const target = () => path("exchanges", vhost, source);
   const isDefault = source === "amq.default";
-  const bindingTable = new LocalTable();
+  const bindingTable = new LocalTable("bindings");
   const delayed = new DelayedMessages(vhost, source);
   const isDelayed = () => exchange.type === "x-delayed-message";
   /** @type {Exchange} */ let exchange;
+  /** @type {Rights} */ let rights;
   /** @type {Binding[]} */ let bindings = [];
   /** @type {{queues: string[], bindings: Binding[], omitted: number} | null} */ let route = null;
   const actions = {
@@ -64,7 +72,7 @@ export function exchangePage(vhost, source) {
   return {
     title: `Exchange ${source}`,
     async load() {
-      exchange = await get(target());
+      [exchange, rights] = await Promise.all([get(target()), rightsOn(vhost, source)]);
       if (isDelayed()) await delayed.load();
       if (!isDefault) bindings = (await Promise.all(["destination", "source"].map((end) => get(`${target()}/bindings/${end}`)))).flat();
     },
@@ -78,11 +86,11 @@ export function exchangePage(vhost, source) {
           route.queues.length > 0 ? route.queues.map((queue) => badge(queue, "good")) : badge("no queue", "critical"),
           route.omitted > 0 && `${route.omitted} bindings are not shown.`),
         diagram(vhost, route?.bindings ?? bindings),
-        bindingTable.view(bindingColumns(vhost), route?.bindings ?? bindings)),
+        bindingTable.view(bindingColumns(vhost, (one) => (one.source === source ? rights.read : rights.write)), route?.bindings ?? bindings)),
       section("Details", facts({ "Virtual host": name(vhost), Features: features(exchange), Arguments: pairs(exchange.arguments) })),
-      !isDefault && bindForm(vhost, { source }),
-      publishForm(vhost, source),
-      !source.startsWith("amq.") && m(".buttons", deleteButton("Delete exchange",
+      !isDefault && rights.read && bindForm(vhost, { source }),
+      rights.write && !exchange.internal && publishForm(vhost, source),
+      rights.configure && !source.startsWith("amq.") && m(".buttons", deleteButton("Delete exchange",
         `Delete '${source}' with its bindings${isDelayed() ? " and messages" : ""}?`, target, address("exchanges"))),
     ],
   };

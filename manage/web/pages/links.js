@@ -1,9 +1,10 @@
 // Shovels, federation links and migrations.
 import m from "mithril";
+import { button } from "../lib/actions.js";
 import { get, path, send } from "../lib/api.js";
 import { count } from "../lib/format.js";
 import { area, deleteButton, filled, form, input, jsonObject, required, select, vhostSelect } from "../lib/forms.js";
-import { act, hasTag, inVhost, state } from "../lib/state.js";
+import { hasTag, inVhost, state } from "../lib/state.js";
 import { LocalTable, table } from "../lib/table.js";
 import { badge, folded, link, name, section } from "../lib/widgets.js";
 
@@ -19,7 +20,7 @@ function condition(label, reason) {
 const place = (uri, object) => [name(object ?? "as published"), m("div", m("code", name(uri ?? "")))];
 
 /** @param {string} target */
-const restartButton = (target) => m("button", { onclick: () => act(() => send("DELETE", `${target}/restart`).then(() => "Restarted.")) }, "Restart");
+const restartButton = (target) => button("Restart", () => send("DELETE", `${target}/restart`).then(() => "Restarted."));
 
 /** @type {Column<Row>[]} */
 const COMMON = [
@@ -91,7 +92,7 @@ const upstreamForm = () => folded("Add or update an upstream",
 
 /** @returns {Page} */
 export function linksPage() {
-  const tables = [new LocalTable(), new LocalTable(), new LocalTable()];
+  const tables = ["shovels", "links", "migrations"].map((id) => new LocalTable(id));
   /** @type {Row[][]} */ let [shovels, links, migrations, upstreams] = [[], [], [], []];
   const isShown = (/** @type {Row} */ row) => !state.vhost || row.vhost === state.vhost;
   return {

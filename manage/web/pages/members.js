@@ -1,5 +1,6 @@
-// The members of a quorum queue or stream, and the forms that change them or the type of a queue.
+// The mirrors and members of a queue, and the forms that change them, its owner or its type.
 import m from "mithril";
+import { button } from "../lib/actions.js";
 import { path, send } from "../lib/api.js";
 import { text } from "../lib/format.js";
 import { form, select } from "../lib/forms.js";
@@ -16,6 +17,38 @@ const COLUMNS = [
   { title: "Role", cell: (one) => [text(one.role), " ", one.membership !== "member" && badge(one.membership, "notice")] },
   { title: "State", cell: (one) => badge(one.state, TONES[one.state]) },
 ];
+
+/**
+ * Requires: the queue has no partitions.
+ * @param {Queue} queue @returns {Place}
+ */
+export function placeOf({ node, members, online = [], slave_nodes = [], synchronised_slave_nodes = [] }) {
+  if (!members) return { node, mirrors: slave_nodes, synchronised_mirrors: synchronised_slave_nodes };
+  const mirrors = members.filter((member) => member !== node);
+  return { node, mirrors, synchronised_mirrors: mirrors.filter((member) => online.includes(member)) };
+}
+
+/** @param {Queue} queue */
+export function mirrorsOf(queue) {
+  const { mirrors, synchronised_mirrors: ready } = placeOf(queue);
+  const [good, bad, tone] = queue.members ? ["online", "down", "critical"] : ["in sync", "not in sync", "warning"];
+  return mirrors.length > 0 && mirrors.map((node) => (ready.includes(node) ? badge(`${node} ${good}`, "good") : badge(`${node} ${bad}`, tone)));
+}
+
+/** @param {Queue} queue */
+export function mirrorActions(queue) {
+  if (!hasTag("administrator")) return null;
+  const { mirrors, synchronised_mirrors: ready } = placeOf(queue);
+  /** @param {string} action @param {Fields} body @param {string} done */
+  const post = (action, body, done) => send("POST", path("queues", queue.vhost, queue.name, action), body).then(() => done);
+  const synchronise = () => post("actions", { action: "sync" }, "The synchronisation has begun.");
+  const cancel = () => post("actions", { action: "cancel_sync" }, "The synchronisation is cancelled.");
+  const transfer = (/** @type {Fields} */ { node }) => post("transfer", { node }, `The queue is transferred to ${node}.`);
+  return [
+    !queue.members && ready.length < mirrors.length && m("p.buttons", button("Synchronise", synchronise), button("Cancel synchronisation", cancel)),
+    !queue.partitions && ready.length > 0 && [m("h3", "Change the owner"), form({ Transfer: transfer }, select("New owner", "node", ready))],
+  ];
+}
 
 /**
  * @param {Queue} queue @param {QueueMember[]} members @param {import("../lib/table.js").LocalTable} table

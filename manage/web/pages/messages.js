@@ -1,12 +1,12 @@
 // Publishes messages, and browses, redrives, moves and purges those of a queue.
 import m from "mithril";
+import { button } from "../lib/actions.js";
 import { get, path, send } from "../lib/api.js";
-import { bytes, count, text, time } from "../lib/format.js";
+import { count, text } from "../lib/format.js";
 import { area, checkbox, filled, form, input, jsonObject } from "../lib/forms.js";
-import { act, refreshAfter } from "../lib/state.js";
-import { badge, facts, folded, name, pairs, section } from "../lib/widgets.js";
-
-const SHOWN_BYTES = 16384;
+import { refreshAfter, rightsOn } from "../lib/state.js";
+import { folded, section } from "../lib/widgets.js";
+import { messageView, SHOWN_BYTES } from "./payload.js";
 
 /** @param {string} vhost @param {string} exchange @param {string} [routingKey] none: the user enters it */
 export function publishForm(vhost, exchange, routingKey) {
@@ -29,23 +29,6 @@ export function publishForm(vhost, exchange, routingKey) {
     area("Payload", "payload")));
 }
 
-/** @param {Message} message */
-function messageView(message) {
-  const isBinary = message.payload_encoding === "base64";
-  return m("details.message",
-    m("summary", message.offset !== undefined && badge(`offset ${message.offset}`),
-      badge(message.routing_key || "no key"), message.redelivered && badge("redelivered", "warning"),
-      m("code", isBinary ? `${bytes(message.payload_bytes)} of binary data` : text(message.payload.slice(0, 200)))),
-    facts({
-      Exchange: name(message.exchange || "amq.default"),
-      ...(message.arrived_ms ? { Arrived: new Date(message.arrived_ms).toLocaleString() } : {}),
-      ...(message.due_at_ms ? { Due: time(message.due_at_ms) } : {}),
-      Properties: pairs(message.properties),
-      Payload: [bytes(message.payload_bytes), isBinary && ", in base64", message.payload_bytes > SHOWN_BYTES && `; the first ${bytes(SHOWN_BYTES)}`],
-    }),
-    m("pre", text(message.payload)));
-}
-
 /** @param {Fields} fields */
 const filterOf = ({ headers, routing_key, body, older_than, newer_than }) => filled({ headers, routing_key, body, older_than, newer_than });
 
@@ -61,6 +44,8 @@ export class MessageTools {
    */
   filter = {};
   /** @type {Job | undefined} */ job;
+  /** @type {Rights} */ rights = { configure: false, write: false, read: false };
+  /** To the default exchange, as redrive and move do. */ mayPublish = false;
 
   /** @param {string} vhost @param {string} queue */
   constructor(vhost, queue) {
@@ -68,7 +53,9 @@ export class MessageTools {
   }
 
   async load() {
-    this.job = (await get(path("message-jobs", ...this.names))).pop();
+    const [vhost, name] = this.names;
+    [this.rights, { write: this.mayPublish }] = await Promise.all([rightsOn(vhost, name), rightsOn(vhost, "amq.default")]);
+    this.job = this.rights.read ? (await get(path("message-jobs", ...this.names))).pop() : undefined;
     if (this.job?.state === "running") refreshAfter(500);
   }
 
@@ -94,8 +81,7 @@ export class MessageTools {
     return form(
       {
         Browse: (fields) => this.browse(filterOf(fields)),
-        Redrive: (fields) => this.start("redrive", fields),
-        Move: (fields) => this.start("move", fields),
+        ...(this.mayPublish ? { Redrive: (fields) => this.start("redrive", fields), Move: (fields) => this.start("move", fields) } : {}),
         "Purge matching": (fields) => this.start("purge", fields),
       },
       contentInputs(),
@@ -116,7 +102,7 @@ export class MessageTools {
   }
 
   view(isStream = false) {
-    return section("Messages",
+    return this.rights.read && section("Messages",
       m("p.muted", "Browsing shows ready messages and changes nothing.",
         !isStream && " Redrive returns dead letters to the queues in which they died."),
       isStream ? this.streamFormView() : this.formView(),
@@ -132,11 +118,11 @@ export class MessageTools {
     const cancel = async () => void (await send("DELETE", this.jobPath()));
     return [
       job && m("p.toolbar[role=status]", m("span", `Job ${text(job.message)}`), job.state === "running" && [
-        m("progress", { max: job.total || 1, value: job.scanned }), m("button", { onclick: () => act(cancel) }, "Cancel"),
+        m("progress[aria-label=Job]", { max: job.total || 1, value: job.scanned }), button("Cancel", cancel),
       ]),
       found && [
         m("p.toolbar", m("span.muted", `${count(found.messages.length)} shown, ${count(found.scanned)} examined`),
-          found.next && m("button", { onclick: () => act(() => this.browse(this.filter, found.next)) }, "Next messages")),
+          found.next && button("Next messages", () => this.browse(this.filter, found.next))),
         found.messages.map(messageView),
       ],
     ];

@@ -1,10 +1,23 @@
 // The resources of the nodes.
 import m from "mithril";
-import { get, path } from "../lib/api.js";
+import { asking, button } from "../lib/actions.js";
+import { get, path, send } from "../lib/api.js";
 import { chart, levels, Range } from "../lib/chart.js";
 import { bytes, count, duration } from "../lib/format.js";
+import { hasTag } from "../lib/state.js";
 import { table } from "../lib/table.js";
 import { badge, facts, link, name, section, stateBadge } from "../lib/widgets.js";
+import { NodeLog } from "./log.js";
+
+/** @param {string} node @param {boolean} isDrained */
+export function maintenanceButton(node, isDrained) {
+  /** @param {string} action @param {string} done */
+  const post = (action, done) => () => send("POST", path("nodes", node, action), {}).then(() => done);
+  const question = `Drain ${node}? It closes its clients' connections and transfers its replicated queues.`;
+  return hasTag("administrator") && m("p.buttons", isDrained
+    ? button("Revive", post("revive", `${node} serves clients again.`))
+    : button("Drain", asking(question, post("drain", `${node} is in maintenance mode.`))));
+}
 
 /** @param {BrokerNode[]} nodes */
 export function nodesTable(nodes) {
@@ -14,12 +27,12 @@ export function nodesTable(nodes) {
   const alarms = (node) => [node.mem_alarm && badge("memory alarm", "critical"), node.disk_free_alarm && badge("disk alarm", "critical")];
   return table([
     { title: "Name", cell: (node) => link("nodes", node.name) },
-    { title: "State", cell: (node) => [stateBadge(node.running ? "running" : "down"), badge(node.type), alarms(node)] },
+    { title: "State", cell: (node) => [stateBadge(!node.running ? "down" : node.being_drained ? "maintenance" : "running"), badge(node.type), alarms(node)] },
     { title: "Memory", numeric: true, cell: (node) => node.running && usage(bytes(node.mem_used), `of ${bytes(node.mem_limit)}`) },
     { title: "Free disk", numeric: true, optional: true, cell: (node) => node.running && usage(bytes(node.disk_free), `limit ${bytes(node.disk_free_limit)}`) },
     { title: "File descriptors", numeric: true, optional: true, cell: (node) => node.running && usage(count(node.fd_used), `of ${count(node.fd_total)}`) },
     { title: "Uptime", numeric: true, optional: true, cell: (node) => node.uptime >= 0 && duration(node.uptime) },
-  ], nodes);
+  ], [...nodes].sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true })));
 }
 
 /** @returns {Page} */
@@ -31,17 +44,19 @@ export function nodesPage() {
 /** @param {string} nodeName @returns {Page} */
 export function nodePage(nodeName) {
   const range = new Range();
+  const log = hasTag("administrator") ? new NodeLog(nodeName) : null;
   /** @type {BrokerNode} */ let node;
   return {
     title: `Node ${nodeName}`,
-    load: async () => (node = await get(path("nodes", nodeName), range.query("node_stats"))),
+    load: async () => ([node] = await Promise.all([get(path("nodes", nodeName), range.query("node_stats")), log?.load()])),
     view: () => [
-      m(".card", nodesTable([node])),
+      m(".card", nodesTable([node]), node.running && maintenanceButton(nodeName, node.being_drained)),
       range.view(),
       m(".columns",
-        chart("Memory", [levels("Resident", node.mem_used_details)], bytes),
-        chart("Disk", [levels("Free", node.disk_free_details)], bytes)),
+        chart("Memory", [levels("Resident", node.mem_used_details, node.mem_used)], bytes),
+        chart("Disk", [levels("Free", node.disk_free_details, node.disk_free)], bytes)),
       section("Details", facts({ Shards: count(node.processors), "Data directory": name(node.db_dir) })),
+      log?.view(),
     ],
   };
 }

@@ -1,12 +1,30 @@
 // Totals, rates, alarms and problems of the cluster.
 import m from "mithril";
+import { address } from "../lib/address.js";
 import { get } from "../lib/api.js";
-import { messageCharts, Range } from "../lib/chart.js";
+import { chart, messageCharts, Range, rates } from "../lib/chart.js";
 import { count, rate } from "../lib/format.js";
 import { hasTag } from "../lib/state.js";
-import { address, section, tiles } from "../lib/widgets.js";
+import { section, tiles } from "../lib/widgets.js";
 import { problemsView } from "./cluster.js";
 import { nodesTable } from "./nodes.js";
+
+/** @param {Overview} overview */
+const furtherCharts = ({ message_stats: stats, churn_rates: churn }) => [
+  chart("Confirms and unroutable messages per second", [
+    rates("Confirm", stats.confirm_details),
+    rates("Unroutable, returned", stats.return_unroutable_details),
+    rates("Unroutable, dropped", stats.drop_unroutable_details),
+  ]),
+  chart("Churn per second", [
+    rates("Connections opened", churn.connection_created_details),
+    rates("Connections closed", churn.connection_closed_details),
+    rates("Channels opened", churn.channel_created_details),
+    rates("Channels closed", churn.channel_closed_details),
+    rates("Queues created", churn.queue_created_details),
+    rates("Queues deleted", churn.queue_deleted_details),
+  ]),
+];
 
 /** @returns {Page} */
 export function overviewPage() {
@@ -35,7 +53,7 @@ export function overviewPage() {
       }),
       diagnosis && problemsView(diagnosis, false),
       range.view(),
-      messageCharts(overview.queue_totals, overview.message_stats),
+      messageCharts(overview.queue_totals, overview.message_stats, furtherCharts(overview)),
       nodes && section("Nodes", nodesTable(nodes)),
     ],
   };

@@ -2,18 +2,16 @@
 import m from "mithril";
 import { count } from "../lib/format.js";
 import { table } from "../lib/table.js";
-import { badge, name, section } from "../lib/widgets.js";
+import { badge, name, section, swatch } from "../lib/widgets.js";
 
 const SLOTS = 16384;
 
 /** @param {Partition} one */
 const colour = (one) => `hsl(${(one.partition * 137) % 360} 45% 52%)`;
-/** @param {Partition} one */
-const swatch = (one) => m("svg[width=10][height=10][aria-hidden=true]", m("rect[width=10][height=10]", { fill: colour(one) }));
 
 /** @type {Column<Partition>[]} */
 const COLUMNS = [
-  { title: "Partition", cell: (one) => [swatch(one), " ", one.partition, " ", one.state !== "running" && badge(one.state, one.state === "down" ? "critical" : "")] },
+  { title: "Partition", cell: (one) => [swatch(colour(one)), " ", one.partition, " ", one.state !== "running" && badge(one.state, one.state === "down" ? "critical" : "")] },
   { title: "Slots", numeric: true, optional: true, cell: (one) => count(one.slot_count) },
   { title: "Node", cell: (one) => name(one.node) },
   { title: "Mirrors", optional: true, cell: (one) => one.mirrors.map((node) => badge(node, one.synchronised_mirrors.includes(node) ? "good" : "warning")) },

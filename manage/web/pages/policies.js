@@ -1,18 +1,24 @@
 // Policies and operator policies, with a preview of what a pattern matches.
 import m from "mithril";
+import { button } from "../lib/actions.js";
 import { get, path, send } from "../lib/api.js";
 import { count } from "../lib/format.js";
-import { area, deleteButton, fieldsOf, form, input, jsonObject, required, select, vhostSelect } from "../lib/forms.js";
-import { act, hasTag, inVhost } from "../lib/state.js";
+import { deleteButton, fieldsOf, form, input, required, select, vhostSelect } from "../lib/forms.js";
+import { stringify } from "../lib/json.js";
+import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
+import { hasTag, inVhost } from "../lib/state.js";
 import { LocalTable, table } from "../lib/table.js";
 import { badge, link, name, pairs, section } from "../lib/widgets.js";
 import { exchangeName } from "./routing.js";
 
+const QUEUE_TYPES = ["classic", "quorum", "stream"];
 /**
- * The lists to which a policy applies.
+ * The types of queues to which a policy applies, and "exchange" for all exchanges.
  * @type {Record<string, string[]>}
  */
-const TARGETS = { all: ["queues", "exchanges"], queues: ["queues"], classic_queues: ["queues"], exchanges: ["exchanges"], quorum_queues: [], streams: [] };
+const TARGETS = {
+  all: [...QUEUE_TYPES, "exchange"], queues: QUEUE_TYPES, exchanges: ["exchange"], classic_queues: ["classic"], quorum_queues: ["quorum"], streams: ["stream"],
+};
 
 /** @typedef {Policy & {kind: string}} ListedPolicy */
 
@@ -21,18 +27,20 @@ const TARGETS = { all: ["queues", "exchanges"], queues: ["queues"], classic_queu
  * @param {Fields} fields
  */
 function findMatches(fields) {
-  const query = { page: 1, page_size: 20, use_regex: true, name: `(?-i)${fields.pattern}`, columns: "vhost,name,policy,operator_policy" };
-  return Promise.all(TARGETS[fields["apply-to"]].map(async (list) => {
-    /** @type {Paged<Declared>} */ const page = await get(path(list, fields.vhost), query);
+  const query = { page: 1, page_size: 20, use_regex: true, name: `(?-i)${fields.pattern}`, columns: "vhost,name,type,policy,operator_policy" };
+  const lists = new Set(TARGETS[fields["apply-to"]].map((type) => (type === "exchange" ? "exchanges" : "queues")));
+  return Promise.all([...lists].map(async (list) => {
+    /** @type {Paged<Queue | Exchange>} */ const page = await get(path(list, fields.vhost), query);
     return { list, page, fields };
   }));
 }
 
 /**
  * Of several policies, the highest priority wins, and then the first name.
- * @param {Declared} object @param {Fields} draft @param {ListedPolicy[]} policies
+ * @param {Queue | Exchange} object @param {Fields} draft @param {ListedPolicy[]} policies
  */
 function effectOn(object, draft, policies) {
+  if (QUEUE_TYPES.includes(object.type) && !TARGETS[draft["apply-to"]].includes(object.type)) return badge(`none on a ${object.type} queue`);
   const presentName = draft.kind === "policies" ? object.policy : object.operator_policy;
   const present = policies.find((one) => one.kind === draft.kind && one.vhost === object.vhost && one.name === presentName);
   if (!present) return badge("gets this policy", "good");
@@ -42,38 +50,39 @@ function effectOn(object, draft, policies) {
   return wins ? badge(`loses the settings of ${present.name}`, "warning") : badge(`keeps ${present.name}`);
 }
 
-/** @param {Fields} fields */
-async function setPolicy(fields) {
-  const policy = { pattern: fields.pattern, "apply-to": fields["apply-to"], priority: Number(fields.priority), definition: jsonObject(fields.definition) };
+/** @param {Fields} fields @param {Table} definition */
+async function setPolicy(fields, definition) {
+  const policy = { pattern: fields.pattern, "apply-to": fields["apply-to"], priority: Number(fields.priority), definition };
   await send("PUT", path(fields.kind, fields.vhost, fields.name), policy);
   return "Policy set.";
 }
 
 /**
  * Copies a policy into the form, and returns its fields.
- * @param {ListedPolicy} policy
+ * @param {ListedPolicy} policy @param {KeyEditor} keys
  */
-function edit(policy) {
+function edit(policy, keys) {
+  Object.assign(keys, { kind: policy.kind, types: TARGETS[policy["apply-to"]], json: stringify(policy.definition) });
   const element = document.forms[0];
-  for (const [key, value] of Object.entries({ ...policy, definition: JSON.stringify(policy.definition) })) {
+  for (const [key, value] of Object.entries({ ...policy, definition: keys.json })) {
     Object.assign(element.elements.namedItem(key) ?? {}, { value });
   }
   element.scrollIntoView();
   return fieldsOf(element);
 }
 
-/** @param {(fields: Fields) => Promise<void>} preview @returns {Column<ListedPolicy>[]} */
-const columns = (preview) => [
-  { title: "Name", cell: (policy) => [name(policy.name), " ", policy.kind !== "policies" && badge("operator")] },
-  { title: "Vhost", optional: true, cell: (policy) => name(policy.vhost) },
+/** @param {(policy: ListedPolicy) => Promise<void>} onEdit @returns {Column<ListedPolicy>[]} */
+const columns = (onEdit) => [
+  { title: "Name", sort: "name", cell: (policy) => [name(policy.name), " ", policy.kind !== "policies" && badge("operator")] },
+  { title: "Vhost", sort: "vhost", optional: true, cell: (policy) => name(policy.vhost) },
   { title: "Pattern", cell: (policy) => m("code", name(policy.pattern)) },
   { title: "Apply to", optional: true, cell: (policy) => policy["apply-to"] },
   { title: "Definition", optional: true, cell: (policy) => pairs(policy.definition) },
-  { title: "Priority", numeric: true, optional: true, cell: (policy) => count(policy.priority) },
+  { title: "Priority", sort: "priority", numeric: true, optional: true, cell: (policy) => count(policy.priority) },
   {
     title: "",
     cell: (policy) => (policy.kind === "policies" || hasTag("administrator")) && m(".buttons",
-      m("button", { onclick: () => act(() => preview(edit(policy))) }, "Edit"),
+      button("Edit", () => onEdit(policy)),
       deleteButton("Delete", `Delete policy '${policy.name}'?`, () => path(policy.kind, policy.vhost, policy.name))),
   },
 ];
@@ -81,29 +90,33 @@ const columns = (preview) => [
 /** @returns {Page} */
 export function policiesPage() {
   const kinds = ["policies", "operator-policies"];
-  const policyTable = new LocalTable();
+  const policyTable = new LocalTable("");
+  const keys = new KeyEditor(kinds[0], "Definition", "definition");
   /** @type {ListedPolicy[]} */ let policies;
   /** @type {Awaited<ReturnType<typeof findMatches>>} */ let matches = [];
   const preview = async (/** @type {Fields} */ fields) => void (matches = await findMatches(fields));
   /** @param {Fields} fields */
-  const save = (fields) => {
+  const save = async (fields) => {
+    const definition = keys.confirmed();
     matches = [];
-    return setPolicy(fields);
+    if (definition) return setPolicy(fields, definition);
   };
   return {
     title: "Policies",
     async load() {
+      await loadKnownKeys();
       /** @type {Policy[][]} */ const lists = await Promise.all(kinds.map((kind) => get(inVhost(kind))));
       policies = lists.flatMap((list, i) => list.map((policy) => ({ ...policy, kind: kinds[i] })));
     },
     view: () => [
-      m(".card", policyTable.view(columns(preview), policies)),
+      m(".card", policyTable.view(columns((policy) => preview(edit(policy, keys))), policies)),
       section("Add or update a policy",
         form({ Preview: preview, "Set policy": save },
           vhostSelect(), required("Name", "name"), input("Pattern", "pattern", { placeholder: "^orders\\." }),
-          select("Apply to", "apply-to", Object.keys(TARGETS)), input("Priority", "priority", { type: "number", defaultValue: 0 }),
-          select("Among", "kind", hasTag("administrator") ? kinds : ["policies"]),
-          area("Definition", "definition", '{"ha-mode": "exactly", "ha-params": 2, "ha-sync-mode": "automatic"}')),
+          select("Apply to", "apply-to", Object.keys(TARGETS), (target) => (keys.types = TARGETS[target])),
+          input("Priority", "priority", { type: "number", defaultValue: 0 }),
+          select("Among", "kind", hasTag("administrator") ? kinds : ["policies"], (kind) => (keys.kind = kind)),
+          keys.view()),
         matches.map(({ list, page, fields }) => [
           m("h3", `Matches ${count(page.filtered_count)} of ${count(page.total_count)} ${list}`),
           table([

@@ -1,27 +1,20 @@
 // The list of queues, and one queue.
 import m from "mithril";
+import { address, withSettings } from "../lib/address.js";
 import { get, path, send } from "../lib/api.js";
 import { messageCharts, Range } from "../lib/chart.js";
-import { bytes, count, rate } from "../lib/format.js";
-import { area, checkbox, deleteButton, form, jsonObject, required, select, vhostSelect } from "../lib/forms.js";
-import { hasTag, inVhost } from "../lib/state.js";
+import { bytes, count, duration, percent, rate } from "../lib/format.js";
+import { checkbox, deleteButton, form, required, select, vhostSelect } from "../lib/forms.js";
+import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
+import { hasTag, inVhost, reasonOf, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
-import { address, badge, facts, features, folded, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
-import { CONSUMER_COLUMNS } from "./clients.js";
-import { convertForm, membersView } from "./members.js";
+import { facts, features, folded, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
+import { connectionLink, CONSUMER_COLUMNS } from "./clients.js";
+import { convertForm, membersView, mirrorActions, mirrorsOf } from "./members.js";
 import { MessageTools, publishForm } from "./messages.js";
 import { partitionsView } from "./partitions.js";
 import { bindForm, bindingColumns } from "./routing.js";
-
-/** @param {Queue} queue */
-export function mirrorsOf(queue) {
-  if (queue.members) {
-    return queue.members.filter((node) => node !== queue.node).map((node) =>
-      queue.online?.includes(node) ? badge(`${node} online`, "good") : badge(`${node} down`, "critical"));
-  }
-  return queue.slave_nodes?.map((node) =>
-    queue.synchronised_slave_nodes?.includes(node) ? badge(`${node} in sync`, "good") : badge(`${node} not in sync`, "warning"));
-}
+import { QueueSelection } from "./selection.js";
 
 /** @type {Column<Queue>[]} */
 const COLUMNS = [
@@ -30,36 +23,75 @@ const COLUMNS = [
   { title: "Node", sort: "node", optional: true, cell: (queue) => name(queue.node) },
   { title: "Type", sort: "type", optional: true, cell: (queue) => name(queue.type) },
   { title: "Features", optional: true, cell: features },
+  { title: "Mirrors", hidden: true, cell: mirrorsOf },
   { title: "State", sort: "state", cell: (queue) => stateBadge(queue.state) },
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
   { title: "Unacked", sort: "messages_unacknowledged", numeric: true, optional: true, cell: (queue) => count(queue.messages_unacknowledged) },
   { title: "Consumers", sort: "consumers", numeric: true, optional: true, cell: (queue) => count(queue.consumers) },
+  { title: "Capacity", sort: "consumer_capacity", numeric: true, hidden: true, cell: (queue) => percent(queue.consumer_capacity) },
+  { title: "Bytes", sort: "message_bytes", numeric: true, hidden: true, cell: (queue) => bytes(queue.message_bytes) },
+  { title: "Memory", sort: "memory", numeric: true, hidden: true, cell: (queue) => bytes(queue.memory) },
   { title: "In", sort: "message_stats.publish_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.publish_details) },
   { title: "Out", sort: "message_stats.deliver_get_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.deliver_get_details) },
 ];
 
-/** @param {Fields} fields */
-async function addQueue(fields) {
-  const queue = { durable: "durable" in fields, auto_delete: "auto_delete" in fields, arguments: jsonObject(fields.arguments) };
-  if (fields.type !== "default") queue.arguments["x-queue-type"] = fields.type;
-  await send("PUT", path("queues", fields.vhost, fields.name), queue);
-  return "Queue added.";
+/** @type {Column<Unacked>[]} */
+const UNACKED_COLUMNS = [
+  { title: "Age", sort: "age_ms", numeric: true, cell: (one) => duration(one.age_ms) },
+  { title: "Delivery tag", numeric: true, optional: true, cell: (one) => count(one.delivery_tag) },
+  { title: "Consumer", sort: "consumer_tag", cell: (one) => name(one.consumer_tag || "basic.get") },
+  { title: "Channel", sort: "channel_name", cell: (one) => connectionLink(one.connection_name, one.channel_name) },
+  { title: "User", sort: "user", optional: true, cell: (one) => name(one.user) },
+];
+
+/** @param {KeyEditor} keys */
+function addForm(keys) {
+  /** @param {Fields} fields */
+  async function addQueue(fields) {
+    const given = keys.confirmed();
+    if (!given) return;
+    if (fields.type !== "default") given["x-queue-type"] = fields.type;
+    await send("PUT", path("queues", fields.vhost, fields.name), { durable: "durable" in fields, auto_delete: "auto_delete" in fields, arguments: given });
+    return "Queue added.";
+  }
+  const vhosts = vhostsWith("configure");
+  return vhosts.length > 0 && folded("Add a new queue", form({ "Add queue": addQueue },
+    vhostSelect(vhosts), required("Name", "name"),
+    select("Type", "type", ["default", "classic", "quorum", "stream"], (type) => (keys.types = type === "default" ? [] : [type])),
+    checkbox("Durable", "durable", true), checkbox("Auto delete", "auto_delete"), keys.view()));
 }
 
 /** @returns {Page} */
 export function queuesPage() {
-  const queues = new RemoteTable(COLUMNS);
+  const selection = new QueueSelection();
+  const queues = new RemoteTable([selection.column(), ...COLUMNS]);
+  const keys = new KeyEditor("queue", "Arguments", "arguments");
   return {
     title: "Queues",
-    load: () => queues.load(inVhost("queues")),
-    view: () => [
-      folded("Add a new queue", form({ "Add queue": addQueue },
-        vhostSelect(), required("Name", "name"), select("Type", "type", ["default", "classic", "quorum", "stream"]),
-        checkbox("Durable", "durable", true), checkbox("Auto delete", "auto_delete"),
-        area("Arguments", "arguments", '{"x-message-ttl": 60000, "x-max-length": 1000, "x-dead-letter-exchange": "dead"}'))),
-      m(".card", queues.view()),
-    ],
+    async load() {
+      await Promise.all([queues.load(inVhost("queues")), loadKnownKeys()]);
+      await selection.load(queues.result.items);
+    },
+    view: () => [addForm(keys), m(".card", queues.view(selection.view()))],
   };
+}
+
+/** @param {Queue} queue */
+const tilesView = (queue) => tiles({
+  Ready: count(queue.messages_ready),
+  Unacked: count(queue.messages_unacknowledged),
+  Bytes: bytes(queue.message_bytes),
+  Consumers: count(queue.consumers),
+  "Consumer capacity": percent(queue.consumer_capacity),
+  Memory: bytes(queue.memory),
+});
+
+/** @param {Queue} queue @param {Unacked[] | string} unacked or why they are not known @param {LocalTable} table */
+function unackedView(queue, unacked, table) {
+  if (typeof unacked === "string") return section("Unacked messages", m("p.muted", unacked));
+  const isPart = unacked.length < (queue.messages_unacknowledged ?? 0);
+  return section("Unacked messages", table.view(UNACKED_COLUMNS, unacked),
+    isPart && m("p.muted", `These are the oldest ones${hasTag("monitoring") ? "" : " of your own connections"}.`));
 }
 
 /** @param {Queue} queue */
@@ -72,7 +104,8 @@ function detailsView(queue) {
     ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
     Arguments: pairs(queue.arguments),
     "From policies": pairs(queue.effective_policy_definition),
-  }));
+  }), mirrorActions(queue),
+  hasTag("monitoring") && m("p", m("a", { href: withSettings(address("cluster"), { queue: queue.name, in: queue.vhost }) }, "Draw it in the cluster")));
 }
 
 /** @param {string} vhost @param {string} queueName @returns {Page} */
@@ -80,9 +113,10 @@ export function queuePage(vhost, queueName) {
   const target = () => path("queues", vhost, queueName);
   const range = new Range(3600);
   const messages = new MessageTools(vhost, queueName);
-  const [consumerTable, bindingTable, memberTable] = [new LocalTable(), new LocalTable(), new LocalTable()];
+  const [consumerTable, unackedTable, bindingTable, memberTable] = ["consumers", "unacked", "bindings", "members"].map((id) => new LocalTable(id));
   /** @type {Queue} */ let queue;
   /** @type {Binding[]} */ let bindings;
+  /** @type {Unacked[] | string} */ let unacked;
   /** @type {Partition[]} */ let partitions;
   /** @type {QueueMember[]} */ let members = [];
   /** @type {{name: string}[]} */ let nodes = [];
@@ -92,19 +126,13 @@ export function queuePage(vhost, queueName) {
       // The job comes first: when it has ended, the counts must be final.
       await messages.load();
       [queue, bindings] = await Promise.all([get(target(), range.query("lengths", "msg_rates")), get(`${target()}/bindings`)]);
+      unacked = queue.messages_unacknowledged ? await get(`${target()}/unacked`).catch(reasonOf) : [];
       partitions = queue.partitions ? await get(`${target()}/partitions`) : [];
       members = queue.members ? await get(`${target()}/members`) : [];
       if (queue.members && nodes.length === 0 && hasTag("administrator")) nodes = await get("nodes", { columns: "name" });
     },
     view: () => [
-      tiles({
-        Ready: count(queue.messages_ready),
-        Unacked: count(queue.messages_unacknowledged),
-        Consumers: count(queue.consumers),
-        Publish: rate(queue.message_stats?.publish_details),
-        Deliver: rate(queue.message_stats?.deliver_get_details),
-        Memory: bytes(queue.memory),
-      }),
+      tilesView(queue),
       partitions.length > 0 && partitionsView(partitions),
       messages.view(queue.type === "stream"),
       range.view(),
@@ -112,13 +140,15 @@ export function queuePage(vhost, queueName) {
       detailsView(queue),
       members.length > 0 && membersView(queue, members, memberTable, nodes.map((node) => node.name)),
       section("Consumers", consumerTable.view(CONSUMER_COLUMNS, queue.consumer_details ?? [])),
-      section("Bindings", bindingTable.view(bindingColumns(vhost), bindings)),
-      bindForm(vhost, { type: "queue", destination: queueName }),
-      publishForm(vhost, "amq.default", queueName),
+      unackedView(queue, unacked, unackedTable),
+      section("Bindings", bindingTable.view(bindingColumns(vhost, () => messages.rights.write), bindings)),
+      messages.rights.write && bindForm(vhost, { type: "queue", destination: queueName }),
+      messages.mayPublish && publishForm(vhost, "amq.default", queueName),
       convertForm(queue),
       m(".buttons",
-        queue.type !== "stream" && deleteButton("Purge queue", `Remove all ready messages of '${queueName}'?`, () => `${target()}/contents`),
-        deleteButton("Delete queue", `Delete '${queueName}' with its messages?`, target, address("queues"))),
+        messages.rights.read && queue.type !== "stream" &&
+          deleteButton("Purge queue", `Remove all ready messages of '${queueName}'?`, () => `${target()}/contents`),
+        messages.rights.configure && deleteButton("Delete queue", `Delete '${queueName}' with its messages?`, target, address("queues"))),
     ],
   };
 }

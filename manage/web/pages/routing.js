@@ -1,23 +1,26 @@
 // Bindings: their table, their form, and a diagram.
 import m from "mithril";
+import { address } from "../lib/address.js";
 import { path, send } from "../lib/api.js";
-import { text } from "../lib/format.js";
+import { shortened, text } from "../lib/format.js";
 import { area, deleteButton, form, input, jsonObject, required, select } from "../lib/forms.js";
-import { address, folded, link, name, pairs } from "../lib/widgets.js";
+import { folded, link, name, pairs, scrolling } from "../lib/widgets.js";
 
 const DRAWN_MAX = 30;
+const LABEL_MAX = 24;
 const BOX = { width: 200, height: 30, column: 400, row: 42 };
 
 /** @param {string} exchange */
 export const exchangeName = (exchange) => exchange || "amq.default";
 
-/** @param {string} vhost @returns {Column<Binding>[]} */
-export function bindingColumns(vhost) {
+/** @param {string} vhost @param {(binding: Binding) => boolean} mayUnbind @returns {Column<Binding>[]} */
+export function bindingColumns(vhost, mayUnbind) {
   /** @param {Binding} binding */
-  function lastCell({ source, destination_type, destination, properties_key, matches, reason }) {
+  function lastCell(binding) {
+    const { source, destination_type, destination, properties_key, matches, reason } = binding;
     if (properties_key === undefined) return m(matches ? "strong" : "span", text(reason || "matches"));
     const target = () => path("bindings", vhost, "e", source, destination_type[0], destination, properties_key);
-    return source && deleteButton("Unbind", `Unbind '${destination}' from '${source}'?`, target);
+    return source && mayUnbind(binding) && deleteButton("Unbind", `Unbind '${destination}' from '${source}'?`, target);
   }
   return [
     { title: "From", cell: (binding) => link("exchanges", vhost, exchangeName(binding.source)) },
@@ -42,9 +45,6 @@ export function bindForm(vhost, given) {
     area("Arguments", "arguments", '{"x-match": "all", "tenant": "acme"}')));
 }
 
-/** @param {string} label */
-const shortened = (label) => text(label.length > 24 ? `${label.slice(0, 23)}…` : label);
-
 /**
  * Draws bindings as a tree from left to right. Each binding has its own box at its end, so that no lines cross.
  * @param {string} vhost @param {Binding[]} all those to an exchange before those from it
@@ -62,14 +62,14 @@ export function diagram(vhost, all) {
     const [x, y] = [from.x + BOX.width, to.y + BOX.height / 2];
     return m("g.edge", { class: binding.matches === undefined ? "" : binding.matches ? "match" : "mismatch" },
       m("path", { d: `M${x} ${from.y + BOX.height / 2}h16V${y}H${to.x}m-7 -4l7 4l-7 4` }),
-      m("text", { x: x + 24, y: y - 6 }, shortened(binding.routing_key)));
+      m("text", { x: x + 24, y: y - 6 }, shortened(binding.routing_key, LABEL_MAX)));
   });
   const width = Math.max(0, ...boxes.map((box) => box.x)) + BOX.width + 2;
   return [
-    m(".scroll", m("svg.diagram[aria-label=Routing diagram]", { width, height: rows * BOX.row + 12 }, edges,
+    scrolling(m("svg.diagram[aria-label=Routing diagram]", { width, height: rows * BOX.row + 12 }, edges,
       boxes.map(({ type, label, x, y }) => m("a", { class: type, href: address(`${type}s`, vhost, label) },
         m("rect", { x, y, width: BOX.width, height: BOX.height, rx: type === "queue" ? 4 : 15 }),
-        m("text", { x: x + 12, y: y + 20 }, shortened(label)))))),
+        m("text", { x: x + 12, y: y + 20 }, shortened(label, LABEL_MAX)))))),
     bindings.length < all.length && m("p.muted", `The diagram shows ${bindings.length} of ${all.length} bindings.`),
   ];
 }

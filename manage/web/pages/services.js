@@ -1,8 +1,9 @@
 // The services of the registry, and the operator's overrides for their instances.
 import m from "mithril";
-import { ApiError, get, path, send } from "../lib/api.js";
+import { button } from "../lib/actions.js";
+import { getOr, path, send } from "../lib/api.js";
 import { count } from "../lib/format.js";
-import { act, inVhost } from "../lib/state.js";
+import { inVhost, rightsOn } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { badge, facts, link, name, pairs, section } from "../lib/widgets.js";
 
@@ -27,18 +28,16 @@ export function servicesPage() {
 export function servicePage(vhost, group, service) {
   const target = (/** @type {string[]} */ ...more) => path("registry", "services", vhost, group, service, "instances", ...more);
   const isBroker = vhost === "/" && group === "DEFAULT_GROUP" && service === "warren-amqp";
-  const instanceTable = new LocalTable();
+  const instanceTable = new LocalTable("instances");
+  let mayChange = false;
   /** @type {Instance[]} */ let instances;
 
   /** @param {Instance} one @param {Table} values @param {string} done */
-  const override = (one, values, done) => act(async () => {
-    await send("PUT", target(one.cluster, one.ip, `${one.port}`), values);
-    return done;
-  });
+  const override = (one, values, done) => send("PUT", target(one.cluster, one.ip, `${one.port}`), values).then(() => done);
   /** @param {Instance} one */
-  function askWeight(one) {
+  async function askWeight(one) {
     const weight = prompt("Weight, from 0 to 10000", `${one.weight}`);
-    if (weight !== null) override(one, { weight }, "Weight set.");
+    if (weight !== null) return override(one, { weight }, "Weight set.");
   }
   /** @type {Column<Instance>[]} */
   const columns = [
@@ -49,16 +48,17 @@ export function servicePage(vhost, group, service) {
     { title: "Weight", numeric: true, cell: (one) => name(one.weight) },
     {
       title: "",
-      cell: (one) => !isBroker && m(".buttons",
-        m("button", { onclick: () => askWeight(one) }, "Set weight"),
-        m("button", { onclick: () => override(one, { enabled: !one.enabled }, one.enabled ? "Instance disabled." : "Instance enabled.") }, one.enabled ? "Disable" : "Enable")),
+      cell: (one) => !isBroker && mayChange && m(".buttons",
+        button("Set weight", () => askWeight(one)),
+        button(one.enabled ? "Disable" : "Enable", () => override(one, { enabled: !one.enabled }, one.enabled ? "Instance disabled." : "Instance enabled."))),
     },
   ];
   return {
     title: `Service ${service}`,
     async load() {
       // A service ends with its last instance, and may return.
-      instances = await get(target()).catch((error) => (error instanceof ApiError && error.status === 404 ? [] : Promise.reject(error)));
+      instances = await getOr(target(), []);
+      mayChange = (await rightsOn(vhost, `service:${group}:${service}`)).write;
     },
     view: () => [
       m(".card", facts({ "Virtual host": name(vhost), Group: name(group) })),

@@ -1,25 +1,27 @@
 // Users, their permissions, and virtual hosts.
 import m from "mithril";
-import { get, path, send } from "../lib/api.js";
+import { address } from "../lib/address.js";
+import { get, getOr, path, send } from "../lib/api.js";
 import { count } from "../lib/format.js";
 import { checkbox, deleteButton, form, input, required, select, vhostSelect } from "../lib/forms.js";
-import { loadVhosts, state } from "../lib/state.js";
-import { LocalTable, RemoteTable } from "../lib/table.js";
-import { badge, folded, name, section } from "../lib/widgets.js";
+import { state } from "../lib/state.js";
+import { LocalTable, RemoteTable, table } from "../lib/table.js";
+import { badge, facts, folded, link, name, section } from "../lib/widgets.js";
 
+const LIMITS = ["max-connections", "max-channels"];
 const TAGS = ["management", "policymaker", "monitoring", "administrator", "impersonator"];
 
 /** @type {Column<User>[]} */
 const USER_COLUMNS = [
-  { title: "Name", cell: (user) => name(user.name) },
+  { title: "Name", sort: "name", cell: (user) => link("users", user.name) },
   { title: "Tags", cell: (user) => user.tags.map((tag) => badge(tag)) },
   { title: "", numeric: true, cell: (user) => deleteButton("Delete", `Delete user '${user.name}'?`, () => path("users", user.name)) },
 ];
 
 /** @type {Column<Permission>[]} */
 const PERMISSION_COLUMNS = [
-  { title: "User", cell: (permission) => name(permission.user) },
-  { title: "Vhost", cell: (permission) => name(permission.vhost) },
+  { title: "User", sort: "user", cell: (permission) => link("users", permission.user) },
+  { title: "Vhost", sort: "vhost", cell: (permission) => name(permission.vhost) },
   { title: "Configure", cell: (permission) => m("code", name(permission.configure)) },
   { title: "Write", cell: (permission) => m("code", name(permission.write)) },
   { title: "Read", cell: (permission) => m("code", name(permission.read)) },
@@ -32,9 +34,12 @@ async function setPermission({ vhost, user, ...patterns }) {
   return "Permission set.";
 }
 
+/** @param {string[]} rights */
+const patternInputs = (...rights) => rights.map((right) => input(right, right.toLowerCase(), { defaultValue: ".*" }));
+
 /** @returns {Page} */
 export function usersPage() {
-  const [userTable, permissionTable] = [new LocalTable(), new LocalTable()];
+  const [userTable, permissionTable] = [new LocalTable(""), new LocalTable("permissions")];
   /** @type {User[]} */ let users;
   /** @type {Permission[]} */ let permissions;
   /** @param {Fields} fields */
@@ -61,7 +66,65 @@ export function usersPage() {
       section("Permissions", permissionTable.view(PERMISSION_COLUMNS, permissions.filter((one) => !state.vhost || one.vhost === state.vhost))),
       folded("Set a permission", form({ "Set permission": setPermission },
         select("User", "user", users.map((user) => user.name)), vhostSelect(),
-        ["Configure", "Write", "Read"].map((right) => input(right, right.toLowerCase(), { defaultValue: ".*" })))),
+        patternInputs("Configure", "Write", "Read"))),
+    ],
+  };
+}
+
+/** @param {string} user @param {TopicPermission[]} permissions */
+function topicPermissionsView(user, permissions) {
+  /** @param {Fields} fields */
+  const set = ({ vhost, ...permission }) => send("PUT", path("topic-permissions", vhost, user), permission).then(() => "Topic permission set.");
+  /** @param {TopicPermission} one */
+  const clearButton = ({ vhost, exchange }) =>
+    deleteButton("Clear", `Allow '${user}' all routing keys of '${exchange}'?`, () => path("topic-permissions", vhost, user, exchange));
+  return section("Topic permissions",
+    m("p.muted", "They limit the routing keys with which the user publishes to a topic exchange and binds to it. Without one, all keys are allowed."),
+    table([
+      { title: "Vhost", cell: (one) => name(one.vhost) },
+      { title: "Exchange", cell: (one) => name(one.exchange) },
+      { title: "Write", cell: (one) => m("code", name(one.write)) },
+      { title: "Read", cell: (one) => m("code", name(one.read)) },
+      { title: "", numeric: true, cell: clearButton },
+    ], permissions),
+    form({ "Set topic permission": set }, vhostSelect(), required("Exchange", "exchange"), patternInputs("Write", "Read")));
+}
+
+/** @param {string} user @param {Record<string, number>} limits */
+function limitsView(user, limits) {
+  /** @param {Fields} fields */
+  const set = ({ limit, value }) => send("PUT", path("user-limits", user, limit), { value: Number(value) }).then(() => "Limit set.");
+  return section("Limits",
+    table([
+      { title: "Limit", cell: ([limit]) => limit },
+      { title: "Value", numeric: true, cell: ([, value]) => count(value) },
+      { title: "", numeric: true, cell: ([limit]) => deleteButton("Remove", `Remove the limit ${limit} of '${user}'?`, () => path("user-limits", user, limit)) },
+    ], Object.entries(limits)),
+    form({ "Set limit": set }, select("Limit", "limit", LIMITS), input("Value", "value", { type: "number", min: 0, required: true })));
+}
+
+/** @param {string} userName @returns {Page} */
+export function userPage(userName) {
+  const target = (/** @type {string[]} */ ...more) => path("users", userName, ...more);
+  const permissionTable = new LocalTable("permissions");
+  /** @type {User} */ let user;
+  /** @type {Permission[]} */ let permissions;
+  /** @type {TopicPermission[]} */ let topicPermissions;
+  /** @type {{value: Record<string, number>}[]} */ let limits;
+  return {
+    title: `User ${userName}`,
+    async load() {
+      [user, permissions, topicPermissions, limits] = await Promise.all([
+        get(target(), { columns: "name,tags" }), get(target("permissions")), get(target("topic-permissions")), getOr(path("user-limits", userName), []),
+      ]);
+    },
+    view: () => [
+      m(".card", facts({ Tags: user.tags.length > 0 && user.tags.map((tag) => badge(tag)) })),
+      section("Permissions", permissionTable.view(PERMISSION_COLUMNS.slice(1), permissions),
+        form({ "Set permission": (fields) => setPermission({ ...fields, user: userName }) }, vhostSelect(), patternInputs("Configure", "Write", "Read"))),
+      topicPermissionsView(userName, topicPermissions),
+      limitsView(userName, limits[0]?.value ?? {}),
+      m(".buttons", deleteButton("Delete user", `Delete user '${userName}'?`, target, address("users"))),
     ],
   };
 }
@@ -82,7 +145,7 @@ export function vhostsPage() {
   }
   return {
     title: "Virtual hosts",
-    load: () => Promise.all([vhosts.load("vhosts"), loadVhosts()]),
+    load: () => vhosts.load("vhosts"),
     view: () => [
       folded("Add a new virtual host", form({ "Add virtual host": addVhost }, required("Name", "name"), input("Description", "description"))),
       m(".card", vhosts.view()),

@@ -4,14 +4,28 @@ import os
 import shutil
 
 from nodes import same, wait_for
+from operated import CACHE
 from selenium import webdriver
 from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
+from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.select import Select
 
 QUIET = "headless disable-gpu disable-quic no-first-run disable-background-networking disable-component-update disable-sync"
 PAGES = ("Overview", "Queues", "Exchanges", "Connections", "Channels", "Consumers", "Shovels", "Cluster", "Nodes", "Policies", "Users", "Virtual hosts", "Definitions")
+AXE = CACHE / "axe/node_modules/axe-core/axe.min.js"
+BROKEN_WORDS = """
+    const broken = [], range = new Range(), walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    while (walker.nextNode()) {
+      if (walker.currentNode.parentElement.closest("pre, code")) continue;
+      for (const word of walker.currentNode.data.matchAll(/\\b[a-z]{2,20}\\b/gi)) {
+        range.setStart(walker.currentNode, word.index);
+        range.setEnd(walker.currentNode, word.index + word[0].length);
+        if (range.getClientRects().length > 1) broken.push(word[0]);
+      }
+    }
+    return broken;"""
 
 
 class Browser:
@@ -64,8 +78,8 @@ class Browser:
             self.click(link)
             self.loaded(f"{page[:-1]} ")
 
-    def submit(self, button, confirm=False, **fields):
-        """Fills in the form that has this button, and presses it."""
+    def fill(self, button, **fields):
+        """Fills in the form that has this button."""
         form = f"//form[.//button[.='{button}']]"
         self.find(form)
         for closed in self.driver.find_elements(By.XPATH, f"({form}/parent::details | {form}//details)[not(@open)]/summary"):
@@ -79,7 +93,13 @@ class Browser:
                 field.send_keys(value)
             elif field.is_selected() != value:
                 field.click()
+
+    def submit(self, button, confirm=False, **fields):
+        self.fill(button, **fields)
         self.click(button, confirm)
+
+    def choose(self, label, value):
+        self.find(f"//select[@aria-label='{label}']/option[@value='{value}']").click()
 
     def log_in(self, user="guest"):
         self.submit("Log in", username=user, password=user)
@@ -87,7 +107,23 @@ class Browser:
         return self
 
     def press(self, keys):
-        webdriver.ActionChains(self.driver).send_keys(keys).perform()
+        """Types outside of the fields of forms."""
+        webdriver.ActionChains(self.driver).send_keys(Keys.ESCAPE, keys).perform()
+
+    def await_charts(self):
+        wait_for(lambda: self.script("return [...document.querySelectorAll('canvas')].every((one) => window.Chart?.getChart(one))"))
+
+    def serious_findings(self):
+        """Returns the rules of axe-core that the page breaks seriously, also in its closed sections."""
+        if not self.script("return Boolean(window.axe)"):
+            self.script(AXE.read_text())
+        self.script("document.querySelectorAll('details:not(.chooser)').forEach((one) => (one.open = true))")
+        found = self.driver.execute_async_script("axe.run({resultTypes: ['violations']}).then((all) => arguments[0](all.violations))")
+        return [(one["id"], one["nodes"][0]["html"][:200]) for one in found if one["impact"] in ("serious", "critical")]
+
+    def broken_words(self):
+        """Returns the words of up to 20 letters that continue on another line, outside of message bodies and logs."""
+        return self.script(BROKEN_WORDS)
 
     def check_console(self):
         """No script has failed, and nothing has violated the Content-Security-Policy."""

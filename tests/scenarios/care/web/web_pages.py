@@ -18,8 +18,8 @@ SHOWN = HOSTILE.replace("\u202e", "\\u202e")
 
 
 def an_operator_works_on_a_loaded_cluster(cluster):
-    """create a queue, bind, publish, browse, redrive, move, kill a node and read the advice"""
-    a, _, c = shop(cluster)
+    """create a queue, bind, publish, browse, redrive, move, kill a node and read the advice; then each page on a phone"""
+    a, b, c = shop(cluster)
     browser = Browser(a).log_in()
     for period in ("Hour", "Day"):
         browser.click(period)
@@ -61,9 +61,11 @@ def an_operator_works_on_a_loaded_cluster(cluster):
     c.kill()
     browser.see(f"Node {c.name} is down", "systemctl start warren", "This destroys its queues (1)", f"failed over from {c.name}")
     browser.resize(375, 740)
-    for page, link in [*((page, None) for page in PAGES), ("Queues", "audit"), ("Exchanges", "shop"), ("Nodes", c.name)]:
+    for page, link in [*((page, None) for page in PAGES), ("Queues", "audit"), ("Exchanges", "shop"), ("Nodes", b.name), ("Users", "guest")]:
         browser.open(page, link)
         wait_for(lambda: browser.script("return document.documentElement.scrollWidth") <= 375, what=f"{page} fits on a phone")
+        same((browser.serious_findings(), browser.broken_words()), ([], []), f"the faults of {link or page}")
+        browser.click("Theme")
     a.kill()
     browser.see("The node does not respond.")
     browser.check_console()
