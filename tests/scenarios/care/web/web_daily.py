@@ -247,7 +247,7 @@ def a_user_with_few_rights_sees_only_what_works(cluster):
     for queue in ("shared", "foreign"):
         b.declare(queue=queue, durable=True)
         api.publish(queue, "a secret")
-    b.connect().channel().get("foreign")
+    b.connect().channel().get("foreign", no_ack=False)
     browser = Browser(a).log_in("ann")
 
     def buttons(page, link=None):
