@@ -10,13 +10,10 @@ import { text } from "./format.js";
 export const name = (value) => m("bdi", (text(value).match(/[^._/:@]+[._/:@]*|[._/:@]+/g) ?? []).map((word, i) => [i > 0 && m("wbr"), word]));
 
 /**
- * Content that may be wider than the page. It takes the focus only then, so that keys can scroll it.
+ * Content that may be wider than the page. It takes the focus, so that keys can scroll it.
  * @param {View} content
  */
-export function scrolling(content) {
-  const fit = (/** @type {Vnode} */ { dom }) => dom.setAttribute("tabindex", dom.scrollWidth > dom.clientWidth ? "0" : "-1");
-  return m(".scroll", { oncreate: fit, onupdate: fit }, content);
-}
+export const scrolling = (content) => m(".scroll[tabindex=0]", content);
 
 /**
  * A link whose text is its last segment.
