@@ -73,7 +73,7 @@ async function resume() {
 }
 
 async function logOut() {
-  await send("DELETE", "web-login").catch((error) => (error instanceof ApiError && error.needsLogin) || Promise.reject(error));
+  await send("DELETE", "web-login").catch((error) => (error instanceof ApiError && error.status === 401) || Promise.reject(error));
   showLoginForm("");
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/chrono.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/beast/http/write.hpp>
 #include <chrono>
 #include <sstream>
@@ -43,6 +44,9 @@ bool has_item(std::string_view items, Fits&& fits) {
   return false;
 }
 
+// A login cookie counts only beside this header. CORS never allows it, so only pages of the node can add it.
+constexpr const char* kCookieHeader = "x-warren-login";
+
 void add_cors(ResponseHeader& header, const RequestHeader& request, const HttpListenerSettings& settings) {
   const std::string_view origin = request[http::field::origin];
   const auto& allowed = settings.allowed_origins;
@@ -54,7 +58,8 @@ void add_cors(ResponseHeader& header, const RequestHeader& request, const HttpLi
   header.set(http::field::access_control_max_age, std::to_string(settings.cors_max_age_s));
   header.set(http::field::access_control_allow_methods, header[http::field::allow]);
   const std::string_view headers = request[http::field::access_control_request_headers];
-  if (!headers.empty()) header.set(http::field::access_control_allow_headers, headers);
+  const bool wants_cookie = boost::algorithm::icontains(headers, kCookieHeader);
+  if (!headers.empty() && !wants_cookie) header.set(http::field::access_control_allow_headers, headers);
 }
 
 // Browsers share cookies among the ports of a host, and tunnels to several clusters differ only in their ports.
@@ -74,11 +79,9 @@ std::string cookie_header(std::string_view token, const RequestHeader& request, 
 
 }  // namespace
 
-// SameSite admits the pages of other ports and sibling hosts, but they cannot add the header of the web interface.
+// SameSite admits the pages of other ports and sibling hosts, but they cannot add kCookieHeader.
 std::string_view login_cookie(const RequestHeader& request) {
-  const std::string_view site = request["sec-fetch-site"];
-  if (request["x-requested-with"] != "warren" || (!site.empty() && site != "same-origin")) return {};
-  if (!request[http::field::authorization].empty()) return {};
+  if (request[kCookieHeader].empty() || !request[http::field::authorization].empty()) return {};
   const std::string start = cookie_name(request) + '=';
   for (std::string_view cookies = request[http::field::cookie]; !cookies.empty();)
     if (const std::string_view one = take_item(cookies, ';'); one.starts_with(start)) return one.substr(start.size());
@@ -110,8 +113,10 @@ ResponseHeader response_header(const manage::HttpResponse& response, const Reque
   // The web interface has its own form, so the browser must not ask.
   if (response.asks_for_login && request["x-requested-with"] != "warren")
     header.set(http::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
-  if (response.login_token)
-    header.set(http::field::set_cookie, cookie_header(*response.login_token, request, settings));
+  // A user who has lost its tags is refused, and must still be able to log out.
+  const bool logs_out = request.method() == http::verb::delete_ && request.target().ends_with("/api/web-login");
+  if (response.login_token || logs_out)
+    header.set(http::field::set_cookie, cookie_header(response.login_token.value_or(""), request, settings));
   if (!response.allow.empty()) header.set(http::field::allow, response.allow);
   if (!response.location.empty()) header.set(http::field::location, response.location);
   if (!response.unanswered.empty()) header.set("x-unanswered-nodes", response.unanswered);

@@ -35,7 +35,7 @@ export function path(...names) {
  * @param {string} method @param {string} target @param {BodyInit} [body] JSON @param {Fields} [more] headers
  */
 export async function request(method, target, body, more) {
-  const headers = { "content-type": "application/json", "x-requested-with": "warren", ...more };
+  const headers = { "content-type": "application/json", "x-requested-with": "warren", "x-warren-login": "cookie", ...more };
   const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body })
     .catch(() => Promise.reject(new Error("The node does not respond.")));
   response.headers.get("x-unanswered-nodes")?.split(", ").forEach((node) => unanswered.add(node));

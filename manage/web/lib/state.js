@@ -48,8 +48,10 @@ export const inVhost = (list) => (state.vhost ? path(list, state.vhost) : list);
 export const reasonOf = (error) => (error instanceof Error ? error.message : String(error));
 
 export async function loadLogin() {
-  /** @type {[Login, Named[]]} */ const [login, vhosts] = await Promise.all([get("web-login"), get("vhosts", { columns: "name" })]);
-  Object.assign(state, { login, vhosts: vhosts.map((vhost) => vhost.name) });
+  // A node lists no vhosts while its broker is stopped, but it still has advice and a log.
+  /** @type {[Login, Named[] | null]} */
+  const [login, vhosts] = await Promise.all([get("web-login"), get("vhosts", { columns: "name" }).catch(() => null)]);
+  Object.assign(state, { login, vhosts: vhosts?.map((vhost) => vhost.name) ?? login.permissions.map((one) => one.vhost) });
   if (!state.vhosts.includes(state.vhost)) state.vhost = "";
 }
 

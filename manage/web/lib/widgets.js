@@ -3,11 +3,19 @@ import m from "mithril";
 import { address } from "./address.js";
 import { text } from "./format.js";
 
+// Clients choose names and headers. Beyond these limits they are one text, so that they cannot fill a page with elements.
+const WORDS_LENGTH_MAX = 300;
+const PAIRS_LENGTH_MAX = 4000;
+
 /**
  * A line may break after a separator, and elsewhere only if a word is longer than the line.
  * @param {unknown} value
  */
-export const name = (value) => m("bdi", (text(value).match(/[^._/:@]+[._/:@]*|[._/:@]+/g) ?? []).map((word, i) => [i > 0 && m("wbr"), word]));
+export function name(value) {
+  const shown = text(value);
+  const words = shown.length > WORDS_LENGTH_MAX ? [shown] : shown.match(/[^._/:@]+[._/:@]*|[._/:@]+/g) ?? [];
+  return m("bdi", words.map((word, i) => [i > 0 && m("wbr"), word]));
+}
 
 /**
  * Content that may be wider than the page. It takes the focus, so that keys can scroll it.
@@ -59,6 +67,7 @@ export function pairs(values) {
   /** @param {unknown} value */
   const show = (value) => (value instanceof Object && !Array.isArray(value) ? pairs({ ...value }) : name(value));
   const entries = Object.entries(values ?? {});
+  if (text(values).length > PAIRS_LENGTH_MAX) return name(values);
   return entries.length > 0 && m("ul.pairs", entries.map(([key, value]) => m("li", m("span.muted", name(key), ": "), show(value))));
 }
 

@@ -6,6 +6,7 @@ import { table } from "../lib/table.js";
 import { badge, facts, name, pairs } from "../lib/widgets.js";
 
 export const SHOWN_BYTES = 16384;
+const DEATHS_MAX = 30; // a longer list stays among the headers
 const LINE_BYTES = 16;
 
 /** @param {string} base64 */
@@ -56,16 +57,16 @@ const DEATH_COLUMNS = [
   { title: "Queue", cell: (death) => name(death.queue) },
   { title: "Reason", cell: (death) => name(death.reason) },
   { title: "Count", numeric: true, cell: (death) => name(death.count) },
-  { title: "Time", cell: (death) => localTime(death.time) },
+  { title: "Time", numeric: true, cell: (death) => localTime(death.time) },
   { title: "Exchange", cell: (death) => name(death.exchange || "amq.default") },
-  { title: "Routing keys", cell: (death) => [death["routing-keys"]].flat().map((key) => m("div", name(key))) },
+  { title: "Routing keys", cell: (death) => name([death["routing-keys"]].flat().map(text).join(", ")) },
   { title: "Other", cell: ({ queue, reason, count, time, exchange, "routing-keys": keys, ...other }) => pairs(other) },
 ];
 
 /** @param {Message} message */
 export function messageView(message) {
   const { "x-death": deaths, ...headers } = message.properties.headers ?? {};
-  const hasDeaths = Array.isArray(deaths) && deaths.every((death) => death instanceof Object);
+  const hasDeaths = Array.isArray(deaths) && deaths.length <= DEATHS_MAX && deaths.every((death) => death instanceof Object);
   return m("details.message",
     m("summary", message.offset !== undefined && badge(`offset ${message.offset}`),
       badge(message.routing_key || "no key"), message.redelivered && badge("redelivered", "warning"),

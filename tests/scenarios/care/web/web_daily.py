@@ -73,7 +73,7 @@ def an_operator_moves_queues_and_drains_a_node(cluster):
 
 def a_login_and_the_view_outlast_a_reload(cluster):
     """the cookie, a second tab, the identity, vhost, filter, order, columns, Back, the pause, and the end of a login"""
-    a, b, _ = operated(cluster)
+    a, b, _ = operated(cluster, settings="management.cors.allow_origins.1 = *")
     api = Api(a)
     a.ctl("set_cluster_name", "production")
     api.put("vhosts/shop")
@@ -85,6 +85,8 @@ def a_login_and_the_view_outlast_a_reload(cluster):
     same((cookie["httpOnly"], cookie["sameSite"], cookie["session"]), (True, "Strict", False))
     same(browser.script("return sessionStorage.length + localStorage.length + document.cookie.length"), 0, "what scripts can read")
     Api(b, None).send("GET", "overview", status=401, Cookie=f"{cookie['name']}={cookie['value']}")  # as another site would send it
+    asking = {"Origin": "http://127.0.0.1:8080", "Access_Control_Request_Headers": "content-type,x-warren-login"}
+    same(Api(b, None).send("OPTIONS", "overview", status=200, **asking).headers["Access-Control-Allow-Headers"], None)
     browser.choose("Virtual host", "shop")
     browser.open("Queues")
     browser.press("/q")
@@ -120,9 +122,14 @@ def a_login_and_the_view_outlast_a_reload(cluster):
     browser.see("Your login has ended.")
     browser.submit("Log in", username="guest", password="other")
     await_texts(browser, "td a", ["q4", "q2", "q1"])
+    a.ctl("set_user_tags", "guest")
     browser.click("Log out")
     browser.see("Username")
     same(browser.driver.execute_cdp_cmd("Network.getAllCookies", {})["cookies"], [])
+    a.ctl("set_user_tags", "guest", "administrator")
+    b.ctl("stop_app")
+    browser.submit("Log in", username="guest", password="other")
+    browser.see("Cluster production")
     browser.check_console()
 
 
@@ -206,13 +213,15 @@ def messages_and_rates_are_readable(cluster):
     api.publish("work", f'{{"id":{LONG},"price":1.10,"tags":[]}}', expiration="0", headers={"serial": LONG - 1})
     wait_for(lambda: depth(a, "dead") == 1)
     api.publish("dead", base64.b64encode(b"\xff\x00Hi").decode(), "base64")
+    api.publish("dead", headers={"x-death": [{}] * 9000, "words": "a." * 9000})
     api.publish("work", "12345")
     c.connect().channel().consume("work", consumer_tag="slow-worker")
     browser = Browser(a).log_in()
     browser.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": "Asia/Kolkata"})
     browser.open("Queues", "dead")
     browser.submit("Browse")
-    browser.see("2 shown")
+    browser.see("3 shown")
+    assert browser.script("return document.querySelectorAll('main *').length") < 1000, "long headers have become elements"
     browser.script("document.querySelectorAll('.message').forEach((one) => (one.open = true))")
     browser.see(f'{{\n  "id": {LONG},\n  "price": 1.10,\n  "tags": []\n}}', f"serial: {LONG - 1}", "ff 00 48 69")
     died_s = api.post("queues/%2F/dead/browse", {}).json["messages"][0]["properties"]["headers"]["x-death"][0]["time"]
