@@ -107,10 +107,10 @@ def row_44_invalid_locator_policy(cluster):
     """a policy with an unknown locator or another invalid setting is refused"""
     (a,) = cluster.standalone("a")
     for definition, output in (
-        ('{"queue-master-locator":"bogus"}', '<<"bogus">> invalid queue-master-locator value'),
-        ('{"foo":1}', '[{<<"foo">>,1}] are not recognised policy settings'),
+        ('{"queue-master-locator":"bogus"}', '"bogus" invalid queue-master-locator value'),
+        ('{"foo":1}', '{"foo": 1} are not recognised policy settings'),
         ('{"max-length":-1}', "-1 is not a valid maximum length"),
-        ('{"ha-mode":"bogus"}', '<<"bogus">> is not a valid ha-mode value'),
+        ('{"ha-mode":"bogus"}', '"bogus" is not a valid ha-mode value'),
     ):
         a.ctl("set_policy", "p", ".*", definition, exit_code=69, output=f"Error:\nValidation failed\n\n{output}")
     a.ctl("set_policy", "p", ".*", "{", exit_code=69, output="JSON decoding error")

@@ -179,7 +179,7 @@ TEST_CASE("sync_queue waits until every mirror is in sync") {
   node.responses = {Response(AdminResult(AdminError{"not_mirrored", 69, "not_mirrored", {}}))};
   const ToolOutput refused = run_line(node, "sync_queue q");
   CHECK(refused.code == 69);
-  CHECK(refused.err == "Error:\nnot_mirrored\n");
+  CHECK(refused.err == "Error:\nthe queue is not mirrored (not_mirrored)\n");
   node.responses = {begun};
   for (int i = 0; i < 30; ++i) node.responses.push_back(state(0, true));
   CHECK(run_line(node, "sync_queue q -t 3").code == 75);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <cctype>
 #include <vector>
 
@@ -33,6 +34,18 @@ std::string alarms_of_node(const manage::JsonMap& status, std::string_view node)
     if (const manage::JsonMap* map = alarm.if_object(); map != nullptr && manage::text_of(*map, "node") == node)
       resources.push_back(erlang_atom(manage::text_of(*map, "resource")));
   return term_pair(node, term_list(resources));
+}
+
+// Turns <<"a">> into "a", and [{<<"a">>,1},{<<"b">>,2}] into {"a": 1, "b": 2}.
+std::string with_json_values(std::string text) {
+  if (text.find("[{<<\"") != std::string::npos) {
+    constexpr std::pair<const char*, const char*> kOfPairs[] = {
+        {"[{<<", "{<<"}, {">>,", ">>: "}, {"},{<<", ", <<"}, {"}]", "}"}};
+    for (const auto& [term, json] : kOfPairs) boost::algorithm::replace_all(text, term, json);
+  }
+  boost::algorithm::replace_all(text, "<<\"", "\"");
+  boost::algorithm::replace_all(text, "\">>", "\"");
+  return text;
 }
 
 }  // namespace
@@ -85,6 +98,9 @@ std::string erlang_cluster_status(const manage::JsonMap& status) {
 }
 
 std::string without_error_term(std::string_view message) {
+  if (message == "not_found") return "the object does not exist (not_found)";
+  if (message == "not_mirrored") return "the queue is not mirrored (not_mirrored)";
+  if (message.find("<<\"") != std::string_view::npos) return with_json_values(std::string(message));
   const std::size_t begin = message.find("{:");
   const std::size_t tag_end = message.find(", '", begin);
   if (tag_end == std::string_view::npos || !message.ends_with("'}") || tag_end + 5 > message.size())

@@ -16,7 +16,8 @@ std::string erlang_atoms(const manage::JsonList& names);
 std::string erlang_term(const manage::JsonValue& value);
 // The result of cluster_status in the shape that RabbitMQ has kept for scripts since 3.7.
 std::string erlang_cluster_status(const manage::JsonMap& status);
-// Turns an error of RabbitMQ such as "{:not_clustered, 'Text.'}" into "Text. (not_clustered)". Other texts stay.
+// Turns an error of RabbitMQ such as "{:not_clustered, 'Text.'}" into "Text. (not_clustered)", a bare atom into
+// a sentence, and binaries into JSON strings. Other texts stay.
 std::string without_error_term(std::string_view message);
 
 }  // namespace warren::ctl
