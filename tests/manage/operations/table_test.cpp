@@ -64,7 +64,8 @@ TEST_CASE("no route hides another one, and a path that changes something names o
     CHECK(api_request(route.method, route.path).route == &route);
     // RabbitMQ's path names the node of a link, which its id implies here.
     if (route.method == "GET" || route.operation->name == "restart_federation_link") continue;
-    for (const std::string_view name : placeholders_in(route.path)) CHECK(has_parameter(*route.operation, name));
+    for (const std::string_view name : placeholders_in(route.path))
+      CHECK(((route.runs_on_node && name == "node") || has_parameter(*route.operation, name)));
   }
 }
 
