@@ -9,7 +9,7 @@
 namespace warren {
 
 struct MutantDefinition {
-  std::string_view group;  // tests/sim/find_mutants.sh selects simulator and mix by it
+  std::string_view group;  // tests/sim/seeds.py selects simulator and mix by it
   std::string_view name;
   std::string_view description;
 };

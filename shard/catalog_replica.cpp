@@ -267,6 +267,11 @@ CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, Contro
                                        std::vector<broker::SessionMessage>& replies) {
   CatalogActions actions;
   cluster::Controller& controller = host.controller();
+  if (proposal.is_barrier) {
+    host.replies().hold(catalog_.revision(), {proposal.from, broker::ProposalReply{proposal.channel, {}, false}});
+    host.replies().release(replies);
+    return actions;
+  }
   if (!is_serving() || !controller.may_skip_log(proposal.command)) {
     controller.propose(std::move(proposal), now);
     return actions;

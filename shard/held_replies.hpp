@@ -34,7 +34,11 @@ class HeldReplies {
   void release(std::vector<broker::SessionMessage>& messages) {
     if (held_.empty()) return;
     const Revision everywhere = applied_everywhere();
-    while (!held_.empty() && held_.front().revision <= everywhere) messages.push_back(held_.pop_front().message);
+    while (!held_.empty() && held_.front().revision <= everywhere) {
+      messages.push_back(held_.pop_front().message);
+      if (auto* reply = std::get_if<broker::ProposalReply>(&messages.back().content))
+        reply->shared_revision = everywhere;
+    }
   }
 
  private:

@@ -78,6 +78,7 @@ struct SessionContext {
   std::vector<HistoryMessage>& history;
   LogLines& log;
   ShardIndex shards = 1;                           // between which sessions may move
+  std::optional<Revision> shared_revision = {};    // known to be on every shard; none: the node has one shard
   ConnectionCounts* connections = nullptr;         // null: connections are not counted
   LoginThrottle* logins = nullptr;                 // null: failed logins are not limited
   WorkBudget work = {};                            // of this step; when it is spent, sessions with more work take turns

@@ -283,6 +283,7 @@ void Session::deliver(SessionMessage& message, SessionContext& context) {
     return;
   }
   if (auto* result = std::get_if<ProposalReply>(&message.content)) {
+    if (context.shared_revision) context.shared_revision = result->shared_revision;
     if (state_ == State::deleting_queues && result->channel == ChannelRef{}) return send_close_ok(context);
     Channel* channel = channels_.find_open(result->channel);
     if (channel == nullptr || channel->awaiting != ChannelWait::catalog_reply) return;

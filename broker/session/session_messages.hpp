@@ -26,14 +26,16 @@ struct CatalogProposal {
   SessionRef from;
   ChannelRef channel;
   Command command;
-  std::string user = {};  // user who requested the change; empty: the broker itself
+  std::string user = {};    // user who requested the change; empty: the broker itself
+  bool is_barrier = false;  // `command` is ignored; the reply says that all shards have what the sender has seen
 };
 
 // The controller's reply. The receiver's catalog already has the change.
 struct ProposalReply {
   ChannelRef channel;
   std::optional<ClientError> error;
-  bool changed = false;  // false without refusal: no change was necessary
+  bool changed = false;           // false without refusal: no change was necessary
+  Revision shared_revision = {};  // every shard of the node has applied it
 };
 
 // A message for the direct reply-to consumer of a channel.

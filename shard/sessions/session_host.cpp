@@ -41,6 +41,7 @@ SessionHost::SessionHost(const ShardSettings& settings, const broker::Catalog& c
                pending.history,
                pending.log} {
   context_.shards = settings.has_shard_affinity ? settings.shards : 1;
+  if (settings.shards > 1) context_.shared_revision = Revision{};
   context_.connections = &connections_;
   context_.logins = &logins_;
 }

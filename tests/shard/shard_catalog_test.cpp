@@ -6,6 +6,7 @@
 #include "broker/catalog/codec/command_codec.hpp"
 #include "tests/broker/session/surroundings.hpp"
 #include "tests/shard/disk_node.hpp"
+#include "tests/shard/shard_group.hpp"
 
 namespace warren::shard_catalog_test {
 
@@ -129,6 +130,40 @@ TEST_CASE("a transient definition waits only for earlier durable ones") {
   node.hold_syncs(false);
   CHECK(node.take_output(client) == "exchange.declare-ok");
   CHECK(node.take_output(other) == "queue.declare-ok");
+}
+
+TEST_CASE("a definition that another client has just made is confirmed only when every shard has it") {
+  const char* const kMethods[][3] = {
+      {"queue.declare queue='new'", "", "queue.declare-ok"},
+      {"queue.declare queue='new'", " passive=1", "queue.declare-ok"},
+      {"exchange.declare exchange='x' type='fanout'", "", "exchange.declare-ok"},
+      {"exchange.declare exchange='x' type='fanout'", " passive=1", "exchange.declare-ok"},
+      {"queue.bind queue='q' exchange='amq.direct' routing-key='new'", "", "queue.bind-ok"},
+      {"queue.unbind queue='q' exchange='amq.direct' routing-key='old'", "", "queue.unbind-ok"},
+      {"queue.delete queue='q'", "", "queue.delete-ok"}};
+  for (const auto& row : kMethods) {
+    const std::string method = row[0], repeated = method + row[1], reply = row[2];
+    CAPTURE(repeated);
+    ShardGroup node(2);
+    const SessionId first = node.connect(0), second = node.connect(0);
+    node.send(first, "queue.declare queue='q'");
+    node.send(first, "queue.bind queue='q' exchange='amq.direct' routing-key='old'");
+    node.hold_batches();
+    node.send(first, method);
+    node.send(second, repeated);
+    CHECK(node.take_output(second) == "");
+    node.release();
+    CHECK(node.take_output(second) == reply);
+  }
+}
+
+TEST_CASE("a shard that knows that all have its catalog confirms an existing definition by itself") {
+  ShardGroup node(2);
+  const SessionId client = node.connect(1);
+  node.send(client, "exchange.declare exchange='x' type='fanout'");
+  node.hold_batches();
+  node.send(client, "exchange.declare exchange='x' type='fanout'");
+  CHECK(node.take_output(client) == "exchange.declare-ok exchange.declare-ok");
 }
 
 TEST_CASE("a forced recovery gives its own epochs and queue ids, on every shard and after a restart") {

@@ -35,6 +35,16 @@ struct MethodContext {
     channel.awaiting = ChannelWait::catalog_reply;
   }
 
+  // For a method that finds its result in the catalog, which other shards may not have yet (decision 8). True: the
+  // channel waits for ProposalReply.
+  bool awaits_other_shards() {
+    if (channel.catalog_reply != ProposalOutcome::none) return false;
+    if (!step.shared_revision || *step.shared_revision == step.catalog.revision()) return false;
+    step.proposals.push_back({.from = session.self, .channel = channel.ref, .command = {}, .is_barrier = true});
+    channel.awaiting = ChannelWait::catalog_reply;
+    return true;
+  }
+
   // Sends a request to a queue and makes the channel wait for the reply.
   void request(const PendingRequest& pending, QueueCommand command) {
     send(pending.queue, std::move(command));

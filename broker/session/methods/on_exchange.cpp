@@ -68,7 +68,7 @@ MethodError on(MethodContext& ctx, const amqp::ExchangeDeclare& method) {
     if (MethodError failure = check_exchange_equivalence(existing->definition, wanted, session.vhost_name))
       return failure;
   }
-  if (!method.nowait) ctx.reply(amqp::ExchangeDeclareOk{});
+  if (!ctx.awaits_other_shards() && !method.nowait) ctx.reply(amqp::ExchangeDeclareOk{});
   return {};
 }
 

@@ -145,7 +145,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
     if (!queue && lacks_owner(ctx, ctx.step.catalog.find_queue(session.vhost, clean)))
       return reply_declared(ctx, method, clean, 0, 0), MethodError();
     if (!queue) return queue.error();
-    inspect(ctx, method, **queue);
+    if (!ctx.awaits_other_shards()) inspect(ctx, method, **queue);
     return {};
   }
   Result<std::string, ClientError> name = name_to_declare(ctx, method);
@@ -167,6 +167,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   if (MethodError failure = check_equivalence(*existing, wanted, session.vhost_name,
                                               ctx.step.settings.queue_defaults.relaxes_redeclaration))
     return failure;
+  if (ctx.awaits_other_shards()) return {};
   if (ctx.channel.catalog_reply == ProposalOutcome::changed || lacks_owner(ctx, existing))
     reply_declared(ctx, method, *name, 0, 0);
   else
@@ -234,7 +235,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueBind& method) {
   // An existing binding changes nothing in the catalog, so it needs no proposal.
   if (ctx.step.catalog.find_binding(*binding) == nullptr)
     ctx.propose(std::move(*binding));
-  else if (!method.nowait)
+  else if (!ctx.awaits_other_shards() && !method.nowait)
     ctx.reply(amqp::QueueBindOk{});
   return {};
 }
@@ -253,10 +254,10 @@ MethodError on(MethodContext& ctx, const amqp::QueueUnbind& method) {
   if (ctx.step.catalog.find_binding(*binding) != nullptr)
     if (Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, binding->destination); !queue)
       return queue.error();
-  if (ctx.step.catalog.find_binding(*binding) == nullptr)
-    ctx.reply(amqp::QueueUnbindOk{});
-  else
+  if (ctx.step.catalog.find_binding(*binding) != nullptr)
     ctx.propose(Unbind{std::move(*binding)});
+  else if (!ctx.awaits_other_shards())
+    ctx.reply(amqp::QueueUnbindOk{});
   return {};
 }
 
@@ -295,7 +296,8 @@ MethodError on(MethodContext& ctx, const amqp::QueueDelete& method) {
     if (MethodError failure = check_queue_permission(ctx, Permission::configure, *name)) return failure;
   const QueueDefinition* existing = ctx.step.catalog.find_queue(ctx.session.vhost, *name);
   if (existing == nullptr) {
-    if (!method.nowait) ctx.reply(amqp::QueueDeleteOk{});
+    channel.deleted_message_count = 0;
+    if (!ctx.awaits_other_shards() && !method.nowait) ctx.reply(amqp::QueueDeleteOk{});
     return {};
   }
   if (lacks_owner(ctx, existing) && !method.if_unused && !method.if_empty) {
