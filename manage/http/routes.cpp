@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "manage/http/access.hpp"
+#include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/listings/count_cells.hpp"
@@ -165,8 +166,12 @@ AdminResult add_counts(const ShardQuery& query, Rows rows, JsonList objects) {
   return JsonValue(std::move(counted));
 }
 
-bool has_object_counts(std::string_view operation) {
-  return operation == "list_vhosts" || operation == "list_exchanges";
+// The counters of a vhost visit all its queues, which a list of names can do without.
+bool needs_object_counts(const ApiRequest& request) {
+  const std::string_view operation = request.route->operation->name;
+  const bool wants_only_names =
+      request.path.empty() && parameter(request.query, "columns") == "name" && !request.query.contains("sort");
+  return (operation == "list_vhosts" || operation == "list_exchanges") && !wants_only_names;
 }
 
 // Lists vhosts or exchanges with the counters of all shards. Every shard counts what its own clients do.
@@ -287,7 +292,7 @@ RequestStep first_step(const ApiRequest& request, const AdminContext& context) {
   Result<JsonMap, AdminError> arguments = arguments_of(request);
   if (!arguments) return AdminResult(std::move(arguments.error()));
   add_listing_arguments(request, *arguments);
-  if (has_object_counts(route.operation->name))
+  if (needs_object_counts(request))
     return object_counts_step({std::string(route.operation->name), std::move(*arguments)}, request.path, *samples);
   RequestStep step = first_step(*route.operation, std::move(*arguments), context);
   if (auto* rows = std::get_if<ShardQueryStep>(&step)) rows->query.samples = *samples;

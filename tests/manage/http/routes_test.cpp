@@ -53,6 +53,16 @@ TEST_CASE("a response names the nodes that did not answer: in a header, and for 
   CHECK(to_json(decode_result(command.body)->error().details) == R"({"nodes":["b@h"],"rows":[]})");
 }
 
+TEST_CASE("the names of vhosts are listed without asking the shards for counters") {
+  const AdminFixture fixture;
+  const auto asks_shards = [&](const char* target) {
+    return std::holds_alternative<ShardQueryStep>(first_step(api_request("GET", target), admin_context(fixture)));
+  };
+  CHECK_FALSE(asks_shards("/api/vhosts?columns=name"));
+  CHECK(asks_shards("/api/vhosts?columns=name&sort=messages"));
+  CHECK(asks_shards("/api/vhosts?columns=name,messages"));
+}
+
 TEST_CASE("the counters of an exchange are added up over all shards, and others have counters of 0") {
   const AdminFixture fixture;
   const RequestStep step = first_step(api_request("GET", "/api/exchanges"), admin_context(fixture));
