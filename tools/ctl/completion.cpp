@@ -9,14 +9,19 @@ namespace {
 constexpr std::string_view kBashScript =
     R"script(# Completion for warrenctl and the names of RabbitMQ's tools. Load it with: source <(warrenctl completion bash)
 _warrenctl() {
-  local line=${COMP_LINE:0:COMP_POINT} kept word
+  local line=${COMP_LINE:0:COMP_POINT} kept word is_quoted=
+  [[ ${line%"$2"} == *[[:space:]][\'\"] ]] && is_quoted=1
   # bash replaces only what follows a character such as @ or : in the last word.
   kept=${line##*[[:space:]]}
   if [[ $kept == *"$2" ]]; then kept=${kept%"$2"}; else kept=; fi
   COMPREPLY=()
   while IFS= read -r word; do
-    printf -v word %q "$word"
-    COMPREPLY+=("${word#"$kept"}")
+    if [[ $is_quoted ]]; then
+      [[ $word == *[\'\"\`\\\$\!]* ]] || COMPREPLY+=("$word")
+    else
+      printf -v word %q "$word"
+      COMPREPLY+=("${word#"$kept"}")
+    fi
   done < <(printf %s "$line" | "$1" autocomplete --line 2>/dev/null)
 }
 complete -o default -F _warrenctl warrenctl rabbitmqctl rabbitmq-{diagnostics,plugins,queues,streams,upgrade}

@@ -40,6 +40,11 @@ TEST_CASE("bash completes a word also after its @, and evaluates no name") {
         "odd\\ \\$\\(touch\\ /tmp/never\\)\\ name|");
 }
 
+TEST_CASE("within quotes bash inserts a name as it is, unless the shell would evaluate it") {
+  CHECK(complete("warrenctl purge_queue \"my q", "my q", "my queue") == "my queue|");
+  CHECK(complete("warrenctl purge_queue \"od", "od", "odd $(touch /tmp/never) name") == "|");
+}
+
 TEST_CASE("bash, zsh and fish have a script") {
   for (const char* shell : {"bash", "zsh", "fish"})
     CHECK(completion_script(shell).find("autocomplete --line") != std::string_view::npos);
