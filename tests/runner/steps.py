@@ -14,7 +14,6 @@ LANES = {
 SCENARIO_JOBS = 4
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
-LONG_PROGRAMS = [f"tests/{name}-tests" for name in ("broker", "cluster", "shard")]  # have the tests of the suite "long"
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
 # Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
 SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30, "registry": 30}
@@ -51,24 +50,22 @@ def first_fresh_seed():
 
 def basic(avoids_repeats):
     """One build without sanitizers, which tools/run shares. `avoids_repeats`: less of what continuous() runs in another form."""
-    programs = LONG_PROGRAMS if avoids_repeats else UNIT_PROGRAMS
-    corpus = [
-        build("build-corpus", "release", "fuzz-replays"),
-        Step("corpus", "tests/fuzz/replay.sh build/release", "compute", ("build-corpus",)),
+    repeated = [
+        build("build-units", "release", " ".join([*UNIT_PROGRAMS, "fuzz-replays"])),
+        units("units", "release", "build-units"),
+        Step("corpus", "tests/fuzz/replay.sh build/release", "compute", ("build-units",)),
     ]
     return [
         Step("install", "tools/install clang-format-14 node-typescript python3-pika procps iproute2 openssl", "install"),
         build("build", "release", "warren warrenctl"),
         build("build-simulators", "release", f"{SIMULATORS} tests/bench/bench-stages"),
-        build("build-units", "release", " ".join(programs)),
         scenarios("mirror"),
         scenarios("cluster"),
         live("conformance", "tests/conformance/run.py --shards 3"),
         live("pika", "tests/clients/run.py --no-install --only '^pika$'"),
         seeds("seeds", "release", "build-simulators", share=1 if avoids_repeats else 2, options="--chosen"),
-        units("units", "release", "build-units", programs),
         Step("check", "tools/check", "compute", ("install",)),
-        *([] if avoids_repeats else corpus),
+        *([] if avoids_repeats else repeated),
         Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-simulators",), tests=1),
     ]
 
@@ -82,7 +79,7 @@ def continuous():
         Step("install-care", "tests/scenarios/care/install.sh", "install"),
         Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
         build("build-tools", "release", "warren-perf logdump"),
-        Step("build-asan", f"tools/build asan {SIMULATORS} fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
+        Step("build-asan", f"tools/build asan fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
         live("clients", "tests/clients/run.py --no-install --only '^(?!pika$)'", clients),
         scenarios("partitions", clients, operators),
         scenarios("registry", "install-registry"),
@@ -101,7 +98,6 @@ def continuous():
         seeds("fresh-seeds", "release", "build-simulators", first=first_fresh_seed()),
         # A few long random runs would take most of the time.
         units("units-asan", "asan", "build-asan", only="--test-suite-exclude=long"),
-        seeds("seeds-asan", "asan", "build-asan", share=0.05),
         Step("corpus-asan", "tests/fuzz/replay.sh build/asan", "compute", ("build-asan",)),
     ]
 
@@ -111,10 +107,12 @@ def remaining():
     return [
         Step("install-rabbitmq", "tests/differential/install.sh", "install"),
         build("build-mutants", "mutants", SIMULATORS),
+        Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", ("install",), 3600),
         Step("build-baseline", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
+        seeds("seeds-asan", "asan", "build-simulators-asan", share=0.05),
         units("long-units-asan", "asan", "build-asan", only="--test-suite=long"),
         units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),
         # The sanitizer never frees its own memory, so a memory alarm would not end.
