@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/out_of_line.hpp"
 #include "base/result.hpp"
 #include "registry/commands.hpp"
 
@@ -116,9 +117,10 @@ struct Token {
 // Checks only the credentials.
 struct CheckLogin {};
 
-using Call = std::variant<Register, Deregister, SetOverride, SetService, DeleteService, SetValue, RemoveValue, Beat,
-                          GetInstances, Subscribe, ListServices, GetValue, Listen, SearchValues, GetHistory, RollBack,
-                          ListNamespaces, IssueToken, CheckLogin>;
+using CallVariant = std::variant<Register, Deregister, SetOverride, SetService, DeleteService, SetValue, RemoveValue,
+                                 Beat, GetInstances, Subscribe, ListServices, GetValue, Listen, SearchValues,
+                                 GetHistory, RollBack, ListNamespaces, IssueToken, CheckLogin>;
+using Call = OutOfLine<CallVariant>;
 using Answer = std::variant<std::monostate, BeatAnswer, ListPtr, Page<ServiceSummary>, ValuePtr, StaleValues,
                             Page<ValuePtr>, Page<HistoryPtr>, Page<Namespace>, Token>;
 using Outcome = Result<Answer, Error>;
@@ -178,3 +180,5 @@ using Input = std::variant<Request, ClientGone, ProbeResult>;
 using Output = std::variant<Response, ListPush, ValuePush, Evict, Probe>;
 
 }  // namespace warren::registry
+
+extern template struct warren::OutOfLine<warren::registry::CallVariant>;

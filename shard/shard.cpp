@@ -239,3 +239,5 @@ Instant Shard::deadline() const {
 }
 
 }  // namespace warren::shard
+
+template struct warren::OutOfLine<warren::shard::ShardInputVariant>;

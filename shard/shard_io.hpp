@@ -12,6 +12,7 @@
 
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
+#include "base/out_of_line.hpp"
 #include "base/record_tags.hpp"
 #include "base/time.hpp"
 #include "broker/session/output.hpp"
@@ -194,11 +195,13 @@ struct RegistryInputs {
 };
 
 // StoreJobDone and ChunkReply respond to effects of this step or an earlier one (storage/store_jobs.hpp).
-using ShardInput = std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected,
-                                PasswordChecked, SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable,
-                                WalSegmentStarted, WalHealth, StoreJobDone, ChunkReply, ControlReceived,
-                                PeerBatchReceived, PeerReset, PeerEnded, PeerConnected, RpcReceived, AdminProposal,
-                                SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery, RegistryInputs>;
+using ShardInputVariant =
+    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, PasswordChecked,
+                 SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth,
+                 StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected,
+                 RpcReceived, AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery,
+                 RegistryInputs>;
+using ShardInput = OutOfLine<ShardInputVariant>;
 
 // ---- effects ----
 
@@ -312,3 +315,5 @@ struct ShardEffects {
 };
 
 }  // namespace warren::shard
+
+extern template struct warren::OutOfLine<warren::shard::ShardInputVariant>;

@@ -122,3 +122,6 @@ NodeDefinition* Catalog::node_record(NodeId id) const {
 }
 
 }  // namespace warren::broker
+
+template struct warren::OutOfLine<warren::broker::ChangeVariant>;
+template struct warren::OutOfLine<warren::broker::CommandVariant>;

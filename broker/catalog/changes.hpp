@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/out_of_line.hpp"
 #include "broker/catalog/definitions.hpp"
 
 namespace warren::broker {
@@ -165,13 +166,14 @@ struct GenerationJoined {
   NodeId node;
 };
 
-using Change =
+using ChangeVariant =
     std::variant<QueueCreated, QueueDeleted, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted,
                  VhostCreated, VhostDeleted, UserChanged, UserDeleted, PermissionSet, PermissionCleared, NodeAdded,
                  NodeWentUp, NodeWentDown, NodeEnded, GenerationJoined, NodeRemoved, NodeDraining, ClusterNameChanged,
                  TopicPermissionSet, TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged,
                  MirrorsChanged, VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared,
                  ReassignmentChanged, NodeLeaving, PartitionsChanged>;
+using Change = OutOfLine<ChangeVariant>;
 
 // Changes in the order in which they happened. A command without effect has no changes.
 struct CatalogChanges {
@@ -179,3 +181,5 @@ struct CatalogChanges {
 };
 
 }  // namespace warren::broker
+
+extern template struct warren::OutOfLine<warren::broker::ChangeVariant>;

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/out_of_line.hpp"
 #include "broker/catalog/changes.hpp"
 #include "broker/catalog/definitions.hpp"
 #include "broker/client_error.hpp"
@@ -297,12 +298,15 @@ struct ConvertQueue {
   QueueType type = QueueType::classic;
 };
 
-using Command =
+using CommandVariant =
     std::variant<AddVhost, DeleteVhost, PutUser, DeleteUser, SetPermission, DeclareExchange, DeleteExchange,
                  DeclareQueue, DeleteQueue, DeleteExclusiveQueues, Bind, Unbind, ClearPermission, SetUserTags,
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
                  MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue, SetProgress>;
+using Command = OutOfLine<CommandVariant>;
 
 }  // namespace warren::broker
+
+extern template struct warren::OutOfLine<warren::broker::CommandVariant>;

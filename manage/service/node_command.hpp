@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/out_of_line.hpp"
 #include "base/secret.hpp"
 #include "broker/catalog/commands.hpp"
 #include "broker/client_error.hpp"
@@ -105,10 +106,12 @@ using ProcessCommand = std::variant<RotateLogs, SetLogLevel, AcceptClients, Rele
 struct GetClusterStatus {};
 struct GetProcessStatus {};
 
-using NodeCommand = std::variant<ChangeCatalog, cluster::JoinCluster, cluster::Reset, cluster::ForgetNode,
-                                 cluster::ChangeNodeType, cluster::StartApp, cluster::StopApp, StopProcess, ForceBoot,
-                                 SetMaintenance, SetSetting, GetClusterStatus, GetProcessStatus, ImportDefinitions,
-                                 ImportFile, ProcessCommand, WriteBackup, CheckPassword, ChangeCatalogTogether>;
+using NodeCommandVariant =
+    std::variant<ChangeCatalog, cluster::JoinCluster, cluster::Reset, cluster::ForgetNode, cluster::ChangeNodeType,
+                 cluster::StartApp, cluster::StopApp, StopProcess, ForceBoot, SetMaintenance, SetSetting,
+                 GetClusterStatus, GetProcessStatus, ImportDefinitions, ImportFile, ProcessCommand, WriteBackup,
+                 CheckPassword, ChangeCatalogTogether>;
+using NodeCommand = OutOfLine<NodeCommandVariant>;
 
 // Whether the command changes nothing.
 inline bool is_read_only(const NodeCommand& command) {
@@ -128,3 +131,5 @@ using NodeReply =
     std::variant<Done, std::string, ClusterStatus, ProcessStatus, JsonReply, AdminError, broker::ClientError>;
 
 }  // namespace warren::manage
+
+extern template struct warren::OutOfLine<warren::manage::NodeCommandVariant>;

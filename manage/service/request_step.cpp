@@ -286,3 +286,5 @@ std::optional<AdminError> check_patterns(const JsonMap& arguments, std::initiali
 }
 
 }  // namespace warren::manage
+
+template struct warren::OutOfLine<warren::manage::NodeCommandVariant>;

@@ -207,3 +207,5 @@ Registry::Handler::Reply Registry::Handler::operator()(Listen& call) {
 }
 
 }  // namespace warren::registry
+
+template struct warren::OutOfLine<warren::registry::CallVariant>;

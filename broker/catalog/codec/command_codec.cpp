@@ -327,10 +327,10 @@ bool read(std::string_view record, Command& command) {
 // Tries the alternatives in turn. Returns false for an unknown tag.
 template <std::size_t kAlternative = 0>
 bool read(CommandTag tag, std::string_view record, Command& command) {
-  if constexpr (kAlternative == std::variant_size_v<Command>) {
+  if constexpr (kAlternative == std::variant_size_v<CommandVariant>) {
     return false;
   } else {
-    using Kind = std::variant_alternative_t<kAlternative, Command>;
+    using Kind = std::variant_alternative_t<kAlternative, CommandVariant>;
     if (tag == tag_of(Kind())) return read<Kind>(record, command);
     return read<kAlternative + 1>(tag, record, command);
   }

@@ -193,7 +193,7 @@ TEST_CASE("the encoding of every command does not change") {
     CHECK(round_trips(one.command));
     kinds.insert(one.command.index());
   }
-  CHECK_MESSAGE(kinds.size() == std::variant_size_v<Command>, "every kind has its bytes here");
+  CHECK_MESSAGE(kinds.size() == std::variant_size_v<CommandVariant>, "every kind has its bytes here");
 }
 
 TEST_CASE("a decoded command has the fields of the encoded one") {
