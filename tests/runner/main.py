@@ -18,7 +18,7 @@ def main():
     parser.add_argument("--list", action="store_true", help="print the steps with their commands, and exit")
     options = parser.parse_args()
     is_complete = options.ci or options.all
-    chosen = steps.basic(avoids_repeats=options.ci and not options.all)
+    chosen = steps.basic(has_units=options.all or not options.ci)
     chosen += steps.continuous() if is_complete or options.only else []
     chosen += steps.remaining() if options.all or options.only else []
     if options.only:
@@ -29,7 +29,7 @@ def main():
         print("\n".join(f"{step.name:24} {step.command}" for step in chosen))
         return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    print("Each step prints a line when it ends. On two cores the first build takes about 4 minutes.")
+    print("Each step prints a line when it ends. On two cores the first build takes 4 to 8 minutes.")
     total = Schedule(chosen, steps.LANES, pathlib.Path("build/test-logs"), allows_skips=not is_complete).run()
     print(f"{total.passed} passed, {total.failed} failed, {total.skipped} skipped")
     return 1 if total.failed else 0

@@ -48,25 +48,20 @@ def first_fresh_seed():
     return 1_000_000 + int(commit[:7] or "0", 16)
 
 
-def basic(avoids_repeats):
-    """One build without sanitizers, which tools/run shares. `avoids_repeats`: less of what continuous() runs in another form."""
-    repeated = [
-        build("build-units", "release", " ".join([*UNIT_PROGRAMS, "fuzz-replays"])),
-        units("units", "release", "build-units"),
-        Step("corpus", "tests/fuzz/replay.sh build/release", "compute", ("build-units",)),
-    ]
+def basic(has_units):
+    """One build without sanitizers, which tools/run shares. Without `has_units`, continuous() is left to run the unit tests."""
+    unit_steps = [build("build-units", "release", " ".join(UNIT_PROGRAMS)), units("units", "release", "build-units")]
     return [
         Step("install", "tools/install clang-format-14 node-typescript python3-pika procps iproute2 openssl", "install"),
         build("build", "release", "warren warrenctl"),
-        build("build-simulators", "release", f"{SIMULATORS} tests/bench/bench-stages"),
+        build("build-simulators", "release", SIMULATORS),
         scenarios("mirror"),
         scenarios("cluster"),
         live("conformance", "tests/conformance/run.py --shards 3"),
         live("pika", "tests/clients/run.py --no-install --only '^pika$'"),
-        seeds("seeds", "release", "build-simulators", share=1 if avoids_repeats else 2, options="--chosen"),
+        seeds("seeds", "release", "build-simulators", options="--chosen"),
         Step("check", "tools/check", "compute", ("install",)),
-        *([] if avoids_repeats else repeated),
-        Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-simulators",), tests=1),
+        *(unit_steps if has_units else []),
     ]
 
 
@@ -78,7 +73,7 @@ def continuous():
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
         Step("install-care", "tests/scenarios/care/install.sh", "install"),
         Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
-        build("build-tools", "release", "warren-perf logdump"),
+        build("build-tools", "release", "warren-perf logdump tests/bench/bench-stages"),
         Step("build-asan", f"tools/build asan fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
         live("clients", "tests/clients/run.py --no-install --only '^(?!pika$)'", clients),
         scenarios("partitions", clients, operators),
@@ -96,6 +91,7 @@ def continuous():
         live("documents", "tests/docs/run.py", clients, operators),
         scenarios("care", "install-care", "build-tools"),
         seeds("fresh-seeds", "release", "build-simulators", first=first_fresh_seed()),
+        Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-tools",), tests=1),
         # A few long random runs would take most of the time.
         units("units-asan", "asan", "build-asan", only="--test-suite-exclude=long"),
         Step("corpus-asan", "tests/fuzz/replay.sh build/asan", "compute", ("build-asan",)),

@@ -31,7 +31,7 @@ class Verdicts(unittest.TestCase):
 
 class Page(unittest.TestCase):
     def test_every_named_step_and_scenario_exists(self):
-        known = {step.name for step in steps.basic(avoids_repeats=False) + steps.continuous() + steps.remaining()}
+        known = {step.name for step in steps.basic(has_units=True) + steps.continuous() + steps.remaining()}
         tests = [test for row in ROW.findall(PAGE.read_text()) for test in TEST.findall(row[1]) if test[0] != "soak"]
         self.assertTrue(tests)
         for step, prefix in tests:
