@@ -89,7 +89,7 @@ class ChosenQueue {
 }
 
 function rebalanceButton() {
-  const rebalance = () => send("POST", "rebalance/queues", {}).then(() => "The queues are rebalanced.");
+  const rebalance = () => send("POST", "rebalance/queues", {}).then(() => "The queues are being rebalanced; the table shows their owners.");
   return hasTag("administrator") && m("p", button("Rebalance", asking("Distribute the owners of all replicated queues evenly over the nodes?", rebalance)));
 }
 
