@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "base/emulated_release.hpp"
+#include "amqp/emulated_release.hpp"
 #include "manage/local/run_directory.hpp"
 #include "tools/ctl/node/find_node.hpp"
 #include "tools/ctl/node/http_client.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "base/emulated_release.hpp"
+#include "amqp/emulated_release.hpp"
 
 #include "broker/session/connection_log.hpp"
 

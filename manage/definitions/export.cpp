@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/emulated_release.hpp"
+#include "amqp/emulated_release.hpp"
 #include "base/password.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "manage/listings/catalog_rows.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/emulated_release.hpp"
+#include "amqp/emulated_release.hpp"
 #include "manage/protocol/plugins.hpp"
 
 namespace warren::manage {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "base/emulated_release.hpp"
+#include "amqp/emulated_release.hpp"
 #include "manage/metrics/labels.hpp"
 
 namespace warren::manage {

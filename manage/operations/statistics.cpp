@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/emulated_release.hpp"
+#include "amqp/emulated_release.hpp"
 #include "broker/exchange/types.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/rates.hpp"

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "base/emulated_release.hpp"
+#include "amqp/emulated_release.hpp"
 
 namespace warren::manage {
 namespace {

@@ -15,7 +15,7 @@ MAY_INCLUDE = {
     "manage/members": {"manage/members", "manage/service", "manage/listings", "manage/protocol", "broker", "base"},
     "manage/listings": {"manage/service", "manage/listings", "manage/members", "manage/client", "manage/protocol"}
     | {"broker", "cluster", "amqp", "base"},
-    "manage/metrics": {"manage/metrics", "manage/members", "manage/listings", "manage/protocol", "broker", "cluster", "base"},
+    "manage/metrics": {"manage/metrics", "manage/members", "manage/listings", "manage/protocol", "broker", "cluster", "amqp", "base"},
     "manage/doctor": {"manage/doctor", "manage/members", "manage/service", "manage/listings", "manage/protocol"}
     | {"broker", "registry", "amqp", "base"},
     "manage/messages": {"manage/messages", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/emulated_release.hpp"
+#include "amqp/emulated_release.hpp"
 #include "base/regex.hpp"
 #include "manage/protocol/plugins.hpp"
 
