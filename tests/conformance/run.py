@@ -19,7 +19,7 @@ def arguments():
     parser.add_argument("--bin", default=str(HERE.parents[1] / "build/release/warren"), help="the broker to start")
     parser.add_argument("--shards", type=int, help="number of shards of the broker")
     parser.add_argument("--no-affinity", action="store_true", help="connections stay on their first shard")
-    parser.add_argument("--without", metavar="INSTANCE", help="skip the cases that need the settings of this instance")
+    parser.add_argument("--without", metavar="INSTANCE", help="leave out the cases that need the settings of this instance")
     parser.add_argument("--reference", type=int, metavar="PORT", help="a running RabbitMQ to test instead")
     parser.add_argument(
         "--reference-instance", action="append", default=[], metavar="NAME=PORT",
@@ -98,7 +98,7 @@ def run_chosen(run, options, chosen):
     else:
         brokers = broker.started(options.bin, options.shards, {"shard_affinity": "false"} if options.no_affinity else {})
     for case in chosen:
-        if (options.reference and case.target_only) or case.instance == options.without:
+        if options.reference and case.target_only:
             run.record(case, "skipped", "")
     remaining = [case for case in chosen if case not in run.outcomes]
     try:
@@ -112,7 +112,7 @@ def run_chosen(run, options, chosen):
 def main():
     options = arguments()
     all_cases = registry.load(HERE)
-    chosen = [case for case in all_cases if case.matches(options.only)]
+    chosen = [case for case in all_cases if case.matches(options.only) and case.instance != options.without]
     if options.list:
         for case in chosen:
             print(f"{case.where} {case.name} -- {case.sentence}")
