@@ -22,6 +22,8 @@ class CandidateSearch {
     for (const std::string& word : words) read_word(word);
   }
 
+  bool awaits_value() const { return awaits_value_ != nullptr; }
+
   std::set<std::string> find(bool is_option) {
     if (awaits_value_ != nullptr) {
       add_values(awaits_value_->value == "node" ? awaits_value_->value : awaits_value_->name);
@@ -167,13 +169,22 @@ std::string completion_candidates(std::string_view line, const ToolEnvironment& 
   if (line.ends_with('\n')) line.remove_suffix(1);
   std::vector<std::string> words = shell_words(line);
   if (words.size() < 2) return {};
-  const std::string begun = words.back();
+  std::string begun = words.back();
   words.pop_back();
   words.erase(words.begin());
+  std::string option;  // of a word like --node=NAME, with its "="
+  if (const std::size_t equals = begun.find('='); begun.starts_with("--") && equals != std::string::npos) {
+    option = begun.substr(0, equals + 1);
+    words.push_back(begun.substr(0, equals));
+    begun.erase(0, option.size());
+  }
+  CandidateSearch search(words, environment);
+  if (!option.empty() && !search.awaits_value()) return {};
   const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; };
   std::string text;
-  for (const std::string& word : CandidateSearch(words, environment).find(begun.starts_with('-')))
-    if (!word.empty() && word.starts_with(begun) && std::ranges::none_of(word, is_control)) (text += word) += '\n';
+  for (const std::string& word : search.find(begun.starts_with('-')))
+    if (!word.empty() && word.starts_with(begun) && std::ranges::none_of(word, is_control))
+      text += option + word + '\n';
   return text;
 }
 

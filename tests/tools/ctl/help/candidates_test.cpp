@@ -37,6 +37,13 @@ TEST_CASE("commands, subjects, options and columns are completed without a node"
   CHECK(node.requests.empty());
 }
 
+TEST_CASE("a value is completed after the equals sign of its option") {
+  FakeNode node;
+  CHECK(candidates_of(node, "warrenctl --node=") == "--node=a@h\n");
+  CHECK(candidates_of(node, "warrenctl list_queues --formatter=js") == "--formatter=json\n");
+  CHECK(candidates_of(node, "warrenctl --quiet=list").empty());
+}
+
 TEST_CASE("queues are listed at the node and in the virtual host of the line") {
   FakeNode node;
   respond_with_json(node, R"([{"name": "orders"}, {"name": "or\nder"}, {"name": "parked"}])");
