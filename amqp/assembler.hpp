@@ -77,9 +77,6 @@ class ContentAssembler {
     return Step::complete;
   }
 
-  // Body bytes that have not arrived yet.
-  std::uint32_t missing_bytes() const { return missing_bytes_; }
-
   // The reply for the last step that returned error.
   ProtocolError error() const;
 

@@ -288,7 +288,6 @@ struct GenerationHistory {
   std::vector<NodeId> joined = {};
   friend bool operator==(const GenerationHistory&, const GenerationHistory&) = default;
 
-  bool has_own_generation() const { return !ids.empty(); }
   // Returns whether the log belongs to that generation or descends from it.
   bool contains(std::uint64_t id) const { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
 };

@@ -50,7 +50,6 @@ TEST_CASE("Method, header and body in order make content") {
   CHECK(header.body_bytes == 5);
   CHECK(header.properties == octets({0, 0}));
   CHECK(assembler.body("abc", true) == Step::more);
-  CHECK(assembler.missing_bytes() == 2);
   CHECK(assembler.body("", true) == Step::more);
   CHECK(assembler.body("de", true) == Step::complete);
   CHECK(assembler.idle());

@@ -47,7 +47,7 @@ class ContentChecker {
       case FrameType::body:
         if (!check_step(assembler_.body(frame.payload, frame.last))) return;
         seen_ += frame.payload.size();
-        WARREN_CHECK(seen_ + assembler_.missing_bytes() == announced_, "a body is what was announced");
+        WARREN_CHECK(assembler_.idle() ? seen_ == announced_ : seen_ <= announced_, "a body is what was announced");
         return;
       case FrameType::heartbeat: return;
     }

@@ -177,7 +177,7 @@ void ClusterChecks::on_committed(std::size_t number, bool removal, const Member&
   Entity& entity = entities_[number];
   // While the reply goes to another shard, the controller may begin to follow another generation. The catalog is later.
   const broker::GenerationHistory& history = by.shard->catalog().counters().generations;
-  const std::uint64_t generation = history.has_own_generation() ? history.ids.back() : by.controller()->generation().id;
+  const std::uint64_t generation = history.ids.empty() ? by.controller()->generation().id : history.ids.back();
   ++counts["definitions committed"];
   sim_.log("{} commits {} {}", by.identity.name, removal ? "the deletion of" : "", entity.name);
   check_disc_node_alive(by, disc_seen_at);

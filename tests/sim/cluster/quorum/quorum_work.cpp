@@ -96,7 +96,7 @@ void QuorumWork::check_catalog(const broker::Catalog& catalog) {
     std::size_t& smallest = smallest_majority_.try_emplace(queue->name, members).first->second;
     smallest = std::min(smallest, members / 2 + 1);
     // So does a member that has set divergent messages aside, and joins again.
-    const bool may_rejoin = !queue->group->joining.empty() && catalog.counters().generations.has_own_generation();
+    const bool may_rejoin = !queue->group->joining.empty() && !catalog.counters().generations.ids.empty();
     if (has_all_nodes && !may_rejoin && 2 * (queue->in_sync.size() + 1) <= members)
       world_.sim_.fail("a majority of the members is in sync", "{} has {} of {}", queue->name,
                        queue->in_sync.size() + 1, members);
