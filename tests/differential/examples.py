@@ -121,6 +121,12 @@ PLAIN_EXAMPLES = [
     *(Case(f"PUT registry/{path}", {}) for path in ("configs/v/g/n", "services/v/g/s/instances/c/10.0.0.1/80")),
     Case("DELETE registry/configs/v/g/n"),
     Case("POST registry/configs/v/g/n/history/1/rollback", {}),
+    *(Case(f"{method} web-login") for method in ("GET", "POST", "DELETE")),
+    *(Case(f"GET {path}") for path in ("known-keys", "rights/v/q", "queues/v/q/unacked", f"nodes/{NODE}/log")),
+    Case("POST queues/v/q/transfer", {"node": NODE}),
+    # A drained node would close the connection of the fixture.
+    Case("POST nodes/absent/drain"),
+    Case(f"POST nodes/{NODE}/revive"),
     Case("GET auth"),
     Case("POST login", b"username=guest&password=guest", headers={"content-type": "application/x-www-form-urlencoded"}),
     Case("GET config/effective"),
