@@ -65,19 +65,19 @@ AmqpListener::AmqpListener(asio::io_context& context, ListenerOptions options, L
       acceptor_(context),
       retry_timer_(context),
       port_(options_.where.port) {
-  bind();
+  if (const std::string why = bind(); !why.empty())
+    throw std::runtime_error(fmt::format("cannot listen on port {} ({}): {}; choose another with {}", port_.load(),
+                                         options_.where.address, why,
+                                         options_.where.tls ? "listeners.ssl" : "--amqp-port or listeners.tcp"));
 }
 
-void AmqpListener::bind() {
+std::string AmqpListener::bind() {
   const std::string& address = options_.where.address;
   const bool claimed = !options_.choose_port || port_claim_.claim(port_);
   std::string why = bind_acceptor(acceptor_, {address, claimed ? port_.load() : std::uint16_t{0}, options_.only_ipv6});
   if (!why.empty() && options_.choose_port) why = bind_acceptor(acceptor_, {address, 0, options_.only_ipv6});
-  if (!why.empty())
-    throw std::runtime_error(fmt::format("cannot listen on port {} ({}): {}; choose another with {}", port_.load(),
-                                         address, why,
-                                         options_.where.tls ? "listeners.ssl" : "--amqp-port or listeners.tcp"));
-  port_ = acceptor_.local_endpoint().port();
+  if (why.empty()) port_ = acceptor_.local_endpoint().port();
+  return why;
 }
 
 void AmqpListener::open() {
@@ -85,31 +85,29 @@ void AmqpListener::open() {
 }
 
 void AmqpListener::listen() {
+  if (const std::string why = acceptor_.is_open() ? "" : bind(); !why.empty()) return listen_later(why);
   error_code error;
-  if (!acceptor_.is_open()) bind();
   acceptor_.listen(asio::socket_base::max_listen_connections, error);
   const asio::any_io_executor executor =
       handler_.accepting_context ? handler_.accepting_context().get_executor() : acceptor_.get_executor();
   if (!error) std::make_shared<AcceptLoop>(executor, handler_)->start(acceptor_, error);
-  if (error) return listen_later(error);
+  if (error) return listen_later(error.message());
   // Otherwise each new client would wake this thread too.
   listening_.emplace(acceptor_.release());
   is_listening_ = true;
+  error_.clear();
   handler_.on_listening();
 }
 
-// Another process may listen on the port between bind and listen.
-void AmqpListener::listen_later(error_code why) {
-  log({fmt::format("cannot listen on port {}: {}", port_.load(), why.message()), LogLevel::warning});
+// Another process may take the port while the listener is closed, or between bind and listen.
+void AmqpListener::listen_later(std::string_view why) {
+  const std::string error = fmt::format("cannot listen on port {}: {}; the node keeps trying", port_.load(), why);
+  if (std::exchange(error_, error) != error) log({error, LogLevel::error});
   error_code ignored;
   acceptor_.close(ignored);
   retry_timer_.expires_after(kRetry);
   retry_timer_.async_wait([this](error_code cancelled) {
-    if (cancelled || !is_open_) return;
-    try {
-      bind();
-    } catch (const std::runtime_error& error) { return listen_later(asio::error::address_in_use); }
-    listen();
+    if (!cancelled && !error_.empty()) listen();
   });
 }
 
@@ -118,6 +116,7 @@ void AmqpListener::close() {
   if (listening_) ::shutdown(listening_->number(), SHUT_RDWR);
   listening_.reset();
   is_listening_ = false;
+  error_.clear();
   error_code ignored;
   acceptor_.close(ignored);
   retry_timer_.cancel();

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "persist/disk/disk_file.hpp"
 #include "server/settings/listener_settings.hpp"
@@ -37,6 +39,8 @@ class AmqpListener {
   // Accepts clients, or no longer. If another process has taken the port meanwhile, tries again.
   void open();
   void close();
+  // Why it is open and does not listen; otherwise empty.
+  const std::string& error() const { return error_; }
   // Callable from any thread.
   bool is_listening() const { return is_listening_; }
   // Differs from the configured port if the node may choose another one. Callable from any thread.
@@ -46,9 +50,10 @@ class AmqpListener {
  private:
   class AcceptLoop;
 
-  void bind();
+  // Returns why the port cannot be taken; empty: it is taken.
+  std::string bind();
   void listen();
-  void listen_later(boost::system::error_code why);
+  void listen_later(std::string_view why);
 
   const ListenerOptions options_;
   const ListenerHandler handler_;
@@ -59,6 +64,7 @@ class AmqpListener {
   std::atomic<std::uint16_t> port_;
   std::atomic<bool> is_listening_ = false;  // whether `listening_` is set
   bool is_open_ = false;
+  std::string error_;  // not empty: `retry_timer_` runs
 };
 
 }  // namespace warren::server

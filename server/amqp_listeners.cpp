@@ -100,6 +100,12 @@ void AmqpListeners::resume() {
   if (is_open_) open();
 }
 
+std::string AmqpListeners::error() const {
+  for (const std::unique_ptr<AmqpListener>& listener : listeners_)
+    if (!listener->error().empty()) return listener->error();
+  return {};
+}
+
 void AmqpListeners::reload_certificates() {
   if (tls_) tls_->reload();
 }

@@ -33,6 +33,8 @@ class AmqpListeners {
   // Between them, an open listener rejects new clients. Connected ones stay.
   void suspend();
   void resume();
+  // Why one of the open listeners does not listen; empty: all do.
+  std::string error() const;
   // Callable from any thread.
   bool is_suspended() const { return is_suspended_; }
   // Reads the TLS files again, for new connections.

@@ -140,6 +140,9 @@ manage::NodeReply ProcessCommands::on(const manage::SetLogLevel& command) {
 
 manage::NodeReply ProcessCommands::on(const manage::ReadLog& command) {
   const std::string& path = log_.settings().file;
+  if (path.empty() && !log_.settings().console)
+    return manage::AdminError{
+        "the node logs neither to a file nor to the console", manage::kUnavailable, "no_log_file", {}};
   if (path.empty()) {
     RecentLog recent = log_.recent();
     recent.skip_to(command.offset.value_or(0));
@@ -157,6 +160,8 @@ manage::NodeReply ProcessCommands::on(const manage::ReleaseMemory&) {
 
 manage::NodeReply ProcessCommands::on(const manage::AcceptClients& command) {
   command.on ? listeners_.resume() : listeners_.suspend();
+  if (std::string why = listeners_.error(); !why.empty())
+    return manage::AdminError{std::move(why), manage::kUnavailable, "listener_failed", {}};
   return Done{};
 }
 

@@ -125,6 +125,26 @@ def only_open_sockets_are_listeners(cluster):
     node.ctl("check_port_listener", node.port)
 
 
+def a_node_waits_for_its_port(cluster):
+    """a node whose AMQP port was taken while it did not listen says so once, and listens when the port is free"""
+    node = cluster.node("a").start()
+    commands = (("drain", "revive", 0), ("stop_app", "start_app", 0), ("suspend_listeners", "resume_listeners", 69))
+    for times, (close, reopen, exit_code) in enumerate(commands, 1):
+        node.ctl(close)
+        wait_for(lambda: "amqp" not in protocols(node), what="the port is closed")
+        with socket.create_server(("", node.port)):
+            node.ctl(reopen, exit_code=exit_code)
+            wait_for(lambda: node.log().count("the node keeps trying") == times, what="the error in the log")
+            node.ctl("check_port_listener", node.port, exit_code=69)
+        wait_for(lambda: "amqp" in protocols(node), what="the port is open")
+        node.connect().close()
+
+
+def a_node_without_a_log_says_so(cluster):
+    """log_tail fails instead of showing the lines from before the settings were read"""
+    configured(cluster, "log.console = false").start().ctl("log_tail", exit_code=69, output="neither to a file nor")
+
+
 def data_of_rabbitmq_stops_the_start(cluster):
     """a node does not begin empty in RabbitMQ's data directory, and leaves that unchanged"""
     node = cluster.node("a")
