@@ -291,7 +291,7 @@ class ImportReader::Reader {
     broker::ExchangeDefinition exchange;
     exchange.name = object.text("name");
     if (exchange.name.empty() || names::is_reserved(exchange.name)) return;
-    exchange.name = read_name(object, "name");
+    exchange.name = read_resource_name(object);
     exchange.type = object.text("type", "direct");
     exchange.durable = object.flag("durable", true);
     exchange.auto_delete = object.flag("auto_delete", false);
@@ -313,7 +313,7 @@ class ImportReader::Reader {
   void read_queue(ObjectReader& object) {
     std::string vhost = read_vhost_of(object);
     broker::QueueDefinition queue;
-    queue.name = read_name(object, "name");
+    queue.name = read_resource_name(object);
     if (names::is_reserved(queue.name)) return;
     queue.durable = object.flag("durable", true);
     queue.auto_delete = object.flag("auto_delete", false);

@@ -135,6 +135,13 @@ std::string read_name(ObjectReader& object, std::string_view field, std::size_t 
   return name;
 }
 
+// AMQP methods remove line breaks from a name, so a deletion of "orders\n" would delete "orders".
+std::string read_resource_name(ObjectReader& object) {
+  std::string name = read_name(object, "name");
+  if (name.find_first_of("\r\n") != std::string::npos) object.fail("'name' must not contain a line break");
+  return name;
+}
+
 std::string read_pattern(ObjectReader& object, std::string_view field) {
   std::string pattern = object.text(field);
   if (const auto parsed = Regex::parse(pattern); !parsed)

@@ -55,6 +55,8 @@ class ObjectReader {
 // A text of at least one byte.
 std::string read_name(ObjectReader& object, std::string_view field,
                       std::size_t bytes_max = warren::limits::kShortStringBytesMax);
+// The field "name" of a queue or exchange, which must have no line break.
+std::string read_resource_name(ObjectReader& object);
 // A valid regular expression.
 std::string read_pattern(ObjectReader& object, std::string_view field);
 // None: it is absent or negative.

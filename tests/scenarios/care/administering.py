@@ -62,6 +62,17 @@ def no_path_sets_an_unknown_default_type(cluster):
     same([queue["type"] for queue in api.get("queues/v")], ["quorum", "classic"], "a known one applies where it can")
 
 
+def a_line_break_in_a_name_deletes_no_other_object(cluster):
+    """an import refuses the name of a queue or exchange that AMQP methods would take for another name"""
+    api = single(cluster)
+    for kind, fields in (("queues", {}), ("exchanges", {"type": "direct"})):
+        api.put(f"{kind}/%2F/orders", fields)
+        refusal = api.post("definitions", {kind: [{"name": "orders\n", "vhost": "/", **fields}]}, 400)
+        assert "line break" in refusal.json["reason"], refusal.json
+        api.send("DELETE", f"{kind}/%2F/orders%0A", status=404)
+        api.get(f"{kind}/%2F/orders")
+
+
 def a_connection_has_samples(cluster):
     """the request of a connection's chart gets its samples"""
     api = single(cluster)
