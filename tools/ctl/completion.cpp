@@ -9,18 +9,26 @@ namespace {
 constexpr std::string_view kBashScript =
     R"script(# Completion for warrenctl and the names of RabbitMQ's tools. Load it with: source <(warrenctl completion bash)
 _warrenctl() {
-  local line=${COMP_LINE:0:COMP_POINT} kept word is_quoted=
-  [[ ${line%"$2"} == *[[:space:]][\'\"] ]] && is_quoted=1
-  # bash replaces only what follows a character such as @ or : in the last word.
-  kept=${line##*[[:space:]]}
-  if [[ $kept == *"$2" ]]; then kept=${kept%"$2"}; else kept=; fi
+  local line=${COMP_LINE:0:COMP_POINT} kept= quote= at char word
+  # Finds the last word, and the quote that is open at its end.
+  for ((at = 0; at < ${#line}; ++at)); do
+    char=${line:at:1}
+    kept+=$char
+    if [[ $char == \\ && $quote != \' ]]; then kept+=${line:++at:1}
+    elif [[ $quote ]]; then quote=${quote#"$char"}
+    elif [[ $char == [\'\"] ]]; then quote=$char
+    elif [[ $char == [[:space:]] ]]; then kept=
+    fi
+  done
+  # bash replaces only what follows an open quote, or a character such as @ or : in that word.
+  kept=${kept%"$2"}
   COMPREPLY=()
   while IFS= read -r word; do
-    if [[ $is_quoted ]]; then
-      [[ $word == *[\'\"\`\\\$\!]* ]] || COMPREPLY+=("$word")
+    if [[ $quote ]]; then
+      [[ $kept != "$quote" || $word == *[\'\"\`\\\$\!]* ]] || COMPREPLY+=("$word")
     else
       printf -v word %q "$word"
-      COMPREPLY+=("${word#"$kept"}")
+      [[ $word != "$kept"* ]] || COMPREPLY+=("${word#"$kept"}")
     fi
   done < <(printf %s "$line" | "$1" autocomplete --line 2>/dev/null)
 }

@@ -45,6 +45,15 @@ TEST_CASE("within quotes bash inserts a name as it is, unless the shell would ev
   CHECK(complete("warrenctl purge_queue \"od", "od", "odd $(touch /tmp/never) name") == "|");
 }
 
+TEST_CASE("bash offers nothing after a quote that begins inside of a word") {
+  CHECK(complete("warrenctl purge_queue app.\"", "", "app.$(touch /tmp/never)") == "|");
+}
+
+TEST_CASE("bash keeps the part of a word before its colon or equals sign") {
+  CHECK(complete("warrenctl purge_queue a\\ b:", "", "a b:cd") == "cd|");
+  CHECK(complete("warrenctl --node=a", "a", "--node=a@host") == "a@host|");
+}
+
 TEST_CASE("bash, zsh and fish have a script") {
   for (const char* shell : {"bash", "zsh", "fish"})
     CHECK(completion_script(shell).find("autocomplete --line") != std::string_view::npos);

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <cctype>
 #include <vector>
 
@@ -36,16 +35,41 @@ std::string alarms_of_node(const manage::JsonMap& status, std::string_view node)
   return term_pair(node, term_list(resources));
 }
 
-// Turns <<"a">> into "a", and [{<<"a">>,1},{<<"b">>,2}] into {"a": 1, "b": 2}.
-std::string with_json_values(std::string text) {
-  if (text.find("[{<<\"") != std::string::npos) {
-    constexpr std::pair<const char*, const char*> kOfPairs[] = {
-        {"[{<<", "{<<"}, {">>,", ">>: "}, {"},{<<", ", <<"}, {"}]", "}"}};
-    for (const auto& [term, json] : kOfPairs) boost::algorithm::replace_all(text, term, json);
+bool take_prefix(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+// Takes the rest of a binary whose <<" has been taken, and returns it in quotes.
+std::string take_binary(std::string_view& text) {
+  std::string quoted = "\"";
+  while (!text.empty() && !take_prefix(text, "\">>")) {
+    const std::string_view character = text.substr(0, text.front() == '\\' ? 2 : 1);
+    quoted += character;
+    text.remove_prefix(character.size());
   }
-  boost::algorithm::replace_all(text, "<<\"", "\"");
-  boost::algorithm::replace_all(text, "\">>", "\"");
-  return text;
+  return quoted += '"';
+}
+
+// Turns <<"a">> into "a", and [{<<"a">>,1},{<<"b">>,2}] into {"a": 1, "b": 2}.
+std::string with_json_values(std::string_view text) {
+  std::string json;
+  while (!text.empty()) {
+    const bool is_first_key = take_prefix(text, "[{<<\"");
+    if (is_first_key || take_prefix(text, "},{<<\"")) {
+      json += fmt::format("{}{}: ", is_first_key ? "{" : ", ", take_binary(text));
+      take_prefix(text, ",");
+    } else if (take_prefix(text, "<<\"")) {
+      json += take_binary(text);
+    } else if (take_prefix(text, "}]")) {
+      json += '}';
+    } else {
+      json += text.front();
+      text.remove_prefix(1);
+    }
+  }
+  return json;
 }
 
 }  // namespace
@@ -100,7 +124,7 @@ std::string erlang_cluster_status(const manage::JsonMap& status) {
 std::string without_error_term(std::string_view message) {
   if (message == "not_found") return "the object does not exist (not_found)";
   if (message == "not_mirrored") return "the queue is not mirrored (not_mirrored)";
-  if (message.find("<<\"") != std::string_view::npos) return with_json_values(std::string(message));
+  if (message.find("<<\"") != std::string_view::npos) return with_json_values(message);
   const std::size_t begin = message.find("{:");
   const std::size_t tag_end = message.find(", '", begin);
   if (tag_end == std::string_view::npos || !message.ends_with("'}") || tag_end + 5 > message.size())
