@@ -49,7 +49,7 @@ const permitted = () => SECTIONS.filter((section) => (!section.tag || hasTag(sec
 
 function navigate() {
   if (!state.login) return;
-  state.vhost = state.vhosts.includes(setting("vhost")) ? setting("vhost") : "";
+  state.vhost = setting("vhost");
   const [first, ...names] = segments();
   current = permitted().find((section) => section.path === first) ?? SECTIONS[0];
   const page = current.one?.length === names.length ? current.one(...names) : current.list();
@@ -117,7 +117,8 @@ function sidebar() {
     remember({ vhost: state.vhost });
     refresh();
   }
-  const options = ["", ...state.vhosts].map((value) => m("option", { value, selected: value === state.vhost }, text(value || "All vhosts")));
+  const options = [...new Set(["", ...state.vhosts, state.vhost])]
+    .map((value) => m("option", { value, selected: value === state.vhost }, text(value || "All vhosts")));
   return m("header",
     m(".brand", "Warren"),
     m("nav", permitted().map((section) =>
@@ -145,10 +146,12 @@ function identityView() {
 /** @param {Page} page */
 function pageView(page) {
   const oncreate = (/** @type {{dom: HTMLElement}} */ { dom }) => dom.focus({ preventScroll: true });
+  const lacksVhost = state.vhost && !state.vhosts.includes(state.vhost);
+  const error = lacksVhost ? `The virtual host '${state.vhost}' does not exist, or you have no access to it.` : state.error;
   return m("main[tabindex=-1]", { key: visits, oncreate, "aria-busy": `${!state.isLoaded}` },
     identityView(),
     m("h1", name(page.title)),
-    m("[role=alert]", state.error && m("p.banner", text(state.error), state.isLoaded && " The data below may be outdated."),
+    m("[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data below may be outdated."),
       state.unanswered && m("p.banner", `This page is incomplete: no answer from ${text(state.unanswered)}.`)),
     state.isLoaded && page.view());
 }

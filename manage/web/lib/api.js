@@ -19,14 +19,17 @@ export class ApiError extends Error {
 export const unanswered = new Set();
 
 /**
+ * Browsers resolve these names even if they are encoded, so a request would reach another object.
+ * @param {string} name
+ */
+export const isDotSegment = (name) => name === "." || name === "..";
+
+/**
  * Joins names to a path.
  * @param {string[]} names
  */
 export function path(...names) {
-  // Browsers resolve these names even if they are encoded, so the request would reach another object.
-  if (names.some((name) => name === "." || name === "..")) {
-    throw new Error("A browser cannot address an object with this name. Use warrenctl.");
-  }
+  if (names.some(isDotSegment)) throw new Error("A browser cannot address an object with this name. Use warrenctl.");
   return names.map(encodeURIComponent).join("/");
 }
 

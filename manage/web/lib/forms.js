@@ -36,13 +36,24 @@ export const area = (label, name, placeholder) => m("label.wide", label, m("text
 /** @param {string} label @param {string} name @param {boolean} [defaultChecked] */
 export const checkbox = (label, name, defaultChecked) => m("label.check", m("input[type=checkbox]", { name, defaultChecked }), label);
 
+/** @typedef {{dom: HTMLSelectElement, state: {chosen?: string}}} SelectNode */
+
+// If a refresh removes the chosen option, the browser would choose the first one, and the form would act on another object.
+const KEEPS_CHOICE = {
+  required: true,
+  onbeforeupdate: (/** @type {SelectNode} */ next, /** @type {SelectNode} */ { dom }) => void (next.state.chosen = dom.value),
+  onupdate: (/** @type {SelectNode} */ { dom, state: { chosen } }) => void (dom.value !== chosen && (dom.selectedIndex = -1)),
+};
+
 /** @param {string} label @param {string} name @param {string[]} values @param {(value: string) => void} [onChange] */
 export function select(label, name, values, onChange) {
   const onchange = (/** @type {{target: HTMLSelectElement}} */ event) => onChange?.(event.target.value);
-  return m("label", label, m("select", { name, onchange }, values.map((value) => m("option", { key: `=${value}`, value }, text(value)))));
+  return m("label", label, m("select", { name, onchange, ...KEEPS_CHOICE }, values.map((value) => m("option", { key: `=${value}`, value }, text(value)))));
 }
 
-export const vhostSelect = (vhosts = state.vhost ? [state.vhost] : state.vhosts) => select("Virtual host", "vhost", vhosts);
+/** Begins again with its first option when the user selects another vhost for all pages. */
+export const vhostSelect = (vhosts = state.vhost ? [state.vhost] : state.vhosts) =>
+  [m.fragment({ key: `=${state.vhost}` }, select("Virtual host", "vhost", vhosts))];
 
 /**
  * Reads a field with a JSON object, which may be empty.

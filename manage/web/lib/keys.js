@@ -33,6 +33,8 @@ function distance(one, other) {
  * @param {KnownKey | undefined} key @param {string} input
  */
 function valueOf(key, input) {
+  // "60.000" may mean sixty thousand.
+  if (key?.value === "integer" && !/^\s*-?\d+\s*$/.test(input)) return input;
   try {
     return key?.value === "text" ? input : parse(input);
   } catch {
@@ -40,7 +42,7 @@ function valueOf(key, input) {
   }
 }
 
-/** The JSON text is its only state. The rows show and change that text. */
+/** The JSON text has the values. The rows show and change that text. */
 export class KeyEditor {
   json = "";
   /**
@@ -48,6 +50,11 @@ export class KeyEditor {
    * @type {string[]}
    */
   types = [];
+  /**
+   * The last input by key. It is shown while it means the key's value, so that "60.0" does not become "60" before the next digit.
+   * @type {Map<string, string>}
+   */
+  typed = new Map();
 
   /** @param {string} kind a list of GET /api/known-keys @param {string} label @param {string} field */
   constructor(kind, label, field) {
@@ -92,9 +99,15 @@ export class KeyEditor {
   /** @param {string} given @param {unknown} value */
   rowView(given, value) {
     const key = this.keys().find((one) => one.name === given);
-    const shown = typeof value === "string" ? value : stringify(value);
+    const typed = this.typed.get(given);
+    const isTyped = typed !== undefined && stringify(valueOf(key, typed)) === stringify(value);
+    const shown = isTyped ? typed : typeof value === "string" ? value : stringify(value);
     const choices = key?.value === "boolean" ? ["true", "false"] : key?.choices ?? [];
-    const change = (/** @type {{target: HTMLInputElement}} */ event) => this.set(given, valueOf(key, event.target.value));
+    /** @param {{target: HTMLInputElement}} event */
+    const change = ({ target }) => {
+      this.typed.set(given, target.value);
+      this.set(given, valueOf(key, target.value));
+    };
     const warning = this.warningFor(given);
     return m(".key", { key: given },
       m("label", m("span", name(given), key && m("span.muted", ` (${key.value})`)),

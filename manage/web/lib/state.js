@@ -11,7 +11,7 @@ export const state = {
    */
   login: null,
   /** @type {string[]} */ vhosts: [],
-  /** The selected vhost; empty: all. */ vhost: "",
+  /** The selected vhost, which may not exist; empty: all. */ vhost: "",
   /** @type {Page | null} */ page: null,
   isLoaded: false,
   /** Only actions of the user load the page again. */ isPaused: false,
@@ -52,7 +52,6 @@ export async function loadLogin() {
   /** @type {[Login, Named[] | null]} */
   const [login, vhosts] = await Promise.all([get("web-login"), get("vhosts", { columns: "name" }).catch(() => null)]);
   Object.assign(state, { login, vhosts: vhosts?.map((vhost) => vhost.name) ?? login.permissions.map((one) => one.vhost) });
-  if (!state.vhosts.includes(state.vhost)) state.vhost = "";
 }
 
 /** @param {string} error is shown above it */

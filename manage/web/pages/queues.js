@@ -50,7 +50,10 @@ function addForm(keys) {
   async function addQueue(fields) {
     const given = keys.confirmed();
     if (!given) return;
-    if (fields.type !== "default") given["x-queue-type"] = fields.type;
+    if (fields.type !== "default") {
+      given["x-queue-type"] ??= fields.type;
+      if (given["x-queue-type"] !== fields.type) throw new Error("The type and the argument x-queue-type differ.");
+    }
     await send("PUT", path("queues", fields.vhost, fields.name), { durable: "durable" in fields, auto_delete: "auto_delete" in fields, arguments: given });
     return "Queue added.";
   }
@@ -126,7 +129,8 @@ export function queuePage(vhost, queueName) {
       // The job comes first: when it has ended, the counts must be final.
       await messages.load();
       [queue, bindings] = await Promise.all([get(target(), range.query("lengths", "msg_rates")), get(`${target()}/bindings`)]);
-      unacked = queue.messages_unacknowledged ? await get(`${target()}/unacked`).catch(reasonOf) : [];
+      // A stream does not count its unacked messages.
+      unacked = queue.messages_unacknowledged || (queue.type === "stream" && queue.consumers) ? await get(`${target()}/unacked`).catch(reasonOf) : [];
       partitions = queue.partitions ? await get(`${target()}/partitions`) : [];
       members = queue.members ? await get(`${target()}/members`) : [];
       if (queue.members && nodes.length === 0 && hasTag("administrator")) nodes = await get("nodes", { columns: "name" });

@@ -1,7 +1,7 @@
 // Purges or deletes several queues of a list at once.
 import m from "mithril";
 import { asking, button } from "../lib/actions.js";
-import { path, send } from "../lib/api.js";
+import { isDotSegment, path, send } from "../lib/api.js";
 import { count, text } from "../lib/format.js";
 import { reasonOf, refresh, rightsOn, vhostsWith } from "../lib/state.js";
 
@@ -44,7 +44,7 @@ export class QueueSelection {
   /** @param {Queue[]} shown */
   async load(shown) {
     const vhosts = [...vhostsWith("configure"), ...vhostsWith("read")];
-    this.shown = shown.filter((queue) => vhosts.includes(queue.vhost));
+    this.shown = shown.filter((queue) => vhosts.includes(queue.vhost) && ![queue.vhost, queue.name].some(isDotSegment));
     for (const key of this.selected.keys()) if (!this.shown.some((queue) => keyOf(queue) === key)) this.selected.delete(key);
     for (const queue of this.shown.filter((one) => this.selected.get(keyOf(one)) === null)) {
       const rights = await rightsOn(queue.vhost, queue.name);

@@ -3,7 +3,7 @@
 import base64
 import json
 
-from api import Api
+from api import Api, single
 from browser import Browser
 from clients import confirming
 from inspecting import depth
@@ -175,6 +175,39 @@ def forms_offer_keys_and_work_on_several_objects(cluster):
     wait_for(lambda: [one["definition"] for one in api.get("policies")] == [{"ha-mode": "all"}], what="the policy")
     edit_user(api, browser)
     import_once(cluster.folder, api, browser)
+    browser.check_console()
+
+
+def a_form_sends_only_what_the_user_has_entered(cluster):
+    """typed values stay as they are, two types are an error, and a deleted vhost is not replaced with another one"""
+    api = single(cluster)
+    for vhost in ("staging", "test"):
+        api.put(f"vhosts/{vhost}")
+    browser = Browser(api.node).log_in()
+    browser.open("Queues")
+    browser.submit("Add queue", name="q", type="classic", arguments='{"x-queue-type": "quorum"}')
+    browser.see("The type and the argument x-queue-type differ.")
+    browser.open("Policies")
+    for key, typed, sent in (("message-ttl", "60.000", "60.000"), ("ha-params", '["a", "b"]', ["a", "b"])):
+        browser.choose("Add a key", key)
+        field = browser.find(f"//*[@class='key'][contains(label, '{key}')]//input")
+        for letter in typed:
+            field.send_keys(letter)
+            browser.driver.execute_async_script("requestAnimationFrame(arguments[0])")
+        same((field.get_property("value"), json.loads(browser.find("//textarea").get_property("value"))[key]), (typed, sent))
+
+    def delete_vhost(name):
+        api.send("DELETE", f"vhosts/{name}", status=204)
+        browser.script("dispatchEvent(new Event('visibilitychange'))")
+
+    browser.fill("Set policy", name="p", vhost="test")
+    delete_vhost("test")
+    await_texts(browser, "select:invalid option", ["/", "staging"])
+    browser.choose("Virtual host", "staging")
+    await_texts(browser, "[name=vhost] :checked", ["staging"])
+    delete_vhost("staging")
+    browser.see("The virtual host 'staging' does not exist")
+    same(texts(browser, "[name=vhost] :checked"), ["staging"])
     browser.check_console()
 
 
