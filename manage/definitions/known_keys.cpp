@@ -35,7 +35,8 @@ constexpr KeyHelp kKeyHelp[] = {
     {"max-length", "integer", "The most ready messages; the overflow says what happens then."},
     {"max-length-bytes", "integer", "The most bytes in the bodies of ready messages, or the size of a stream."},
     {"overflow", "drop-head reject-publish reject-publish-dlx",
-     "A full queue drops its oldest message, or nacks the new one."},
+     "A full queue drops its oldest message, or nacks the new one. In a quorum queue, reject-publish-dlx means "
+     "drop-head."},
     {"max-priority", "integer", "The highest priority of messages, up to 255."},
     {"single-active-consumer", "boolean", "Delivers to one consumer at a time."},
     {"consumer-timeout", "integer", "Closes a channel that leaves a message unacked for this many milliseconds."},

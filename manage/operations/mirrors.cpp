@@ -145,7 +145,8 @@ std::optional<AdminError> check_transferable(const JsonMap& arguments, const Adm
     return check_partition_named(arguments, *named);
   std::optional<AdminError> error = check_mirrored_queue(arguments, context);
   const std::string queue = fmt::format("queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments));
-  if (error && error->kind == "not_found") error->message = "there is no " + queue;
+  if (error && error->kind == "not_found")
+    error->message = (arguments.contains("partition") ? "there is no such partition of " : "there is no ") + queue;
   if (error && error->kind == "not_mirrored")
     error->message = queue + " is not mirrored, and only an in-sync mirror can take over: set a policy with ha-mode";
   return error;
