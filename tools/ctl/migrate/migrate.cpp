@@ -10,6 +10,7 @@
 #include "manage/protocol/url_encoding.hpp"
 #include "manage/protocol/utf8.hpp"
 #include "tools/ctl/migrate/brokers.hpp"
+#include "tools/ctl/migrate/policy_conflicts.hpp"
 #include "tools/ctl/migrate/progress.hpp"
 
 namespace warren::ctl {
@@ -87,11 +88,17 @@ class Migration {
     return brokers_.warren_rows("check_definitions", {{"definitions", manage::to_json(definitions)}});
   }
 
+  std::vector<Finding> skipped_policies() const {
+    if (is_peer_warren()) return {};
+    return policy_conflicts(is_outbound_ ? present_ : survey_.definitions);
+  }
+
   int check() {
     say(fmt::format("{} {} at {}:{} has {} vhosts and {} queues.", is_peer_warren() ? "Warren as" : "RabbitMQ",
                     text_of(survey_.overview, "rabbitmq_version"), brokers_.rabbit().host, brokers_.rabbit().port,
                     list_of(survey_.definitions, "vhosts").size(), survey_.queues.size()));
     std::vector<Finding> findings = (is_outbound_ ? findings_of_return : findings_of)(survey_, present_);
+    for (Finding& finding : skipped_policies()) findings.push_back(std::move(finding));
     for (const JsonValue& row : is_outbound_ ? JsonList() : refused_of(survey_.definitions))
       findings.push_back({fmt::format("Not imported: {}", text_of(fields_of(row), "error")),
                           "Change it on RabbitMQ, or define a replacement with that name on Warren.", true});
@@ -103,6 +110,8 @@ class Migration {
 
   // `replaces`: also users, permissions and policies that Warren has.
   void copy_definitions(bool replaces, bool with_links) {
+    if (!skipped_policies().empty())
+      return brokers_.fail("the policies of some queues would differ, so no definitions were copied; see --check");
     JsonMap wanted = is_outbound_ ? missing_definitions(present_, survey_.definitions)
                                   : missing_definitions(survey_.definitions, replaces ? JsonMap() : present_);
     if (is_outbound_ || !with_links) remove_links(wanted);
