@@ -22,7 +22,9 @@ void hand_over(const broker::Catalog& catalog, const broker::QueueDefinition& qu
                                                   .has_lost_messages = !in_sync && queue.has_members()});
   };
   if (queue.owner != self) return set_in_sync(self, false);
-  if (queue.in_sync.empty() && !broker::allows_unsynced_owner(catalog.policy_of(queue.ref.id).get(), false)) {
+  const bool allows_unsynced =
+      !queue.has_members() && broker::allows_unsynced_owner(catalog.policy_of(queue.ref.id).get(), false);
+  if (queue.in_sync.empty() && !allows_unsynced) {
     handover.undecided = &queue;
     return;
   }
@@ -53,8 +55,9 @@ std::string restored_member_waits_for(const broker::Catalog& catalog, const Role
   if (queue == nullptr) return "its cluster and the mirrors of its queues, because it has the data of a backup";
   return fmt::format(
       "a decision about queues without an in-sync mirror, such as '{}' in vhost '{}'. 'warrenctl start_app' keeps the "
-      "messages of the backup; the policy key ha-promote-on-failure: always keeps those of a mirror",
-      queue->name, catalog.vhost(queue->vhost)->name);
+      "messages of the backup{}",
+      queue->name, catalog.vhost(queue->vhost)->name,
+      queue->has_members() ? "" : "; the policy key ha-promote-on-failure: always keeps those of a mirror");
 }
 
 }  // namespace warren::cluster

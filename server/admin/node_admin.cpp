@@ -217,6 +217,7 @@ void NodeAdmin::on(manage::ForceBoot&, Requester& from) {
   if (std::string refusal = view().force_boot_refusal(); !refusal.empty())
     return from.answer(manage::AdminError{std::move(refusal), manage::kUnavailable, "no_definitions", {}});
   const bool is_disc = view().kind() == broker::NodeKind::disc;
+  restore_.is_forced = true;
   threads_.front()->run_input(shard::ForceRecovery{});
   if (is_disc) return from.answer(Done{});
   conversion_ = hold(std::move(from));
@@ -328,8 +329,8 @@ void NodeAdmin::continue_restore() {
       cluster.is_voter() && cluster.raft.leader && cluster.raft.configuration == cluster.applied_configuration;
   if (!is_admitted || cluster.raft.applied != cluster.raft.commit || !pending_replies_.empty()) return;
   cluster::RoleHandover handover = cluster::hand_over_roles(catalog(), identity_.self);
-  if (handover.is_complete) return threads_.front()->run_input(shard::SetServing{true});
-  if (handover.commands.empty() && !std::exchange(has_logged_restore_wait_, true))
+  if (handover.is_complete || restore_.is_forced) return threads_.front()->run_input(shard::SetServing{true});
+  if (handover.commands.empty() && !std::exchange(restore_.has_logged_wait, true))
     log({"recovery: this node waits for " + cluster::restored_member_waits_for(catalog(), handover),
          LogLevel::warning});
   for (broker::Command& command : handover.commands)

@@ -88,6 +88,23 @@ def a_cluster_is_restored_from_backups_of_different_times(cluster):
     same([drained(a, queue) for queue in "abcm"], [[b"a"], [b"b"], [b"c"], [b"a", b"b", b"c"]])
 
 
+def the_forced_node_keeps_its_quorum_queues(cluster):
+    """after force_boot a restored node serves at once, and gives no queue to an older backup, whatever the policy allows"""
+    a, b, c = members = cluster.form("disc", "disc", "disc")
+    policy(a, ha_sync_mode="automatic", ha_promote_on_failure="always")
+    a.declare(queue="m", durable=True)
+    a.declare(queue="mq", durable=True, arguments={"x-queue-type": "quorum"})
+    for node in (c, b, a):
+        for queue in ("m", "mq"):
+            fill(a, [node.short.encode()], queue)
+        node.ctl("backup", cluster.folder / f"backup-{node.short}")
+    for node in members:
+        restore(node, cluster.folder / f"backup-{node.short}")
+    a.launch().await_operators().ctl("force_boot")
+    cluster.await_running(a.await_serving(), b.start(), c.start())
+    same([drained(b, queue) for queue in ("m", "mq")], [[b"c", b"b", b"a"]] * 2)
+
+
 def a_restored_member_replaces_no_newer_copy(cluster):
     """after all nodes were killed at once, the old copies of one restored node lose against the intact ones"""
     a, b, c = members = mirrored(cluster)
