@@ -18,7 +18,13 @@ export function form(actions, ...content) {
   function onsubmit(event) {
     event.preventDefault();
     const label = event.submitter?.textContent ?? Object.keys(actions)[0];
-    act(label, (report) => actions[label](fieldsOf(event.target), report));
+    const element = event.target;
+    act(label, async (report) => {
+      const result = await actions[label](fieldsOf(element), report);
+      // The next user would get this password and these tags.
+      if (result && element.querySelector("[type=password]")) element.reset();
+      return result;
+    });
   }
   const buttons = Object.keys(actions).map((label, index) => m(index === 0 ? "button.primary" : "button", whileRunning(label), label));
   return m("form", { onsubmit }, content, m(".buttons", buttons));

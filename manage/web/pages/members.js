@@ -57,6 +57,9 @@ export function mirrorActions(queue) {
 export function membersView(queue, members, table, nodes) {
   /** @param {string} method @param {string} action @param {string} node */
   async function change(method, action, node) {
+    if (action === "add" && !queue.partitions && members.some((one) => one.node === node && one.membership !== "leaving")) {
+      throw new Error(`${node} is a member already.`);
+    }
     await send(method, path("queues", queue.type, queue.vhost, queue.name, "replicas", action), { node });
     return "The change has begun.";
   }

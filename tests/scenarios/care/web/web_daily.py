@@ -179,11 +179,15 @@ def forms_offer_keys_and_work_on_several_objects(cluster):
 
 
 def a_form_sends_only_what_the_user_has_entered(cluster):
-    """typed values stay as they are, two types are an error, and a deleted vhost is not replaced with another one"""
+    """a password is used once, two types are an error, typed values stay, and a deleted vhost is not replaced with another one"""
     api = single(cluster)
     for vhost in ("staging", "test"):
         api.put(f"vhosts/{vhost}")
     browser = Browser(api.node).log_in()
+    browser.open("Users")
+    browser.submit("Set user", name="ann", password="secret", administrator=True)
+    browser.see("User set.")
+    same((browser.find("//*[@name='password']").get_property("value"), texts(browser, "form input:checked")), ("", []))
     browser.open("Queues")
     browser.submit("Add queue", name="q", type="classic", arguments='{"x-queue-type": "quorum"}')
     browser.see("The type and the argument x-queue-type differ.")
