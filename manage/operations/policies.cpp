@@ -111,7 +111,7 @@ RequestStep set_stream_retention(const JsonMap& arguments, const AdminContext& c
 // Policies that are compared with a name, as many in each step as its work allows.
 struct PolicySearch {
   std::string name;
-  bool is_exchange = false;
+  std::optional<broker::QueueType> queue;  // none: the name is that of an exchange
   JsonList policies;
   std::size_t next = 0;
   JsonList matching = {};
@@ -125,7 +125,7 @@ RequestStep continue_search(const std::shared_ptr<PolicySearch>& search) {
     broker::ApplyTo apply_to{};
     const auto pattern = Regex::compile(text_of(policy, "pattern"));
     const bool applies = broker::parse_apply_to(text_of(policy, "apply-to"), apply_to) &&
-                         (search->is_exchange ? applies_to_exchanges(apply_to) : applies_to_queues(apply_to));
+                         (search->queue ? applies_to_queues(apply_to, *search->queue) : applies_to_exchanges(apply_to));
     if (applies && pattern && pattern->matches(search->name)) search->matching.push_back(std::move(policy));
   }
   std::ranges::stable_sort(search->matching, std::greater(),
@@ -137,8 +137,12 @@ RequestStep list_matching_policies(const JsonMap& arguments, const AdminContext&
   const std::string_view type = text_of(arguments, "object_type");
   if (!type.empty() && type != "queue" && type != "exchange")
     return AdminResult(invalid_argument(fmt::format("the object type must be queue or exchange, not '{}'", type)));
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
+  const broker::QueueDefinition* queue =
+      vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(arguments, "name"));
+  const broker::QueueType queue_type = queue == nullptr ? broker::QueueType::classic : queue->type;
   return continue_search(std::make_shared<PolicySearch>(
-      PolicySearch{text_in(arguments, "name"), type == "exchange",
+      PolicySearch{text_in(arguments, "name"), type == "exchange" ? std::nullopt : std::optional(queue_type),
                    policy_rows(context.catalog, vhost_in(arguments), PolicyKind::user)}));
 }
 

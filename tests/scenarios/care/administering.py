@@ -73,6 +73,15 @@ def a_line_break_in_a_name_deletes_no_other_object(cluster):
         api.get(f"{kind}/%2F/orders")
 
 
+def matching_policies_are_those_of_the_queue_type(cluster):
+    """list_policies_that_match lists for a quorum queue no policy of classic queues"""
+    node = cluster.node("a").start()
+    node.declare(queue="q", durable=True, arguments={"x-queue-type": "quorum"})
+    for target in ("classic_queues", "quorum_queues"):
+        node.ctl("set_policy", "--apply-to", target, target, "q", '{"max-length": 1}')
+    same([row["name"] for row in node.rows("list_policies_that_match", "q")], ["quorum_queues"])
+
+
 def a_connection_has_samples(cluster):
     """the request of a connection's chart gets its samples"""
     api = single(cluster)
