@@ -66,7 +66,10 @@ CommandRun::CommandRun(const Invocation& invocation, NodeClient& client, const T
 int CommandRun::run() {
   if ((is("stop") || is("shutdown")) && !invocation_.common.is_dry_run) return stop();
   print_banner();
-  if (invocation_.common.is_dry_run) return manage::kOk;
+  if (invocation_.common.is_dry_run) {
+    environment_.err("This was a dry run: nothing was sent to the node.\n");
+    return manage::kOk;
+  }
   if (is("wait")) return wait_for_process();
   if (is("await_startup")) return await_startup();
   if (is("await_online_nodes")) return await_online_nodes();

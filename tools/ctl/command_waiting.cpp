@@ -74,6 +74,7 @@ int CommandRun::await_end(std::int64_t process) {
 }
 
 int CommandRun::await_startup() {
+  show_waiting(fmt::format("Waiting for node {}", client_.name()));
   std::string waits_for;  // from the last response
   const auto fail = [&](const auto& end) {
     if (!waits_for.empty()) environment_.err(fmt::format("Node {} waits for {}\n", client_.name(), waits_for));
@@ -144,6 +145,7 @@ int CommandRun::await_online_nodes() {
   const std::string_view text = manage::text_of(invocation_.arguments, "count");
   std::size_t wanted = 0;
   std::from_chars(text.data(), text.data() + text.size(), wanted);
+  show_waiting(fmt::format("Waiting for {} nodes", wanted));
   for (;;) {
     auto answer = client_.send_request({"cluster_status", {}}, remaining_ms());
     if (!answer && answer.error().kind != ConnectError::Kind::timed_out) return print_error(answer.error());
@@ -159,6 +161,7 @@ int CommandRun::await_online_nodes() {
 }
 
 int CommandRun::await_check(const char* check, std::string_view kind, std::string_view late) {
+  show_waiting("Waiting for other copies of the queues");
   for (;;) {
     auto answer = client_.send_request({check, {}}, remaining_ms());
     if (!answer) return print_error(answer.error());

@@ -65,6 +65,7 @@ TEST_CASE("output can go to a file, and a dry run only says what it would do") {
   CHECK(printed.out.empty());
   CHECK(node.files["out.txt"] == "Ping succeeded\n");
   CHECK(run_line(node, "stop --dry-run").out == "Stopping and halting node a@h ...\n");
+  CHECK(run_line(node, "delete_queue q --dry-run").err.starts_with("This was a dry run"));
   CHECK(node.requests.size() == 1);
 }
 
