@@ -15,7 +15,7 @@ declare module "mithril" {
     (selector: string, ...children: View[]): Vnode;
     (selector: string, attributes: Record<string, unknown>, ...children: View[]): Vnode;
     <Attributes>(component: () => Component<Attributes>, attributes: Attributes): Vnode;
-    fragment(attributes: { key: string }, ...children: View[]): Vnode;
+    fragment(attributes: { key: string }, children: View[]): Vnode;
     mount(root: Element, component: Component): void;
     redraw(): void;
   };

@@ -59,7 +59,7 @@ export function select(label, name, values, onChange) {
 
 /** Begins again with its first option when the user selects another vhost for all pages. */
 export const vhostSelect = (vhosts = state.vhost ? [state.vhost] : state.vhosts) =>
-  [m.fragment({ key: `=${state.vhost}` }, select("Virtual host", "vhost", vhosts))];
+  [m.fragment({ key: `=${state.vhost}` }, [select("Virtual host", "vhost", vhosts)])];
 
 /**
  * Reads a field with a JSON object, which may be empty.
