@@ -14,7 +14,7 @@ _warrenctl() {
   for ((at = 0; at < ${#line}; ++at)); do
     char=${line:at:1}
     kept+=$char
-    if [[ $char == \\ && $quote != \' ]]; then kept+=${line:++at:1}
+    if [[ $char == \\ && $quote != \' ]]; then kept+=${line:$((++at)):1}
     elif [[ $quote ]]; then quote=${quote#"$char"}
     elif [[ $char == [\'\"] ]]; then quote=$char
     elif [[ $char == [[:space:]] ]]; then kept=
