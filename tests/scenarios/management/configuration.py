@@ -142,7 +142,7 @@ def a_node_waits_for_its_port(cluster):
 
 def a_node_without_a_log_says_so(cluster):
     """log_tail fails instead of showing the lines from before the settings were read"""
-    configured(cluster, "log.console = false").start().ctl("log_tail", exit_code=69, output="neither to a file nor")
+    configured(cluster, "log.console = false\nlog.file = false").start().ctl("log_tail", exit_code=69, output="neither to a file nor")
 
 
 def data_of_rabbitmq_stops_the_start(cluster):

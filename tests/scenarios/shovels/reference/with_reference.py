@@ -1,7 +1,8 @@
 """The scenarios with Debian's RabbitMQ, repeated with the release whose behaviour Warren has."""
 
 from migrating import OldNode, migrate
-from operated import CACHE
+from nodes import same, wait_for
+from operated import CACHE, request
 from with_rabbitmq import FederatingRabbitMQ, link_with
 
 
@@ -20,6 +21,25 @@ class FederatingReference(Reference, FederatingRabbitMQ):
 def migration_of_three_nodes(cluster):
     """the commands in docs/migration.md move a cluster of three, although a node of each side is killed"""
     migrate(cluster, ReferenceNode, ("old1", "old2", "old3"))
+
+
+def a_skipped_policy_stops_a_migration(cluster):
+    """a TTL that RabbitMQ does not apply to a quorum queue does not remove the queue's messages on Warren"""
+    old, new = FederatingReference(cluster, "old").await_serving(), cluster.node("a").start()
+    policy = {"vhost": "/", "name": "ha", "pattern": ".*", "definition": {"ha-mode": "all", "message-ttl": 1}}
+    same(request(old.http_port, "definitions", method="POST", body={"policies": [policy]})[0], 204)
+    channel = old.connect().channel()
+    channel.call("confirm.select")
+    channel.call("queue.declare", queue="q", durable=True, arguments={"x-queue-type": "quorum"})
+    channel.publish_confirmed("q", b"kept", delivery_mode=2)
+    command = "migrate", "--from", f"http://guest:guest@127.0.0.1:{old.http_port}"
+    new.ctl(*command, "--check", exit_code=65, output="RabbitMQ skips the policy 'ha'")
+    new.ctl(*command, "--no-wait", exit_code=69, output="no definitions were copied")
+    same((new.queues(), new.rows("list_migrations")), ([], []))
+    request(old.http_port, "definitions", method="POST", body={"policies": [{**policy, "apply-to": "classic_queues"}]})
+    new.ctl(*command, "--no-wait")
+    reader = new.channel()
+    same(wait_for(lambda: reader.drain("q"), what="the message has moved"), [b"kept"])
 
 
 def links_with_the_reference(cluster):
