@@ -3,7 +3,7 @@
 import re
 import time
 
-from clients import DOWN, PERSISTENT, confirming
+from clients import DOWN, PERSISTENT, await_confirm, confirming
 from harness.expectations import Timeout, eventually
 from nodes import PATIENCE, same, wait_for
 from wire import CAPABILITIES
@@ -239,12 +239,9 @@ def frozen_owner_resumes(cluster):
     channel.expect("basic.nack")
     a.thaw()
     cluster.await_running(a, b, c)
-    confirmed_again = 0
-    while not confirmed_again:
-        channel.publish("d", b"after", **PERSISTENT)
-        confirmed_again = channel.next().name == "basic.ack"
+    await_confirm(channel, "d", b"after", **PERSISTENT)
     try:
-        bodies = c.channel().drain("d")
+        bodies = b.channel().drain("d")
     except Timeout as late:
         raise AssertionError("the queue does not respond") from late
     same(bodies, [b"%d" % number for number in range(10)] + [b"after"], "the messages")
