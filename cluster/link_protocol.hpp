@@ -85,7 +85,6 @@ struct HandshakeTranscript {
 struct StreamState {
   NodeId node;
   std::uint64_t incarnation = 0;       // of the sending process
-  std::uint64_t reset_count = 0;       // resets of the stream, as counted in the catalog
   std::uint64_t stream_id = 0;         // of the last established stream, even if it was reset since
   std::uint64_t peer_incarnation = 0;  // the peer's incarnation in that stream
   std::uint64_t received = 0;          // batches received in this stream
@@ -95,7 +94,7 @@ struct StreamState {
   static void fields(Self& self, Visitor& visit) {
     visit.number(1, self.node.value);
     visit.number(2, self.incarnation);
-    visit.number(3, self.reset_count);
+    // Field 3 is reserved.
     visit.number(4, self.stream_id);
     visit.number(5, self.peer_incarnation);
     visit.number(6, self.received);

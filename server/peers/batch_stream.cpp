@@ -39,35 +39,28 @@ bool BatchStream::reset() {
   return anything;
 }
 
-bool BatchStream::set_reset_count(std::uint64_t number) {
-  if (number <= reset_count_) return false;
-  reset_count_ = number;
-  return reset();
-}
-
 bool BatchStream::check_incarnation(std::uint64_t incarnation) {
   return is_established() && peer_incarnation_ != incarnation && reset();
 }
 
 cluster::StreamState BatchStream::stream_state(NodeId self, std::uint64_t incarnation) const {
-  return {self, incarnation, reset_count_, stream_id_, peer_incarnation_, received_};
+  return {self, incarnation, stream_id_, peer_incarnation_, received_};
 }
 
 BatchStream::ResumeResult BatchStream::resume(const cluster::StreamState& local, const cluster::StreamState& remote) {
   ResumeResult result;
   const bool same_processes =
       local.peer_incarnation == remote.incarnation && remote.peer_incarnation == local.incarnation;
-  if (same_processes && local.stream_id == remote.stream_id && local.reset_count == remote.reset_count) {
+  if (same_processes && local.stream_id == remote.stream_id) {
     this->on_ack_sent();
     result.is_valid = on_ack(remote.received);
     return result;
   }
   result.is_new = true;
   // The peer never confirmed this stream id, so it has received nothing: the frames can move to the new stream.
-  const bool only_waited = !peer_confirmed_ && local.peer_incarnation == remote.incarnation &&
-                           remote.stream_id < local.stream_id && remote.reset_count == local.reset_count;
+  const bool only_waited =
+      !peer_confirmed_ && local.peer_incarnation == remote.incarnation && remote.stream_id < local.stream_id;
   if (is_established() && !only_waited) result.was_reset = reset();
-  reset_count_ = std::max(local.reset_count, remote.reset_count);
   stream_id_ = std::max(local.stream_id, remote.stream_id) + 1;
   peer_incarnation_ = remote.incarnation;
   peer_confirmed_ = false;

@@ -38,8 +38,6 @@ class BatchStream {
 
   // Drops all state of both directions. Returns whether there was any.
   bool reset();
-  // A higher number than before resets the stream. Returns as above.
-  bool set_reset_count(std::uint64_t number);
   // The peer's process has this incarnation. Another one than before resets the stream. Returns as above.
   bool check_incarnation(std::uint64_t incarnation);
 
@@ -57,7 +55,6 @@ class BatchStream {
   bool is_established() const { return peer_incarnation_ != 0; }
 
   std::size_t unacked_bytes_max_ = kUnackedBytesMax;
-  std::uint64_t reset_count_ = 0;
   std::uint64_t stream_id_ = 0;
   std::uint64_t peer_incarnation_ = 0;
   bool peer_confirmed_ = false;  // the peer has accepted this stream id

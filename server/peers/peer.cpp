@@ -41,7 +41,6 @@ FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch) {
 
 Peer::Peer(PeerContext& context, PeerAddress address)
     : context_(context), address_(std::move(address)), batches_(context.shards), ack_timer_(context.io) {
-  (void)batches_.set_reset_count(address_.reset_count);
   control_connection_ = std::make_shared<PeerConnection>(
       context_, address_, LinkPurpose::control,
       PeerConnection::ConnectionHandler{
@@ -60,13 +59,6 @@ Peer::Peer(PeerContext& context, PeerAddress address)
 void Peer::start() {
   control_connection_->start();
   batch_connection_->start();
-}
-
-void Peer::update(PeerAddress address) {
-  address_ = std::move(address);
-  if (!batches_.set_reset_count(address_.reset_count)) return;
-  batch_connection_->reconnect();
-  report_reset();
 }
 
 void Peer::set_connection(LinkPurpose purpose, std::shared_ptr<FrameSocket> socket) {

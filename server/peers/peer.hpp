@@ -23,8 +23,8 @@ class Peer : public std::enable_shared_from_this<Peer> {
   bool is_connected() const { return control_connection_->ready() != nullptr; }
   Refusal& refusal() { return control_connection_->refusal(); }
   void start();
-  // Changes the address of the same node. A higher stream number resets the stream.
-  void update(PeerAddress address);
+  // Changes the address of the same node.
+  void update(const PeerAddress& address) { address_ = address; }
   void set_connection(cluster::LinkPurpose purpose, std::shared_ptr<FrameSocket> socket);
   void send_control(std::string_view bytes);
   // See FrameSocket::send_now().

@@ -20,7 +20,6 @@ struct PeerAddress {
   std::string name;
   std::string host;
   std::uint16_t port = 0;
-  std::uint64_t reset_count = 0;  // of batches; a higher number than before resets it
 };
 
 struct PeerSettings {

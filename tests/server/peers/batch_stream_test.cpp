@@ -178,18 +178,6 @@ TEST_CASE("if the receiver resets before an acknowledgement arrives, the sender 
   CHECK(pair.lost_text() == "11");
 }
 
-TEST_CASE("a higher stream number resets the stream once on each side, whichever side gets it first") {
-  StreamPair pair;
-  pair.connect();
-  pair.a.lost_batches += pair.a.stream.set_reset_count(2);
-  pair.connect();
-  CHECK(pair.lost_text() == "11");
-  pair.b.lost_batches += pair.b.stream.set_reset_count(2);
-  pair.connect();
-  CHECK(pair.lost_text() == "11");
-  CHECK_FALSE(pair.a.stream.set_reset_count(1));
-}
-
 TEST_CASE("acknowledgements of frames that were never sent are rejected") {
   BatchStream stream;
   CHECK(stream.push(frame()));

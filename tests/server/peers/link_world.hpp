@@ -60,7 +60,7 @@ struct PeerNode {
     peers->set_self(id, kCluster);
   }
 
-  PeerAddress address(std::uint64_t stream = 0) const { return {id, name, "127.0.0.1", peers->port(), stream}; }
+  PeerAddress address() const { return {id, name, "127.0.0.1", peers->port()}; }
   void send(NodeId to, std::uint64_t first, std::uint64_t last) {
     shard::ShardBatch batch;
     for (; first <= last; ++first) {

@@ -155,20 +155,6 @@ TEST_CASE("an ended process is distinguished from broken connections") {
   CHECK(one.connected_processes[kTwo] == 7);
 }
 
-TEST_CASE("a higher stream number resets the stream once on both sides") {
-  TwoNodes nodes;
-  nodes.one.send(kTwo, 1, 1);
-  REQUIRE(nodes.fixture.run_until([&] { return nodes.two.received_all(kOne, 1); }));
-  nodes.one.peers->set_peers({nodes.two.address(1)});
-  REQUIRE(nodes.fixture.run_until([&] { return nodes.one.resets[kTwo] == 1 && nodes.two.resets[kOne] == 1; }));
-  nodes.two.peers->set_peers({nodes.one.address(1)});
-  nodes.one.send(kTwo, 2, 2);
-  nodes.two.send(kOne, 1, 1);
-  CHECK(nodes.fixture.run_until([&] { return nodes.two.received_all(kOne, 2) && nodes.one.received_all(kTwo, 1); }));
-  CHECK(nodes.one.resets[kTwo] == 1);
-  CHECK(nodes.two.resets[kOne] == 1);
-}
-
 TEST_CASE("batches to a removed or unknown node are lost") {
   TwoNodes nodes;
   nodes.one.send(kTwo, 1, 1);
