@@ -65,6 +65,7 @@ class Migration {
   std::string_view source_name() const { return is_outbound_ ? "Warren" : "RabbitMQ"; }
   std::string_view direction() const { return is_outbound_ ? "to" : "from"; }
   bool is_peer_warren() const { return text_of(survey_.overview, "product_name") == "Warren"; }
+  std::string_view peer_version() const { return text_of(survey_.overview, "rabbitmq_version"); }
   Usage source_usage() { return is_outbound_ ? brokers_.warren_usage() : brokers_.rabbit_usage(); }
 
   // ---- definitions ----
@@ -90,12 +91,12 @@ class Migration {
 
   std::vector<Finding> skipped_policies() const {
     if (is_peer_warren()) return {};
-    return policy_conflicts(is_outbound_ ? present_ : survey_.definitions);
+    return policy_conflicts(is_outbound_ ? present_ : survey_.definitions, peer_version());
   }
 
   int check() {
     say(fmt::format("{} {} at {}:{} has {} vhosts and {} queues.", is_peer_warren() ? "Warren as" : "RabbitMQ",
-                    text_of(survey_.overview, "rabbitmq_version"), brokers_.rabbit().host, brokers_.rabbit().port,
+                    peer_version(), brokers_.rabbit().host, brokers_.rabbit().port,
                     list_of(survey_.definitions, "vhosts").size(), survey_.queues.size()));
     std::vector<Finding> findings = (is_outbound_ ? findings_of_return : findings_of)(survey_, present_);
     for (Finding& finding : skipped_policies()) findings.push_back(std::move(finding));
@@ -112,6 +113,9 @@ class Migration {
   void copy_definitions(bool replaces, bool with_links) {
     if (!skipped_policies().empty())
       return brokers_.fail("the policies of some queues would differ, so no definitions were copied; see --check");
+    if (!replaces && !is_outbound_ && !is_peer_warren())
+      if (const auto kept = kept_policy_conflicts(survey_.definitions, present_, peer_version()); !kept.empty())
+        return brokers_.fail(fmt::format("{}, and has its own copy of it. {}", kept.front().text, kept.front().advice));
     JsonMap wanted = is_outbound_ ? missing_definitions(present_, survey_.definitions)
                                   : missing_definitions(survey_.definitions, replaces ? JsonMap() : present_);
     if (is_outbound_ || !with_links) remove_links(wanted);

@@ -112,11 +112,16 @@ std::map<std::string_view, std::vector<ExportedPolicy>> exported_policies(const 
 }
 
 // Returns the policy that Warren gives to the queue; null: RabbitMQ's has the same effect on its messages.
-const ExportedPolicy* conflicting_policy(const std::vector<ExportedPolicy>& policies, const JsonMap& queue) {
+const ExportedPolicy* conflicting_policy(const std::vector<ExportedPolicy>& policies, const JsonMap& queue,
+                                         std::string_view version) {
   const PolicyTarget target = policy_target(queue);
   const auto matches = [&](const ExportedPolicy& one) { return one.matches(text_of(queue, "name"), target); };
   const auto ours = std::ranges::find_if(policies, matches);
   if (ours == policies.end()) return nullptr;
+  // Quorum queues have a message TTL since RabbitMQ 3.10.
+  const bool lacks_ttl =
+      target.apply_to == "quorum_queues" && (version.starts_with("3.8.") || version.starts_with("3.9."));
+  if (lacks_ttl && ours->definition->contains("message-ttl")) return &*ours;
   const auto theirs = std::find_if(ours, policies.end(),
                                    [&](const ExportedPolicy& one) { return !one.is_skipped(target) && matches(one); });
   return ours->retention(target) == (theirs == policies.end() ? JsonMap() : theirs->retention(target)) ? nullptr
@@ -125,14 +130,14 @@ const ExportedPolicy* conflicting_policy(const std::vector<ExportedPolicy>& poli
 
 }  // namespace
 
-std::vector<Finding> policy_conflicts(const JsonMap& definitions) {
+std::vector<Finding> policy_conflicts(const JsonMap& definitions, std::string_view version) {
   std::vector<Finding> findings;
   for (const bool of_operators : {false, true}) {
     auto policies = exported_policies(definitions, of_operators);
     std::set<const ExportedPolicy*> reported;
     for (const JsonValue& value : list_of(definitions, "queues")) {
       const JsonMap& queue = fields_of(value);
-      const ExportedPolicy* policy = conflicting_policy(policies[text_of(queue, "vhost")], queue);
+      const ExportedPolicy* policy = conflicting_policy(policies[text_of(queue, "vhost")], queue, version);
       if (policy == nullptr || !reported.insert(policy).second) continue;
       findings.push_back(
           {fmt::format("RabbitMQ skips the {}policy '{}' for queues like '{}' in '{}', because it has a key of another "
@@ -142,6 +147,11 @@ std::vector<Finding> policy_conflicts(const JsonMap& definitions) {
     }
   }
   return findings;
+}
+
+std::vector<Finding> kept_policy_conflicts(JsonMap definitions, const JsonMap& present, std::string_view version) {
+  for (const std::string_view list : {"policies", "parameters"}) definitions[list] = list_of(present, list);
+  return policy_conflicts(definitions, version);
 }
 
 }  // namespace warren::ctl

@@ -1,5 +1,7 @@
 """The scenarios with Debian's RabbitMQ, repeated with the release whose behaviour Warren has."""
 
+import json
+
 from migrating import OldNode, migrate
 from nodes import same, wait_for
 from operated import CACHE, request
@@ -40,6 +42,25 @@ def a_skipped_policy_stops_a_migration(cluster):
     new.ctl(*command, "--no-wait")
     reader = new.channel()
     same(wait_for(lambda: reader.drain("q"), what="the message has moved"), [b"kept"])
+
+
+def a_copied_policy_stops_a_later_queue(cluster):
+    """a policy that was corrected only on RabbitMQ does not remove the messages of a queue that appears during the migration"""
+    old, new = FederatingReference(cluster, "old").await_serving(), cluster.node("a").start()
+    policy = {"vhost": "/", "name": "ha", "pattern": ".*", "definition": {"ha-mode": "all", "message-ttl": 1}}
+    request(old.http_port, "definitions", method="POST", body={"policies": [policy]})
+    channel = old.connect().channel()
+    channel.call("queue.declare", queue="classic", durable=True)
+    command = "migrate", "--from", f"http://guest:guest@127.0.0.1:{old.http_port}", "--no-wait"
+    new.ctl(*command)
+    wait_for(lambda: new.rows("list_migrations"), what="the migration runs")
+    channel.call("queue.declare", queue="q", durable=True, arguments={"x-queue-type": "quorum"})
+    request(old.http_port, "definitions", method="POST", body={"policies": [{**policy, "apply-to": "classic_queues"}]})
+    new.ctl(*command, exit_code=69, output="has its own copy of it")
+    same(new.queues(), ["classic"])
+    new.ctl("set_policy", "ha", ".*", json.dumps(policy["definition"]), "--apply-to", "classic_queues")
+    new.ctl(*command)
+    same(new.queues(), ["classic", "q"])
 
 
 def links_with_the_reference(cluster):

@@ -6,9 +6,9 @@ namespace warren::ctl {
 namespace {
 
 // The number of findings for one queue "q" of this type.
-std::size_t conflict_count(const std::string& type, const std::string& lists) {
+std::size_t conflict_count(const std::string& type, const std::string& lists, std::string_view version = "3.13.7") {
   const std::string queues = R"("queues":[{"name":"q","arguments":{"x-queue-type":")" + type + R"("}}])";
-  return policy_conflicts(manage::read_json('{' + queues + ',' + lists + '}')->as_object()).size();
+  return policy_conflicts(manage::read_json('{' + queues + ',' + lists + '}')->as_object(), version).size();
 }
 
 }  // namespace
@@ -29,6 +29,13 @@ TEST_CASE("a skipped policy is a conflict if it hides the one that RabbitMQ appl
   CHECK(conflict_count("stream", with(R"("priority":-1)")) == 0);
   CHECK(conflict_count("stream", with(R"("priority":1,"pattern":"^x")")) == 0);
   CHECK(conflict_count("stream", with(R"("priority":1,"apply-to":"classic_queues")")) == 0);
+}
+
+TEST_CASE("a TTL for a quorum queue is a conflict before RabbitMQ 3.10") {
+  const std::string policies = R"("policies":[{"definition":{"message-ttl":1}}])";
+  CHECK(conflict_count("quorum", policies, "3.9.29") == 1);
+  CHECK(conflict_count("classic", policies, "3.9.29") == 0);
+  CHECK(conflict_count("quorum", policies, "3.10.8") == 0);
 }
 
 TEST_CASE("operator policies are compared too") {
