@@ -295,7 +295,10 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
     threads_.front()->run_input(shard::SetServing{*effects.set_serving});
     step(cluster::ServingChanged{shard().serving()});
   }
-  if (effects.force_recovery) threads_.front()->run_input(shard::ForceRecovery{});
+  if (effects.force_recovery) {
+    restore_.is_forced = true;
+    threads_.front()->run_input(shard::ForceRecovery{});
+  }
   for (cluster::OperatorProposal& proposal : effects.proposals) propose(proposal.request, std::move(proposal.command));
   for (cluster::RpcCall& call : effects.calls)
     send_call(peer_driver_.peers(), run_dir_, settings_.cluster, std::move(call),

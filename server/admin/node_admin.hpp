@@ -179,7 +179,7 @@ class NodeAdmin {
   boost::asio::steady_timer check_timer_;
   struct {
     bool has_logged_wait = false;
-    bool is_forced = false;  // by force_boot: the copies of the backup count, so the node keeps its roles
+    bool is_forced = false;  // by an operator: the copies of the backup count, so the node keeps its roles
   } restore_;
   std::uint64_t conversion_ = 0;  // the force_boot that turns this ram node into a disc node; zero: none
   PasswordHasher passwords_;      // last, because its thread uses other members

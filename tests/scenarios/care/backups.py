@@ -105,6 +105,25 @@ def the_forced_node_keeps_its_quorum_queues(cluster):
     same([drained(b, queue) for queue in ("m", "mq")], [[b"c", b"b", b"a"]] * 2)
 
 
+def an_offline_removal_keeps_the_restored_queues(cluster):
+    """after forget_cluster_node --offline a restored node gives no queue to an older backup, as after force_boot"""
+    a, b, c = members = cluster.form("disc", "disc", "disc")
+    policy(a, ha_sync_mode="automatic", ha_promote_on_failure="always")
+    a.declare(queue="m", durable=True)
+    a.declare(queue="mq", durable=True, arguments={"x-queue-type": "quorum"})
+    for node in (c, b, a):
+        fill(a, [node.short.encode()])
+        node.ctl("backup", cluster.folder / f"backup-{node.short}")
+    for node in members:
+        restore(node, cluster.folder / f"backup-{node.short}")
+    (a.folder / "log").write_text("")
+    a.launch().await_operators()
+    wait_for(lambda: a.log().count("unreachable: no heartbeat") >= 2, what="a misses the other nodes")
+    a.ctl("forget_cluster_node", "--offline", c.name)
+    cluster.await_running(a.await_serving(), b.start())
+    same(drained(b), [b"c", b"b", b"a"])
+
+
 def a_restored_member_replaces_no_newer_copy(cluster):
     """after all nodes were killed at once, the old copies of one restored node lose against the intact ones"""
     a, b, c = members = mirrored(cluster)
