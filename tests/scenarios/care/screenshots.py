@@ -75,7 +75,7 @@ def save_pages(browser, folder, addresses, before=lambda: None):
             theme = browser.script("return document.documentElement.dataset.theme")
             nodes.same((browser.serious_findings(), browser.broken_words()), ([], []), f"the faults of {name}, {size}, {theme}")
             browser.await_charts()
-            assert name == "dead-letters" or browser.script(CHARTS_HAVE_DATA), f"a chart of {name} is empty"
+            assert browser.script(CHARTS_HAVE_DATA), f"a chart of {name} is empty"
             browser.resize(width, browser.script("return document.documentElement.scrollHeight"))
             browser.driver.save_screenshot(str(folder / f"{name}-{size}-{theme}.png"))
             browser.click("Theme")
@@ -90,7 +90,7 @@ def save_all(cluster, folder, a):
     addresses |= {"queue": f"queues/%2F/{busy}", "dead-letters": "queues/%2F/orders.dead", "exchange": "exchanges/%2F/shop"}
     addresses |= {"connection": f"connections/{urllib.parse.quote(connection)}", "node": f"nodes/{a.name}", "user": "users/guest"}
     addresses["cluster"] += "?in=%2F&queue=orders.billing"
-    save_pages(Browser(a).log_in(), folder, addresses, lambda: visit_briefly(a))
+    save_pages(Browser(a).log_in(), folder, addresses, lambda: (visit_briefly(a), api.publish("orders.dead")))
     node = with_registry(cluster).node
     register(node, 80, ephemeral="false")
     node.ctl("set_config", "app", "timeout: 5")
