@@ -16,11 +16,13 @@ BARS = {
     "c1": "persistent, 1 in flight",
     "c100": "persistent, 100 in flight",
     "n_ha100": "mirrored on 3 nodes, 100 in flight",
+    "qq100": "quorum queue, 100 in flight",
     "h_p50": "latency, median",
     "n_kill": "pause after the owner is killed",
     "idle": "memory of an idle node",
     "g_fill": "filling a backlog of 1 GiB",
     "g_written": "bytes written for a backlog",
+    "qq_frozen_leader": "pause when a quorum member freezes",
 }
 README_ROWS = {
     "l": "start, until the first connection",
@@ -29,7 +31,7 @@ README_ROWS = {
     "c100": "persistent messages of 1 KiB, confirmed, 100 in flight",
     "n_ha100": "the same, mirrored on three nodes",
 }
-WIDTH, TOP, ROW_HEIGHT, EQUAL_X, DECADE = 780, 74, 26, 330, 200
+WIDTH, TOP, ROW_HEIGHT, EQUAL_X, DECADE = 800, 74, 26, 540, 115
 # The chart has its own background, because a page may be dark while the browser prefers light.
 STYLE = """text{font:14px sans-serif;fill:#1f2328}.paper{fill:#fff}.note{fill:#59636e;font-size:12px}line{stroke:#d1d9e0}
 .ahead{fill:#0969da}.behind{fill:#bc4c00}@media(prefers-color-scheme:dark){text{fill:#e6edf3}.paper{fill:#0d1117}.note{fill:#9198a1}
@@ -59,7 +61,7 @@ def chart(found):
         '<text x="16" y="28" style="font-weight:bold">Warren compared with RabbitMQ 3.13.7, on two cores</text>',
         '<text class="note" x="16" y="48">Times as fast, or as small. To the right of 1 Warren is ahead. The scale is logarithmic.</text>',
     ]
-    for tick in (1, 3, 10, 30, 100):
+    for tick in (0.01, 0.1, 1, 10, 100):
         parts.append(f'<line x1="{x_of(tick)}" x2="{x_of(tick)}" y1="{TOP - 6}" y2="{bottom}"/>')
         parts.append(f'<text class="note" x="{x_of(tick)}" y="{bottom + 18}" text-anchor="middle">{tick} ×</text>')
     for row, name in enumerate(sorted(BARS, key=lambda name: -found[name][3])):
