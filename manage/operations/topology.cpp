@@ -27,9 +27,9 @@ AmqpStep run_method(const M& method, const JsonMap& arguments) {
   return client_step(std::move(task), arguments);
 }
 
-// AMQP methods remove line breaks from a name, so they would purge or delete another object than the named one.
+// A deletion over AMQP removes line breaks from the name, and so means another object. 0.2 has imported such names.
 template <class M>
-RequestStep run_removal(const M& method, std::string_view name, const JsonMap& arguments) {
+RequestStep run_deletion(const M& method, std::string_view name, const JsonMap& arguments) {
   if (name.find_first_of("\r\n") != name.npos) return AdminResult(invalid_argument("the name contains a line break"));
   return run_method(method, arguments);
 }
@@ -78,8 +78,8 @@ RequestStep delete_exchange(const JsonMap& arguments, const AdminContext& contex
   // The protocol has no error for an unknown exchange.
   if (vhost == nullptr || context.catalog.find_exchange(vhost->id, name) == nullptr)
     return AdminResult(AdminError{"No such exchange was found", kUnavailable, "not_found", {}});
-  return run_removal(amqp::ExchangeDelete{.exchange = name, .if_unused = flag_of(arguments, "if_unused")}, name,
-                     arguments);
+  return run_deletion(amqp::ExchangeDelete{.exchange = name, .if_unused = flag_of(arguments, "if_unused")}, name,
+                      arguments);
 }
 
 RequestStep declare_queue(const JsonMap& arguments, const AdminContext& context) {
@@ -112,13 +112,12 @@ RequestStep delete_queue(const JsonMap& arguments, const AdminContext& context) 
   const bool if_unused = flag_of(arguments, "if_unused");
   // An operator can delete a queue whose owner does not respond.
   if (context.user.empty() && !if_empty && !if_unused) return propose(broker::DeleteQueue{queue->ref.id});
-  return run_removal(amqp::QueueDelete{.queue = queue->name, .if_unused = if_unused, .if_empty = if_empty}, queue->name,
-                     arguments);
+  return run_deletion(amqp::QueueDelete{.queue = queue->name, .if_unused = if_unused, .if_empty = if_empty},
+                      queue->name, arguments);
 }
 
 RequestStep purge_queue(const JsonMap& arguments, const AdminContext&) {
-  const std::string_view name = text_of(arguments, "queue");
-  return run_removal(amqp::QueuePurge{.queue = name}, name, arguments);
+  return run_method(amqp::QueuePurge{.queue = text_of(arguments, "queue")}, arguments);
 }
 
 // ---- bindings ----

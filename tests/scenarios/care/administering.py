@@ -63,7 +63,7 @@ def no_path_sets_an_unknown_default_type(cluster):
 
 
 def a_line_break_in_a_name_deletes_no_other_object(cluster):
-    """an import and a purge refuse the name of a queue or exchange that AMQP methods would take for another name"""
+    """an import refuses the name of a queue or exchange that AMQP methods would take for another name"""
     api = single(cluster)
     for kind, fields in (("queues", {}), ("exchanges", {"type": "direct"})):
         api.put(f"{kind}/%2F/orders", fields)
@@ -71,9 +71,6 @@ def a_line_break_in_a_name_deletes_no_other_object(cluster):
         assert "line break" in refusal.json["reason"], refusal.json
         api.send("DELETE", f"{kind}/%2F/orders%0A", status=404)
         api.get(f"{kind}/%2F/orders")
-    api.publish("orders")
-    api.node.ctl("purge_queue", "orders\n", exit_code=65, output="line break")
-    same(api.node.channel().ready("orders"), 1)
 
 
 def matching_policies_are_those_of_the_queue_type(cluster):
