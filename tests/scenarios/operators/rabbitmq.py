@@ -79,7 +79,9 @@ class RabbitMQ:
         def ready():
             assert self.processes[1].poll() is None, f"RabbitMQ ended: {(self.folder / 'log').read_text()[-800:]}"
             try:
-                return request(self.http_port, "overview", host=self.address)[0] == 200 and self.connect()
+                status, overview = request(self.http_port, "overview", host=self.address)
+                # It accepts clients a moment before it lists its listeners, which a migration needs.
+                return status == 200 and any(one["protocol"] == "amqp" for one in overview["listeners"]) and self.connect()
             except OSError:
                 return False
 
