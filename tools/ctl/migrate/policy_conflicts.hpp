@@ -13,7 +13,7 @@ namespace warren::ctl {
 // Returns a serious finding for each skipped policy that changes which messages a queue keeps. `definitions`: an export
 // whose queues are classic unless they have x-queue-type. Its content may be anything. `version`: RabbitMQ's.
 std::vector<Finding> policy_conflicts(const manage::JsonMap& definitions, std::string_view version);
-// The same for the policies of Warren's export `present`, which a running migration does not replace.
+// Returns such findings for the policies of Warren's export `present`, which a running migration does not replace.
 std::vector<Finding> kept_policy_conflicts(manage::JsonMap definitions, const manage::JsonMap& present,
                                            std::string_view version);
 
