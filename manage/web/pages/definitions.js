@@ -2,7 +2,7 @@
 import m from "mithril";
 import { get, request } from "../lib/api.js";
 import { count, text } from "../lib/format.js";
-import { form, input } from "../lib/forms.js";
+import { form } from "../lib/forms.js";
 import { inVhost, state } from "../lib/state.js";
 import { section } from "../lib/widgets.js";
 
@@ -55,7 +55,7 @@ export function definitionsPage() {
         m("p.wide", `Saves the definitions of ${scope()}, without messages.`, !state.vhost && " The file contains password hashes."))),
       section("Import", form({ Import: (_, report) => importFile(file, report) },
         m("p.wide", `Adds a file of Warren or RabbitMQ to ${scope()}. It replaces users, permissions and policies of the same names.`),
-        input("File", "file", { type: "file", accept: ".json", required: true, onchange }))),
+        m("label.wide", "File", m("input[name=file]", { type: "file", accept: ".json", required: true, onchange })))),
     ],
   };
 }
