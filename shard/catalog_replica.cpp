@@ -367,7 +367,7 @@ void CatalogReplica::on_committed(const broker::CatalogChanges& applied, Control
       host.on_nodes_changed();
     if (up != nullptr && up->node != self_) controller.on_node_up(up->node, now);
     if (removed != nullptr) controller.on_node_removed(removed->node);
-    if (down != nullptr && down->node == self_ && controller.serves())
+    if (down != nullptr && down->node == self_ && controller.serves() && !controller.view().is_shutting_down)
       actions.push_back(WriteLog{
           {"controller: this node was marked down while running; resynchronising its queues", LogLevel::warning}});
   }

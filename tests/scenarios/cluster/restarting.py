@@ -54,7 +54,9 @@ def row_10_restart_each_node(cluster):
         channel.publish_confirmed(node.short, b"kept", delivery_mode=2)
         channel.connection.close()
     for node in members:
-        node.restart()
+        node.stop()
+        assert "marked down while running" not in node.log().rpartition("stopping: ")[2], "an orderly stop logs a warning"
+        node.start()
         cluster.await_running(*members)
     for node in members:
         wait_for(lambda node=node: node.queues(columns=("name", "messages")) == [("a", 1), ("b", 1), ("c", 1)])
