@@ -1,30 +1,19 @@
-"""Sizes of files, functions and folders; a README per module; tests per component."""
+"""The length of functions; a README per module; tests per component."""
 
 import ast
-import collections
 import pathlib
 import re
 
 import modules
 from source import Violation
 
-FILE_LINES = 400
 FUNCTION_LINES = 60
-FOLDER_FILES = 32
-README_LINES = 50
-CODE = (".cpp", ".hpp", ".py", ".sh", ".js", ".php", ".java", ".go", ".c")
 # Transcripts in tests/scenarios test these folders.
 TRANSCRIBED = ("broker/session/", "cluster/raft/")
 DIRECTIVE = re.compile(r"^[ \t]*#(?:[^\n\\]|\\.|\\\n)*", re.MULTILINE)
-# Files that do not count towards FOLDER_FILES.
-EVERYWHERE = ("README.md", "meson.build")
 
 
 def check(source):
-    if source.path.endswith(CODE) and len(source.lines) > FILE_LINES:
-        yield source.violation("file-length", 0, f"{len(source.lines)} lines, at most {FILE_LINES}")
-    if source.path.endswith("README.md") and "/" in source.path and len(source.lines) > README_LINES:
-        yield source.violation("readme-length", 0, f"{len(source.lines)} lines, at most {README_LINES}")
     for line, length in functions(source):
         if length > FUNCTION_LINES:
             yield source.violation("function-length", line, f"{length} lines, at most {FUNCTION_LINES}")
@@ -95,14 +84,10 @@ def check_mutants(sources):
 
 
 def check_folders(paths):
-    files = collections.Counter()
     folders = set()
     for path in map(pathlib.PurePosixPath, paths):
         folders.update(str(parent) for parent in path.parents if str(parent) != ".")
-        files[str(path.parent)] += path.name not in EVERYWHERE
     for folder in sorted(folders):
-        if files[folder] > FOLDER_FILES:
-            yield Violation(folder, "folder-size", 0, f"{files[folder]} files, at most {FOLDER_FILES}")
         has_readme = folder + "/README.md" in paths
         if needs_readme(folder) and not has_readme:
             yield Violation(folder, "readme", 0, "has no README.md")

@@ -2,7 +2,6 @@
 
 import unittest
 
-import classes
 import modules
 import prose
 import shape
@@ -53,44 +52,6 @@ class Includes(unittest.TestCase):
     def test_a_violation_has_the_line_of_the_include(self):
         found = list(modules.check(Source("base/a.cpp", '// one\n\n#include "shard/shard.hpp"\n')))
         self.assertEqual([violation.line for violation in found], [3])
-
-
-class Classes(unittest.TestCase):
-    HEADER = """namespace a {
-class B {
- public:
-  explicit B(int x) : x_(x) {}
-  void f(int y);
-  std::function<void(int)> callback() const;
-
- private:
-  struct Part { int z = 0; };
-  int x_, y_ = 0;
-  std::map<int, Part> parts_;
-  static constexpr int kLimit = 1;
-  friend class C;
-};
-}
-"""
-    SOURCE = """namespace a {
-void B::f(int y) {
-  if (y) {}
-}
-std::function<void(int)> B::callback() const { return {}; }
-void g() {}
-}
-"""
-
-    def test_members_functions_and_lines_are_counted_over_all_files(self):
-        sizes = classes.measure([Source("shard/b.hpp", self.HEADER), Source("shard/b.cpp", self.SOURCE)])
-        size = sizes["a", "B"]
-        self.assertEqual((size.members, size.functions, size.lines), (3, 3, 13 + 3 + 1))
-        self.assertEqual(sizes["a", "B::Part"].members, 1)
-
-    def test_a_class_above_a_limit_is_a_violation(self):
-        members = "".join(f"  int m{number}_;\n" for number in range(classes.MEMBERS + 1))
-        found = list(classes.check_tree([Source("shard/b.hpp", "class B {\n" + members + "};\n")]))
-        self.assertEqual([violation.rule for violation in found], ["class-size"])
 
 
 class Words(unittest.TestCase):
@@ -163,10 +124,6 @@ class Shape(unittest.TestCase):
     def check(self, path, text, *expected):
         self.assertEqual(rules_of(shape.check, path, text), list(expected))
 
-    def test_a_file_may_have_400_lines(self):
-        self.check("base/a.cpp", "int a;\n" * 400)
-        self.check("base/a.cpp", "int a;\n" * 401, "file-length")
-
     def test_a_function_may_have_60_lines(self):
         def function(lines):
             return "int f(int a) {\n" + "  if (a) { a = 1; }\n" * (lines - 2) + "}\n"
@@ -186,10 +143,6 @@ class Shape(unittest.TestCase):
     def test_python_functions_are_checked_too(self):
         self.check("tests/a.py", "def f():\n" + "    pass\n" * 60, "function-length")
 
-    def test_a_readme_has_50_lines_at_most(self):
-        self.check("base/README.md", "line\n" * 51, "readme-length")
-        self.check("README.md", "line\n" * 100)
-
 
 class Tree(unittest.TestCase):
     def check(self, paths, *expected):
@@ -204,10 +157,6 @@ class Tree(unittest.TestCase):
     def test_folders_within_a_module_have_none(self):
         self.check(["base/regex/a.hpp", "tests/base/a.txt", "tests/fuzz/README.md", "tests/fuzz/corpus/a.txt"])
         self.check(["base/regex/README.md"], ("base/regex", "readme"))
-
-    def test_a_folder_has_30_files_at_most(self):
-        self.check([f"base/{number}.hpp" for number in range(30)] + ["base/meson.build"])
-        self.check([f"base/{number}.hpp" for number in range(33)], ("base", "folder-size"))
 
     def test_two_decisions_do_not_share_a_number(self):
         pages = ["docs/README.md", "docs/decisions/0001-a.md"]

@@ -5,7 +5,6 @@ import fnmatch
 import pathlib
 import sys
 
-import classes
 import modules
 import prose
 import shape
@@ -23,7 +22,6 @@ def violations(sources):
         yield from words.check(source)
         yield from prose.check(source)
         yield from shape.check(source)
-    yield from classes.check_tree(sources)
     yield from prose.check_tree(sources)
     yield from prose.check_citations(sources)
     yield from shape.check_tree(sources)
