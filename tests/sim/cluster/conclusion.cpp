@@ -31,6 +31,7 @@ void World::check_end() {
   if (mix_ == Mix::membership && !reunite()) return;
   if (!converge_or_recover()) return;
   if (mix_ == Mix::partitions) return check_partitions_at_end();
+  if (swarm_) return swarm_->check_end();
   mirrors_.allow_nacks();
   if (mix_ != Mix::membership && rng_.one_in(3) && !restart_in_order()) return;
   std::string why;
@@ -65,6 +66,7 @@ void World::heal() {
   sim_.log("---- no more faults");
   faults_off_ = true;
   network_.remove_faults();
+  if (swarm_) swarm_->heal();
   for (const auto& member : members_) {
     member->retiring = false;
     if (member->storage != nullptr) member->storage->disk().set(quick_disk());
@@ -83,7 +85,7 @@ bool World::converge(std::string* why) {
   const Micros until = sim_.now + kSettleMax + 3 * timeouts_.detection_delay();
   repeat_joins();
   while (sim_.now < until && !sim_.failed() && !has_converged(why)) {
-    if (mix_ == Mix::mirrors && leader() != nullptr) set_draining(*running(leader()->identity.self), false);
+    if (has_distributed_queues() && leader() != nullptr) set_draining(*running(leader()->identity.self), false);
     run_until(sim_.now + kCheckEach);
     repeat_joins();
   }
@@ -125,6 +127,7 @@ bool World::force_recovery() {
   if (delays_) delays_->excuse();
   if (streams_) streams_->excuse();
   if (links_) links_->excuse();
+  if (swarm_) swarm_->excuse();
   feed(*best, shard::ForceRecovery{});
   return true;
 }

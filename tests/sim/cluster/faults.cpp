@@ -57,10 +57,13 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   if (mix == Mix::quorum) delays_.emplace(*this, broker::hash_number(~seed));
   if (mix == Mix::quorum) streams_.emplace(*this, seed ^ 0x5712);
   if (mix == Mix::shovels) links_.emplace(*this, rng_.next());
+  if (mix == Mix::swarm) plan_paging();
+  if (mix == Mix::swarm) swarm_.emplace(*this, rng_.next());
   const bool two = scenario_ == Scenario::split;
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
-  if (!is_for_counting) nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(quorum_ || links_ ? 4 : 6);
+  if (!is_for_counting)
+    nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(quorum_ || links_ || swarm_ ? 4 : 6);
   create_members(nodes);
   if (is_for_counting) return;
   if (mix == Mix::partitions) {
@@ -69,7 +72,9 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   }
   mix == Mix::failovers ? plan_failovers() : choose_settings();
   if (mix == Mix::registry) registry_.emplace(*this, rng_.next());
-  if (registry_ || links_) return;
+  // A swarm chooses its faults itself.
+  if (swarm_) scenario_ = Scenario::none;
+  if (registry_ || links_ || swarm_) return;
   const std::uint32_t clients = two ? 3 : 1 + static_cast<std::uint32_t>(rng_.below(3));
   for (std::uint32_t number = clients; number > 0; --number)
     clients_.push_back(std::make_unique<ClusterClient>(sim_, checks_, mix_ == Mix::mirrors ? &mirrors_ : nullptr,
@@ -101,6 +106,7 @@ void World::form_cluster() {
   if (delays_) delays_->start();
   if (streams_) streams_->start();
   if (links_) links_->start();
+  if (swarm_) swarm_->start();
   schedule(0, 0, CheckTimeouts{});
   schedule(random(2 * kSecond), 0, Fault{});
   schedule(random(200 * kMilli), 0, OperatorTurn{});
@@ -120,7 +126,7 @@ void World::form_by_operator() {
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
     const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers ||
-                           (mix_ == Mix::partitions && member->index < 3);
+                           ((mix_ == Mix::partitions || swarm_) && member->index < 3);
     if (member->member || (!is_needed && rng_.one_in(5))) continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
             {.joiner = member->index});
@@ -151,7 +157,7 @@ void World::start(Member& member) {
   settings.memory_high_watermark_bytes = kWatermarkBytes;
   // In every third process clients take turns after a few frames. With mirrored queues such a process is also always
   // busy.
-  member.busy = (mix_ == Mix::mirrors || mix_ == Mix::partitions) && processes_ % 3 == 0;
+  member.busy = has_distributed_queues() && processes_ % 3 == 0;
   if (processes_ % 3 == 0) settings.step_units = member.busy ? 40 : 500;
   // In every second process a few deliveries fill the window to another node.
   if (processes_ % 2 == 0) settings.bulk_window_bytes = 256;
@@ -203,6 +209,7 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
   }
   if (registry_) registry_->on_crash(member, kind);
   if (links_) links_->on_crash(member, kind);
+  if (swarm_) swarm_->on_process_end(member);
   mirrors_.on_crash(member, power);
   restarts_.crashes(member, kind);
   network_.end_process(member.index);
@@ -215,10 +222,22 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
   member.session_shards.clear();
   member.peers.clear();
   member.disk_events.remove_shard_events();
-  if (mix_ == Mix::mirrors) member.storage->disk().set(storage_plan_.disk);
+  if (mix_ == Mix::mirrors || swarm_) member.storage->disk().set(storage_plan_.disk);
   member.storage->crash(kind);
   if (power) ++member.identity.boot_id, member.lost_power = true;
   schedule(down_for, member.index, Restart{});
+}
+
+void World::crash_all(CrashKind kind) {
+  for (const auto& member : members_) crash(*member, kind, random_duration(kDownMax));
+}
+
+void World::freeze(Member& member, Micros duration) {
+  // A shorter second freeze would let later messages overtake those that wait.
+  member.frozen_until = std::max(member.frozen_until, sim_.now + duration);
+  member.thawed_at = member.frozen_until;
+  ++checks_.counts["nodes froze"];
+  sim_.log("{} freezes until {}", member.identity.name, member.frozen_until / kMilli);
 }
 
 void World::on_event(Member& member, Restart&) {
@@ -251,6 +270,7 @@ void World::on_event(Member&, Fault&) {
 
 void World::one_fault(Member& member) {
   if (mix_ == Mix::partitions) return partition_fault(member);
+  if (swarm_) return swarm_->inject_fault(member);
   if (scenario_ == Scenario::failovers) return;
   if (scenario_ == Scenario::split) return split_in_two();
   if (scenario_ == Scenario::restarts) return restart_some_nodes();
@@ -266,15 +286,9 @@ void World::one_fault(Member& member) {
     case 4:
     case 5: return crash(member, kind, random(timeouts_.stretch(kDownMax)));
     case 6:
-      if (!rng_.one_in(4)) return;
-      for (const auto& one : members_) crash(*one, kind, random(timeouts_.stretch(kDownMax)));
+      if (rng_.one_in(4)) crash_all(kind);
       return;
-    case 7:
-      // A shorter second freeze would let later messages overtake those that wait.
-      member.frozen_until = std::max(member.frozen_until, sim_.now + random(timeouts_.stretch(1500 * kMilli)));
-      member.thawed_at = member.frozen_until;
-      ++checks_.counts["nodes froze"];
-      return sim_.log("{} freezes until {}", member.identity.name, member.frozen_until / kMilli);
+    case 7: return freeze(member, random_duration(kDownMax));
     case 8: return network_.slow_down(member.index, any().index, random(300 * kMilli));
     case 9: return toggle_serving(member);
     case 10:

@@ -1,6 +1,5 @@
-// cluster-sim [--seeds N] [--seed FIRST] [--mix mirrors|failovers|membership|partitions|registry|quorum|shovels]
-// [--story]: simulates one cluster per seed. Exits with 1 if a check fails. With --count-messages NODES it counts the
-// messages between nodes.
+// cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]: simulates one cluster per seed. Exits with 1 if a check
+// fails. With --count-messages NODES it counts the messages between nodes.
 #include <fmt/core.h>
 
 #include <cstdlib>
@@ -14,12 +13,20 @@
 
 namespace {
 
+using warren::sim::multi_node::Mix;
+
+const std::map<std::string_view, Mix> kMixes{
+    {"mirrors", Mix::mirrors},       {"membership", Mix::membership}, {"failovers", Mix::failovers},
+    {"partitions", Mix::partitions}, {"registry", Mix::registry},     {"quorum", Mix::quorum},
+    {"shovels", Mix::shovels},       {"swarm", Mix::swarm},
+};
+
 struct Options {
   std::uint64_t first = 1;
   std::uint64_t seeds = 1;
   std::size_t nodes = 0;  // unless zero, messages are counted
   bool story = false;
-  warren::sim::multi_node::Mix mix = warren::sim::multi_node::Mix::definitions;
+  Mix mix = Mix::definitions;
 };
 
 std::optional<Options> read_options(int count, char** arguments) {
@@ -38,20 +45,8 @@ std::optional<Options> read_options(int count, char** arguments) {
       options.first = std::strtoull(value, nullptr, 10);
     else if (argument == "--count-messages")
       options.nodes = std::strtoull(value, nullptr, 10);
-    else if (argument == "--mix" && std::string_view(value) == "mirrors")
-      options.mix = warren::sim::multi_node::Mix::mirrors;
-    else if (argument == "--mix" && std::string_view(value) == "membership")
-      options.mix = warren::sim::multi_node::Mix::membership;
-    else if (argument == "--mix" && std::string_view(value) == "failovers")
-      options.mix = warren::sim::multi_node::Mix::failovers;
-    else if (argument == "--mix" && std::string_view(value) == "partitions")
-      options.mix = warren::sim::multi_node::Mix::partitions;
-    else if (argument == "--mix" && std::string_view(value) == "registry")
-      options.mix = warren::sim::multi_node::Mix::registry;
-    else if (argument == "--mix" && std::string_view(value) == "quorum")
-      options.mix = warren::sim::multi_node::Mix::quorum;
-    else if (argument == "--mix" && std::string_view(value) == "shovels")
-      options.mix = warren::sim::multi_node::Mix::shovels;
+    else if (const auto mix = kMixes.find(value); argument == "--mix" && mix != kMixes.end())
+      options.mix = mix->second;
     else if (argument != "--mutant" || !warren::enable_mutant(value))
       return std::nullopt;
   }
@@ -67,7 +62,7 @@ int main(int count, char** arguments) {
   const std::optional<Options> options = read_options(count, arguments);
   if (!options) {
     fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
-    fmt::print("MIX: mirrors, failovers, membership, partitions, registry, quorum or shovels\n");
+    fmt::print("MIX: mirrors, failovers, membership, partitions, registry, quorum, shovels or swarm\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
     return 64;

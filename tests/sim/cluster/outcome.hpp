@@ -12,7 +12,17 @@ namespace warren::sim::multi_node {
 
 // The main subject of the workload.
 // `failovers` is `mirrors` with the scenario of that name, and `quorum` is `mirrors` with QuorumWork.
-enum class Mix : std::uint8_t { definitions, mirrors, membership, failovers, partitions, registry, quorum, shovels };
+enum class Mix : std::uint8_t {
+  definitions,
+  mirrors,
+  membership,
+  failovers,
+  partitions,
+  registry,
+  quorum,
+  shovels,
+  swarm
+};
 
 struct Outcome {
   std::vector<Violation> violations;

@@ -75,8 +75,7 @@ void World::on_event(Member& member, BatchDue& event) {
   if (!from.up() || stream.frames.empty()) return;
   const bool open = member.up() && are_peers(from, member) && network_.linked(event.from, member.index);
   // A node must process the reset of a stream before any batch of the next one.
-  const bool reset_pending =
-      (mix_ == Mix::mirrors || mix_ == Mix::partitions) && pending_resets_.contains({member.index, event.from});
+  const bool reset_pending = has_distributed_queues() && pending_resets_.contains({member.index, event.from});
   if (!open || reset_pending) return schedule_batch(from, member.index, kConnectAgain);
   resume_streams(from, member);
   if (stream.frames.empty()) return;

@@ -12,6 +12,7 @@ void World::on_event(Member&, OperatorTurn&) {
   Member* at = any_up();
   if (at == nullptr || at->frozen(sim_.now)) return;
   if (mix_ == Mix::partitions) return change_partitions(*at);
+  if (swarm_) return swarm_->operate(*at);
   if (registry_ && !rng_.one_in(4)) return rng_.one_in(3) ? registry_->change_vhost(*at) : void();
   if (links_) return rng_.one_in(3) ? links_->operate(*at) : void();
   if (streams_) streams_->disturb(*at);
@@ -196,6 +197,7 @@ void World::left(NodeId node) {
 
 void World::on_event(Member&, ClientTurn& event) {
   if (links_) return links_->turn();
+  if (swarm_) return swarm_->take_turn(event.client);
   if (registry_) return registry_->take_turn(event.client);
   const Micros calm_pause = event.client < slow_clients_ ? 600 * kMilli : 10 * kMilli;
   schedule(5 * kMilli + random(faults_off_ ? calm_pause : 60 * kMilli), 0, event);

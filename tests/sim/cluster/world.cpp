@@ -130,6 +130,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
       is_routine && catalog.version() == version && effects_.wal_writes.empty() && effects_.peer_batches.empty();
   if (quorum_) quorum_->observe(member, index, effects_);
   if (delays_) delays_->observe(member);
+  if (swarm_) swarm_->observe(member, index);
   apply_effects(member, index, effects_);
   has_controller ? checks_.observe(member) : checks_.observe_copy(member, index);
   if (mix_ != Mix::mirrors) return;

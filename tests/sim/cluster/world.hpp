@@ -29,6 +29,7 @@
 #include "tests/sim/cluster/quorum/quorum_work.hpp"
 #include "tests/sim/cluster/registry/registry_work.hpp"
 #include "tests/sim/cluster/streams/stream_work.hpp"
+#include "tests/sim/cluster/swarm/swarm_work.hpp"
 #include "tests/sim/cluster/world_events.hpp"
 
 namespace warren::sim::multi_node {
@@ -48,6 +49,7 @@ class World {
   friend class QuorumWork;
   friend class RegistryWork;
   friend class StreamWork;
+  friend class SwarmWork;
   struct Removal {  // a node that operators have removed from a cluster
     std::uint64_t generation = 0;
     NodeId node;
@@ -127,6 +129,8 @@ class World {
   void form_by_operator();
   void start(Member& member);
   void crash(Member& member, CrashKind kind, Micros down_for);
+  void crash_all(CrashKind kind);
+  void freeze(Member& member, Micros duration);
   void stop(Member& member);
   void cut_random_links();
   void toggle_serving(Member& member);
@@ -224,6 +228,7 @@ class World {
 
   // mirrors/mirror_faults.cpp
   void plan_mirror_faults();
+  void plan_paging();
   void inject_mirror_faults();
   void inject_fault(const Trigger& trigger);
   void crash_holders(const std::vector<NodeId>& holders);
@@ -287,6 +292,10 @@ class World {
   bool is_in_catalog(const Member& member) const;  // of the leader, which must exist
   Now clock(const Member& member) const;
   Micros random(Micros bound) { return static_cast<Micros>(rng_.below(static_cast<std::uint64_t>(bound))); }
+  // The duration of a fault. `usual_max`: its bound with the default timeouts.
+  Micros random_duration(Micros usual_max) { return random(timeouts_.stretch(usual_max)); }
+  // Whether the workload has queues with copies on several nodes, or with partitions.
+  bool has_distributed_queues() const { return mix_ == Mix::mirrors || mix_ == Mix::partitions || mix_ == Mix::swarm; }
   Micros trigger_random(Micros bound) {
     return static_cast<Micros>(trigger_rng_.below(static_cast<std::uint64_t>(bound) + 1));
   }
@@ -316,6 +325,7 @@ class World {
   std::optional<LinkWork> links_;
   std::optional<QuorumWork> quorum_;
   std::optional<StreamWork> streams_;
+  std::optional<SwarmWork> swarm_;
   std::multimap<Micros, ScheduledEvent> schedule_;
   std::map<std::pair<MemberIndex, cluster::AdminRequestId>, OperatorRequest> pending_requests_;
   cluster::AdminRequestId requests_ = 0;

@@ -30,10 +30,15 @@ std::uint64_t rarity(Trigger::Kind kind) {
 
 }  // namespace
 
-// In half of the seeds, owners and mirrors page out early. In a quarter, triggers cause no faults.
+// In a quarter of the seeds, triggers cause no faults.
 void World::plan_mirror_faults() {
   choose_scenario();
   fault_rarity_ = mirror_rng_.one_in(4) ? 0 : 1 + mirror_rng_.below(3);
+  plan_paging();
+}
+
+// In half of the seeds, owners and mirrors page out early.
+void World::plan_paging() {
   if (mirror_rng_.one_in(2)) return;
   storage_plan_.node.ready_bytes = 256 + mirror_rng_.below(2048);
   storage_plan_.node.unacked_bytes = mirror_rng_.below(2048);

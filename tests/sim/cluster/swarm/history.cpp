@@ -1,0 +1,61 @@
+#include "tests/sim/cluster/swarm/history.hpp"
+
+#include <algorithm>
+
+namespace warren::sim::multi_node::swarm {
+namespace {
+
+using broker::QueueType;
+
+bool may_apply(const broker::PolicyDefinition& policy, const std::string& queue, QueueType type) {
+  if (policy.pattern != "." && policy.pattern != '^' + queue + '$') return false;
+  // A policy with a key that the type does not support is skipped as a whole. This is the key that users meet.
+  if (type != QueueType::classic && policy.definition.find("ha-mode") != nullptr) return false;
+  return broker::applies_to_queues(policy.apply_to, type);
+}
+
+bool is_word(const amqp::Value* value, std::string_view word) {
+  return value != nullptr && value->text() != nullptr && *value->text() == word;
+}
+
+// `key`: a policy key, or an argument without "x-".
+void add_rule(std::string_view key, const amqp::Value& value, QueueType type, Rules& rules) {
+  const std::int64_t number = amqp::as_integer(value).value_or(kUnreached);
+  const bool is_reached = number < kUnreached;
+  if (type == QueueType::stream) {
+    rules.has_retention |= (key == "max-length-bytes" && is_reached) || (key == "max-age" && !is_word(&value, "1Y"));
+    return;
+  }
+  if (key == "expires") rules.least_expires_ms = std::min(rules.least_expires_ms, number);
+  rules.has_ttl |= key == "message-ttl" && is_reached;
+  rules.has_length_limit |= key.starts_with("max-length") && is_reached;
+  rules.has_delivery_limit |= key == "delivery-limit" && is_reached && type == QueueType::quorum;
+  rules.has_at_most_once |= key == "dead-letter-strategy" && is_word(&value, "at-most-once");
+  rules.promotes_any_mirror |= key.starts_with("ha-promote") && is_word(&value, "always");
+}
+
+}  // namespace
+
+Rules History::rules_of(const QueueHistory& queue) const {
+  const broker::QueueDefinition& declared = queue.declaration;
+  std::vector<QueueType> types{declared.type};
+  if (queue.may_be_converted) types = {QueueType::classic, QueueType::quorum};
+  Rules rules;
+  const amqp::Value* overflow = declared.arguments.find("x-overflow");
+  bool may_drop_head = overflow == nullptr || is_word(overflow, "drop-head");
+  for (const QueueType type : types) {
+    for (const auto& [name, value] : declared.arguments.entries) add_rule(name.substr(2), value, type, rules);
+    // A quorum queue treats reject-publish-dlx as drop-head, and its policy overrides the argument.
+    may_drop_head |= type == QueueType::quorum && is_word(overflow, "reject-publish-dlx");
+    for (const broker::PolicyDefinition& policy : policies) {
+      if (!may_apply(policy, declared.name, type)) continue;
+      for (const auto& [key, value] : policy.definition.entries) add_rule(key, value, type, rules);
+      rules.has_dead_letter_policy |= policy.definition.find("dead-letter-exchange") != nullptr;
+      may_drop_head |= type == QueueType::quorum && policy.definition.find("overflow") != nullptr;
+    }
+  }
+  rules.drops_head = rules.has_length_limit && may_drop_head;
+  return rules;
+}
+
+}  // namespace warren::sim::multi_node::swarm

@@ -1,0 +1,125 @@
+// The end of a swarm, without faults and without a restart: everything has its answer, every queue works through every
+// node, and the messages balance.
+#include <algorithm>
+
+#include "tests/sim/cluster/swarm/balance.hpp"
+#include "tests/sim/cluster/world.hpp"
+
+namespace warren::sim::multi_node {
+namespace {
+
+// A node waits ten seconds for the controller, and a queue as long for its mirrors.
+constexpr Micros kSwarmAnswerMax = 25 * kSecond;
+// A delayed message that has met a full queue several times waits for up to five minutes.
+constexpr Micros kSwarmSettleMax = 320 * kSecond;
+
+}  // namespace
+
+void SwarmWork::check_end() {
+  if (!wait_for_answers()) return;
+  for (swarm::SwarmClient& client : clients_)
+    if (client.connected()) world_.disconnect(client);
+  if (!check_exclusive_queues_end() || !probe_through_every_node()) return;
+  ++shared_.counts[is_excused_           ? "balances given up by an operator"
+                   : history_.has_forked ? "balances after a fork"
+                                         : "complete balances"];
+  std::optional<Violation> violation;
+  const bool has_settled = world_.wait_for(kSwarmSettleMax, [&] {
+    violation = unsettled();
+    return !violation;
+  });
+  if (!has_settled && !world_.sim_.failed()) world_.sim_.fail(violation->check, "{}", violation->text);
+}
+
+bool SwarmWork::wait_for_answers() {
+  std::string what;
+  const auto is_answered = [&] {
+    return std::ranges::all_of(clients_, [&](const swarm::SwarmClient& client) {
+      // A removed node that does not know of its removal has no peers.
+      const Member& server = *world_.members_[client.at()];
+      what = world_.leader() != nullptr && !world_.is_in_catalog(server) ? "" : client.unanswered();
+      return what.empty();
+    });
+  };
+  if (!world_.wait_for(kSwarmAnswerMax + world_.timeouts_.publish_delay(), is_answered) && !world_.sim_.failed())
+    world_.sim_.fail("without faults every request and publish has an answer", "{}", what);
+  return !world_.sim_.failed();
+}
+
+bool SwarmWork::check_exclusive_queues_end() {
+  std::string left;
+  const auto have_ended = [&] {
+    return world_.leader() != nullptr && std::ranges::none_of(history_.queues, [&](const swarm::QueueHistory& queue) {
+             left = queue.declaration.name;
+             return queue.declaration.exclusive() && swarm::find_queue(world_.leader()->shard->catalog(), left);
+           });
+  };
+  if (!world_.wait_for(kSwarmAnswerMax, have_ended) && !world_.sim_.failed())
+    world_.sim_.fail("an exclusive queue ends with its connection", "{} still exists", left);
+  return !world_.sim_.failed();
+}
+
+// A client of each node consumes every queue, and publishes to it. The consumers stay, and empty the queues.
+bool SwarmWork::probe_through_every_node() {
+  // The ends of the connections must have reached the owners, which may have had exclusive consumers.
+  world_.run_until(world_.sim_.now + kSecond);
+  if (!world_.converge_or_recover()) return false;
+  const auto id_of = [this](std::size_t queue) {
+    const Member* leader = world_.leader();
+    const auto* found = leader ? swarm::find_queue(leader->shard->catalog(), swarm::queue_name(queue)) : nullptr;
+    return found == nullptr ? QueueId{} : found->ref.id;
+  };
+  std::vector<std::size_t> queues;
+  for (std::size_t queue = 0; queue < history_.queues.size(); ++queue)
+    if (id_of(queue)) queues.push_back(queue);
+  const std::size_t first = clients_.size();
+  for (const auto& member : world_.members_) {
+    if (!member->up() || !world_.is_in_catalog(*member) || member->identity.kind == broker::NodeKind::witness) continue;
+    swarm::SwarmClient& probe = clients_.emplace_back(shared_, "probe of " + member->identity.name, queues);
+    probe.stop();
+    world_.connections_.push_back(&probe);
+    world_.open_session(*member, clients_.size() - 1);
+    world_.schedule(0, 0, ClientTurn{clients_.size() - 1});
+  }
+  if (!wait_for_answers()) return false;
+  // A queue may have expired just before the first probe came.
+  for (const std::size_t queue : queues)
+    for (std::size_t probe = first; probe < clients_.size(); ++probe)
+      if (const std::string why = clients_[probe].probe_failure(queue); !why.empty() && id_of(queue)) {
+        world_.sim_.fail("every queue works through every node", "{} through n{}: {}", swarm::queue_name(queue),
+                         clients_[probe].at() + 1, why);
+        return false;
+      }
+  return true;
+}
+
+std::optional<Violation> SwarmWork::unsettled() {
+  constexpr std::string_view kEmpties = "consumers can empty every queue";
+  if (world_.leader() == nullptr) return Violation{"the cluster stays converged", "there is no leader"};
+  const broker::Catalog& catalog = world_.leader()->shard->catalog();
+  const VhostId vhost = catalog.find_vhost("/")->id;
+  std::optional<Violation> violation;
+  std::uint64_t held = 0;
+  catalog.for_each_queue_and_partition(vhost, [&](const broker::QueueDefinition& queue) {
+    const Member* owner = world_.running(queue.owner);
+    if (owner == nullptr || !owner->host_of(queue).has(queue.ref.id)) {
+      violation = Violation{std::string(kEmpties), fmt::format("{} has no owner", queue.name)};
+      return;
+    }
+    const broker::QueueStats stats = owner->host_of(queue).queue(queue.ref.id).stats();
+    held += stats.unconfirmed_dead;
+    if (queue.type != broker::QueueType::stream && stats.ready + stats.unacked != stats.unconfirmed_dead)
+      violation =
+          Violation{std::string(kEmpties), fmt::format("{} (id {}) has {} ready and {} unacked messages", queue.name,
+                                                       queue.ref.id.value, stats.ready, stats.unacked)};
+  });
+  if (violation || is_excused_) return violation;
+  for (swarm::ExchangeHistory& exchange : history_.exchanges)
+    exchange.is_gone = catalog.find_exchange(vhost, exchange.name) == nullptr;
+  broker::RemovalCounts removed = removed_by_ended_;
+  for (const auto& member : world_.members_)
+    for (const ShardThread& thread : member->threads) removed += thread.shard->queues().removals().counts();
+  return swarm::check_balance(history_, removed, held);
+}
+
+}  // namespace warren::sim::multi_node

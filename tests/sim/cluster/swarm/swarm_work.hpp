@@ -1,0 +1,80 @@
+// The mix `swarm`: its operators, its faults, and the checks after them. README.md in this folder has an overview.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/counts/removals.hpp"
+#include "tests/sim/cluster/swarm/queue_watch.hpp"
+#include "tests/sim/cluster/swarm/swarm_client.hpp"
+
+namespace warren::sim::multi_node {
+
+class World;
+
+class SwarmWork {
+ public:
+  SwarmWork(World& world, std::uint64_t seed);
+
+  // Adds the clients. Requires: the cluster has its first nodes.
+  void start();
+  void take_turn(std::size_t client);
+  // An operator changes a policy or a queue through this node.
+  void operate(Member& at);
+  void inject_fault(Member& member);
+  void observe(const Member& member, ShardIndex index) { watch_.observe(member, index); }
+  // Call before the process of the node ends.
+  void on_process_end(const Member& member);
+  // An operator has forced a recovery, which gives up messages.
+  void excuse() { is_excused_ = true; }
+  // Ends the faults that only this mix has, and the requests of its clients.
+  void heal();
+  // Requires: the cluster has converged.
+  void check_end();
+
+ private:
+  // An operation or a fault. A seed uses a subset of them.
+  struct Choice {
+    std::string_view name;
+    void (*run)(SwarmWork& work, Member& member);
+  };
+  static const Choice kOperations[];
+  static const Choice kFaults[];
+
+  void run_one_of(std::span<const Choice> choices, Member& member);
+  void propose(Member& at, broker::Command command);
+  // Returns any queue or, with `or_partition`, partition in the catalog of the node; null: the chosen one is missing.
+  const broker::QueueDefinition* any_queue(const Member& at, bool or_partition);
+  void set_policy(Member& at);
+  void clear_policy(Member& at);
+  void convert(Member& at);
+  void change_member(Member& at);
+  void change_partitions(Member& at);
+  void transfer(Member& at);
+  void sync(Member& at);
+  void fail_after_request(Member& server);
+  void set_memory_alarm(Member& member, bool is_on);
+
+  // ---- swarm_conclusion.cpp ----
+  bool wait_for_answers();
+  bool check_exclusive_queues_end();
+  bool probe_through_every_node();
+  // Returns why the queues have not come to rest, or the balance is wrong; none: all is well.
+  std::optional<Violation> unsettled();
+
+  World& world_;
+  swarm::Features features_;
+  swarm::History history_;
+  swarm::Shared shared_;
+  swarm::QueueWatch watch_;
+  std::deque<swarm::SwarmClient> clients_;  // in the order of World::connections_
+  broker::RemovalCounts removed_by_ended_;  // processes
+  bool has_faults_;
+  bool is_excused_ = false;
+};
+
+}  // namespace warren::sim::multi_node
