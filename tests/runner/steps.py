@@ -17,7 +17,7 @@ THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
 # Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
 SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30, "registry": 30}
-SEEDS |= {"quorum": 60, "shovels": 40}
+SEEDS |= {"quorum": 60, "shovels": 40, "swarm": 400}
 
 
 def build(name, kind, targets):
@@ -90,7 +90,6 @@ def continuous():
         live("crash-damage", "tests/crash/damage.py --sample 60", clients),
         live("documents", "tests/docs/run.py", clients, operators),
         scenarios("care", "install-care", "build-tools"),
-        seeds("fresh-seeds", "release", "build-simulators", first=first_fresh_seed()),
         Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-tools",), tests=1),
         # A few long random runs would take most of the time.
         units("units-asan", "asan", "build-asan", only="--test-suite-exclude=long"),
@@ -107,6 +106,8 @@ def remaining():
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", ("install",), 3600),
         Step("build-baseline", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
+        # Not in CI: a bug that a new seed finds is older than the commit, and must be no reason to keep that back.
+        seeds("fresh-seeds", "release", "build-simulators", share=4, first=first_fresh_seed()),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
         seeds("seeds-asan", "asan", "build-simulators-asan", share=0.05),
         units("long-units-asan", "asan", "build-asan", only="--test-suite=long"),

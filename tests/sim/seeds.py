@@ -27,10 +27,11 @@ SIMULATORS = {
     "registry": "cluster-sim --mix registry",
     "quorum": "cluster-sim --mix quorum",
     "shovels": "cluster-sim --mix shovels",
+    "swarm": "cluster-sim --mix swarm",
 }
 # The simulator for each group of mutants, and how many seeds it may need.
 SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
-SEARCHES |= {"partitions": "partitions", "registry": "registry", "quorum": "quorum", "shovels": "shovels"}
+SEARCHES |= {"partitions": "partitions", "registry": "registry", "quorum": "quorum", "shovels": "shovels", "swarm": "swarm"}
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 
