@@ -118,6 +118,7 @@ catalog_sources = files(
   'catalog/assignment/assigner.cpp',
   'catalog/assignment/assignment.cpp',
   'catalog/assignment/epoch_numbers.cpp',
+  'catalog/assignment/invariants.cpp',
   'catalog/assignment/member_commands.cpp',
   'catalog/assignment/members.cpp',
   'catalog/assignment/mirror_spec.cpp',

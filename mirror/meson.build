@@ -1,6 +1,7 @@
 mirror_sources = files(
   'catch_up.cpp',
   'digest_scan.cpp',
+  'invariants.cpp',
   'mirror.cpp',
   'mirror_host.cpp',
   'mirror_paging.cpp',

@@ -71,6 +71,7 @@ class Mirror final : public broker::QueueMessages {
   }
   // Whether a chunk will be dropped; its messages that are still valid are in memory too.
   bool is_stale_chunk(broker::Level level, Position chunk) const { return stale_chunks_.contains({level, chunk}); }
+  void check_invariants() const;
 
   std::size_t levels() const override { return levels_; }
   void load(broker::QueueContents contents) override;
@@ -128,24 +129,25 @@ class Mirror final : public broker::QueueMessages {
   bool durable_;
   bool gets_new_positions_;  // no message that arrives has been on this disk
   bool has_started_ = false;
-  bool has_caught_up_ = false;  // in this stream
-  std::vector<std::shared_ptr<const ByteBuffer>> deferred_;
+  bool has_caught_up_ = false;                               // in this stream
+  std::vector<std::shared_ptr<const ByteBuffer>> deferred_;  // only during catch-up, and with a table of senders
   std::size_t deferred_bytes_ = 0;
   ReplicationId replication_id_ = 0;  // 0: no replication
   std::uint64_t received_batch_ = 0;  // the last batch received
-  std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received
-  Position next_position_ = 1;
+  std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received; at most received_batch_
+  Position next_position_ = 1;        // above all messages
   std::map<Position, broker::QueuedMessage> messages_;  // messages in no chunk, or in one that is being written
   std::size_t memory_bytes_ = 0;                        // footprint of messages_
   std::unique_ptr<broker::QueueStorage> storage_;       // null until something is stored
   // Chunks that lack a message which the owner has, with their last positions. The owner sends all their messages
-  // again. Until then the chunks stay, and the new copies are not written to the WAL.
+  // again. Until then the chunks stay, and the new copies are not written to the WAL. None is left when catch-up ends.
   std::map<ChunkStart, Position> stale_chunks_;
   broker::MessageRef last_message_;  // the last message of the current batch; enqueue_same records refer to it
   std::string_view last_bytes_;
   bool wrote_wal_ = false;  // the current batch wrote to the WAL
   // The WAL write with the contents that MirrorPositions reported. No batch is acknowledged before it is durable.
   std::uint64_t positions_write_ = 0;
+  // Their numbers have no gaps and end at received_batch_. Empty without replication.
   Ring<UnackedBatch> unacked_batches_;
 };
 

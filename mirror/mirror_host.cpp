@@ -3,10 +3,13 @@
 #include <utility>
 #include <variant>
 
+#include "base/check.hpp"
+
 namespace warren::mirror {
 
 void MirrorHost::add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
                      broker::QueueContents contents) {
+  WARREN_CHECK(!mirrors_.contains(definition.ref.id), "a shard has one mirror of a queue");
   auto added = std::make_unique<LocalMirror>(definition.ref, settings.levels(), settings.durable,
                                              !dropped_.contains(definition.ref.id));
   added->mirror.load(std::move(contents));
@@ -67,9 +70,10 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
 void MirrorHost::send_acks(MirrorHostEffects effects) {
   for (const QueueId id : std::exchange(ack_due_, {})) {
     LocalMirror* hosted = find_local(id);
-    const broker::QueueDefinition* definition = catalog_.queue(id);
-    if (hosted == nullptr || definition == nullptr) continue;
+    if (hosted == nullptr) continue;
     hosted->ack_due = false;
+    const broker::QueueDefinition* definition = catalog_.queue(id);
+    if (definition == nullptr) continue;
     std::vector<ReplicationMessage> replies;
     hosted->mirror.ack(effects.durable_write, replies);
     for (ReplicationMessage& reply : replies)

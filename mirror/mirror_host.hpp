@@ -73,6 +73,8 @@ class MirrorHost {
   // More WAL writes are durable. send_acks() must follow.
   void on_wal_durable();
 
+  void check_invariants() const;
+
  private:
   struct LocalMirror {
     LocalMirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_copy)
@@ -81,8 +83,9 @@ class MirrorHost {
     Mirror mirror;
     broker::PagedMessages paged{mirror};
     std::optional<DigestScan> digest_scan;  // requested by its owner
-    bool ack_due = false;                   // is in ack_due_
-    bool is_pending = false;                // is in pending_
+    // One of these two is set while the mirror has unacked batches, unless its queue is deleted.
+    bool ack_due = false;     // is in ack_due_
+    bool is_pending = false;  // is in pending_
   };
 
   LocalMirror* find_local(QueueId id) {

@@ -113,6 +113,8 @@ struct MirrorProgress {
 
   // Number of the last batch in this stream.
   std::uint64_t last_sent() const { return last_batch; }
+  // `last_index`: the index of the owner's last batch.
+  void check_invariants(std::uint64_t last_index) const;
 
   NodeId node;
   // Within a stream it only advances. The replicator sets it back to disconnected when the stream breaks, or when the
@@ -120,25 +122,26 @@ struct MirrorProgress {
   State state = State::disconnected;
   // As committed by the controller. While it is set, confirms wait for this mirror in every state.
   bool in_sync = false;
-  // Set only in caught_up, when the mirror has every confirmed message. Any new version of the mirror list clears it.
+  // Becomes true in caught_up, when the mirror has every confirmed message, and outlasts the stream. Any new version
+  // of the mirror list clears it, so it is never set together with in_sync.
   bool join_proposed = false;
-  bool removal_proposed = false;  // of a member from the in-sync set; cleared like join_proposed
+  bool removal_proposed = false;  // only for a member that is in sync; cleared like join_proposed
   bool is_offline = false;        // a member that is down or unreachable; then the state is disconnected
   bool must_catch_up = false;     // outlasts streams: catch up even if the policy leaves that to operators
   // Names the stream. Replies with another id are ignored.
   ReplicationId current_replication_id = 0;
   // Messages from this position on are replicated as they arrive; catch-up concerns only lower ones.
   Position live_from = 0;
-  std::vector<broker::PositionRange> positions = {};  // that the mirror has reported so far in probing
+  std::vector<broker::PositionRange> positions = {};  // reported so far; empty from catching_up on
   broker::PositionSet missing = {};                   // all below live_from; empty from finishing on
   std::uint64_t missing_at_start = 0;                 // missing.count() when catching_up began
-  std::uint64_t missing_sent = 0;                     // missing messages sent in this stream
+  std::uint64_t missing_sent = 0;                     // with missing.count(), at most missing_at_start
   // The sum of catch_up_bytes in unacked_batches. No catch-up batch is begun while it fills the window.
   std::size_t unacked_bytes = 0;
-  // The chunk that is being read for this mirror. No catch-up batch is begun while it is set.
+  // The chunk that is being read for this mirror in catching_up. No catch-up batch is begun while it is set.
   std::optional<std::pair<broker::Level, Position>> loading = {};
   std::pair<broker::Level, Position> next_chunk = {};  // where the search for missing messages continues
-  // Missing messages read from memory or a chunk; the next one to send is last.
+  // Missing messages read from memory or a chunk in catching_up, descending: the next one to send is last.
   std::vector<broker::StoredMessage> collected = {};
   // The number of the batch that completes catch-up. Counts only in finishing, which ends when that batch is durable.
   std::uint64_t final_batch = 0;
@@ -151,13 +154,16 @@ struct MirrorProgress {
     std::size_t catch_up_bytes = 0;
   };
 
+  void check_batches(std::uint64_t last_index) const;
+
   friend class Replicator;
   std::uint64_t last_batch = 0;  // the number of the last batch sent
   // durable_index <= received_index <= the index of the owner's last batch. Both count only in caught_up: before, the
   // mirror lacks older messages.
   std::uint64_t durable_index = 0;
   std::uint64_t received_index = 0;
-  // The batches that are not durable on the mirror. Their numbers have no gaps and end at last_batch.
+  // The batches that are not durable on the mirror. Their numbers have no gaps and end at last_batch. Unless the
+  // mirror is disconnected, the last batch that was sent has the index of the owner's last batch.
   Ring<SentBatch> unacked_batches;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/check.hpp"
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/members.hpp"
 
@@ -23,6 +24,7 @@ bool OwnerTransfers::is_possible(const broker::QueueDefinition& definition, Node
 }
 
 void OwnerTransfers::start(QueueId queue, NodeId to, Instant begin, const Now& now) {
+  WARREN_CHECK(!running_.contains(queue), "a queue has one transfer at a time");
   begin = std::max(begin, now.instant_ms);
   running_.insert(queue, Transfer{to, begin, begin + kTransferTimeout_ms, begin == now.instant_ms});
 }

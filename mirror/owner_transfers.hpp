@@ -2,6 +2,7 @@
 // everything and the controller has committed the transfer.
 #pragma once
 
+#include <cstddef>
 #include <span>
 #include <vector>
 
@@ -53,13 +54,15 @@ class OwnerTransfers {
     if (transfer == nullptr) return kNever;
     return transfer->begun ? transfer->deadline_ms : transfer->begin_ms;
   }
+  std::size_t size() const { return running_.size(); }
+  void check_invariants() const;
 
  private:
   struct Transfer {
     NodeId to;
     Instant begin_ms = 0;
-    Instant deadline_ms = kNever;
-    bool begun = false;  // commands are held
+    Instant deadline_ms = kNever;  // after begin_ms, and finite
+    bool begun = false;            // only then are commands held and the transfer proposed
     bool proposed = false;
     std::vector<broker::AddressedCommand> held_commands = {};
   };

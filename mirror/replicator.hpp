@@ -109,6 +109,11 @@ class Replicator {
   // Chunks that only other members can read. The queue moves to one of them, and waits until then.
   std::vector<broker::ChunkRequest>& damaged_chunks() { return damaged_chunks_; }
 
+  // Whether the queue has written something since the last end_batch().
+  bool has_open_batch() const { return !records_.empty() || !confirms_.empty() || !events_.empty(); }
+  // `definition`: the one in the catalog; null if there is none.
+  void check_invariants(const broker::QueueDefinition* definition) const;
+
  private:
   struct PendingEvent {
     std::uint64_t index = 0;  // the batch that the event follows from
@@ -146,19 +151,20 @@ class Replicator {
   ReplicationId& last_replication_id_;
   std::uint64_t mirrors_version_ = 0;  // QueueDefinition::mirrors_version
   std::uint8_t majority_ = 0;          // of the members; 0: a classic queue
-  bool has_lost_majority_ = false;
+  bool has_lost_majority_ = false;     // only if majority_ is not 0
   bool may_catch_up_ = true;
   bool sends_senders_ = false;
-  std::vector<MirrorProgress> mirrors_;
-  std::vector<NodeId> ever_caught_up_;  // nodes whose mirror had caught up in this epoch
+  std::vector<MirrorProgress> mirrors_;  // those of the definition with mirrors_version_
+  std::vector<NodeId> ever_caught_up_;   // nodes whose mirror had caught up in this epoch, each once
   std::vector<broker::ChunkRequest> damaged_chunks_;
   broker::WalRecordWriter records_;
   std::vector<broker::AddressedEvent> confirms_;
   std::vector<broker::AddressedEvent> events_;
   broker::PendingConfirms pending_confirms_;
-  Ring<PendingEvent> pending_events_;
+  Ring<PendingEvent> pending_events_;  // ascending by index, up to batch_index_
   std::uint64_t batch_index_ = 0;      // number of the last batch of changes
-  std::uint64_t confirmed_index_ = 0;  // the last batch with a released confirm
+  // The last batch with a released confirm. It is durable on each mirror that has caught up and may become the owner.
+  std::uint64_t confirmed_index_ = 0;
   Instant removals_proposed_at_ = 0;   // when removals were last proposed
   Instant last_used_at_ = -1'000'000;  // when the queue last sent something to clients
   const std::uint64_t catch_up_max_bytes_per_s_;

@@ -27,6 +27,14 @@ namespace {
 // A publisher, a consumer and a monitoring client.
 constexpr std::size_t kFewClients = 3;
 
+// Builds for debugging and with sanitizers spend a hundredth of their time on the shard's invariants.
+#ifdef __OPTIMIZE__
+constexpr bool kChecksInvariants = false;
+#else
+constexpr bool kChecksInvariants = true;
+#endif
+constexpr int kTimePerCheckTime = 100;
+
 // Session ids of different shards never collide.
 constexpr int kShardShift = 48;
 
@@ -156,7 +164,16 @@ void ShardThread::run_input(shard::ShardInput input) {
   run_pending_inputs();
   is_running_input_ = false;
   sync_soon();
+  if constexpr (kChecksInvariants) check_invariants();
   if (shutting_down_) stop_if_idle();
+}
+
+// A check takes longer the more messages there are, so the pause after it grows with its duration.
+void ShardThread::check_invariants() {
+  const auto begin = std::chrono::steady_clock::now();
+  if (begin < next_check_at_) return;
+  shard_.check_invariants();
+  next_check_at_ = begin + (std::chrono::steady_clock::now() - begin) * kTimePerCheckTime;
 }
 
 void ShardThread::run_pending_inputs() {

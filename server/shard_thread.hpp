@@ -6,6 +6,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -63,6 +64,7 @@ class ShardThread final : public SessionThread {
   void apply_effects(shard::ShardEffects& effects);
   void check_password(broker::session::PasswordCheck check);
   void run_pending_inputs();
+  void check_invariants();
   void sync_soon();
   void receive_batches();
   void set_wakeup(Instant at_ms);
@@ -100,6 +102,7 @@ class ShardThread final : public SessionThread {
   PeerDriver* peer_driver_ = nullptr;
   PasswordHasher* passwords_ = nullptr;
   bool is_running_input_ = false;
+  std::chrono::steady_clock::time_point next_check_at_;  // of the invariants
   bool sync_scheduled_ = false;
   bool shutting_down_ = false;
   bool waits_for_controller_shard_ = index_ != shard::kControllerShard;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/catalog/assignment/invariants.hpp"
 #include "shard/sessions/close_reasons.hpp"
 
 namespace warren::shard {
@@ -94,6 +95,11 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
            route_all() || apply_controller_effects() || run_registry()) {}
   } while (sessions_.end_steps());
   collect_effects(effects);
+}
+
+void Shard::check_invariants() {
+  if (std::exchange(checked_catalog_, catalog().version()) != catalog().version()) broker::check_assignments(catalog());
+  queues_.check_invariants();
 }
 
 // ---- inputs ----

@@ -39,6 +39,9 @@ class Shard {
 
   // Appends to `effects` and sets its wake_at_ms.
   void step(ShardInput input, const Now& now, ShardEffects& effects);
+  // Aborts if the state breaks an invariant of the catalog, a queue or a mirror. It may be called between any two
+  // steps, and has no effect on them. It visits all messages in memory, so optimised servers do not call it.
+  void check_invariants();
 
   // After Shutdown: whether the other nodes know of it or need not, and no client's work is left.
   bool can_stop(Instant now) const {
@@ -193,6 +196,7 @@ class Shard {
   ShardQueries queries_;
   Forwarder forwarder_;
   FlowControl flow_;
+  broker::CatalogVersion checked_catalog_;  // by check_invariants()
 };
 
 }  // namespace warren::shard

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/check.hpp"
 #include "base/mutants.hpp"
 
 namespace warren::broker {
@@ -116,6 +117,24 @@ std::optional<std::vector<Slot>> HandOvers::busy_slots(const HandOver& hand_over
     is_known = busy.size() <= EndHandOver::kBusyMax;
   });
   return is_known ? std::optional(std::move(busy)) : std::nullopt;
+}
+
+void HandOvers::check_invariants(Position next_position) const {
+  const std::vector<SlotRange>& ranges = role_->slots->ranges;
+  for (const SlotRange& range : ranges)
+    WARREN_CHECK(!range.is_leaving(role_->number) || std::ranges::count(open_, range.hand_over, &HandOver::id) == 1,
+                 "each slot that leaves has an open hand-over");
+  for (const HandOver& one : open_) {
+    const auto is_its_range = [&](const SlotRange& range) {
+      return range.is_leaving(role_->number) && range.hand_over == one.id;
+    };
+    WARREN_CHECK(std::ranges::any_of(ranges, is_its_range), "an open hand-over has slots");
+    WARREN_CHECK((one.fence == 0) == (one.wait == Wait::publishers), "the fence is set when the publishers are done");
+    WARREN_CHECK(one.fence <= next_position, "a fence is at a position that the partition has reached");
+    WARREN_CHECK(one.fence != 0 || (one.propose_at == kNever && !one.has_proposed_end),
+                 "a hand-over does not end before it has a fence");
+  }
+  WARREN_CHECK(!open_.empty() || flushed_.empty(), "flushes are kept only for open hand-overs");
 }
 
 }  // namespace warren::broker

@@ -29,7 +29,7 @@ class HandOvers {
     WallSeconds since_s = 0;
     Instant flush_until = 0;
     Wait wait = Wait::publishers;
-    Position fence = 0;             // zero while it waits for publishers
+    Position fence = 0;             // zero exactly while it waits for publishers
     Instant propose_at = kNever;    // the earliest time for the next proposal; never before the backlog is delivered
     bool has_proposed_end = false;  // without busy slots
   };
@@ -46,6 +46,8 @@ class HandOvers {
   Instant deadline() const { return deadline_; }
   // Oldest first.
   const std::vector<HandOver>& open() const { return open_; }
+  // `next_position`: that of the partition.
+  void check_invariants(Position next_position) const;
 
  private:
   bool is_flushed(HandOverId id) const;
@@ -54,7 +56,7 @@ class HandOvers {
   std::optional<EndHandOver> examine(HandOver& hand_over, const ClassicMessages& messages, Instant now);
 
   const PartitionRole* role_ = nullptr;
-  std::vector<HandOver> open_;
+  std::vector<HandOver> open_;  // exactly those in which the role's slot map has this partition as the source
   std::map<std::pair<NodeId, ShardIndex>, RoutesFlushed> flushed_;  // the last one of each shard, while any is open
   Instant examine_at_ = 0;  // not earlier, because it visits all unacked messages
   Instant deadline_ = kNever;

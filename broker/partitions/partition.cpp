@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/check.hpp"
 #include "base/hash.hpp"
 #include "base/mutants.hpp"
 #include "broker/session/session_messages.hpp"
@@ -161,6 +162,23 @@ void Partition::MajorityVote::add(Slot slot) {
 std::optional<Slot> Partition::hot_slot() const {
   const MajorityVote& vote = recent_slots_;
   return vote.votes >= kVotesMin && vote.lead > vote.votes / 2 ? std::optional(vote.candidate) : std::nullopt;
+}
+
+void Partition::check_invariants() const {
+  hand_overs_.check_invariants(messages_.next_position());
+  std::size_t parked = 0;
+  std::uint64_t parked_bytes = 0;
+  messages_.unacked().for_each([&](const UnackedMessage& one) {
+    if (one.channel == kParkingChannel) {
+      ++parked;
+      parked_bytes += one.queued.message ? one.queued.message->body_bytes() : one.body_bytes;
+    } else if (one.channel.session.id) {
+      WARREN_CHECK(receiver_ == Receiver{} || (receiver_ == Receiver{one.channel, one.consumer}),
+                   "one receiver has all unacked messages of a partition");
+    }
+  });
+  WARREN_CHECK(parked == parked_ && parked_bytes == parked_bytes_, "parked messages are counted");
+  WARREN_CHECK(parked_ == 0 || has_arriving_slots_, "messages are parked only during a hand-over");
 }
 
 }  // namespace warren::broker

@@ -78,6 +78,8 @@ class Partition {
   // The slot of clearly more than half of the recent messages, if there were many.
   std::optional<Slot> hot_slot() const;
 
+  void check_invariants() const;
+
  private:
   struct Receiver {
     ConsumerChannel channel;
@@ -99,8 +101,8 @@ class Partition {
   ClassicMessages& messages_;
   std::shared_ptr<const PartitionRole> role_;
   HandOvers hand_overs_;
-  Receiver receiver_;  // has all unacked messages, except parked ones; empty: several may have some
-  std::size_t parked_ = 0;
+  Receiver receiver_;               // has all unacked messages, except parked ones; empty: several may have some
+  std::size_t parked_ = 0;          // unacked messages on kParkingChannel; 0 unless has_arriving_slots_
   std::uint64_t parked_bytes_ = 0;  // of their bodies
   std::uint32_t activations_ = 0;
   bool has_arriving_slots_ = false;

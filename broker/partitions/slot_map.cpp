@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/check.hpp"
 #include "base/work_budget.hpp"
 
 namespace warren::broker {
@@ -66,6 +67,21 @@ bool SlotMap::is_valid(std::size_t partitions) const {
   return next == kSlots;
 }
 
+void SlotMap::check_invariants(std::size_t partitions, std::size_t in_use) const {
+  WARREN_CHECK(is_valid(partitions), "each slot belongs to one partition that exists");
+  const SlotRange* before = nullptr;
+  for (const SlotRange& range : ranges) {
+    WARREN_CHECK(range.wanted < in_use, "a retired partition gets no slots");
+    if (range.hand_over == 0)
+      WARREN_CHECK(range.source == 0 && range.wanted == range.partition, "a slot moves only by a hand-over");
+    else
+      WARREN_CHECK(range.source != range.partition && range.hand_over <= version,
+                   "a hand-over is between two partitions, and began with a version of the map");
+    WARREN_CHECK(before == nullptr || state_of(*before) != state_of(range), "equal neighbours are one range");
+    before = &range;
+  }
+}
+
 const SlotRange& SlotMap::range_of(Slot slot) const {
   return *std::ranges::lower_bound(ranges, slot, {}, &SlotRange::last);
 }
@@ -86,6 +102,7 @@ std::vector<PartitionNumber> SlotMap::sources() const {
 }
 
 SlotMap SlotMap::moved(Slot first, Slot last, PartitionNumber to) const {
+  WARREN_CHECK(first <= last && last < kSlots, "only slots that exist are moved");
   Slots slots = expand(*this);
   for (std::size_t slot = first; slot <= last; ++slot) slots[slot].wanted = to;
   return next_map(std::move(slots), version);

@@ -48,14 +48,16 @@ struct SlotMap {
   // Commands refuse to split a map further. Hand-overs that end in parts add to this, up to a range per slot.
   static constexpr std::size_t kRangesMax = 2048;
 
-  std::vector<SlotRange> ranges;  // ascending; together they are all slots
-  HandOverId version = 0;         // grows whenever hand-overs begin
+  std::vector<SlotRange> ranges;  // ascending; together they are all slots, and neighbours differ in their state
+  HandOverId version = 0;         // grows whenever hand-overs begin, so no hand-over has a higher id
 
   // Equal ranges for that many partitions.
   static SlotMap even(std::size_t partitions);
 
   // Whether the ranges are all slots, and name only partitions below this number.
   bool is_valid(std::size_t partitions) const;
+  // `partitions`: all of the queue. `in_use`: those that are not retired.
+  void check_invariants(std::size_t partitions, std::size_t in_use) const;
   const SlotRange& range_of(Slot slot) const;
   // The number of slots whose new messages the partition gets.
   std::size_t slots_of(PartitionNumber partition) const;

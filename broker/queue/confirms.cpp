@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/check.hpp"
+
 namespace warren::broker {
 namespace {
 
@@ -54,6 +56,15 @@ void BatchConfirms::flush(QueueEffects& effects) {
   }
   runs_.clear();
   if (runs_.capacity() > kConfirmRunsKept) runs_ = std::vector<Run>();
+}
+
+void PendingConfirms::check_invariants(std::uint64_t released_batch, std::uint64_t last_batch) const {
+  std::uint64_t batch = released_batch;
+  for (std::size_t at = 0; at < pending_.size(); ++at) {
+    WARREN_CHECK(batch <= pending_[at].batch, "confirms leave in the order of their batches");
+    batch = pending_[at].batch;
+  }
+  WARREN_CHECK(batch <= last_batch, "a confirm waits for a batch that exists");
 }
 
 }  // namespace warren::broker

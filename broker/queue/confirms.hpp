@@ -146,10 +146,12 @@ class PendingConfirms {
   bool is_delayed_by(const Mirror& mirror) const {
     return front().write <= durable_write_ && mirror.durable_batch() < front().batch;
   }
+  // `released_batch`: the last result of release() that was not 0. `last_batch`: the last one that was sent.
+  void check_invariants(std::uint64_t released_batch, std::uint64_t last_batch) const;
 
  private:
   std::uint64_t durable_write_ = 0;
-  Ring<Pending> pending_;
+  Ring<Pending> pending_;  // ascending by batch
 };
 
 }  // namespace warren::broker

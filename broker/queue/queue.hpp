@@ -108,6 +108,9 @@ class Queue {
   virtual const Partition* partition() const { return nullptr; }
   // Null: the queue is not a stream.
   virtual const StreamQueue* stream() const { return nullptr; }
+
+  // See Shard::check_invariants().
+  virtual void check_invariants() const {}
 };
 
 }  // namespace warren::broker

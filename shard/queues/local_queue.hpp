@@ -35,14 +35,14 @@ struct LocalQueue {
   std::unique_ptr<mirror::Verification> verification;            // null: none
   std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
   Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
-  Instant scheduled_ms = kNever;
+  Instant scheduled_ms = kNever;       // of its timer; after end_batch, no deadline of its parts is earlier
   Position copied_end = 0;
   std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
   std::uint32_t seen_changes = 0;  // see QueueSweep::changes_after()
   broker::StatsInterval last_used = 0;
-  bool dirty = false;           // has had input in this batch
+  bool dirty = false;           // has had input in this batch, and is in QueueHost::dirty_
   bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
-  bool is_pending = false;      // is in QueueHost::pending_
+  bool is_pending = false;      // is in QueueHost::pending_; set by end_batch if its replicator holds confirms
   bool has_members;
 };
 

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/check.hpp"
 #include "broker/catalog/assignment/members.hpp"
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
@@ -260,12 +261,17 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
   mark_dirty(hosted);
 }
 
-void QueueHost::schedule(LocalQueue& hosted) {
+Instant QueueHost::deadline_of(const LocalQueue& hosted) const {
   Instant deadline = hosted.queue->next_deadline();
   if (hosted.replicator != nullptr) deadline = std::min(deadline, hosted.replicator->deadline());
   if (!transfers_.empty()) deadline = std::min(deadline, transfers_.deadline(hosted.ref.id));
   deadline = std::min(deadline, hosted.transfer_retry_ms);
   if (hosted.verification != nullptr) deadline = std::min(deadline, hosted.verification->deadline());
+  return deadline;
+}
+
+void QueueHost::schedule(LocalQueue& hosted) {
+  const Instant deadline = deadline_of(hosted);
   if (deadline >= hosted.scheduled_ms) return;
   hosted.scheduled_ms = deadline;
   timers_.schedule(deadline, Timers::Kind::queue, hosted.ref.id.value);
@@ -277,6 +283,33 @@ void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now
   if (hosted == nullptr || hosted->ref != dead.queue) return;
   dead_letter_publisher_.publish_at_least_once(dead, hosted->dead_letter_target.get(), now, rng,
                                                {effects.queue_commands, effects.history});
+}
+
+void QueueHost::check_invariants() const {
+  mirrors_.check_invariants();
+  transfers_.check_invariants();
+  std::size_t in_transfer = 0;
+  queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
+    check_invariants(*hosted);
+    if (!transfers_.empty() && transfers_.contains(id)) ++in_transfer;
+  });
+  WARREN_CHECK(in_transfer == transfers_.size(), "a transfer ends when its queue leaves the shard");
+}
+
+void QueueHost::check_invariants(const LocalQueue& hosted) const {
+  const QueueId id = hosted.ref.id;
+  const mirror::Replicator* replicator = hosted.replicator.get();
+  hosted.queue->check_invariants();
+  if (replicator != nullptr) replicator->check_invariants(catalog_.queue(id));
+  WARREN_CHECK(mirrors_.find(id) == nullptr, "a shard has a queue or its mirror");
+  WARREN_CHECK(!hosted.dirty || std::ranges::count(dirty_, id) != 0, "a queue with an open batch is listed");
+  WARREN_CHECK(!hosted.is_pending || std::ranges::count(pending_, id) != 0, "a queue that waits for the WAL is listed");
+  // The rest is established by end_batch().
+  if (hosted.dirty || hosted.lacks_settings) return;
+  WARREN_CHECK(hosted.scheduled_ms <= deadline_of(hosted), "a queue has a timer for its next deadline");
+  if (replicator == nullptr) return;
+  WARREN_CHECK(!replicator->has_open_batch(), "the changes of a queue are sent to its mirrors");
+  WARREN_CHECK(!replicator->has_pending() || hosted.is_pending, "waiting confirms learn of the next WAL sync");
 }
 
 }  // namespace warren::shard

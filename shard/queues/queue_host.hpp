@@ -232,6 +232,9 @@ class QueueHost {
   }
   std::size_t size() const { return queues_.size(); }
 
+  // See Shard::check_invariants().
+  void check_invariants() const;
+
  private:
   LocalQueue* find(QueueId id);
   const LocalQueue* find(QueueId id) const {
@@ -246,7 +249,10 @@ class QueueHost {
   void apply_peer_changes(LocalQueue& hosted, HostEffects effects);
   void mark_dirty(LocalQueue& hosted);
   void schedule(LocalQueue& hosted);
+  // When tick() is due for the queue, its replicator, its transfer or its verification.
+  Instant deadline_of(const LocalQueue& hosted) const;
   void erase(LocalQueue& hosted);
+  void check_invariants(const LocalQueue& hosted) const;
 
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);

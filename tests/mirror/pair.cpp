@@ -55,6 +55,7 @@ void MirroredQueue::run(broker::QueueCommand command) {
 
 void MirroredQueue::end_batch() {
   replicator.end_batch(queue.messages(), next_write_++, durable_write_, now, effects());
+  replicator.check_invariants(&definition);
   if (verification != nullptr)
     verification->run(queue.messages(), &replicator, now.instant_ms, outbound_replication_, loads_);
   for (const broker::ChunkKey& key : std::exchange(erased_chunks_, {})) store_.erase(key);
@@ -127,6 +128,7 @@ bool MirroredQueue::deliver_to_mirror() {
   if (const auto* batch = std::get_if<ReplicationBatch>(&one.content)) mirror->on(*batch, now, out);
   on_verification_message(one, answers);
   mirror->ack(1, answers);
+  mirror->check_invariants();
   for (ReplicationMessage& answer : answers) to_owner.push_back(std::move(answer));
   for (const broker::ChunkKey& key : erased) mirror_store_.erase(key);
   return true;

@@ -10,6 +10,7 @@ sim_sources = files(
   'client/replies.cpp',
   'client/acks.cpp',
   'client/wire.cpp',
+  'abort_report.cpp',
   'marks.cpp',
   'workloads/mix.cpp',
   'workloads/run.cpp',

@@ -42,7 +42,7 @@ def command(folder, simulator, seed, count=1, mutant=None):
 
 
 def violations(folder, simulator, first, count=1, mutant=None):
-    """Returns {seed: what failed}. A process that crashes does not name its seed, so failing seeds are tried one by one."""
+    """Returns {seed: what failed}. A process that crashes leaves its other seeds unchecked, so they are tried one by one."""
     done = subprocess.run(command(folder, simulator, first, count, mutant), capture_output=True, text=True, errors="replace", check=False)
     if done.returncode == 64:
         raise SystemExit(f"FAIL {' '.join(done.args)}: wrong options, or not a build with mutants")

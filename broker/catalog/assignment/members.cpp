@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/mutants.hpp"
 #include "broker/catalog/catalog.hpp"
@@ -129,6 +130,8 @@ void MemberRoles::forget(NodeId node) {
 }
 
 void MemberRoles::reduce_to(NodeId node) {
+  WARREN_CHECK(node == assignment.owner || contains(assignment.in_sync, node),
+               "the last member has every confirmed message");
   if (node != assignment.owner) promote(node);
   assignment.in_sync.clear();
   group.joining = assignment.mirrors;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/check.hpp"
+
 namespace warren::broker {
 
 std::uint32_t DeliveryCounts::of(Position position) const {
@@ -35,6 +37,15 @@ std::vector<CountRun> DeliveryCounts::snapshot() const {
   std::vector<CountRun> runs;
   for (auto at = runs_.begin(); at != runs_.end() && runs.size() < kSnapshotRunsMax; ++at) runs.push_back(at->second);
   return runs;
+}
+
+void DeliveryCounts::check_invariants() const {
+  Position before = 0;
+  for (const auto& [last, run] : runs_) {
+    WARREN_CHECK(before < run.first && run.first <= run.last && run.last == last,
+                 "runs of delivery counts do not overlap");
+    before = last;
+  }
 }
 
 }  // namespace warren::broker

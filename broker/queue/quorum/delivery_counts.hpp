@@ -25,6 +25,7 @@ class DeliveryCounts {
   void erase(Position first, Position last);
   // Ascending.
   std::vector<CountRun> snapshot() const;
+  void check_invariants() const;
 
  private:
   std::map<Position, CountRun> runs_;  // by last position; they do not overlap

@@ -6,6 +6,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/check.hpp"
 #include "broker/queue/types/classic_messages.hpp"
 
 namespace warren::broker {
@@ -49,6 +50,18 @@ class HeldBack {
   }
   void release_all() { release(0, std::numeric_limits<Position>::max()); }
 
+  void check_invariants() const {
+    if (size_ == 0 && body_bytes_ == 0) return;  // the queue finds messages that no part counts
+    std::size_t count = 0;
+    std::uint64_t bytes = 0;
+    messages_.unacked().for_each([&](const UnackedMessage& one) {
+      if (!has(one)) return;
+      ++count;
+      bytes += body_bytes_of(one);
+    });
+    WARREN_CHECK(count == size_ && bytes == body_bytes_, "messages that are held back are counted");
+  }
+
  private:
   static std::uint32_t body_bytes_of(const UnackedMessage& one) {
     return one.queued.message ? one.queued.message->body_bytes() : one.body_bytes;
@@ -56,8 +69,8 @@ class HeldBack {
 
   ClassicMessages& messages_;
   ConsumerChannel channel_;
-  std::size_t size_ = 0;
-  std::uint64_t body_bytes_ = 0;
+  std::size_t size_ = 0;          // of the unacked messages on channel_
+  std::uint64_t body_bytes_ = 0;  // of the same messages
 };
 
 }  // namespace warren::broker

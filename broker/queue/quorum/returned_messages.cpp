@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/check.hpp"
+
 namespace warren::broker {
 namespace {
 
@@ -105,6 +107,22 @@ void ReturnedMessages::release_all() {
   delayed_.release_all();
   tail_order_ = {};
   due_ = {};
+}
+
+void ReturnedMessages::check_invariants() const {
+  WARREN_CHECK(added_.empty() && spent_.empty(), "a returned message is requeued or discarded at once");
+  if (messages_.delivery_counts() != nullptr) messages_.delivery_counts()->check_invariants();
+  tail_.check_invariants();
+  delayed_.check_invariants();
+  if (tail_.size() + delayed_.size() == 0) return;
+  WARREN_CHECK(!keeps_order_, "a partition returns every message to its head");
+  WARREN_CHECK(tail_.size() <= tail_order_.size() && delayed_.size() <= due_.size(),
+               "a message that is held back will be released");
+  WARREN_CHECK(tail_.size() == 0 || !messages_.ready().empty(), "a message waits behind the tail only for ready ones");
+  messages_.unacked().for_each([this](const UnackedMessage& one) {
+    WARREN_CHECK(!(tail_.has(one) || delayed_.has(one)) || count_of(one.queued.position) != 0,
+                 "a returned message has a delivery count");
+  });
 }
 
 // ---- for operators ----

@@ -54,6 +54,7 @@ class ReturnedMessages {
 
   const HeldBack& tail() const { return tail_; }
   const HeldBack& delayed() const { return delayed_; }
+  void check_invariants() const;
 
   // ---- for operators ----
 
@@ -80,13 +81,14 @@ class ReturnedMessages {
 
   ClassicMessages& messages_;
   QuorumSettings settings_;
+  // The messages of both have a delivery count. Both are empty if keeps_order_.
   HeldBack tail_;
   HeldBack delayed_;
-  // Both may have messages that an operator has removed.
+  // An entry for each message of tail_ and of delayed_. Both may also have messages that an operator has removed.
   Ring<TailEntry> tail_order_;
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
-  Ring<UnackedMessage> added_;
-  Ring<QueuedMessage> spent_;   // beyond the limit
+  Ring<UnackedMessage> added_;  // empty after requeue()
+  Ring<QueuedMessage> spent_;   // beyond the limit; empty when advance() returns none
   bool keeps_order_ = false;    // a partition: every message returns to the head
   bool keeps_letters_ = false;  // see DeadLetterTarget::is_mandatory
 };

@@ -3,6 +3,8 @@
 #include <utility>
 #include <variant>
 
+#include "base/check.hpp"
+
 namespace warren::broker {
 namespace {
 
@@ -63,6 +65,16 @@ std::vector<AddressedCommand> Takeover::take_early_commands(Instant now, bool ha
   is_collected_ |= deadline() <= now || early_.size() >= kMessagesMax;
   collect();
   return is_reading_ ? std::vector<AddressedCommand>() : std::exchange(early_, {});
+}
+
+void Takeover::check_invariants() const {
+  unclaimed_.check_invariants();
+  WARREN_CHECK(unclaimed_.size() <= collected_ && collected_ <= kMessagesMax, "a takeover holds a bounded number");
+  WARREN_CHECK(!is_reading_ || !is_collected_, "a takeover reads chunks only while it collects");
+  messages_.unacked().for_each([this](const UnackedMessage& one) {
+    WARREN_CHECK(!unclaimed_.has(one) || epoch_of(one.queued.position) < messages_.ref().epoch,
+                 "a takeover holds back only messages of former epochs");
+  });
 }
 
 }  // namespace warren::broker

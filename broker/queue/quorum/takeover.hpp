@@ -42,17 +42,18 @@ class Takeover {
   std::vector<AddressedCommand> take_early_commands(Instant now, bool has_majority);
   bool is_over(Instant now) const { return !is_reading_ && (unclaimed_.size() == 0 || deadline() <= now); }
   Instant deadline() const { return began_ == kNever ? kNever : began_ + (is_reading_ ? kReadWait_ms : kWait_ms); }
+  void check_invariants() const;
 
  private:
   // Returns the number of messages.
   std::size_t assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerSlot slot);
 
   ClassicMessages& messages_;
-  HeldBack unclaimed_;
+  HeldBack unclaimed_;                   // only messages of former epochs
   std::vector<AddressedCommand> early_;  // Reclaim and Ack; reading ends when there are kMessagesMax
-  std::size_t collected_ = 0;
+  std::size_t collected_ = 0;            // at least unclaimed_.size(), at most kMessagesMax
   Instant began_ = kNever;
-  bool is_reading_ = false;
+  bool is_reading_ = false;    // never with is_collected_
   bool is_collected_ = false;  // collect() has ended for good
 };
 

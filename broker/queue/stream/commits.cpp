@@ -2,6 +2,8 @@
 
 #include <variant>
 
+#include "base/check.hpp"
+
 namespace warren::broker {
 namespace {
 
@@ -45,6 +47,18 @@ void StreamCommits::on_reply(const CommitReply& reply, StreamLog& log, const Now
   if (committed_first_ == bounds.first) return;
   committed_first_ = bounds.first;
   if (has_removed(log)) log.remove(1, log.first_readable());
+}
+
+void StreamCommits::check_invariants(const StreamLog& log) const {
+  Bounds before{committed_first_.value_or(0), log.offsets().committed()};
+  for (std::size_t at = 0; at < open_.size(); ++at) {
+    WARREN_CHECK(before.first <= open_[at].first && before.end <= open_[at].end, "the bounds of a stream only grow");
+    before = open_[at];
+  }
+  WARREN_CHECK(before.first <= log.offsets().first() && before.end <= log.end(), "a commit covers only what exists");
+  WARREN_CHECK(open_.empty() || retry_at_ == kNever, "a commit is repeated only when no request is open");
+  WARREN_CHECK(!requested_ || retry_at_ != kNever || requested_ == before,
+               "the last request for a commit is open, has succeeded, or will be repeated");
 }
 
 }  // namespace warren::broker

@@ -37,6 +37,7 @@ class StreamCommits {
   void on_reply(const CommitReply& reply, StreamLog& log, const Now& now);
   // When end_batch() is due.
   Instant deadline() const { return retry_at_; }
+  void check_invariants(const StreamLog& log) const;
 
  private:
   struct Bounds {
@@ -45,11 +46,12 @@ class StreamCommits {
     friend bool operator==(const Bounds&, const Bounds&) = default;
   };
 
-  Ring<Bounds> open_;  // requests with consecutive tickets, which end before next_ticket_
+  // Requests with consecutive tickets, which end before next_ticket_. They ascend, and the last one is requested_.
+  Ring<Bounds> open_;
   std::uint64_t next_ticket_;
-  std::optional<Bounds> requested_;  // last; none: a request is needed
-  std::optional<Offset> committed_first_;
-  Instant retry_at_ = kNever;
+  std::optional<Bounds> requested_;        // last; none: a request is needed
+  std::optional<Offset> committed_first_;  // at most the log's first offset
+  Instant retry_at_ = kNever;              // never, unless the last request has failed
 };
 
 }  // namespace warren::broker

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <span>
 
+#include "base/check.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "broker/queue/storage/varint.hpp"
 
@@ -80,6 +81,18 @@ bool OffsetMap::merge(std::string_view bytes) {
   set_first(std::max(first, runs_.front().offset));
   committed_ = std::max(committed, first_);
   return reader.ok();
+}
+
+void OffsetMap::check_invariants() const {
+  WARREN_CHECK(first_ <= committed_, "retention removes only committed messages");
+  WARREN_CHECK(runs_.empty() || runs_.front().offset <= first_, "a run has the first offset");
+  for (std::size_t at = 1; at < runs_.size(); ++at) {
+    const Run& before = runs_[at - 1];
+    const Run& run = runs_[at];
+    WARREN_CHECK(first_ < run.offset, "runs below the first offset are dropped");
+    WARREN_CHECK(before.offset < run.offset && before.position + (run.offset - before.offset) <= run.position,
+                 "each offset has one position, and each position at most one offset");
+  }
 }
 
 }  // namespace warren::broker

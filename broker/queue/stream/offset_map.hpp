@@ -47,6 +47,8 @@ class OffsetMap {
   // Applies an encoded map, and keeps the runs that precede its own. False: the bytes are invalid.
   bool merge(std::string_view bytes);
 
+  void check_invariants() const;
+
  private:
   // Messages with consecutive positions, up to the offset of the next run.
   struct Run {
@@ -56,7 +58,7 @@ class OffsetMap {
 
   void append(Run run);
 
-  std::vector<Run> runs_;  // ascending in both fields; the first one has first_
+  std::vector<Run> runs_;  // ascending in both fields, and without common positions; the first one has first_
   Offset first_ = 0;
   Offset committed_ = 0;
 };

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.hpp"
+
 namespace warren::broker {
 namespace {
 
@@ -251,6 +253,20 @@ bool StreamReaders::on_chunk_loaded(Position chunk, const std::vector<StoredMess
   if (size() != 0) cache_.put(log_.ref().id, chunk, messages);
   wake(loading);
   return true;
+}
+
+void StreamReaders::check_invariants() const {
+  std::size_t in_lines = 0;
+  for (std::size_t line = 0; line < lines_.size(); ++line)
+    for (const Reader& reader : lines_[line]) {
+      WARREN_CHECK(reader.line == line, "a reader is in the line of its reason to wait");
+      WARREN_CHECK(line != without_credit || !reader.consumer.can_receive(), "a reader with credit is served");
+      ++in_lines;
+    }
+  WARREN_CHECK(in_lines == readers_.size(), "each reader is in one line");
+  WARREN_CHECK(served_end_ <= log_.readable_end(), "readers see only committed messages");
+  WARREN_CHECK(loads_.size() <= kStreamLoadsMax, "a stream reads a bounded number of chunks at once");
+  WARREN_CHECK(lines_[loading].empty() || !loads_.empty(), "a reader waits for a chunk only while one is read");
 }
 
 }  // namespace warren::broker

@@ -46,6 +46,8 @@ class StreamReaders {
   // Returns whether the chunk was requested. Requires: serve() follows before the cache is trimmed.
   bool on_chunk_loaded(Position chunk, const std::vector<StoredMessage>& messages);
 
+  void check_invariants() const;
+
  private:
   // The reason why a reader waits.
   enum Line : std::uint8_t { starting, ready, at_end, loading, without_credit };
@@ -86,7 +88,7 @@ class StreamReaders {
   ChunkCache& cache_;
   std::map<ConsumerSlot, Reader> readers_;
   std::array<IntrusiveList<Reader, &Reader::links>, without_credit + 1> lines_;  // each reader is in that of its `line`
-  std::vector<Load> loads_;
+  std::vector<Load> loads_;  // not empty while a reader is `loading`
   std::size_t bytes_ahead_ = 0;
   Position served_end_ = 0;  // the log's readable end in the last serve()
   std::uint32_t last_slot_;

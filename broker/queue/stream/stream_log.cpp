@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.hpp"
 #include "base/mutants.hpp"
 #include "broker/queue/dropped_messages.hpp"
 
@@ -212,6 +213,28 @@ void StreamLog::on_chunk_written(Level level, Position chunk) {
 void StreamLog::take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) {
   storage_->chunks().take_changed_meta(ref_.id, changed);
   storage_->chunks().take_erased(ref_.id, erased);
+}
+
+void StreamLog::check_invariants() const {
+  offsets_.check_invariants();
+  const std::optional<Offset> next = offsets_.offset_of(next_position_);
+  WARREN_CHECK(next && offsets_.committed() <= *next, "only messages that a stream has are committed");
+  std::size_t in_memory = 0;
+  std::size_t memory_bytes = 0;
+  std::uint64_t body_bytes = 0;
+  Position before = 0;
+  visit(1, ~Position{0}, [&](const LogPiece& piece) {
+    WARREN_CHECK(before < piece.range.first, "a stream has its messages in order, in memory or in a stored chunk");
+    before = piece.range.last;
+    body_bytes += piece.body_bytes();
+    if (piece.queued == nullptr) return true;
+    ++in_memory;
+    memory_bytes += piece.queued->message->footprint_bytes();
+    return true;
+  });
+  WARREN_CHECK(before < next_position_, "the next position follows all messages");
+  WARREN_CHECK(in_memory == in_memory_.size() && memory_bytes == memory_bytes_ && body_bytes == body_bytes_,
+               "a stream counts the sizes of its messages");
 }
 
 }  // namespace warren::broker

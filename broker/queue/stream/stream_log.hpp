@@ -82,6 +82,7 @@ class StreamLog final : public QueueMessages {
   void apply_settings(const QueueSettings& settings);
   // Messages that leave memory go to this cache. Null: there is no reader. `now`: for their deadlines.
   void set_cache(ChunkCache* cache, const Now& now);
+  void check_invariants() const;
 
   std::size_t levels() const override { return 1; }
   void load(QueueContents contents) override;
@@ -112,7 +113,7 @@ class StreamLog final : public QueueMessages {
   Ring<QueuedMessage> in_memory_;          // ascending; exactly the messages that are in no stored chunk
   std::unique_ptr<QueueStorage> storage_;  // never null; has the offsets as they were last recorded
   OffsetMap offsets_;
-  Position next_position_;
+  Position next_position_;        // above all messages; its offset is at least the committed one
   std::size_t memory_bytes_ = 0;  // footprints of in_memory_
   std::uint64_t body_bytes_ = 0;
   std::size_t chunk_bytes_max_ = 0;

@@ -133,4 +133,10 @@ MessageBreakdown StreamQueue::breakdown() const {
           .persistent = log_.is_durable() ? depth().ready : 0};
 }
 
+void StreamQueue::check_invariants() const {
+  log_.check_invariants();
+  commits_.check_invariants(log_);
+  if (readers_ != nullptr) readers_->check_invariants();
+}
+
 }  // namespace warren::broker

@@ -48,6 +48,7 @@ class StreamQueue final : public Queue {
   bool can_deliver() const override { return readers_ != nullptr && readers_->can_receive(); }
   const QueueConsumer* active_consumer() const override { return nullptr; }
   const StreamQueue* stream() const override { return this; }
+  void check_invariants() const override;
 
  private:
   void append(Enqueue& enqueue, const Now& now, QueueEffects& effects);

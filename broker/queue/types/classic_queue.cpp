@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "base/check.hpp"
+
 namespace warren::broker {
 namespace {
 
@@ -294,6 +296,15 @@ QueueStats ClassicQueue::stats() const {
                           (quorum_ == nullptr ? 0 : sizeof(QuorumParts));
   if (consumers_ != nullptr) stats.footprint_bytes += sizeof(Consumers) + consumers_->heap_bytes();
   return stats;
+}
+
+void ClassicQueue::check_invariants() const {
+  std::size_t without_client = 0;
+  messages_.unacked().for_each([&](const UnackedMessage& one) { without_client += one.channel.session.id ? 0 : 1; });
+  WARREN_CHECK(without_client == parked(), "a message that no client has is ready, parked or held back");
+  if (partition_ != nullptr) partition_->check_invariants();
+  if (quorum_ != nullptr) quorum_->returned.check_invariants();
+  if (takeover() != nullptr) takeover()->check_invariants();
 }
 
 }  // namespace warren::broker

@@ -64,6 +64,7 @@ class ClassicQueue final : public Queue {
     return consumers_ == nullptr ? nullptr : consumers_->active();
   }
   const Partition* partition() const override { return partition_.get(); }
+  void check_invariants() const override;
 
   bool closed() const { return closed_; }
 
@@ -83,6 +84,7 @@ class ClassicQueue final : public Queue {
   void on(const Claim& claim, const Now& now, QueueEffects& effects);
   void on(const RoutesFlushed& flushed, const Now& now, QueueEffects& effects);
 
+  // The number of unacked messages that no session has.
   std::size_t parked() const {
     return (partition_ == nullptr ? 0 : partition_->parked()) + (quorum_ == nullptr ? 0 : quorum_->held_back());
   }

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/mutants.hpp"
+#include "tests/sim/abort_report.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace {
@@ -72,6 +73,7 @@ int main(int count, char** arguments) {
   int failed = 0;
   for (std::uint64_t seed = first; seed < first + seeds && failed < kFailedMax; ++seed) {
     warren::sim::multi_node::World world(seed, mix, story, nodes);
+    const warren::sim::AbortReport abort_report(seed, world.context());
     const warren::sim::multi_node::Outcome outcome = nodes == 0 ? world.run() : world.count_messages();
     for (const auto& [name, times] : outcome.counts) counts[name] += times;
     if (story) fmt::print("{}", outcome.story);

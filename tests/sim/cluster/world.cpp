@@ -123,6 +123,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   const bool is_routine =
       std::holds_alternative<shard::ControlReceived>(input) || std::holds_alternative<shard::Tick>(input);
   member.threads[index].shard->step(std::move(input), clock(member), effects_);
+  member.threads[index].shard->check_invariants();
   const bool has_controller = index == shard::kControllerShard;
   if (has_controller && trigger_each_ != 0) on_member_changed(member);
   // Most steps are heartbeats, which change no queue.

@@ -42,6 +42,7 @@ class World {
   Outcome run();
   // Instead of run(): counts the messages between the nodes of a healthy cluster (message_counts.cpp).
   Outcome count_messages();
+  const SimContext& context() const { return sim_; }
 
  private:
   friend class DelayWork;

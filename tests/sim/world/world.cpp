@@ -143,6 +143,7 @@ void World::step_shard(std::uint32_t shard, shard::ShardInput input) {
   if (!up_ || storage_.disk().crashed()) return;
   effects_.clear();
   shards_[shard].instance->step(std::move(input), now(), effects_);
+  shards_[shard].instance->check_invariants();
   apply_effects(shard, effects_);
   check_memory(shard);
 }

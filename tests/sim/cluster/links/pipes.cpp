@@ -62,6 +62,7 @@ void LoneBroker::accept(const PipePtr& pipe, const broker::session::ClientAddres
 void LoneBroker::feed(shard::ShardInput input) {
   shard::ShardEffects effects;
   shard_.step(std::move(input), now_, effects);
+  shard_.check_invariants();
   wake_at_ms_ = effects.wake_at_ms;
   for (const PipePtr& pipe : pipes_) {
     for (const shard::WriteSocket& write : effects.writes)

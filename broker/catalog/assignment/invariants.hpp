@@ -1,0 +1,11 @@
+// Checks what definitions.hpp says about the owners, mirrors, members and partitions of queues.
+#pragma once
+
+namespace warren::broker {
+
+class Catalog;
+
+// Aborts if the assignment of a queue breaks an invariant. Visits every queue.
+void check_assignments(const Catalog& catalog);
+
+}  // namespace warren::broker
