@@ -37,10 +37,10 @@ Conditions conditions_of(const cluster::ClusterView& view, bool is_serving) {
   std::size_t missing = 0;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.id == view.identity.self || view.reaches(node.id)) return;
-    if (view.outages.is_stopped(node)) return conditions.ended.push_back(node.id);
+    if (view.outages.is_stopped(node) && view.catalog.node_count() == 2) return conditions.ended.push_back(node.id);
     ++missing;
   });
-  // If one node is out of reach, those that have ended may have started again beside it.
+  // Nodes that have ended may have started again behind a partition.
   conditions.is_cut_off = missing != 0 && !view.is_majority_reachable() && view.catalog.node_count() > 2;
   return conditions;
 }
