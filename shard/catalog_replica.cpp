@@ -142,7 +142,10 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
     lists_former_process_ &= !is_registered();
     // If a former process of this node went up, this is an old entry, and the catalog does not have all queues yet.
     if (queues_run_) {
-      resync_after_isolation(actions);
+      // This node was marked down. Queues that were kept meanwhile become owners or mirrors again, or are dropped. The
+      // streams stay: each peer has reset its own at that time, and has held this node's batches since. A reset now
+      // would lose what the peers send as soon as they list this node as running.
+      actions.push_back(ReconcileQueues{.hosted = true});
     } else if (is_registered() || mutant("start_queues_early")) {
       queues_run_ = true;
       actions.push_back(StartQueues{});
@@ -160,15 +163,6 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
     actions.push_back(CloseSessions{kMaintenanceReason});
     actions.push_back(TransferQueues{});
   }
-}
-
-// The other nodes had marked this one as down, and have dropped its messages and those on their way to it. Queues that
-// were kept meanwhile become owners or mirrors again, or are dropped.
-void CatalogReplica::resync_after_isolation(CatalogActions& actions) const {
-  catalog_.for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.id != self_) actions.push_back(DropPeer{{node.id, false}, true});
-  });
-  actions.push_back(ReconcileQueues{true});
 }
 
 CatalogActions CatalogReplica::set_unreachable(const std::vector<NodeId>& nodes) {
@@ -194,7 +188,7 @@ bool CatalogReplica::start_before(const broker::CatalogImage& next) {
 }
 
 CatalogReplica::Former CatalogReplica::describe() const {
-  Former former{ownership_of(catalog_), {}, {}};
+  Former former{ownership_of(catalog_), {}, {}, catalog_.counters().generations.ids};
   catalog_.for_each_node([&](const broker::NodeDefinition& node) { former.nodes.push_back(node); });
   catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) { former.vhosts.push_back(vhost); });
   std::ranges::sort(former.vhosts, {}, &broker::VhostDefinition::id);
@@ -223,7 +217,7 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
   if (queues_run_) {
     actions.push_back(ReconcileQueues{});
     actions.push_back(ApplyPolicies{.to_all = true});
-    if (was_marked_down(former)) resync_after_isolation(actions);
+    if (was_marked_down(former)) actions.push_back(ReconcileQueues{.hosted = true});
   } else if (is_registered()) {
     queues_run_ = true;
     actions.push_back(StartQueues{});
@@ -233,17 +227,24 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
   return actions;
 }
 
-// Nodes ended while the catalog was behind: does the same as the commands that this shard has not seen. If a process
-// still runs and is back, its connection reports that.
+// Nodes went down or ended while the catalog was behind: does the same as the commands that this shard has not seen.
 void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions) const {
+  // Revisions of two generations cannot be compared, so a batch that waits for one might wait for ever.
+  const bool is_other_generation = former.generations != catalog_.counters().generations.ids;
   for (const broker::NodeDefinition& was : former.nodes) {
     if (was.id == self_) continue;
     const broker::NodeDefinition* now = catalog_.node(was.id);
     const bool ended = has_ended(was.id) || now->incarnation != was.incarnation;
-    if (was.running && (now == nullptr || !now->running))
+    const bool is_down = now == nullptr || !now->running;
+    // While it was down, other nodes have dropped their replies to what this one had forwarded for it.
+    const bool is_back = !is_down && now->incarnation == was.incarnation && now->down_count != was.down_count;
+    if (was.running && is_down) {
       actions.push_back(DropPeer{{was.id, ended}, true});
-    else if (now != nullptr && was.incarnation != 0 && was.incarnation != now->incarnation)
-      actions.push_back(RestartPeer{was.id});
+    } else {
+      if (is_back || is_other_generation) actions.push_back(DropPeer{{was.id, false}, true});
+      if (now != nullptr && was.incarnation != 0 && was.incarnation != now->incarnation)
+        actions.push_back(RestartPeer{was.id});
+    }
     actions.push_back(ResolvePeer{{was.id, ended}});
   }
 }

@@ -152,6 +152,7 @@ class CatalogReplica {
     std::vector<QueueOwnership> queues;
     std::vector<broker::NodeDefinition> nodes;
     std::vector<broker::VhostDefinition> vhosts;  // by id
+    std::vector<std::uint64_t> generations;
   };
 
   // Whether the catalog says that this process is up.
@@ -166,7 +167,6 @@ class CatalogReplica {
   Former describe() const;
   void compare_nodes(const Former& former, CatalogActions& actions) const;
   bool was_marked_down(const Former& former) const;
-  void resync_after_isolation(CatalogActions& actions) const;
 
   NodeId self_;
   std::uint64_t incarnation_;

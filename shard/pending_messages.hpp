@@ -56,12 +56,14 @@ class HeldBatches {
   void set_catalog_number(std::uint64_t number) { catalog_number_ = number; }
 
  private:
-  // A batch may refer to a newer catalog. Replies to an unreachable node are dropped, so its requests wait until it is
-  // reachable.
+  // A batch may refer to a newer catalog. Replies to a node that is down or unreachable are dropped, so its requests
+  // wait until it is back. The stream was reset when it was lost, and so both sides agree on what has been processed.
   bool must_wait(ShardAddress from, const ShardBatch& batch, const broker::Catalog& catalog) const {
     if (batch.catalog_number != 0 && batch.catalog_number != catalog_number_)
       return batch.catalog_number > catalog_number_;
-    return batch.catalog_revision > catalog.revision() || std::ranges::binary_search(catalog.unreachable(), from.node);
+    if (batch.catalog_revision > catalog.revision()) return true;
+    const bool is_from_peer = batch.catalog_number == 0;
+    return is_from_peer && catalog.node(from.node) != nullptr && !catalog.node_reachable(from.node);
   }
 
   std::map<ShardAddress, Ring<ShardBatch>> batches_;

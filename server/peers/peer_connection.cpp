@@ -14,7 +14,8 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr milliseconds kBackoffMin{50};
+// Short, so that both nodes know of a reset of their stream before the catalog lists a returning one as running.
+constexpr milliseconds kBackoffMin{5};
 constexpr milliseconds kBackoffMax{500};
 constexpr milliseconds kConnectTimeout{3000};
 constexpr milliseconds kStreamStateTimeout{5000};

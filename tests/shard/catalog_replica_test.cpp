@@ -127,12 +127,11 @@ TEST_CASE_FIXTURE(ReplicaFixture, "the queues rest while a snapshot lists a form
 }
 
 TEST_CASE_FIXTURE(ReplicaFixture,
-                  "a node that was marked as down drops what its peers have here, and reconciles its queues") {
+                  "a node that was marked as down keeps its streams when it is up again, and reconciles its queues") {
   go_up();
   replica.apply(broker::NodeDown{kSelf, kProcess});
   const CatalogActions actions = go_up();
-  REQUIRE(find<DropPeer>(actions) != nullptr);
-  CHECK_FALSE(find<DropPeer>(actions)->lost.ended);
+  CHECK(find<DropPeer>(actions) == nullptr);
   REQUIRE(find<ReconcileQueues>(actions) != nullptr);
   CHECK(find<ReconcileQueues>(actions)->hosted);
 }

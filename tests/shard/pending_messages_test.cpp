@@ -26,4 +26,18 @@ TEST_CASE("a batch of another shard waits for the sender's catalog, but not for 
   CHECK(accepted == 2);
 }
 
+TEST_CASE("a batch of a node that is down waits until the node is up, so that its replies are not dropped") {
+  broker::Catalog catalog;
+  REQUIRE(catalog.apply(broker::AddNode{"n1", broker::NodeKind::disc, "h", 1}).ok());
+  HeldBatches held;
+  int accepted = 0;
+  const auto accept = [&](ShardAddress, ShardBatch&) { ++accepted; };
+  ShardBatch batch;
+  held.receive({NodeId(1), 0}, batch, catalog, accept);
+  CHECK(accepted == 0);
+  REQUIRE(catalog.apply(broker::NodeUp{NodeId(1), 5, "h", 1}).ok());
+  held.release(catalog, accept);
+  CHECK(accepted == 1);
+}
+
 }  // namespace warren::shard::pending_messages_test

@@ -90,18 +90,11 @@ TEST_CASE("a node that ended while the catalog was behind is lost") {
   CHECK(lone.sent_methods == "basic.nack");
 }
 
-TEST_CASE("a node that was marked as down resets all its peers, though it never saw the entry that marked it") {
+TEST_CASE("a node that was down and up again while the catalog was behind is lost") {
   SingleShard lone;
   lone.publish(lone.connect(), "far", "x");
-  const NodeId self = lone.shard->catalog().find_node("n1")->id;
-  const broker::NodeDefinition node = *lone.shard->catalog().node(self);
-  const broker::NodeUp up{self, node.incarnation, node.host, node.cluster_port};
-  lone.step(snapshot_after(lone, {broker::NodeDown{self, node.incarnation}, up}));
-  CHECK(lone.sent_methods == "basic.nack");
-  lone.publish(lone.connect(), "far", "x");
-  lone.step(snapshot_after(lone, {broker::NodeDown{self, node.incarnation}}));
-  CHECK(lone.sent_methods == "");
-  lone.step(snapshot_after(lone, {up}));
+  lone.step(
+      snapshot_after(lone, {broker::NodeDown{kOtherNode, 9, false, true}, broker::NodeUp{kOtherNode, 9, "h", 2}}));
   CHECK(lone.sent_methods == "basic.nack");
 }
 

@@ -43,17 +43,6 @@ def confirming(channel):
     return channel
 
 
-def await_confirm(channel, queue, body, **properties):
-    """Publishes until a message is confirmed. A node that was marked down resets its streams when it learns that it is up again,
-    which may be after all nodes list it as running. Publishes are nacked until their node has noticed that reset."""
-
-    def is_confirmed():
-        channel.publish(queue, body, **properties)
-        return channel.next().name == "basic.ack"
-
-    wait_for(is_confirmed, what=f"{queue} confirms a message")
-
-
 class Traffic:
     """A publisher that waits for each confirm, and a consumer, both at one node. Measures the longest wait for a confirm."""
 

@@ -3,7 +3,7 @@
 import re
 import time
 
-from clients import Traffic, accepted, await_confirm, confirming
+from clients import Traffic, accepted, confirming
 from nodes import PATIENCE, same, wait_for
 
 DOWN_WITHIN = 1.0  # seconds
@@ -47,7 +47,6 @@ def frozen_node_keeps_its_clients_queues(cluster):
     a, b, c = cluster.form("disc", "disc", "disc")
     a.declare(queue="at a", durable=True)
     b.declare(queue="at b")
-    b.declare(queue="probe")
     client = b.channel()
     replies = client.call("queue.declare", queue="", exclusive=True).queue
     consumers = {replies: client, "at a": b.channel(), "at b": a.channel()}
@@ -58,8 +57,6 @@ def frozen_node_keeps_its_clients_queues(cluster):
         wait_for(lambda survivor=survivor: survivor.running() == "ac", what="the frozen node is marked down")
         b.thaw()
         cluster.await_running(a, b, c)
-        for node in (a, c):
-            await_confirm(confirming(node.channel()), "probe", b"")
         publisher = confirming(c.channel())
         for queue, channel in consumers.items():
             publisher.publish_confirmed(queue, b"again")
