@@ -59,7 +59,7 @@ void FailureDetector::on(const MessageReceived& input) {
   effects_->report = own_report();
 }
 
-void FailureDetector::on(const ProcessEnded& input) {
+void FailureDetector::on(const ConnectionRefused& input) {
   const auto found = peers_.find(input.node);
   if (found == peers_.end() || found->second.is_unreachable) return;
   mark_unreachable(found->first, found->second);

@@ -22,6 +22,9 @@ struct DetectorSettings {
 
   // After this time without a message nothing shows any more that a peer runs, although it is not unreachable yet.
   Instant silent_after_ms() const { return 3 * heartbeat_ms; }
+  // A decision that cannot be undone waits until a node has sent nothing for this time, even if its port refuses
+  // connections. The margin lets a process restart, or a broken connection be made again.
+  Instant give_up_after_ms() const { return down_after_ms + 400; }
 };
 
 // ---- inputs ----
@@ -34,8 +37,8 @@ struct ClusterMembers {
 struct MessageReceived {
   NodeId node;
 };
-// The node's process has ended: it is unreachable without a timeout, and heartbeats report that at once.
-struct ProcessEnded {
+// The node's port refuses connections: it is unreachable without a timeout, and heartbeats report that at once.
+struct ConnectionRefused {
   NodeId node;
 };
 // The nodes that an observer cannot reach, and those that are silent. It sends a report with every heartbeat.
@@ -52,7 +55,7 @@ struct NodeLiveness {
 struct DetectorTick {};
 
 using DetectorInput =
-    std::variant<ClusterMembers, MessageReceived, ProcessEnded, ObserverReport, NodeLiveness, DetectorTick>;
+    std::variant<ClusterMembers, MessageReceived, ConnectionRefused, ObserverReport, NodeLiveness, DetectorTick>;
 
 // ---- effects ----
 
@@ -104,7 +107,7 @@ class FailureDetector {
 
   void on(const ClusterMembers& input);
   void on(const MessageReceived& input);
-  void on(const ProcessEnded& input);
+  void on(const ConnectionRefused& input);
   void on(const ObserverReport& input);
   void on(const NodeLiveness& input);
   void on(const DetectorTick& input);

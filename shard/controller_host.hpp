@@ -50,7 +50,7 @@ class ControllerHost {
     if (!registry_.on_control(input.bytes, now)) controller_->on_control(input.from, input.bytes, now);
   }
   void on(RegistryInputs& input, Instant) { registry_.on(input); }
-  void on(const PeerEnded& input, Instant now) { controller_->on_process_ended(input.node, input.incarnation, now); }
+  void on(const PortRefused& input, Instant now) { controller_->on_port_refused(input.node, input.incarnation, now); }
   void on(const PeerConnected& input, Instant now) {
     controller_->on_process_connected(input.node, input.incarnation, now);
   }

@@ -135,8 +135,9 @@ struct PeerReset {
   bool ended = true;  // the node's process has ended; false: it runs and still has its queues
 };
 
-// This process of another node has ended: its port refuses connections. For the controller shard.
-struct PeerEnded {
+// The connection to this process of another node was closed, and its port refuses the next one. The process has
+// probably ended. For the controller shard.
+struct PortRefused {
   NodeId node;
   std::uint64_t incarnation = 0;
 };
@@ -198,7 +199,7 @@ struct RegistryInputs {
 using ShardInputVariant =
     std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, PasswordChecked,
                  SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth,
-                 StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PeerEnded, PeerConnected,
+                 StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PortRefused, PeerConnected,
                  RpcReceived, AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery,
                  RegistryInputs>;
 using ShardInput = OutOfLine<ShardInputVariant>;

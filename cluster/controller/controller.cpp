@@ -76,8 +76,8 @@ void Controller::on_members(std::vector<NodeInfo> members, Instant now) {
   dispatcher_.step(parts_.membership, Received<NodeList>{{}, {std::move(members)}}, now);
 }
 
-void Controller::on_process_ended(NodeId node, std::uint64_t incarnation, Instant now) {
-  dispatcher_.step(parts_.liveness, IncarnationEnded{node, incarnation}, now);
+void Controller::on_port_refused(NodeId node, std::uint64_t incarnation, Instant now) {
+  dispatcher_.step(parts_.liveness, ProcessRefuses{node, incarnation}, now);
 }
 
 void Controller::on_process_connected(NodeId node, std::uint64_t incarnation, Instant now) {

@@ -40,7 +40,7 @@ class Controller {
   void on_node_removed(const broker::NodeDefinition& node) { parts_.membership.on_node_removed(node); }
   // Another node of the cluster has sent its list of members.
   void on_members(std::vector<NodeInfo> members, Instant now);
-  void on_process_ended(NodeId node, std::uint64_t incarnation, Instant now);
+  void on_port_refused(NodeId node, std::uint64_t incarnation, Instant now);
   void on_process_connected(NodeId node, std::uint64_t incarnation, Instant now);
   // Starts or stops serving clients.
   void set_serving(bool on, Instant now);

@@ -82,7 +82,7 @@ void Dispatcher::on_control(NodeId from, std::string_view bytes, Instant now) {
     effects_.log_lines.push_back({"peer: ignored an undecodable control message", LogLevel::warning});
     return;
   }
-  step(parts_.liveness, DetectorInput(MessageReceived{from}), now);
+  step(parts_.liveness, SignOfLife{from}, now);
   std::visit([&](auto& any) { receive(from, any, now); }, message);
 }
 

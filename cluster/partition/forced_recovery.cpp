@@ -11,15 +11,23 @@
 namespace warren::cluster {
 namespace {
 
-// Added to the time after which a silent node is unreachable, so that a restart does not cause a forced recovery.
-constexpr Instant kRecoverAfter_ms = 400;
-
 // Whether all other voters have announced their stop and ended: none of them can commit anything.
 bool other_voters_ended(const ClusterView& view) {
   return std::ranges::all_of(view.raft.configuration.members(), [&](const raft::Member& member) {
     const broker::NodeDefinition* node = view.catalog.node(member.id);
     return member.id == view.identity.self || !member.voter ||
-           (node != nullptr && !node->running && view.outages.has_ended(*node));
+           (node != nullptr && !node->running && view.is_stopping(member.id) && view.outages.seems_ended(*node));
+  });
+}
+
+// A voter whose port refuses connections is unreachable at once. But it may run behind a firewall and see the same, and
+// both would continue alone. So the time counts from its last message.
+bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, Instant now) {
+  const DetectorSettings& settings = view.detector.settings();
+  if (now < isolated_since + settings.give_up_after_ms() - settings.down_after_ms) return false;
+  return std::ranges::none_of(view.raft.configuration.members(), [&](const raft::Member& member) {
+    return member.voter && view.outages.refused_since(member.id) != kNever &&
+           !view.detector.is_silent_since(member.id, now - settings.give_up_after_ms());
   });
 }
 
@@ -47,7 +55,7 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
     return;
   }
   if (isolated_since_ == kNever) isolated_since_ = now;
-  effects.forces_recovery = now >= isolated_since_ + kRecoverAfter_ms || other_voters_ended(view);
+  effects.forces_recovery = are_other_voters_given_up(view, isolated_since_, now) || other_voters_ended(view);
 }
 
 void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, Instant, StepEffects& effects) {

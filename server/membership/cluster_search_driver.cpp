@@ -72,7 +72,7 @@ PeerEvents ClusterSearchDriver::events() {
   events.on_control = [](NodeId, std::string) {};
   events.on_batch = [](NodeId, ShardIndex, shard::ShardBatch) {};
   events.on_reset = [](NodeId, bool) {};
-  events.on_process_ended = [](NodeId, std::uint64_t) {};
+  events.on_port_refused = [](NodeId, std::uint64_t) {};
   events.on_connected = [](NodeId, std::uint64_t) {};
   events.log = [](const LogLine& line) { log(line); };
   events.on_rpc = [this](std::uint64_t rpc_id, const std::string& request) {

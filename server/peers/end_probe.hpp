@@ -1,6 +1,6 @@
-// Finds out whether the process behind a closed connection has ended. A running process listens on its port, so a host
-// that closes the connection and then refuses a new one no longer runs that process. (A firewall that resets
-// connections instead of dropping packets looks the same, as it does to RabbitMQ.)
+// Finds out whether the process behind a closed connection seems to have ended. A running process listens on its port,
+// so a host that closes the connection and then refuses a new one has probably lost it. A firewall that resets
+// connections, or a proxy that restarts, looks the same: the result is a guess (cluster/controller/members/outages).
 #pragma once
 
 #include <boost/asio/io_context.hpp>

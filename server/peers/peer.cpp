@@ -47,7 +47,7 @@ Peer::Peer(PeerContext& context, PeerAddress address)
           [this] { return stream_state(); },
           [this](const StreamState&, const StreamState& remote) { return on_control_connected(remote); },
           [this](LinkFrame kind, std::string_view payload) { on_control(kind, payload); },
-          [this] { probe_process(); }});
+          [this] { on_control_closed(); }});
   batch_connection_ = std::make_shared<PeerConnection>(
       context_, address_, LinkPurpose::batch,
       PeerConnection::ConnectionHandler{
@@ -84,6 +84,9 @@ StreamState Peer::stream_state() const {
 }
 
 bool Peer::on_control_connected(const StreamState& remote) {
+  // The port may refuse this node although the peer can connect to it.
+  if (probe_) probe_->cancel();
+  if (std::exchange(may_be_half_open_, false)) batch_connection_->reconnect();
   incarnation_ = remote.incarnation;
   context_.events.on_connected(address_.node, remote.incarnation);
   if (!batches_.check_incarnation(remote.incarnation)) return true;
@@ -92,11 +95,11 @@ bool Peer::on_control_connected(const StreamState& remote) {
   return true;
 }
 
-void Peer::probe_process() {
+void Peer::on_control_closed() {
+  may_be_half_open_ = true;
   if (probe_) probe_->cancel();
-  probe_ = EndProbe::start(context_.io, address_.host, address_.port, [this, incarnation = incarnation_] {
-    if (incarnation == incarnation_) context_.events.on_process_ended(address_.node, incarnation);
-  });
+  probe_ = EndProbe::start(context_.io, address_.host, address_.port,
+                           [this] { context_.events.on_port_refused(address_.node, incarnation_); });
 }
 
 void Peer::on_control(LinkFrame kind, std::string_view payload) {
@@ -123,6 +126,7 @@ void Peer::send_batch(ShardIndex to_shard, const shard::ShardBatch& batch) {
 }
 
 bool Peer::on_batch_connected(const StreamState& local, const StreamState& remote) {
+  may_be_half_open_ = false;
   const BatchStream::ResumeResult resumed = batches_.resume(local, remote);
   if (!resumed.is_valid) {
     context_.events.log(

@@ -46,7 +46,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   void send_ack();
   void schedule_ack();
   void reset_on_error(const char* why);
-  void probe_process();
+  void on_control_closed();
   // Reports the loss later: the caller may be the receiver.
   void report_reset();
 
@@ -58,6 +58,9 @@ class Peer : public std::enable_shared_from_this<Peer> {
   boost::asio::steady_timer ack_timer_;
   std::uint64_t incarnation_ = 0;  // of the last connected process
   std::shared_ptr<EndProbe> probe_;
+  // The batch connection is older than a reset of the control connection. If it was reset too and this node has
+  // nothing to send, only the peer knows, and its batches would wait for TCP's keepalive.
+  bool may_be_half_open_ = false;
   bool ack_scheduled_ = false;  // the timer runs
   bool closed_ = false;
 };

@@ -37,8 +37,8 @@ PeerEvents PeerDriver::events() {
       else
         thread->post_input(shard::PeerReset{node, ended});
   };
-  events.on_process_ended = [this](NodeId node, std::uint64_t incarnation) {
-    threads_.front()->run_input(shard::PeerEnded{node, incarnation});
+  events.on_port_refused = [this](NodeId node, std::uint64_t incarnation) {
+    threads_.front()->run_input(shard::PortRefused{node, incarnation});
   };
   events.on_connected = [this](NodeId node, std::uint64_t incarnation) {
     threads_.front()->run_input(shard::PeerConnected{node, incarnation});

@@ -54,8 +54,8 @@ struct PeerEvents {
   // The stream of batches was reset, and everything in flight in either direction is lost. `ended`: so has the peer's
   // process.
   std::function<void(NodeId, bool ended)> on_reset;
-  std::function<void(NodeId, std::uint64_t incarnation)>
-      on_process_ended;  // that process has ended, and no new one has connected yet
+  // The connection to that process was closed, its port refuses the next one, and none has been made since.
+  std::function<void(NodeId, std::uint64_t incarnation)> on_port_refused;
   std::function<void(NodeId, std::uint64_t incarnation)> on_connected;    // the peer runs as this process
   std::function<void(std::uint64_t rpc_id, std::string request)> on_rpc;  // answered by Peers::reply
   std::function<void(LogLine line)> log;

@@ -51,11 +51,11 @@ TEST_CASE("a silent peer becomes unreachable after the timeout, and not before")
   CHECK(watch.collected.proposals.empty());
 }
 
-TEST_CASE("a peer whose process has ended is unreachable without a timeout") {
+TEST_CASE("a peer whose port refuses connections is unreachable without a timeout") {
   DetectorFixture watch;
   watch.advance(100, true, {});
-  watch.step(ProcessEnded{kNodeC});
-  watch.step(ProcessEnded{kNodeC});
+  watch.step(ConnectionRefused{kNodeC});
+  watch.step(ConnectionRefused{kNodeC});
   CHECK(watch.detector.is_unreachable(kNodeC));
   CHECK(watch.collected.became_unreachable == std::vector<NodeId>{kNodeC});
   watch.advance(100, true, {});

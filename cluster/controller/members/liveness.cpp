@@ -79,23 +79,36 @@ void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, S
 
 // ---- processes ----
 
-void Liveness::step(const IncarnationEnded& input, const ClusterView& view, Instant now, StepEffects& effects) {
+void Liveness::step(const SignOfLife& input, const ClusterView& view, Instant now, StepEffects& effects) {
+  outages_.on_sign_of_life(input.node);
+  step(MessageReceived{input.node}, view, now, effects);
+}
+
+// The node becomes unreachable, and a leader is replaced, without a timeout. Both are undone by its next message.
+void Liveness::step(const ProcessRefuses& input, const ClusterView& view, Instant now, StepEffects& effects) {
   const broker::NodeDefinition* known = view.catalog.node(input.node);
-  outages_.on_gone(input.node, input.incarnation);
-  // The end of another process must not hide that the one in the catalog has ended: clients would wait for it.
-  if (known != nullptr && known->running && outages_.has_ended(*known)) return;
-  outages_.on_process_ended(input.node, input.incarnation, now);
+  outages_.on_port_refused(input.node, input.incarnation, now);
   if (known == nullptr || known->incarnation != input.incarnation) return;
-  step(ProcessEnded{input.node}, view, now, effects);
+  step(ConnectionRefused{input.node}, view, now, effects);
   effects.raft_inputs.emplace_back(raft::MemberEnded{input.node});
   effects.updates_soon = true;
 }
 
 void Liveness::step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects&) {
   const broker::NodeDefinition* known = view.catalog.node(input.node);
-  outages_.on_connected(input.node, input.incarnation);
-  if (known != nullptr && known->running && known->incarnation != input.incarnation)
-    outages_.on_process_ended(input.node, known->incarnation, now);
+  outages_.on_connected(input.node, input.incarnation, known == nullptr ? 0 : known->incarnation, now);
+}
+
+// A port may refuse only this node. If another one still reaches the process, a later silence is no sign of its end.
+void Liveness::review_refusals(const ClusterView& view, Instant now) {
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    // Until then, the reports of the other nodes may be about messages from before the refusal.
+    if (outages_.refused_since(node.id) > now - detector_.settings().down_after_ms) return;
+    view.catalog.for_each_node([&](const broker::NodeDefinition& observer) {
+      if (observer.id != node.id && detector_.reachability(observer.id, node.id) == Reachability::reachable)
+        outages_.on_sign_of_life(node.id);
+    });
+  });
 }
 
 void Liveness::step(const ProcessStops&, const ClusterView& view, Instant, StepEffects& effects) {
@@ -113,12 +126,13 @@ void Liveness::step(const ProcessStops&, const ClusterView& view, Instant, StepE
 void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
   update_quorum(view, now, effects);
   find_out_of_step(view, now);
+  review_refusals(view, now);
   for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
       effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
   // The detector has made its proposal before this node became the leader, and would repeat it only later.
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (view.is_leader() && node.running && node.leaving == broker::NodeExit::none && outages_.has_ended(node) &&
+    if (view.is_leader() && node.running && node.leaving == broker::NodeExit::none && outages_.seems_ended(node) &&
         detector_.majority_reports(node.id, true) && !view.proposals.has_down_proposal(node.id))
       effects.propose({outages_.down_command(node, view.handling.every_partition_runs()), node.id});
   });
@@ -165,7 +179,7 @@ std::vector<NodeId> Liveness::unavailable_nodes(const broker::Catalog& catalog, 
       const auto found = since.find(node.id);
       return found != since.end() && now >= found->second + Outages::kQuorumGrace_ms;
     };
-    if (has_lasted(unreachable_since_) || has_lasted(out_of_step_since_) || outages_.ended_long_ago(node, now))
+    if (has_lasted(unreachable_since_) || has_lasted(out_of_step_since_) || outages_.was_replaced_long_ago(node, now))
       nodes.push_back(node.id);
   });
   return nodes;

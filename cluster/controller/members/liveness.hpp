@@ -16,8 +16,8 @@
 
 namespace warren::cluster {
 
-// A process of another node has ended.
-struct IncarnationEnded {
+// The connection to this process of another node was closed, and its port refuses the next one (see Outages).
+struct ProcessRefuses {
   NodeId node;
   std::uint64_t incarnation = 0;
 };
@@ -27,18 +27,23 @@ struct ProcessConnected {
   NodeId node;
   std::uint64_t incarnation = 0;
 };
+// A message has arrived from another node.
+struct SignOfLife {
+  NodeId node;
+};
 
 class Liveness {
  public:
   Liveness(NodeId self, const ControllerSettings& settings, Instant now)
       : self_(self),
         detector_(self, settings.detector, now),
-        outages_(settings.ended_after_ms),
+        outages_(settings.ended_after_ms, settings.detector.give_up_after_ms()),
         own_status_(settings.status) {}
 
   void step(const DetectorInput& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(Received<Heartbeat> heartbeat, const ClusterView& view, Instant now, StepEffects& effects);
-  void step(const IncarnationEnded& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const SignOfLife& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const ProcessRefuses& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects& effects);
   // Tells the other nodes at once, so that nodes that stop together do not count on each other.
   void step(const ProcessStops& input, const ClusterView& view, Instant now, StepEffects& effects);
@@ -63,7 +68,7 @@ class Liveness {
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
-  // Nodes that the catalog lists as running, but that cannot have answered for too long, or whose process has ended.
+  // Nodes that the catalog lists as running, but that cannot have answered for too long, or that run another process.
   // Requests to them fail at once: a new process serves clients only after the catalog lists it.
   std::vector<NodeId> unavailable_nodes(const broker::Catalog& catalog, Instant now) const;
   // The last status of a node; null if it is not running or not reachable.
@@ -76,6 +81,7 @@ class Liveness {
   void report(const DetectorEffects& found, const ClusterView& view, Instant now, StepEffects& effects);
   void update_quorum(const ClusterView& view, Instant now, StepEffects& effects);
   void find_out_of_step(const ClusterView& view, Instant now);
+  void review_refusals(const ClusterView& view, Instant now);
 
   NodeId self_;
   FailureDetector detector_;

@@ -1,25 +1,62 @@
 #include "cluster/controller/members/outages.hpp"
 
+#include "base/mutants.hpp"
+
 namespace warren::cluster {
 
-void Outages::on_gone(NodeId node, std::uint64_t incarnation) {
-  if (const auto found = connected_.find(node); found != connected_.end() && found->second == incarnation)
-    connected_.erase(found);
+void Outages::on_port_refused(NodeId node, std::uint64_t incarnation, Instant now) {
+  refusals_[node] = {incarnation, now};
+  if (mutant("trust_refused_port")) replacements_[node] = {incarnation, now};
+}
+
+void Outages::on_connected(NodeId node, std::uint64_t incarnation, std::uint64_t listed, Instant now) {
+  on_sign_of_life(node);
+  if (listed != 0 && listed != incarnation) {
+    replacements_[node] = {listed, now};
+  } else if (!mutant("trust_refused_port")) {
+    // A node that was stalled may read the handshake of a former process when its catalog already lists the next one.
+    replacements_.erase(node);
+  }
+}
+
+Instant Outages::refused_since(NodeId node) const {
+  const auto found = refusals_.find(node);
+  return found == refusals_.end() ? kNever : found->second.since;
+}
+
+bool Outages::is_replaced(const broker::NodeDefinition& node) const {
+  const auto found = replacements_.find(node.id);
+  return found != replacements_.end() && found->second.incarnation == node.incarnation;
+}
+
+const Outages::Refusal* Outages::refusal_of(const broker::NodeDefinition& node) const {
+  const auto found = refusals_.find(node.id);
+  return found != refusals_.end() && found->second.incarnation == node.incarnation ? &found->second : nullptr;
 }
 
 bool Outages::has_ended(const broker::NodeDefinition& node) const {
-  const auto found = ended_processes_.find(node.id);
-  return found != ended_processes_.end() && found->second.incarnation == node.incarnation;
+  const Refusal* refusal = refusal_of(node);
+  return is_replaced(node) || (refusal != nullptr && refusal->has_lasted);
 }
 
-bool Outages::ended_long_ago(const broker::NodeDefinition& node, Instant now) const {
-  return has_ended(node) && now >= ended_processes_.at(node.id).since + kQuorumGrace_ms;
+bool Outages::seems_ended(const broker::NodeDefinition& node) const {
+  return is_replaced(node) || refusal_of(node) != nullptr;
+}
+
+bool Outages::is_stopped(NodeId node) const {
+  const auto found = refusals_.find(node);
+  return found != refusals_.end() && found->second.has_lasted;
+}
+
+bool Outages::was_replaced_long_ago(const broker::NodeDefinition& node, Instant now) const {
+  return is_replaced(node) && now >= replacements_.at(node.id).since + kQuorumGrace_ms;
 }
 
 std::vector<broker::NodeDefinition> Outages::ended_nodes(const broker::Catalog& catalog, Instant now) {
   std::vector<broker::NodeDefinition> gone;
-  std::erase_if(ended_processes_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
-  std::erase_if(connected_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
+  std::erase_if(replacements_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
+  std::erase_if(refusals_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
+  for (auto& [node, refusal] : refusals_) refusal.has_lasted = now >= refusal.since + refused_for_ms_;
   std::erase_if(down_since_, [&](const auto& entry) {
     const broker::NodeDefinition* node = catalog.node(entry.first);
     return node == nullptr || !node->may_return;

@@ -1,4 +1,8 @@
 // Tracks down nodes and their ended processes, and how long the quorum has been lost.
+//
+// Only another process of the same node proves that a process has ended. A port that refuses connections suggests it,
+// but a firewall or a restarting proxy looks the same. So a refusal is a guess: any sign of life ends it, and the
+// process counts as ended only when the guess has stood for a while (decision 33).
 #pragma once
 
 #include <cstdint>
@@ -17,28 +21,34 @@ class Outages {
   // unreachable node fail after the same time, even if the catalog still lists the node as running.
   static constexpr Instant kQuorumGrace_ms = 2000;
 
-  // After `ended_after_ms` of being down a process counts as ended (net_ticktime).
-  explicit Outages(Instant ended_after_ms) : ended_after_ms_(ended_after_ms) {}
+  // A process counts as ended when it has been down for `ended_after_ms` (net_ticktime), or when its port has refused
+  // connections for `refused_for_ms`.
+  Outages(Instant ended_after_ms, Instant refused_for_ms)
+      : ended_after_ms_(ended_after_ms), refused_for_ms_(refused_for_ms) {}
 
-  // Its port is closed.
-  void on_process_ended(NodeId node, std::uint64_t incarnation, Instant now) {
-    ended_processes_[node] = {incarnation, now};
-  }
-  // A connection of a process begins, or that process ends.
-  void on_connected(NodeId node, std::uint64_t incarnation) { connected_[node] = incarnation; }
-  void on_gone(NodeId node, std::uint64_t incarnation);
-  // Whether the process that the catalog knows has ended. The node may run a later one.
+  // The connection to this process was closed, and its port has refused the next one.
+  void on_port_refused(NodeId node, std::uint64_t incarnation, Instant now);
+  // Some process of the node runs.
+  void on_sign_of_life(NodeId node) { refusals_.erase(node); }
+  // This process has connected. `listed`: the process that the catalog knows; zero: none.
+  void on_connected(NodeId node, std::uint64_t incarnation, std::uint64_t listed, Instant now);
+  // Since when the port of the node refuses connections; kNever: it is not known to.
+  Instant refused_since(NodeId node) const;
+  // Whether the process that the catalog knows counts as ended. The node may run a later one.
   bool has_ended(const broker::NodeDefinition& node) const;
-  // Whether no later process is known to run either.
-  bool is_stopped(const broker::NodeDefinition& node) const { return has_ended(node) && !connected_.contains(node.id); }
+  // Likewise, but a recent refusal is enough. For decisions that are harmless if the process still runs.
+  bool seems_ended(const broker::NodeDefinition& node) const;
+  // Whether the last process that had connected counts as ended, so that the node runs none.
+  bool is_stopped(NodeId node) const;
   // Marks the node as down. An unreachable process may still run, so its exclusive queues and the like stay until it is
   // known to have ended. `may_continue`: a partition without a majority keeps running.
   broker::NodeDown down_command(const broker::NodeDefinition& node, bool may_continue) const {
     return {node.id, node.incarnation, false, !has_ended(node), may_continue};
   }
-  // Whether it ended at least kQuorumGrace_ms ago: by then the catalog should list it as down.
-  bool ended_long_ago(const broker::NodeDefinition& node, Instant now) const;
-  // The nodes that may return according to the catalog, and whose processes have ended or count as ended by now.
+  // Whether another process connected at least kQuorumGrace_ms ago: by then the catalog should list that one.
+  bool was_replaced_long_ago(const broker::NodeDefinition& node, Instant now) const;
+  // The nodes that may return according to the catalog, and whose processes count as ended by now. Must be called
+  // periodically: it also notes which refusals have lasted.
   std::vector<broker::NodeDefinition> ended_nodes(const broker::Catalog& catalog, Instant now);
 
   // Whether a majority and a disc member are reachable.
@@ -47,16 +57,26 @@ class Outages {
   bool is_loss_recent(Instant now) const { return now < quorum_lost_at_ + kQuorumGrace_ms; }
 
  private:
-  struct EndedProcess {
-    std::uint64_t incarnation = 0;
+  struct Replacement {
+    std::uint64_t incarnation = 0;  // of the former process
     Instant since = 0;
   };
+  struct Refusal {
+    std::uint64_t incarnation = 0;
+    Instant since = 0;
+    bool has_lasted = false;  // for refused_for_ms_
+  };
+
+  bool is_replaced(const broker::NodeDefinition& node) const;
+  // Null unless the refusal is about the process that the catalog knows.
+  const Refusal* refusal_of(const broker::NodeDefinition& node) const;
 
   Instant ended_after_ms_;
-  std::map<NodeId, EndedProcess> ended_processes_;  // last ended process of each node
-  std::map<NodeId, std::uint64_t> connected_;       // last connected process of each node, unless it has ended
-  std::map<NodeId, Instant> down_since_;            // nodes that may return, as seen by this node
-  Instant quorum_lost_at_ = -kQuorumGrace_ms;       // last loss of the quorum
+  Instant refused_for_ms_;
+  std::map<NodeId, Replacement> replacements_;  // the process has not connected since
+  std::map<NodeId, Refusal> refusals_;          // the node has given no sign of life since
+  std::map<NodeId, Instant> down_since_;        // nodes that may return, as seen by this node
+  Instant quorum_lost_at_ = -kQuorumGrace_ms;   // last loss of the quorum
   bool has_quorum_ = true;
 };
 

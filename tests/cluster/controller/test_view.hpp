@@ -57,7 +57,7 @@ struct TestView {
   raft::Configuration applied;
   LogGeneration generation{7, {}, {}};
   cluster::FailureDetector detector{NodeId(1), {}, 0};
-  Outages outages{60'000};
+  Outages outages{60'000, 1000};
   GenerationTracker tracker{0, 1000};
   PeerStatuses peer_statuses;
   LocalProposals proposals;

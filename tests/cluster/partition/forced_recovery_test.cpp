@@ -34,10 +34,24 @@ TEST_CASE("a node that announced its stop and ended needs no timeout before a fo
     for (int i = 0; i < 100 && !cluster.node(leaver).controller->has_left(cluster.now); ++i) cluster.advance(10);
     REQUIRE(cluster.node(leaver).controller->has_left(cluster.now));
     cluster.node(leaver).disconnected = true;
-    cluster.node(other).controller->on_process_ended(NodeId(leaver), cluster.node(leaver).identity.incarnation,
-                                                     cluster.now);
+    cluster.node(other).controller->on_port_refused(NodeId(leaver), cluster.node(leaver).identity.incarnation,
+                                                    cluster.now);
     CHECK(cluster.add_vhost(other, "next", 30) == "");
   }
+}
+
+TEST_CASE("two nodes that refuse each other's connections continue alone no sooner than two silent ones") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  const std::uint64_t generation = cluster.node(1).controller->generation().id;
+  cluster.node(1).disconnected = true;
+  for (const std::uint32_t at : {1u, 2u})
+    cluster.node(at).controller->on_port_refused(NodeId(3 - at), cluster.node(3 - at).identity.incarnation,
+                                                 cluster.now);
+  cluster.advance(800);
+  for (const std::uint32_t at : {1u, 2u}) CHECK(cluster.node(at).controller->generation().id == generation);
+  cluster.advance(400);
+  CHECK(cluster.node(1).controller->generation().id != generation);
 }
 
 TEST_CASE("if both nodes forced a recovery, the one with the lower name keeps its generation") {

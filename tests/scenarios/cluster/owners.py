@@ -3,7 +3,7 @@
 import re
 import time
 
-from clients import DOWN, PERSISTENT, await_confirm, confirming
+from clients import DOWN, PERSISTENT, confirming
 from harness.expectations import Timeout, eventually
 from nodes import PATIENCE, same, wait_for
 from wire import CAPABILITIES
@@ -109,7 +109,7 @@ def row_38_transient_queue_removal(cluster):
 
 
 def row_39_cancel_notify(cluster):
-    """when the owner dies, consumers at other nodes get basic.cancel within a second if their client supports it"""
+    """when the owner dies, consumers at other nodes get basic.cancel after about a second if their client supports it"""
     a, b, _ = cluster.form("disc", "disc", "disc")
     queues = {"d": {"durable": True}, "t": {}}
     owner = a.channel()
@@ -138,8 +138,7 @@ def row_40_exclusive_queues_clean_up(cluster):
     channel.call("queue.declare", queue="durable e", exclusive=True, durable=True)
     wait_for(lambda: len(c.queues()) == 2, what="the queues are listed")
     a.kill()
-    wait_for(lambda: b.running() == "bc" == c.running())
-    same((b.queues(), c.queues()), ([], []), "the queues")
+    wait_for(lambda: b.queues() == [] == c.queues(), within=2 * PATIENCE, what="the queues are deleted")
     a.start()
     for node in cluster.await_running(a, b, c):
         same(node.queues(), [], f"the queues of {node.name}")
@@ -239,9 +238,9 @@ def frozen_owner_resumes(cluster):
     channel.expect("basic.nack")
     a.thaw()
     cluster.await_running(a, b, c)
-    await_confirm(channel, "d", b"after", **PERSISTENT)
+    channel.publish_confirmed("d", b"after", **PERSISTENT)
     try:
-        bodies = b.channel().drain("d")
+        bodies = c.channel().drain("d")
     except Timeout as late:
         raise AssertionError("the queue does not respond") from late
     same(bodies, [b"%d" % number for number in range(10)] + [b"after"], "the messages")

@@ -142,7 +142,7 @@ def row_40_exclusive_queues_are_not_mirrored(cluster):
     same(queue_nodes(a), ("a", "", ""), "the mirrors")
     a.kill()
     cluster.await_running(b, c)
-    same(b.queues(), [], "the queues")
+    wait_for(lambda: b.queues() == [], what="the queue is deleted")
 
 
 def purge_and_delete_reach_the_mirrors(cluster):

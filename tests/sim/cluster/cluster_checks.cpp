@@ -258,9 +258,10 @@ void ClusterChecks::check_definitions(const Member& any) {
 void ClusterChecks::check_exclusive_queue(const Member& any, const Entity& queue) {
   const cluster::LogGeneration& last = any.controller()->generation();
   if (is_abandoned(queue.created_in, queue.created_at, any) || leaving_.contains(queue.owner)) return;
-  // A node that was down for `net_ticktime` loses them.
+  // A node loses them if it was down for `net_ticktime`, or down behind a port that kept refusing connections.
   const broker::NodeDefinition* owner = any.shard->catalog().node(queue.owner);
-  if (timeouts_.ended_after_ms < Timeouts::kEndedAfter_ms && owner != nullptr && owner->down_count != 0) return;
+  const bool may_have_ended = timeouts_.ended_after_ms < Timeouts::kEndedAfter_ms || given_up_.contains(queue.owner);
+  if (may_have_ended && owner != nullptr && owner->down_count != 0) return;
   // Known gap: if a pair of nodes splits twice, a queue that was declared while its node rejoined after the first split
   // can be missing after the second.
   if (last.ancestors.size() > 1) return;

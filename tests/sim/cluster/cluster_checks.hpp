@@ -121,6 +121,8 @@ class ClusterChecks {
   bool is_declared_again(const Entity& queue) const {
     return abandoned_queues_.contains(static_cast<std::size_t>(&queue - entities_.data()));
   }
+  // The port of this running node has refused connections for so long that its process may count as ended.
+  void on_given_up(NodeId node) { given_up_.insert(node); }
   // Requires: the connection that declared the queue is still open.
   void check_exclusive_queue(const Member& any, const Entity& queue);
 
@@ -138,6 +140,7 @@ class ClusterChecks {
  private:
   SimContext& sim_;
   Timeouts timeouts_;
+  std::set<NodeId> given_up_;
   bool every_partition_runs_ = false;
   std::vector<Entity> entities_;
   std::vector<Publish> publishes_;

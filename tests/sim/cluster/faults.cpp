@@ -216,7 +216,7 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
   // The host of a killed process closes its connections. A host without power sends nothing.
   for (const auto& other : members_)
     if (!power && other->index != member.index && network_.linked(member.index, other->index))
-      schedule(network_.random_delay(), other->index, ProcessEnded{member.identity.self, member.identity.incarnation});
+      report_refusal(member, *other);
   member.shard = nullptr;
   member.threads.clear();
   member.session_shards.clear();
@@ -275,7 +275,7 @@ void World::one_fault(Member& member) {
   if (scenario_ == Scenario::split) return split_in_two();
   if (scenario_ == Scenario::restarts) return restart_some_nodes();
   const CrashKind kind = rng_.one_in(3) ? CrashKind::power : CrashKind::process;
-  const std::uint64_t choice = rng_.below(14);
+  const std::uint64_t choice = rng_.below(16);
   // Other operations than in the other mixes change the members and their state.
   if (mix_ == Mix::membership && (choice == 9 || choice == 11 || choice == 12)) return change_membership();
   switch (choice) {
@@ -301,6 +301,8 @@ void World::one_fault(Member& member) {
     case 12:
       if (Member* at = any_up(); at != nullptr && !links_ && rng_.one_in(3)) remove_node(*at);
       return;
+    case 13:
+    case 14: return reset_and_refuse_connections(member);
     default:
       if (const Member& other = any(); member.up() && other.up()) reset_stream(member, other.identity.self);
   }

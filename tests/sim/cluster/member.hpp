@@ -57,6 +57,7 @@ struct Member {
   Micros thawed_at = 0;
   Micros started_at = 0;
   std::map<NodeId, std::string> peers;  // their names
+  std::map<NodeId, Micros> heard_at;    // of the last control message of each peer
   std::uint64_t sessions_given = 0;
   // State at the last ClusterChecks::observe().
   Revision seen_revision;

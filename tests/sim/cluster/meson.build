@@ -25,6 +25,7 @@ sim_sources += files(
   'partitions/key_client.cpp',
   'partitions/partition_work.cpp',
   'quorum/quorum_work.cpp',
+  'refusals.cpp',
   'restarts.cpp',
   'streams/stream_checks.cpp',
   'streams/stream_client.cpp',

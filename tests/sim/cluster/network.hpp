@@ -1,6 +1,7 @@
 // The network of a simulated cluster: which nodes reach each other, delays, and the batch streams.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -38,13 +39,26 @@ class Network {
  public:
   explicit Network(std::uint64_t seed) : rng_(seed) {}
 
-  bool reaches(MemberIndex from, MemberIndex to) const { return !cuts_.contains({from, to}); }
+  bool reaches(MemberIndex from, MemberIndex to) const {
+    return !cuts_.contains({from, to}) && !rejections_.contains(std::minmax(from, to));
+  }
   bool linked(MemberIndex a, MemberIndex b) const { return reaches(a, b) && reaches(b, a); }
   void cut(MemberIndex from, MemberIndex to) { cuts_.insert({from, to}); }
   void cut_both(MemberIndex a, MemberIndex b) { cut(a, b), cut(b, a); }
   void restore(MemberIndex a, MemberIndex b) { cuts_.erase({a, b}), cuts_.erase({b, a}); }
-  void heal() { cuts_.clear(); }
-  bool is_connected() const { return cuts_.empty(); }
+  void heal() {
+    cuts_.clear();
+    rejections_.clear();
+  }
+  bool is_connected() const { return cuts_.empty() && rejections_.empty(); }
+  // Closes the connections of two nodes, and allows no new ones until admit() or heal().
+  void reject(MemberIndex a, MemberIndex b) {
+    rejections_.insert(std::minmax(a, b));
+    closed_.insert(std::minmax(a, b));
+  }
+  void admit(MemberIndex a, MemberIndex b) { rejections_.erase(std::minmax(a, b)); }
+  // Returns whether the two nodes need new connections, which they have from now on.
+  bool reconnect(MemberIndex a, MemberIndex b) { return closed_.erase(std::minmax(a, b)) != 0; }
 
   void set_delays(Micros delay_max, std::uint64_t lose_each) { delay_max_ = delay_max, lose_each_ = lose_each; }
   void slow_down(MemberIndex a, MemberIndex b, Micros more) { slow_[{a, b}] = slow_[{b, a}] = more; }
@@ -77,6 +91,8 @@ class Network {
   Micros delay_max_ = 2 * kMilli;
   std::uint64_t lose_each_ = 0;
   std::set<Direction> cuts_;
+  std::set<Direction> rejections_;  // the lower index first
+  std::set<Direction> closed_;      // likewise
   std::map<Direction, Micros> slow_;
   std::map<Direction, Micros> batch_delays_;
   std::map<Direction, Micros> last_arrival_;

@@ -45,6 +45,7 @@ void World::on_event(Member& member, Control& event) {
   const bool is_peer = mix_ != Mix::membership || (event.sender == from.identity.self && are_peers(from, member));
   if (!arrives || !is_peer) return;
   if (from.up() && network_.linked(event.from, member.index)) resume_streams(from, member);
+  member.heard_at[event.sender] = sim_.now;
   feed(member, shard::ControlReceived{event.sender, std::move(event.bytes)});
 }
 
@@ -99,7 +100,8 @@ void World::resume_streams(Member& a, Member& b) {
   };
   const bool b_ended = ended(a, b);
   const bool a_ended = ended(b, a);
-  const bool news = network_.stream(a.index, b.index).peer_incarnation != b.identity.incarnation ||
+  const bool news = network_.reconnect(a.index, b.index) ||
+                    network_.stream(a.index, b.index).peer_incarnation != b.identity.incarnation ||
                     network_.stream(b.index, a.index).peer_incarnation != a.identity.incarnation;
   const auto [first, second] = network_.resume_streams(a, b);
   if (first) sim_.log("{} has lost its batch stream with {}", a.identity.name, b.identity.name);
@@ -132,8 +134,8 @@ void World::on_event(Member& member, StreamReset& event) {
   feed_all_shards(member, shard::PeerReset{event.node, false});
 }
 
-void World::on_event(Member& member, ProcessEnded& event) {
-  if (member.up()) feed(member, shard::PeerEnded{event.node, event.process});
+void World::on_event(Member& member, RefusalSeen& event) {
+  if (member.up()) feed(member, shard::PortRefused{event.node, event.process});
 }
 
 }  // namespace warren::sim::multi_node

@@ -88,7 +88,7 @@ class World {
   void on_event(Member& member, Restart& event);
   void on_event(Member& member, CheckShutdown& event);
   void on_event(Member& member, StreamReset& event);
-  void on_event(Member& member, ProcessEnded& event);
+  void on_event(Member& member, RefusalSeen& event);
   void on_event(Member& member, Fault& event);
   void on_event(Member& member, OperatorTurn& event);
   void on_event(Member& member, ClientTurn& event);
@@ -137,6 +137,14 @@ class World {
   void toggle_serving(Member& member);
   void one_fault(Member& member);
   void isolate_one_node();
+
+  // refusals.cpp
+  // For a while, connections between this running node and one or all of its peers are reset, and new ones fail, as
+  // behind a firewall that rejects packets or a proxy that restarts. Any mix may call it.
+  void reset_and_refuse_connections(Member& member);
+  // `observer` finds that the port of this process refuses connections, after the messages that are on their way.
+  void report_refusal(const Member& refusing, Member& observer);
+  void excuse_if_refusal_lasts(const Member& refusing, Member& observer);
 
   // orderly_stops.cpp
   void stop_several();

@@ -33,7 +33,7 @@ struct StreamReset {      // this node has reset its batch stream with another o
   NodeId node;
   std::uint64_t process = 0;
 };
-struct ProcessEnded {  // a process was killed: its host refuses connections
+struct RefusalSeen {  // the connection to a process was closed, and its port refuses the next one
   NodeId node;
   std::uint64_t process = 0;
 };
@@ -62,7 +62,7 @@ struct Deferred {  // an action of a process, unless it has ended by then; 0: of
   std::function<void()> run;
 };
 using WorldEvent =
-    std::variant<Control, BatchDue, PostDue, Wake, Restart, CheckShutdown, StreamReset, ProcessEnded, Fault,
+    std::variant<Control, BatchDue, PostDue, Wake, Restart, CheckShutdown, StreamReset, RefusalSeen, Fault,
                  OperatorTurn, ClientTurn, ProcessCrash, HealNetwork, CheckTimeouts, NodeCrash, Burst, Deferred>;
 struct ScheduledEvent {
   MemberIndex index = 0;

@@ -84,12 +84,14 @@ TEST_CASE("the process of an unreachable node counts as ended when that is known
   cluster.node(3).disconnected = true;
   cluster.advance(1000);
   CHECK(may_return(3));
-  for (const std::uint32_t at : {1u, 2u}) cluster.node(at).controller->on_process_ended(NodeId(3), 7, cluster.now);
-  cluster.advance(500);
+  for (const std::uint32_t at : {1u, 2u}) cluster.node(at).controller->on_port_refused(NodeId(3), 7, cluster.now);
+  cluster.advance(1200);
   CHECK(may_return(3));  // another process
   for (const std::uint32_t at : {1u, 2u})
-    cluster.node(at).controller->on_process_ended(NodeId(3), cluster.node(3).identity.incarnation, cluster.now);
-  cluster.advance(500);
+    cluster.node(at).controller->on_port_refused(NodeId(3), cluster.node(3).identity.incarnation, cluster.now);
+  cluster.advance(900);
+  CHECK(may_return(3));
+  cluster.advance(300);
   CHECK_FALSE(may_return(3));
 }
 
@@ -112,23 +114,30 @@ TEST_CASE("a node that restarts without a majority becomes unavailable, also if 
   Controller& observer = *cluster.node(2).controller;
   const std::uint64_t registered = cluster.node(1).identity.incarnation;
   observer.on_process_connected(NodeId(1), registered + 200, cluster.now);
-  observer.on_process_ended(NodeId(1), registered + 100, cluster.now);
+  observer.on_port_refused(NodeId(1), registered + 100, cluster.now);
   CHECK(observer.unavailable_nodes(cluster.now + Outages::kQuorumGrace_ms) == std::vector{NodeId(1)});
 }
 
-TEST_CASE("a node that has started again counts as stopped only when the new process has ended too") {
+TEST_CASE("a node whose port has refused connections for a moment keeps its process, and is available again") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
-  Controller& observer = *cluster.node(2).controller;
-  const broker::NodeDefinition known = *cluster.node(2).catalog->node(NodeId(1));
-  observer.on_process_connected(known.id, known.incarnation + 1, cluster.now);
-  observer.on_process_ended(known.id, known.incarnation, cluster.now);
-  CHECK_FALSE(observer.view().outages.is_stopped(known));
-  observer.on_process_ended(known.id, known.incarnation + 1, cluster.now);
-  CHECK(observer.view().outages.is_stopped(known));
+  const auto listed = [&] { return *cluster.node(1).catalog->node(NodeId(3)); };
+  cluster.node(3).disconnected = true;
+  for (const std::uint32_t at : {1u, 2u})
+    cluster.node(at).controller->on_port_refused(NodeId(3), listed().incarnation, cluster.now);
+  cluster.advance(500);
+  CHECK(listed().may_return);
+  cluster.node(3).disconnected = false;
+  cluster.advance(4000);
+  CHECK(listed().running);
+  for (const std::uint32_t at : {1u, 2u}) CHECK(cluster.node(at).controller->unavailable_nodes(cluster.now).empty());
+  // A later silence is no end either.
+  cluster.node(3).disconnected = true;
+  cluster.advance(3000);
+  CHECK(listed().may_return);
 }
 
-TEST_CASE("a node whose process is known to have ended is marked as down without a timeout, also the leader") {
+TEST_CASE("a node whose port refuses connections is marked as down without a timeout, also the leader") {
   for (const std::uint32_t victim : {1u, 2u, 3u}) {
     ControllerCluster cluster;
     cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
@@ -136,8 +145,8 @@ TEST_CASE("a node whose process is known to have ended is marked as down without
     cluster.node(victim).disconnected = true;
     for (std::uint32_t at = 1; at <= 3; ++at)
       if (at != victim)
-        cluster.node(at).controller->on_process_ended(NodeId(victim), cluster.node(victim).identity.incarnation,
-                                                      cluster.now);
+        cluster.node(at).controller->on_port_refused(NodeId(victim), cluster.node(victim).identity.incarnation,
+                                                     cluster.now);
     cluster.advance(100);
     CHECK_FALSE(cluster.node(victim % 3 + 1).catalog->node_running(NodeId(victim)));
   }

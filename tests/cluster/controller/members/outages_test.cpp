@@ -18,7 +18,7 @@ struct OutagesFixture {
   }
 
   broker::Catalog catalog;
-  Outages outages{60'000};
+  Outages outages{60'000, 1000};
 };
 
 }  // namespace
@@ -34,28 +34,39 @@ TEST_CASE("a process that may return counts as ended after the configured time")
   CHECK(world.outages.ended_nodes(world.catalog, 62'000).empty());
 }
 
-TEST_CASE("a process that is known to have ended cannot return, but a new process of its node can") {
+TEST_CASE("a process counts as ended when its port has refused connections for long enough") {
   OutagesFixture world;
-  world.outages.on_process_ended(kNode, 4, 0);
+  world.outages.on_port_refused(kNode, 4, 0);
   CHECK(world.outages.ended_nodes(world.catalog, 1000).empty());
-  world.outages.on_process_ended(kNode, 5, 0);
-  CHECK(world.outages.ended_nodes(world.catalog, 1000).size() == 1);
+  world.outages.on_port_refused(kNode, 5, 1000);
+  CHECK(world.outages.ended_nodes(world.catalog, 1999).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, 2000).size() == 1);
 }
 
-TEST_CASE(
-    "a node whose process has ended counts as unreachable after two seconds, even if the catalog lists it as running") {
+TEST_CASE("a sign of life ends the guess that a process has ended") {
   OutagesFixture world;
-  (void)world.catalog.apply(broker::NodeUp{kNode, 6, "h", 1});
+  world.outages.on_port_refused(kNode, 5, 0);
+  REQUIRE(world.outages.ended_nodes(world.catalog, 1000).size() == 1);
+  SUBCASE("a message") { world.outages.on_sign_of_life(kNode); }
+  SUBCASE("a connection") { world.outages.on_connected(kNode, 5, 5, 1000); }
+  CHECK(world.outages.ended_nodes(world.catalog, 1000).empty());
+  CHECK_FALSE(world.outages.seems_ended(*world.catalog.node(kNode)));
+}
+
+TEST_CASE("a process has ended when another one of its node connects, unless it connects again itself") {
+  OutagesFixture world;
   const broker::NodeDefinition& node = *world.catalog.node(kNode);
-  world.outages.on_process_ended(kNode, 5, 1000);
-  CHECK_FALSE(world.outages.ended_long_ago(node, 3000));
-  world.outages.on_process_ended(kNode, 6, 1000);
-  CHECK_FALSE(world.outages.ended_long_ago(node, 2999));
-  CHECK(world.outages.ended_long_ago(node, 3000));
+  world.outages.on_connected(kNode, 6, 5, 1000);
+  world.outages.on_sign_of_life(kNode);
+  CHECK(world.outages.has_ended(node));
+  CHECK_FALSE(world.outages.was_replaced_long_ago(node, 2999));
+  CHECK(world.outages.was_replaced_long_ago(node, 3000));
+  world.outages.on_connected(kNode, 5, 5, 3000);
+  CHECK_FALSE(world.outages.has_ended(node));
 }
 
 TEST_CASE("changes wait for two seconds after the loss of the quorum, however often it is reported") {
-  Outages outages(60'000);
+  Outages outages(60'000, 1000);
   CHECK_FALSE(outages.is_loss_recent(0));
   outages.set_quorum(false, 1000);
   outages.set_quorum(false, 2000);

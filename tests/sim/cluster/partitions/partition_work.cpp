@@ -98,7 +98,7 @@ void World::change_partitions(Member& at) {
 void World::partition_fault(Member& member) {
   if (fault_rarity_ == 0) return;
   keys_.on_fault();
-  const std::uint64_t choice = rng_.below(fault_rarity_ == 1 ? 4 : 11);
+  const std::uint64_t choice = rng_.below(fault_rarity_ == 1 ? 4 : 12);
   if (choice >= 4) keys_.on_deliveries_forgotten();
   switch (choice) {
     case 0:
@@ -113,6 +113,7 @@ void World::partition_fault(Member& member) {
       return sim_.log("{} freezes until {}", member.identity.name, member.frozen_until / kMilli);
     case 6: return network_.slow_down(member.index, any().index, random(300 * kMilli));
     case 7: return cut_random_links();
+    case 8: return reset_and_refuse_connections(member);
     default: return network_.heal();
   }
 }
