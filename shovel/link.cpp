@@ -66,9 +66,8 @@ void Link::restart() {
   drain();
 }
 
-void Link::stop(bool is_removed) {
+void Link::stop() {
   is_stopping_ = true;
-  is_removed_ = is_removed && status_.state == LinkState::running;
   drain();
 }
 
@@ -160,9 +159,10 @@ void Link::move_messages() {
     relay_->begin_retry();
     prepare_destination([this] { relay_->retry(); });
   }
-  const std::uint64_t confirmed = relay_->flush();
-  status_.forwarded += confirmed;
-  on_confirmed(confirmed);
+  const Relay::Confirmed confirmed = relay_->flush();
+  status_.forwarded += confirmed.routed;
+  status_.unroutable += confirmed.unroutable;
+  on_confirmed(confirmed.routed + confirmed.unroutable);
   if (phase_ == Phase::started) poll_at_ = poll();
 }
 
@@ -203,11 +203,6 @@ void Link::close_when_drained() {
   const bool may_move = relay_->has_unconfirmed() || (!relay_->empty() && relay_->refusal().empty());
   const bool is_busy = source().has_calls() || (may_move && destination().is_open());
   if (is_busy && now() < phase_ends_at_) return;
-  if (std::exchange(is_removed_, false) && source().is_open()) {
-    clean_up();
-    phase_ends_at_ = now() + kDrainTimeout_ms;
-    if (source().has_calls()) return;
-  }
   for (End& end : ends_) end.client->close();
   phase_ = Phase::closing;
 }

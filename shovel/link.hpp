@@ -21,6 +21,7 @@ struct Environment {
   const broker::Catalog& catalog;
   std::string node_name;
   std::string default_cluster_name;
+  std::uint64_t cluster_id = 0;  // the same on all nodes of this cluster, and in no other one
   Rng rng;
   std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;  // of bodies from other brokers
   Now now = {};
@@ -46,8 +47,8 @@ class Link {
   // The catalog has changed, but not the version of the plan.
   virtual void on_planned(const Plan&) {}
   virtual void restart();
-  // Waits briefly for the open confirms. `is_removed`: no node will run it again.
-  void stop(bool is_removed);
+  // Waits briefly for the open confirms.
+  void stop();
   void step();
 
   Instant deadline() const;
@@ -55,6 +56,7 @@ class Link {
   bool has_stopped() const { return is_stopping_ && phase_ == Phase::waiting; }
   const Plan& plan() const { return plan_; }
   LinkStatus status() const;
+  bool has_failed() const { return status_.failures != 0; }
   // Null: it does not migrate this queue.
   virtual const MigratedQueue* migrated(QueueId) const { return nullptr; }
 
@@ -67,11 +69,10 @@ class Link {
   virtual void prepare_destination(Then then) { then(); }
   // Gives the delivery to the relay.
   virtual void forward(Delivered delivered) = 0;
+  // The destination has confirmed these messages, including those that it has dropped as unroutable.
   virtual void on_confirmed(std::uint64_t /*messages*/) {}
   // Called in each step between start() and a failure or stop. Returns when it must be called again.
   virtual Instant poll() { return kNever; }
-  // Removes what the link has declared at the source.
-  virtual void clean_up() {}
   // Returns true if the next attempt will be different, and so begins at once.
   virtual bool learn_from(const Failure& /*of_source*/) { return false; }
 
@@ -140,7 +141,6 @@ class Link {
   Instant next_delay_ms_ = 0;  // of the next waiting; kNever: it has no end
   Instant poll_at_ = kNever;
   bool is_stopping_ = false;
-  bool is_removed_ = false;  // until clean_up()
   std::array<End, 2> ends_;
   SocketId last_socket_;
   std::optional<Relay> relay_;  // none while waiting

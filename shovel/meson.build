@@ -4,6 +4,7 @@ shovel_sources = files(
   'definitions/key_reader.cpp',
   'definitions/uri.cpp',
   'link.cpp',
+  'links/cleanup_link.cpp',
   'links/exchange_link.cpp',
   'links/headers.cpp',
   'links/migration_link.cpp',

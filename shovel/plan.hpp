@@ -32,6 +32,11 @@ struct Plan {
   // A text says why the link cannot run.
   std::variant<std::string, ShovelDefinition, Upstream, MigrationDefinition> definition = {};
   std::vector<QueueId> queues = {};  // of this part of a migration, ascending
+  // The node that has the only copy of a queue at one of its ends; none: there is no such queue. While that node is
+  // cut off, the link can move no message on any other node.
+  NodeId bound_to = {};
+  // The queue at the source that collects an exchange's messages for this link alone; empty: there is none.
+  std::string own_queue = {};
 
   // Null: it cannot run.
   const LinkSettings* settings() const {

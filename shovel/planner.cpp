@@ -44,6 +44,32 @@ void define(Plan& plan, const ParameterDefinition& parameter, Result<Definition,
     plan.definition = parameter.id == 0 ? unchecked_reason(parameter) : definition.error();
 }
 
+// None if the queue is missing, or has copies or partitions on other nodes.
+NodeId only_node_of(const broker::QueueDefinition* queue) {
+  const bool has_one = queue != nullptr && !queue->has_members() && !queue->is_partition() && queue->mirrors.empty();
+  return has_one ? queue->owner : NodeId();
+}
+
+// The name stays while the shovel wants the same messages, whatever else changes in its definition. Shovels of several
+// clusters may read one broker, so there it also depends on the cluster.
+std::string shovel_queue_name(const LinkKey& key, const ShovelDefinition& shovel, std::uint64_t cluster_id) {
+  constexpr std::size_t kNameBytesMax = 200;
+  const Uri& source = shovel.sources.front();
+  std::uint64_t hash = source.is_local() ? 0 : cluster_id;
+  for (const std::string& part :
+       {key.vhost, key.name, source.vhost, *shovel.source.exchange, shovel.source.key.value_or("")})
+    hash = broker::hash_text(part, hash);
+  return fmt::format("shovel: {} {:016x}", key.name.size() > kNameBytesMax ? "" : key.name, hash);
+}
+
+// The name is RabbitMQ's, so that Warren can take over its links.
+std::string upstream_queue_name(const LinkKey& key, const Uri& source, std::string_view cluster_name) {
+  std::string name = fmt::format("federation: {} -> {}", key.source, cluster_name);
+  if (source.vhost != key.vhost) name += ':' + key.vhost;
+  if (source.vhost != key.vhost || key.source != key.name) name += ':' + key.name;
+  return name;
+}
+
 template <class Item>
 Item take_last(std::vector<Item>& items) {
   Item last = std::move(items.back());
@@ -53,8 +79,9 @@ Item take_last(std::vector<Item>& items) {
 
 }  // namespace
 
-Planner::Planner(const broker::Catalog& catalog, std::vector<NodeId> nodes, std::function<void(Plan)> on_plan)
-    : catalog_(catalog), nodes_(std::move(nodes)), on_plan_(std::move(on_plan)) {
+Planner::Planner(const broker::Catalog& catalog, std::uint64_t cluster_id, std::vector<NodeId> nodes,
+                 std::function<void(Plan)> on_plan)
+    : catalog_(catalog), cluster_id_(cluster_id), nodes_(std::move(nodes)), on_plan_(std::move(on_plan)) {
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     WorkBudget::spend_from_all(kObjectUnits);
     if (!catalog.parameters(vhost.id).empty()) vhosts_.push_back(vhost.id);
@@ -115,7 +142,6 @@ void Planner::enter_vhost(VhostId id) {
 // Rendezvous hashing (Thaler and Ravishankar, 1996): the end of a node moves only its own links.
 void Planner::place(Plan plan) {
   WorkBudget::spend_from_all(kPlanUnits);
-  plan.key.vhost = vhost_name_;
   const bool is_federation = plan.key.kind == LinkKind::exchange || plan.key.kind == LinkKind::queue;
   if (is_federation && ++links_ > kLinksPerVhostMax)
     plan.definition =
@@ -130,14 +156,25 @@ void Planner::place(Plan plan) {
 void Planner::plan_shovel(const std::string& name) {
   const ParameterDefinition* found = parameter(kShovelComponent, name);
   if (found == nullptr) return;
-  Plan plan{.key = {.kind = LinkKind::shovel, .name = name}};
+  Plan plan{.key = {.kind = LinkKind::shovel, .vhost = vhost_name_, .name = name}};
   define(plan, *found, read_shovel(value_of(*found), found->author));
   const auto* shovel = std::get_if<ShovelDefinition>(&plan.definition);
-  if (shovel != nullptr && shovel->source.queue && shovel->sources.front().is_local())
-    if (const broker::VhostDefinition* vhost = catalog_.find_vhost(shovel->sources.front().vhost))
-      if (const broker::QueueDefinition* queue = catalog_.find_queue(vhost->id, *shovel->source.queue))
-        plan.node = queue->owner;
+  if (shovel == nullptr) return place(std::move(plan));
+  if (!shovel->source.queue) plan.own_queue = shovel_queue_name(plan.key, *shovel, cluster_id_);
+  const broker::QueueDefinition* source =
+      local_queue(shovel->sources.front(), shovel->source.queue.value_or(plan.own_queue));
+  const broker::QueueDefinition* destination =
+      local_queue(shovel->destinations.front(), shovel->destination.queue.value_or(""));
+  plan.bound_to = only_node_of(source);
+  // A transient destination ends with its node, and a successor then declares it again.
+  if (!plan.bound_to && destination != nullptr && destination->durable) plan.bound_to = only_node_of(destination);
+  plan.node = source != nullptr ? source->owner : plan.bound_to;
   place(std::move(plan));
+}
+
+const broker::QueueDefinition* Planner::local_queue(const Uri& end, std::string_view name) const {
+  const broker::VhostDefinition* vhost = end.is_local() ? catalog_.find_vhost(end.vhost) : nullptr;
+  return vhost == nullptr ? nullptr : catalog_.find_queue(vhost->id, name);
 }
 
 void Planner::plan_exchange(ExchangeId id) {
@@ -147,7 +184,8 @@ void Planner::plan_exchange(ExchangeId id) {
   const std::vector<std::uint64_t>& generations = catalog_.counters().generations.ids;
   const std::uint64_t version =
       broker::hash_text(catalog_.cluster_name(), id.value ^ (generations.empty() ? 0 : generations.back()));
-  plan_federation({.key = {.kind = LinkKind::exchange, .name = exchange->definition.name}, .version = version},
+  plan_federation({.key = {.kind = LinkKind::exchange, .vhost = vhost_name_, .name = exchange->definition.name},
+                   .version = version},
                   catalog_.policy_of(*exchange).get());
 }
 
@@ -161,14 +199,16 @@ void Planner::plan_queue(QueueId id) {
     parts_[is_alone ? "queue " + queue->name : std::to_string(id.value % kMigrationParts)].push_back(id);
   }
   if (queue->type != broker::QueueType::stream && queue->arguments.find("x-internal-purpose") == nullptr)
-    plan_federation({.key = {.kind = LinkKind::queue, .name = queue->name}, .node = queue->owner},
+    plan_federation({.key = {.kind = LinkKind::queue, .vhost = vhost_name_, .name = queue->name},
+                     .node = queue->owner,
+                     .bound_to = only_node_of(queue)},
                     catalog_.policy_of(id).get());
 }
 
 void Planner::plan_migration(const std::string& name) {
   const ParameterDefinition* found = parameter(kMigrationComponent, name);
   if (found == nullptr) return;
-  Plan plan{.key = {.kind = LinkKind::migration, .name = name}};
+  Plan plan{.key = {.kind = LinkKind::migration, .vhost = vhost_name_, .name = name}};
   define(plan, *found, read_migration(value_of(*found), vhost_name_));
   const auto* migration = std::get_if<MigrationDefinition>(&plan.definition);
   if (migration == nullptr || migration->direction == MigrationDefinition::Direction::finished) return;
@@ -222,9 +262,11 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
   if (found->id == 0) plan.definition = unchecked_reason(*found);
   if (is_set_restricted && has_restricted_author(*found, catalog_) && set->author != found->author)
     plan.definition = "an upstream and the set that overrides its keys need the same author, or an administrator";
-  if (const auto* upstream = std::get_if<Upstream>(&plan.definition))
-    plan.key.source = plan.key.kind == LinkKind::queue ? upstream->queue : upstream->exchange;
+  const auto* upstream = std::get_if<Upstream>(&plan.definition);
+  if (upstream != nullptr) plan.key.source = plan.key.kind == LinkKind::queue ? upstream->queue : upstream->exchange;
   if (plan.key.source.empty()) plan.key.source = plan.key.name;
+  if (upstream != nullptr && plan.key.kind == LinkKind::exchange && !catalog_.cluster_name().empty())
+    plan.own_queue = upstream_queue_name(plan.key, upstream->sources.front(), catalog_.cluster_name());
   place(std::move(plan));
 }
 

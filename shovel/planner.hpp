@@ -17,8 +17,9 @@ class Planner {
   static constexpr std::size_t kLinksPerVhostMax = 20'000;
   static constexpr std::size_t kUpstreamsPerObjectMax = 100;
 
-  // `nodes` can run links. Requires: the catalog outlives the planner.
-  Planner(const broker::Catalog& catalog, std::vector<NodeId> nodes, std::function<void(Plan)> on_plan);
+  // `nodes` can run links. `cluster_id`: see Environment. Requires: the catalog outlives the planner.
+  Planner(const broker::Catalog& catalog, std::uint64_t cluster_id, std::vector<NodeId> nodes,
+          std::function<void(Plan)> on_plan);
 
   // Returns true when the pass is complete. Its work counts against all budgets of the thread.
   bool step(const WorkBudget& work);
@@ -28,6 +29,8 @@ class Planner {
   std::vector<std::string> names_of(std::string_view component) const;
   void enter_vhost(VhostId id);
   void plan_shovel(const std::string& name);
+  // Null unless the end is in this cluster and has that queue.
+  const broker::QueueDefinition* local_queue(const Uri& end, std::string_view name) const;
   void plan_exchange(ExchangeId id);
   void plan_queue(QueueId id);
   void plan_migration(const std::string& name);
@@ -39,6 +42,7 @@ class Planner {
   void place(Plan plan);
 
   const broker::Catalog& catalog_;
+  const std::uint64_t cluster_id_;
   const std::vector<NodeId> nodes_;
   const std::function<void(Plan)> on_plan_;
   std::vector<VhostId> vhosts_;  // not entered yet

@@ -49,7 +49,7 @@ void Relay::reset_source() {
 
 // ---- publishing ----
 
-std::uint64_t Relay::flush() {
+Relay::Confirmed Relay::flush() {
   while (has_next() && !is_paused_ && sent_.size() < window_ && destination_.is_open() && destination_.can_publish()) {
     if (!sent_.empty() && (unsent_.front().is_sent_alone || sent_.front().is_sent_alone)) break;
     publish_next();
@@ -57,7 +57,7 @@ std::uint64_t Relay::flush() {
   if (std::exchange(is_ack_due_, false) && source_.is_open()) source_.send(amqp::BasicAck{acked_tag_, true});
   if (empty()) acked_tag_ = last_tag_;
   plan_retry();
-  return std::exchange(confirmed_, 0);
+  return std::exchange(confirmed_, {});
 }
 
 amqp::BasicPublish Relay::method_for(const Held& held) const {
@@ -65,7 +65,7 @@ amqp::BasicPublish Relay::method_for(const Held& held) const {
               address_.carries_redelivered && held.redelivered ? broker::session::kRedeliveredTicket : std::uint16_t{0},
           .exchange = address_.exchange ? *address_.exchange : held.message->exchange(),
           .routing_key = address_.key ? *address_.key : held.message->routing_key(),
-          .mandatory = address_.is_mandatory};
+          .mandatory = true};
 }
 
 void Relay::publish_next() {
@@ -156,7 +156,7 @@ void Relay::settle(Held held) {
     is_paused_ = true;
     return nacked_.push_back(std::move(held));
   }
-  if (held.is_returned) {
+  if (held.is_returned && (!address_.drops_unroutable || method_for(held).exchange.empty())) {
     const amqp::BasicPublish method = method_for(held);
     if (parked_.empty())
       refusal_ = fmt::format("a message is unroutable at the destination (NO_ROUTE): exchange '{}', routing key '{}'",
@@ -165,7 +165,7 @@ void Relay::settle(Held held) {
   }
   if (!held.is_acked) ack(held.tag);
   bytes_ -= held_bytes(held);
-  ++confirmed_;
+  ++(held.is_returned ? confirmed_.unroutable : confirmed_.routed);
   window_ = std::min(window_ + 1, kWindowMax);
   pause_ms_ = kFirstPause_ms;
   if (!is_paused_ && parked_.empty()) refusal_.clear();

@@ -25,7 +25,9 @@ struct Delivered {
 struct Address {
   std::optional<std::string> exchange = {};
   std::optional<std::string> key = {};
-  bool is_mandatory = true;
+  // A message that an exchange does not route is counted and dropped, as for any publisher. Otherwise it counts as
+  // refused. So it always does at the default exchange, where it means that the destination queue is missing.
+  bool drops_unroutable = false;
   bool carries_redelivered = false;  // see broker::session::kRedeliveredTicket
   bool keeps_order = false;          // no message passes a refused one
 };
@@ -34,6 +36,11 @@ struct Address {
 // delivery limit. After a nack all messages wait. One that is returned, or closes the channel, lets later ones pass.
 class Relay {
  public:
+  struct Confirmed {
+    std::uint64_t routed = 0;
+    std::uint64_t unroutable = 0;  // see Address::drops_unroutable
+  };
+
   // Requires: the references outlive the relay, and it alone publishes and acks on the data channels.
   Relay(Client& source, Client& destination, const LinkSettings& settings, const Now& now)
       : source_(source), destination_(destination), settings_(settings), now_(now) {}
@@ -46,7 +53,7 @@ class Relay {
   // An event of the destination's data channel.
   void on_event(const Received& event);
   // Publishes what the destination can take, and sends the acks. Returns the messages confirmed since the last call.
-  std::uint64_t flush();
+  Confirmed flush();
   // Drops all messages, because the source's channel closes. Requires: !has_unconfirmed().
   void reset_source();
 
@@ -101,7 +108,7 @@ class Relay {
   std::size_t bytes_ = 0;             // of these four
   std::uint64_t first_sequence_ = 0;  // of sent_; 0: the channel is not in confirm mode
   std::size_t window_ = kWindowMax;   // limits sent_; grows from 1 after a pause
-  std::uint64_t confirmed_ = 0;       // since flush()
+  Confirmed confirmed_;               // since flush()
   std::uint64_t last_tag_ = 0;
   std::uint64_t acked_tag_ = 0;
   bool is_ack_due_ = false;  // for all up to acked_tag_

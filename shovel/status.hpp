@@ -19,10 +19,11 @@ struct LinkStatus {
   LinkState state = LinkState::starting;
   std::string reason = {};  // why messages do not move; empty: they do
   WallSeconds changed_at = 0;
-  std::size_t source = 0;       // index of the URI in use
-  std::size_t destination = 0;  // likewise
-  std::uint64_t forwarded = 0;  // confirmed since the link has started on this node
-  std::uint64_t pending = 0;    // received, and not confirmed yet
+  std::size_t source = 0;        // index of the URI in use
+  std::size_t destination = 0;   // likewise
+  std::uint64_t forwarded = 0;   // confirmed since the link has started on this node
+  std::uint64_t unroutable = 0;  // dropped by the destination's exchange in that time; not part of `forwarded`
+  std::uint64_t pending = 0;     // received, and not confirmed yet
   std::uint64_t failures = 0;
   std::string local_connection = {};  // the name of its connection to a local destination; empty: it does not run
 };

@@ -1,10 +1,12 @@
 #include "shovel/supervisor.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/mutants.hpp"
-#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/controller.hpp"
 #include "shovel/links/links.hpp"
 
 namespace warren::shovel {
@@ -19,6 +21,10 @@ constexpr Instant kShortestPassPause_ms = 10;
 // For the messages that links hold. Each may exceed its share by one message and one read.
 constexpr std::size_t kHeldBytesOfNode = 128 << 20;
 constexpr std::size_t kHeldBytesOfLink = 4 << 20;
+constexpr std::size_t kRunningCleanupsMax = 8;
+// The pause doubles with each failure, so the attempts last for about three hours.
+constexpr Instant kFirstCleanupPause_ms = 5000;
+constexpr int kCleanupAttemptsMax = 12;
 
 std::unique_ptr<Link> make_link(const Plan& plan, std::uint32_t number, Environment& environment) {
   switch (plan.key.kind) {
@@ -29,33 +35,72 @@ std::unique_ptr<Link> make_link(const Plan& plan, std::uint32_t number, Environm
   }
 }
 
+// Whether the voters that have no contact with this node, in either direction, are enough to mark it down. A port that
+// refuses connections is no exception: behind it, they may all be running.
+bool may_be_outvoted(const cluster::ClusterView& view) {
+  const raft::Configuration& group = view.raft.configuration;
+  const auto missing = std::ranges::count_if(group.members(), [&](const raft::Member& member) {
+    if (!member.voter || member.id == view.identity.self) return false;
+    return !view.reaches(member.id) || std::ranges::count(view.catalog.unreachable(), member.id) != 0 ||
+           view.detector.reachability(member.id, view.identity.self) == cluster::Reachability::unreachable;
+  });
+  return static_cast<std::size_t>(missing) >= group.majority();
+}
+
+bool share_a_source(const LinkSettings& one, const LinkSettings& other) {
+  return std::ranges::find_first_of(one.sources, other.sources, {}, &Uri::shown, &Uri::shown) != one.sources.end();
+}
+
 }  // namespace
 
-Conditions conditions_of(const cluster::ClusterView& view, bool is_serving) {
-  Conditions conditions{is_serving && !view.is_shutting_down};
-  if (view.raft.leader) return conditions;
-  std::size_t missing = 0;
+Conditions conditions_of(const cluster::Controller& controller, bool is_serving, Instant now) {
+  // For the delay of the last messages that the node has received.
+  constexpr Instant kMargin_ms = 300;
+  const cluster::ClusterView view = controller.view();
+  const cluster::DetectorSettings& timeouts = view.detector.settings();
+  Conditions conditions{
+      .is_serving = is_serving && !view.is_shutting_down,
+      .is_cut_off = may_be_outvoted(view) || (view.catalog.node_count() > 2 && controller.may_be_replaced(now)),
+      .has_leader = static_cast<bool>(view.raft.leader),
+      .yields_within_ms =
+          timeouts.down_after_ms + 2 * timeouts.heartbeat_ms + Supervisor::kConditionsEach_ms + kMargin_ms};
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.id == view.identity.self || view.reaches(node.id)) return;
-    if (view.outages.is_stopped(node) && view.catalog.node_count() == 2) return conditions.ended.push_back(node.id);
-    ++missing;
+    if (node.id == view.identity.self) return;
+    if (node.may_return) conditions.absent.push_back(node.id);
+    if (view.catalog.node_count() == 2 && !view.raft.leader && view.outages.is_stopped(node.id))
+      conditions.stopped_peer = node.id;
   });
-  // Nodes that have ended may have started again behind a partition.
-  conditions.is_cut_off = missing != 0 && !view.is_majority_reachable() && view.catalog.node_count() > 2;
   return conditions;
+}
+
+void Supervisor::set_conditions(const Conditions& conditions) {
+  const Instant now = environment_.now.instant_ms;
+  if (starts_held_until_ && *starts_held_until_ <= now) {
+    starts_held_until_.reset();
+    needs_pass_ = true;
+  }
+  if (conditions == conditions_) return;
+  const auto is_new = [this](NodeId node) { return std::ranges::count(conditions_.absent, node) == 0; };
+  if (std::ranges::any_of(conditions.absent, is_new) && !mutant("take_over_links_at_once"))
+    starts_held_until_ = now + conditions.yields_within_ms;
+  has_yielded_ =
+      (conditions.is_cut_off || (has_yielded_ && !conditions.has_leader)) && !mutant("run_links_in_minority");
+  conditions_ = conditions;
+  needs_pass_ = true;
+  // The next pass may be far away, if there are many links.
+  for (auto& [number, running] : running_) {
+    if (running.link->is_stopping() || running.cleanup) continue;
+    if (Entry& entry = entries_.at(running.link->plan().key); !must_run(entry)) reconcile(entry);
+  }
 }
 
 void Supervisor::tick(const Conditions& conditions, const Now& now) {
   environment_.now = now;
-  if (conditions.is_cut_off != conditions_.is_cut_off)
-    yield_at_ = conditions.is_cut_off && !mutant("run_links_in_minority") ? now.instant_ms + kCutOffGrace_ms : kNever;
-  const bool must_yield = yield_at_ <= now.instant_ms;
-  needs_pass_ |= conditions != conditions_ || must_yield != has_yielded_;
-  conditions_ = conditions;
-  has_yielded_ = must_yield;
+  set_conditions(conditions);
   WorkBudget work;
   work.refill(kTickUnits);
   continue_pass(work);
+  start_cleanups();
   for (work.refill(kTickUnits); !work.spent() && !timers_.empty() && timers_.begin()->first <= now.instant_ms;) {
     const std::uint32_t number = timers_.extract(timers_.begin()).value().second;
     running_.at(number).due_at = kNever;
@@ -66,7 +111,7 @@ void Supervisor::tick(const Conditions& conditions, const Now& now) {
 
 Instant Supervisor::deadline() const {
   if (planner_ || passes_ < awaited_pass_) return environment_.now.instant_ms;
-  return std::min({needs_pass() ? next_pass_at_ : kNever, has_yielded_ ? kNever : yield_at_,
+  return std::min({needs_pass() ? next_pass_at_ : kNever, starts_held_until_.value_or(kNever), next_cleanup_at(),
                    timers_.empty() ? kNever : timers_.begin()->first});
 }
 
@@ -80,10 +125,10 @@ void Supervisor::continue_pass(const WorkBudget& work) {
     if (passes_ >= awaited_pass_ && (!needs_pass() || environment_.now.instant_ms < next_pass_at_)) return;
     std::vector<NodeId> nodes;
     environment_.catalog.for_each_node([&](const broker::NodeDefinition& node) {
-      if (broker::takes_new_queues(node) && std::ranges::count(conditions_.ended, node.id) == 0)
-        nodes.push_back(node.id);
+      if (broker::takes_new_queues(node) && node.id != conditions_.stopped_peer) nodes.push_back(node.id);
     });
-    planner_.emplace(environment_.catalog, std::move(nodes), [this](Plan plan) { on_plan(std::move(plan)); });
+    planner_.emplace(environment_.catalog, environment_.cluster_id, std::move(nodes),
+                     [this](Plan plan) { on_plan(std::move(plan)); });
     planned_version_ = environment_.catalog.version();
     needs_pass_ = false;
   }
@@ -96,6 +141,7 @@ void Supervisor::on_plan(Plan plan) {
   Entry& entry = entries_[plan.key];
   if (entry.pass == passes_ + 1) return;  // a set names the upstream twice
   if (entry.pass == 0 || entry.plan.version != plan.version) entry.planned_at = environment_.now.wall_s;
+  if (plan.settings() != nullptr) track_queue(entry, plan);
   entry.plan = std::move(plan);
   entry.pass = passes_ + 1;
   entry.is_removed = false;
@@ -110,7 +156,10 @@ void Supervisor::end_pass() {
   for (auto at = entries_.begin(); at != entries_.end();) {
     Entry& entry = at->second;
     entry.is_removed = entry.pass != passes_;
-    if (entry.is_removed) reconcile(entry);
+    if (entry.is_removed) {
+      release_queue(entry);
+      reconcile(entry);
+    }
     at = entry.is_removed && entry.number == 0 ? entries_.erase(at) : std::next(at);
   }
   const auto waits = [this](const auto& one) { return lacks_cluster_name(one.second.plan); };
@@ -134,23 +183,96 @@ void Supervisor::commit_cluster_name() {
 }
 
 bool Supervisor::must_run(const Entry& entry) const {
-  return conditions_.is_serving && !has_yielded_ && !entry.is_removed && !lacks_cluster_name(entry.plan) &&
+  return conditions_.is_serving && !must_yield(entry.plan) && !entry.is_removed && !lacks_cluster_name(entry.plan) &&
          entry.plan.node == self_ && entry.plan.settings() != nullptr;
 }
 
 void Supervisor::reconcile(Entry& entry) {
   if (entry.number == 0) {
-    if (!must_run(entry)) return;
+    if (!must_run(entry) || (starts_held_until_ && entry.plan.bound_to != self_)) return;
     entry.number = ++last_number_;
     running_[entry.number].link = make_link(entry.plan, entry.number, environment_);
   } else if (Link& link = *running_.at(entry.number).link; link.is_stopping()) {
     return;
   } else if (!must_run(entry) || link.plan().version != entry.plan.version) {
-    link.stop(entry.is_removed && conditions_.is_serving);
+    link.stop();
   } else {
     link.on_planned(entry.plan);
   }
   schedule(entry.number, environment_.now.instant_ms);
+}
+
+// ---- queues that are left behind ----
+
+// A queue that may still be wanted is left to the operator: another URI may lead to the same broker, and the messages
+// of a federated exchange should not be lost by set_cluster_name.
+void Supervisor::track_queue(Entry& entry, const Plan& next) {
+  if (const std::optional<Plan>& former = entry.with_queue) {
+    const bool is_same_name = former->own_queue == next.own_queue;
+    if (is_same_name && former->version == next.version) return;
+    if (!is_same_name && next.key.kind == LinkKind::shovel) {
+      release_queue(entry);
+    } else if (entry.plan.node == self_ && !(is_same_name && share_a_source(*former->settings(), *next.settings()))) {
+      environment_.effects.emplace_back(
+          LogLine(fmt::format("{}: its former queue '{}' stays at {}; delete it unless it is still in use",
+                              subject_of(next.key), former->own_queue, former->settings()->sources.front().shown),
+                  LogLevel::warning, LogCategory::federation));
+    }
+  }
+  entry.with_queue = next.own_queue.empty() ? std::nullopt : std::optional(next);
+}
+
+// Every node sees the change, and the one that had the link acts on it. One that does not serve may be applying old
+// entries.
+void Supervisor::release_queue(Entry& entry) {
+  std::optional<Plan> former = std::exchange(entry.with_queue, std::nullopt);
+  if (!former || entry.plan.node != self_ || !conditions_.is_serving) return;
+  if (const auto* upstream = std::get_if<Upstream>(&former->definition); upstream != nullptr && upstream->keeps_queue)
+    return;
+  cleanups_.emplace(environment_.now.instant_ms, Cleanup{*std::move(former)});
+}
+
+Instant Supervisor::next_cleanup_at() const {
+  const bool may_start = conditions_.is_serving && !has_yielded_ && running_cleanups_ < kRunningCleanupsMax;
+  return may_start && !cleanups_.empty() ? cleanups_.begin()->first : kNever;
+}
+
+void Supervisor::start_cleanups() {
+  while (next_cleanup_at() <= environment_.now.instant_ms) {
+    Cleanup cleanup = std::move(cleanups_.extract(cleanups_.begin()).mapped());
+    if (!must_clean_up(cleanup.plan)) continue;
+    Running& running = running_[++last_number_];
+    running.link = make_cleanup_link(cleanup.plan, last_number_, environment_);
+    running.cleanup = std::move(cleanup);
+    ++running_cleanups_;
+    schedule(last_number_, environment_.now.instant_ms);
+  }
+}
+
+// The definition may have been set again, or an upstream may have got another name.
+bool Supervisor::must_clean_up(const Plan& former) const {
+  const Uri& source = former.settings()->sources.front();
+  if (source.is_local() && environment_.catalog.find_vhost(source.vhost) == nullptr) return false;
+  if (former.own_queue.size() > limits::kShortStringBytesMax) return false;  // it was never declared
+  const LinkKey first{former.key.kind, former.key.vhost, former.key.name};
+  for (auto at = entries_.lower_bound(first); at != entries_.end() && at->first.name == first.name; ++at) {
+    const std::optional<Plan>& present = at->second.with_queue;
+    if (!present || present->own_queue != former.own_queue) continue;
+    // A federated exchange has a queue of the same name at each of its upstreams.
+    if (first.kind == LinkKind::shovel || share_a_source(*present->settings(), *former.settings())) return false;
+  }
+  return true;
+}
+
+void Supervisor::repeat_cleanup(Cleanup cleanup) {
+  const Instant pause_ms = kFirstCleanupPause_ms << cleanup.attempts;
+  const bool gives_up = ++cleanup.attempts == kCleanupAttemptsMax;
+  environment_.effects.emplace_back(
+      LogLine(fmt::format("{}: cannot delete its former queue '{}' at {}; {}", subject_of(cleanup.plan.key),
+                          cleanup.plan.own_queue, cleanup.plan.settings()->sources.front().shown,
+                          gives_up ? "delete it yourself" : fmt::format("trying again in {} s", pause_ms / 1000)),
+              LogLevel::warning, LogCategory::federation));
+  if (!gives_up) cleanups_.emplace(environment_.now.instant_ms + pause_ms, std::move(cleanup));
 }
 
 // ---- links ----
@@ -184,13 +306,24 @@ void Supervisor::restart(const LinkKey& key, const Now& now) {
 void Supervisor::step(std::uint32_t number) {
   Running& running = running_.at(number);
   environment_.held_bytes_max = std::min(kHeldBytesOfLink, kHeldBytesOfNode / running_.size());
+  if (running.cleanup && !must_clean_up(running.cleanup->plan)) running.link->stop();
   running.link->step();
+  // A cleanup gives its turn to the next one instead of reconnecting.
+  if (running.cleanup && running.link->has_failed()) running.link->stop();
   if (!running.link->has_stopped()) return schedule(number, running.link->deadline());
-  const auto entry = entries_.find(running.link->plan().key);
   timers_.erase({running.due_at, number});
-  running_.erase(number);
+  Running stopped = std::move(running_.extract(number).mapped());
+  if (stopped.cleanup) {
+    --running_cleanups_;
+    if (stopped.link->has_failed()) repeat_cleanup(*std::move(stopped.cleanup));
+    return;
+  }
+  const auto entry = entries_.find(stopped.link->plan().key);
   entry->second.number = 0;
-  entry->second.is_removed ? void(entries_.erase(entry)) : reconcile(entry->second);
+  if (entry->second.is_removed)
+    entries_.erase(entry);
+  else
+    reconcile(entry->second);
 }
 
 void Supervisor::schedule(std::uint32_t number, Instant at) {
@@ -217,7 +350,7 @@ bool Supervisor::visit(LinkKey& cursor, const WorkBudget& work, const Visitor& v
     LinkStatus status{
         .plan = entry.plan, .is_here = entry.plan.node == self_ || !entry.plan.node, .changed_at = entry.planned_at};
     if (!entry.plan.node) status.reason = "no node can run it: all are down or in maintenance";
-    if (has_yielded_) status.reason = "this node does not reach a majority of the cluster";
+    if (must_yield(entry.plan)) status.reason = "this node does not reach a majority of the cluster";
     if (const auto* error = std::get_if<std::string>(&entry.plan.definition)) status.reason = *error;
     if (!status.reason.empty()) status.state = LinkState::terminated;
     visitor(status, nullptr, entry.plan);

@@ -26,6 +26,7 @@ JsonMap common_link_cells(const ListedLink& listed) {
           {"node", node == nullptr ? listed.node : node->name},
           {"last_changed", fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(status.changed_at))},
           {"forwarded", status.forwarded},
+          {"unroutable", status.unroutable},
           {"pending", status.pending}};
 }
 

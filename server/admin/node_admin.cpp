@@ -60,8 +60,7 @@ NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluste
         one.inputs.emplace_back(std::move(request));
         threads_.front()->post_input(std::move(one));
       }),
-      links_(*threads.front(), identity.self, identity.name, settings.session.cluster_name,
-             settings.session.max_message_size),
+      links_(*threads.front(), identity, settings.session.cluster_name, settings.session.max_message_size),
       operations_(identity_, random_identity()),
       membership_check_(identity_, listed_seeds(settings)),
       dns_seeds_(threads_.front()->context().get_executor(), settings.cluster, kSeedLookupInterval_ms,

@@ -12,21 +12,19 @@
 namespace warren::server {
 namespace {
 
-// No event reports that the majority is out of reach.
-constexpr Instant kConditionsEach_ms = 500;
 constexpr std::int64_t kLinkVisitUnits = 50'000;
 // NodeAdmin never reaches this number, and so ignores the reply.
 constexpr cluster::AdminRequestId kProgressRequest = cluster::AdminRequestId{1} << 61;
 
 }  // namespace
 
-LinkDriver::LinkDriver(ShardThread& thread, NodeId self, std::string node, std::string default_cluster_name,
+LinkDriver::LinkDriver(ShardThread& thread, const cluster::NodeIdentity& identity, std::string default_cluster_name,
                        std::uint64_t max_message_size)
     : thread_(thread),
-      node_(std::move(node)),
+      node_(identity.name),
       sockets_max_(raise_descriptor_limit() / 4),
-      supervisor_(self, {thread.shard().catalog(), node_, std::move(default_cluster_name),
-                         Rng(static_cast<std::uint64_t>(read_clocks().wall_ms())), max_message_size}),
+      supervisor_(identity.self, {thread.shard().catalog(), node_, std::move(default_cluster_name), identity.generation,
+                                  Rng(static_cast<std::uint64_t>(read_clocks().wall_ms())), max_message_size}),
       timer_(thread.context()) {}
 
 LinkDriver::~LinkDriver() {
@@ -52,9 +50,11 @@ void LinkDriver::wake_at(Instant at_ms) {
 
 void LinkDriver::tick() {
   const Now now = read_clocks();
-  supervisor_.tick(shovel::conditions_of(thread_.shard().controller()->view(), thread_.shard().serving()), now);
+  supervisor_.tick(shovel::conditions_of(*thread_.shard().controller(), thread_.shard().serving(), now.instant_ms),
+                   now);
   apply_effects();
-  if (supervisor_.has_links()) wake_at(now.instant_ms + kConditionsEach_ms);
+  // No event reports that the majority is out of reach.
+  if (supervisor_.has_links()) wake_at(now.instant_ms + shovel::Supervisor::kConditionsEach_ms);
 }
 
 void LinkDriver::on_bytes(shovel::SocketId socket, std::string_view bytes) {

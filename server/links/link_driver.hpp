@@ -7,6 +7,7 @@
 #include <memory>
 #include <unordered_map>
 
+#include "cluster/controller/identity.hpp"
 #include "manage/metrics/metric_samples.hpp"
 #include "manage/service/shard_query.hpp"
 #include "server/links/link_socket.hpp"
@@ -17,7 +18,7 @@ namespace warren::server {
 class LinkDriver final : private LinkSocket::Owner {
  public:
   // Requires: the thread outlives the driver.
-  LinkDriver(ShardThread& thread, NodeId self, std::string node, std::string default_cluster_name,
+  LinkDriver(ShardThread& thread, const cluster::NodeIdentity& identity, std::string default_cluster_name,
              std::uint64_t max_message_size);
   ~LinkDriver();
 

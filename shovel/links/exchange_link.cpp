@@ -42,12 +42,9 @@ class ExchangeLink final : public Link {
     const LinkKey& key = plan().key;
     bindings_.reset();
     unanswered_ = 0;
-    queue_ = fmt::format("federation: {} -> {}", key.source, environment().cluster_name());
-    if (source().uri().vhost != key.vhost) queue_ += ':' + key.vhost;
-    if (source().uri().vhost != key.vhost || key.source != key.name) queue_ += ':' + key.name;
     if (internal_name(0).size() > limits::kShortStringBytesMax)
       return fail("the name of the upstream queue is too long");
-    relay().set_address({.exchange = key.name, .is_mandatory = false});
+    relay().set_address({.exchange = key.name, .drops_unroutable = true});
     ensure_queue(
         source(), {.queue = queue_, .durable = true, .arguments = upstream_.queue_arguments}, [this](std::uint32_t) {
           // Exclusive, so that two instances do not delete each other's exchanges.
@@ -153,11 +150,6 @@ class ExchangeLink final : public Link {
     call(method, [this] { --unanswered_; });
   }
 
-  // The internal exchange ends with its only binding.
-  void clean_up() override {
-    if (!upstream_.keeps_queue) source().call(kControlChannel, amqp::QueueDelete{.queue = queue_});
-  }
-
   // ---- messages ----
 
   void forward(Delivered delivered) override {
@@ -177,7 +169,7 @@ class ExchangeLink final : public Link {
   }
 
   const Upstream& upstream_ = std::get<Upstream>(plan().definition);
-  std::string queue_;
+  const std::string& queue_ = plan().own_queue;
   std::size_t side_ = 0;                      // of the internal exchange that gets the bindings
   std::optional<UpstreamBindings> bindings_;  // none until it exists
   std::size_t unanswered_ = 0;

@@ -28,7 +28,8 @@ class ShovelLink final : public Link {
  private:
   void start() override {
     const ShovelEnd& to = shovel_.destination;
-    relay().set_address(to.queue ? Address{"", to.queue} : Address{to.exchange, to.key});
+    relay().set_address(to.queue ? Address{"", to.queue}
+                                 : Address{.exchange = to.exchange, .key = to.key, .drops_unroutable = true});
     check_at_ = kNever;
     prepare_destination([this] { prepare_source(); });
   }
@@ -47,17 +48,28 @@ class ShovelLink final : public Link {
   }
 
   void prepare_source() {
-    if (shovel_.source.queue) {
-      queue_ = *shovel_.source.queue;
+    if (shovel_.source.queue)
       return ensure_queue(source(), declaration_of(shovel_.source), [this](std::uint32_t ready) { subscribe(ready); });
-    }
-    source().call(kControlChannel, amqp::QueueDeclare{.exclusive = true}, [this](const Received& reply) {
-      queue_ = reply.as<amqp::QueueDeclareOk>()->queue;
+    const amqp::QueueDeclare own{.queue = queue_, .durable = true, .arguments = own_queue_arguments()};
+    ensure_queue(source(), own, [this](std::uint32_t ready) {
       const std::string key = shovel_.source.key.value_or("");
       source().call(kControlChannel,
                     amqp::QueueBind{.queue = queue_, .exchange = *shovel_.source.exchange, .routing_key = key},
-                    [this](const Received&) { subscribe(0); });
+                    [this, ready](const Received&) { subscribe(ready); });
     });
+  }
+
+  // The queue must outlast this node if the cluster can, because it takes part in every publish to the exchange.
+  amqp::Table own_queue_arguments() {
+    constexpr std::size_t kNodesOfQuorumQueue = 3;
+    amqp::Table arguments = shovel_.source.queue_arguments;
+    arguments.set("x-internal-purpose", "shovel");
+    std::size_t nodes = 0;
+    environment().catalog.for_each_node(
+        [&](const broker::NodeDefinition& node) { nodes += node.kind == broker::NodeKind::witness ? 0 : 1; });
+    if (source().uri().is_local() && nodes >= kNodesOfQuorumQueue && arguments.find("x-queue-type") == nullptr)
+      arguments.set("x-queue-type", "quorum");
+    return arguments;
   }
 
   void subscribe(std::uint32_t ready) {
@@ -124,7 +136,7 @@ class ShovelLink final : public Link {
   }
 
   const ShovelDefinition& shovel_ = std::get<ShovelDefinition>(plan().definition);
-  std::string queue_;  // the source
+  const std::string queue_ = shovel_.source.queue.value_or(plan().own_queue);  // the source
   std::optional<std::uint64_t>
       remaining_;             // confirms until the shovel deletes itself; none: no limit, or not counted yet
   std::uint64_t wanted_ = 0;  // further deliveries on this connection

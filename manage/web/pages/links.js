@@ -8,7 +8,7 @@ import { hasTag, inVhost, state } from "../lib/state.js";
 import { LocalTable, table } from "../lib/table.js";
 import { badge, folded, link, name, section } from "../lib/widgets.js";
 
-/** @typedef {Record<string, string> & {forwarded: number, pending: number, moved: number, left: number}} Row */
+/** @typedef {Record<string, string> & {forwarded: number, unroutable: number, pending: number, moved: number, left: number}} Row */
 
 /** @param {string} label @param {string | undefined} reason */
 function condition(label, reason) {
@@ -27,6 +27,7 @@ const COMMON = [
   { title: "Vhost", optional: true, cell: (row) => name(row.vhost) },
   { title: "Node", optional: true, cell: (row) => name(row.node) },
   { title: "Forwarded", numeric: true, optional: true, cell: (row) => count(row.forwarded) },
+  { title: "Unroutable", numeric: true, optional: true, cell: (row) => count(row.unroutable) },
   { title: "Pending", numeric: true, optional: true, cell: (row) => count(row.pending) },
 ];
 

@@ -78,6 +78,19 @@ TEST_CASE_FIXTURE(Federating,
   CHECK(b.stats("federation: amq.direct -> c").ready == 1);
 }
 
+TEST_CASE_FIXTURE(Federating, "the upstream's queue is deleted although the policy was removed during an outage") {
+  federate(a, "bc");
+  b.is_reachable = false;
+  b.cut();
+  pass();
+  a.apply(broker::ClearParameter{"/", std::string(kUpstreamComponent), "b"});
+  pass();
+  b.is_reachable = true;
+  pass(5000);
+  CHECK(b.shard().queue_count() == 1);
+  CHECK(c.shard().queue_count() == 2);
+}
+
 TEST_CASE_FIXTURE(Federating, "queues that federate each other move messages only towards a client") {
   federate(a, "b", 1, "^q$");
   federate(b, "a", 1, "^q$");

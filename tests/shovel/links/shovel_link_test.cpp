@@ -15,24 +15,87 @@ struct Shovelling : LinkedBrokers {
   }
 };
 
+// A shovel of `a`, from the exchange amq.direct of `b` to its own queue "out".
+struct CopyingExchange : LinkedBrokers {
+  CopyingExchange() { start(R"("src-exchange":"amq.direct","src-exchange-key":"k")"); }
+  void start(const std::string& keys) {
+    a.set(kShovelComponent, "s",
+          R"({"src-uri":"amqp://b","dest-uri":"amqp://","dest-queue":"out","reconnect-delay":1,)" + keys + "}");
+    pass();
+  }
+  void remove() {
+    a.apply(broker::ClearParameter{"/", std::string(kShovelComponent), "s"});
+    pass();
+  }
+  std::size_t source_queues() const { return b.shard().queue_count(); }
+};
+
 }  // namespace
 
-TEST_CASE_FIXTURE(Shovelling,
-                  "an unroutable message stays in the source while later ones pass, and moves when it has a queue") {
+TEST_CASE_FIXTURE(Shovelling, "what the destination exchange does not route is counted and dropped") {
   b.declare("out");
   b.call(amqp::QueueBind{.queue = "out", .exchange = "amq.headers", .arguments = {{{"wanted", true}}}});
   // Only the properties distinguish them.
-  for (const bool wanted : {true, false, true}) a.publish("", "in", "m", encoded({.headers = {{{"wanted", wanted}}}}));
-  start(R"("dest-exchange":"amq.headers")");
-  pass(5000);
+  for (const bool wanted : {false, false, true, false, true})
+    a.publish("", "in", "m", encoded({.headers = {{{"wanted", wanted}}}}));
+  start(R"("dest-exchange":"amq.headers","src-prefetch-count":2)");
+  CHECK(b.take("out") == "mm");
+  CHECK(a.stats("in").ready + a.stats("in").unacked == 0);
+  CHECK(a.links()[0].forwarded == 2);
+  CHECK(a.links()[0].unroutable == 3);
+  CHECK(a.links()[0].reason.empty());
+}
+
+TEST_CASE_FIXTURE(Shovelling,
+                  "a message for a missing queue behind the default exchange stays until the queue exists") {
+  a.fill("in", "m");
+  start(R"("dest-exchange":"","dest-exchange-key":"out")");
   CHECK(a.reports("unroutable"));
   CHECK(a.stats("in").unacked == 1);
-  CHECK(b.take("out") == "mm");
-  b.call(amqp::QueueBind{.queue = "out", .exchange = "amq.headers", .arguments = {{{"wanted", false}}}});
+  b.declare("out");
   pass();
-  REQUIRE(b.take("out") == "m");
-  CHECK(find_header(b.received[0], "wanted") == amqp::Value(false));
-  CHECK(a.links()[0].reason.empty());
+  CHECK(b.take("out") == "m");
+}
+
+TEST_CASE_FIXTURE(CopyingExchange,
+                  "the queue behind a source exchange outlasts connections and changes of the shovel") {
+  b.is_reachable = false;
+  b.cut();
+  pass(kTurn_ms);
+  b.publish("amq.direct", "k", "1");
+  start(R"("src-exchange":"amq.direct","src-exchange-key":"k","src-prefetch-count":5)");
+  b.publish("amq.direct", "k", "2");
+  b.is_reachable = true;
+  pass();
+  CHECK(a.take("out") == "12");
+  CHECK(source_queues() == 1);
+}
+
+TEST_CASE_FIXTURE(CopyingExchange, "the queue behind a source exchange is deleted when no definition needs it") {
+  SUBCASE("the shovel is deleted") { remove(); }
+  SUBCASE("the shovel is deleted while the source is away") {
+    b.is_reachable = false;
+    b.cut();
+    remove();
+    b.is_reachable = true;
+    pass(5000);
+  }
+  SUBCASE("the shovel reads a queue instead") {
+    start(R"("src-queue":"in")");
+    b.call(amqp::QueueDelete{.queue = "in"});
+  }
+  CHECK(source_queues() == 0);
+}
+
+TEST_CASE_FIXTURE(CopyingExchange, "a shovel that is set again keeps the queue that was about to be deleted") {
+  b.is_reachable = false;
+  b.cut();
+  remove();
+  start(R"("src-exchange":"amq.direct","src-exchange-key":"k","reconnect-delay":10)");
+  b.publish("amq.direct", "k", "1");
+  b.is_reachable = true;
+  pass(10'000);
+  CHECK(a.take("out") == "1");
 }
 
 TEST_CASE_FIXTURE(Shovelling,

@@ -108,6 +108,7 @@ void LinkWork::turn() {
   std::erase_if(world_.connections_, [](const Connection* one) { return !one->connected(); });
   std::erase_if(local_pipes_, [](const PipePtr& one) { return !one->connected(); });
   if (++turns_ % 20 == 0) check_instances();
+  for (const auto& [index, host] : hosts_) check_successors(*world_.members_[index]);
 }
 
 void LinkWork::turn_of(Member& member) {
@@ -166,6 +167,39 @@ void LinkWork::check_instances() {
       world_.sim_.fail("a link does not run twice for long", "{}", shovel::subject_of(key));
   }
   doubled_since_ = std::move(doubled);
+}
+
+bool LinkWork::lacks_majority(const Member& member) const {
+  const raft::Configuration& group = member.controller()->status().configuration;
+  const auto missing = std::ranges::count_if(group.members(), [&](const raft::Member& voter) {
+    return voter.voter && std::ranges::none_of(world_.members_, [&](const auto& other) {
+             return other->up() && other->identity.self == voter.id &&
+                    world_.network_.linked(member.index, other->index);
+           });
+  });
+  return static_cast<std::size_t>(missing) >= group.majority();
+}
+
+// A link that is bound to its node is exempt, because its successor can move no message.
+void LinkWork::check_successors(const Member& former) {
+  // A node that thaws needs one step to notice that it was stalled.
+  if (has_forked_ || world_.sim_.now < former.thawed_at + 2 * kLinkTurn || !lacks_majority(former)) return;
+  std::set<shovel::LinkKey> running;
+  hosts_.at(former.index)->for_each([&](const shovel::LinkStatus&, const shovel::Link* link, const shovel::Plan& plan) {
+    if (link != nullptr && plan.bound_to != former.identity.self) running.insert(plan.key);
+  });
+  for (const auto& [index, host] : hosts_) {
+    const Member& successor = *world_.members_[index];
+    const broker::Catalog& catalog = successor.shard->catalog();
+    if (running.empty() || successor.frozen(world_.sim_.now) || catalog.node_running(former.identity.self) ||
+        catalog.revision() <= former.shard->catalog().revision())
+      continue;
+    host->for_each([&](const shovel::LinkStatus&, const shovel::Link* link, const shovel::Plan& plan) {
+      if (link != nullptr && running.contains(plan.key) && !world_.sim_.failed())
+        world_.sim_.fail("a link without a majority does not run beside its successor", "{} runs on {} and {}",
+                         shovel::subject_of(plan.key), former.identity.name, successor.identity.name);
+    });
+  }
 }
 
 void LinkWork::check_deletions(const Member& member) {

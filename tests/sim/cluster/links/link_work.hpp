@@ -38,6 +38,9 @@ class LinkWork {
   // The number of nodes on which each link runs.
   std::map<shovel::LinkKey, int> instances() const;
   void check_instances();
+  // Whether the voters that the network or their end separates from the node are a majority.
+  bool lacks_majority(const Member& member) const;
+  void check_successors(const Member& former);
   void check_deletions(const Member& member);
 
   World& world_;

@@ -21,7 +21,7 @@ shard::ShardSettings lone_settings(const std::string& name) {
 
 shovel::Environment environment_of(const shard::Shard& shard, std::uint64_t seed) {
   const std::string name(shard.sessions().node_name());
-  return {shard.catalog(), name, name, Rng(seed)};
+  return {shard.catalog(), name, name, shard.controller()->view().identity.generation, Rng(seed)};
 }
 
 }  // namespace
@@ -121,7 +121,7 @@ void LinkHost::turn(const Now& now) {
     if (!bytes.empty()) supervisor_.on_bytes(id, bytes, now);
     if (!pipe->connected()) supervisor_.on_closed(id, "the connection is closed", now);
   }
-  supervisor_.tick(shovel::conditions_of(shard_.controller()->view(), shard_.serving()), now);
+  supervisor_.tick(shovel::conditions_of(*shard_.controller(), shard_.serving(), now.instant_ms), now);
   while (!supervisor_.effects().empty()) apply_effects(now);
 }
 
