@@ -114,8 +114,6 @@ enum class ControlTag : std::uint8_t {
   generation_notice = 6,
   applied_notice = 7,
   node_list = 8,
-  partition_status = 9,
-  follow_winner = 10,
   sign_of_life = 11,
   registry_beats = 12,
 };

@@ -35,8 +35,8 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
 }
 
 // The state from before the start of the stream that a mirror needs beside messages: the positions up to which
-// the queue has delivered, its offsets or delivery counts, and the table of senders. Null: nothing.
-std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue, bool with_senders) {
+// the queue has delivered, its offsets or delivery counts, and the table of senders.
+std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue) {
   const broker::QueueMeta meta = queue.meta();
   const std::vector<Position>& marks = meta.delivered;
   broker::WalRecordWriter writer;
@@ -50,8 +50,8 @@ std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queu
   }
   for (const broker::CountRun& run : meta.delivery_counts) writer.delivery_count(queue.ref().id, run);
   const broker::SenderTable none(queue.ref().epoch);
-  if (with_senders) writer.senders(queue.ref().id, queue.senders() == nullptr ? none : *queue.senders());
-  return writer.empty() ? nullptr : std::make_shared<const ByteBuffer>(writer.take());
+  writer.senders(queue.ref().id, queue.senders() == nullptr ? none : *queue.senders());
+  return std::make_shared<const ByteBuffer>(writer.take());
 }
 
 }  // namespace
@@ -116,7 +116,7 @@ void Replicator::finish_catch_up(MirrorProgress& progress, const broker::QueueMe
   progress.missing = {};
   progress.state =
       mutant("count_sent_as_received") ? MirrorProgress::State::caught_up : MirrorProgress::State::finishing;
-  send(progress, encode_state(queue, sends_senders_), true, effects);
+  send(progress, encode_state(queue), true, effects);
   progress.on_batch_sent(batch_index_, 0);
   // The mutant waits neither for this batch nor for the one before it, which has the last messages.
   progress.final_batch =

@@ -58,9 +58,6 @@ class Replicator {
   // The node is online again. Returns whether end_batch() should be called soon.
   bool on_peer_found(NodeId node);
 
-  // From now on a catch-up ends with the table of senders. Requires: all nodes have kNumberedPublishes.
-  void send_senders() { sends_senders_ = true; }
-
   // The queue writes the changes, confirms and events of a batch here.
   broker::WalRecordWriter& records();
   std::vector<broker::AddressedEvent>& confirms() { return confirms_; }
@@ -153,7 +150,6 @@ class Replicator {
   std::uint8_t majority_ = 0;          // of the members; 0: a classic queue
   bool has_lost_majority_ = false;     // only if majority_ is not 0
   bool may_catch_up_ = true;
-  bool sends_senders_ = false;
   std::vector<MirrorProgress> mirrors_;  // those of the definition with mirrors_version_
   std::vector<NodeId> ever_caught_up_;   // nodes whose mirror had caught up in this epoch, each once
   std::vector<broker::ChunkRequest> damaged_chunks_;

@@ -204,7 +204,7 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
     actions.push_back(WriteLog{{std::move(warning), LogLevel::warning}});
   actions.push_back(std::move(replaced));
   const broker::NodeDefinition* self = catalog_.node(self_);
-  lists_former_process_ = (self == nullptr || self->incarnation != incarnation_) && !mutant("serve_as_former_process");
+  lists_former_process_ = self == nullptr || self->incarnation != incarnation_;
   for (const QueueOwnership& queue : former.queues)
     if (same_queue(queue, catalog_) == nullptr) actions.push_back(ReviewMissingQueue{queue});
   for (const broker::VhostDefinition& vhost : former.vhosts)
@@ -319,8 +319,6 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
         item, false, broker::ClientError{amqp::ReplyCode::precondition_failed, "the node has forced a recovery"}, now);
     return actions;
   }
-  if (controller.wants_forced_recovery() && controller.view().handling.every_partition_runs() && !certain_)
-    certain_ = catalog_.counters();
   Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
   host.replies().on_applied(kControllerShard, catalog_.revision());
   if (!applied) {
@@ -345,7 +343,6 @@ CatalogActions CatalogReplica::start_generation(std::uint64_t id, ControllerHost
                                                               .id = id,
                                                               .unreported_epoch = controller.unreported_epochs(),
                                                               .excluded_nodes = controller.excluded_nodes(),
-                                                              .certain = std::exchange(certain_, {}),
                                                               .is_by_operator = controller.is_recovery_by_operator()});
   host.replies().on_applied(kControllerShard, catalog_.revision());
   host.on_generation_started();

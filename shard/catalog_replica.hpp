@@ -171,7 +171,6 @@ class CatalogReplica {
   NodeId self_;
   std::uint64_t incarnation_;
   broker::Catalog catalog_;
-  std::optional<broker::CatalogCounters> certain_;  // for NewGeneration, while a forced recovery commits the log
   bool queues_run_ = false;
   bool lists_former_process_ = false;
   bool refuses_clients_ = false;

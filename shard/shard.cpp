@@ -77,7 +77,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   shard_sender_.begin_step(now.instant_ms);
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()));
   wal_tracker_.ensure_buffer();
-  wal_tracker_.allow_direct_writes(catalog().feature_level() >= kDirectWrites.level && own_alarms() == 0);
+  wal_tracker_.allow_direct_writes(own_alarms() == 0);
   if (controller_ && !controller_->is_started())
     controller_->start(std::exchange(settings_.raft_state, {}), rng_.next(), now_.instant_ms, pending_.log);
   std::visit([this](auto& any) { on(any); }, input);
@@ -113,7 +113,6 @@ void Shard::on(Tick&) {
   if (controller_) controller_->tick(now_.instant_ms);
   apply_peer_status();
   if (now_.instant_ms >= reconciler_.change_deadline()) reconciler_.end_generation_change(host_effects());
-  if (now_.instant_ms >= reconciler_.kept_deadline()) reconciler_.drop_kept_copies(now_, host_effects());
   if (!order_barriers_.idle()) {
     order_barriers_.expire(now_.instant_ms);
     release_barriers();
@@ -145,7 +144,6 @@ void Shard::on(ResourceUsage& input) {
     wal_tracker_.change_settings(settings_.storage);
   }
   flow_.alarms().check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
-  if (controller_) controller_->controller().set_client_count(input.connections);
   queries_.record_usage(input, sessions_.counts().interval());
   flow_.update_alarms();
   sessions_.limit_transactions(flow_.alarms().causes.memory);
@@ -235,7 +233,7 @@ Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
   Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
-                           reconciler_.kept_deadline(), reconciler_.clocks().deadline(), order_barriers_.deadline(),
+                           reconciler_.clocks().deadline(), order_barriers_.deadline(),
                            queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
                            queries_.deadline(now), sessions_.deadline(), resender_.deadline()});
   if (controller_) next = std::min(next, controller_->deadline(now));

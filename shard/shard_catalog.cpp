@@ -170,7 +170,7 @@ void Shard::execute(const DropPeer& action) {
 
 void Shard::execute(const ResolvePeer& action) {
   if (action.found.ended) queues_.on_node_ended(action.found.node, now_, host_effects());
-  if (catalog().counters().members_version != 0) queues_.on_peer_found(action.found.node);
+  if (catalog().counters().has_had_members) queues_.on_peer_found(action.found.node);
   sessions_.notify(broker::NodeResolved{action.found});
 }
 

@@ -60,10 +60,7 @@ class Catalog {
     std::uint64_t id = 0;         // unique id of the generation
     Epoch unreported_epoch = {};  // highest epoch that the founder has from another generation and has not reported yet
     std::vector<NodeId> excluded_nodes = {};  // nodes that are not part of the generation
-    // The counters before the entries that only the forced recovery has committed, if a majority may have committed
-    // others in their place.
-    std::optional<CatalogCounters> certain = {};
-    bool is_by_operator = false;  // queues with members do not wait for a majority of the nodes
+    bool is_by_operator = false;              // queues with members do not wait for a majority of the nodes
   };
   // Starts a new generation after a forced recovery: this node continues with a log of its own, and other nodes may do
   // the same. From now on this node assigns epochs and queue ids that no other generation assigns, because messages on
@@ -230,7 +227,6 @@ class Catalog {
   }
   NodeDefinition* node_record(NodeId id) const;
 
-  bool changes_in_parts() const { return feature_level() >= kChangesInParts.level; }
   // Requires: the vhost exists.
   PolicyList& policies_of(VhostId vhost) const;
 

@@ -161,18 +161,13 @@ struct PartitionsChanged {
   QueueId queue;
 };
 
-// GenerationHistory::joined has got this node.
-struct GenerationJoined {
-  NodeId node;
-};
-
 using ChangeVariant =
     std::variant<QueueCreated, QueueDeleted, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted,
                  VhostCreated, VhostDeleted, UserChanged, UserDeleted, PermissionSet, PermissionCleared, NodeAdded,
-                 NodeWentUp, NodeWentDown, NodeEnded, GenerationJoined, NodeRemoved, NodeDraining, ClusterNameChanged,
-                 TopicPermissionSet, TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged,
-                 MirrorsChanged, VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared,
-                 ReassignmentChanged, NodeLeaving, PartitionsChanged>;
+                 NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining, ClusterNameChanged, TopicPermissionSet,
+                 TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
+                 VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged,
+                 NodeLeaving, PartitionsChanged>;
 using Change = OutOfLine<ChangeVariant>;
 
 // Changes in the order in which they happened. A command without effect has no changes.

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/password.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/delayed/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/queue/queue_types.hpp"
@@ -205,47 +203,6 @@ CheckError check_feature(const Catalog& catalog, const Feature& feature) {
   });
   return precondition_failed("the feature '" + std::string(feature.name) + "' needs the support of all members" +
                              outdated);
-}
-
-namespace {
-
-bool needs_delays(const Command& command) {
-  if (const auto* declare = std::get_if<DeclareExchange>(&command)) return is_delayed(declare->exchange);
-  const auto* set = std::get_if<SetPolicy>(&command);
-  return set != nullptr && set->policy.definition.find(kMaxDelayedKey) != nullptr;
-}
-
-// Other commands about partitions need a partitioned queue.
-bool needs_partitions(const Command& command) {
-  if (const auto* declare = std::get_if<DeclareQueue>(&command))
-    return declare->queue.arguments.find(kPartitionsArgument) != nullptr || declare->queue.partitioning->count != 0;
-  if (const auto* set = std::get_if<SetPolicy>(&command)) return set->policy.definition.find(kPartitionsKey) != nullptr;
-  return std::holds_alternative<SetPartitions>(command);
-}
-
-}  // namespace
-
-// Has a line for each command, or value in a command, that a lower level does not have.
-CheckError check_feature(const Catalog& catalog, const Command& command) {
-  const auto* declare = std::get_if<DeclareQueue>(&command);
-  if ((declare != nullptr && declare->queue.type != QueueType::classic) || std::holds_alternative<SetMember>(command) ||
-      std::holds_alternative<ConvertQueue>(command))
-    return check_feature(catalog, kQuorumQueues);
-  const auto* vhost = std::get_if<SetVhostMetadata>(&command);
-  if (vhost != nullptr && default_type_of(vhost->metadata) != QueueType::classic)
-    return check_feature(catalog, kQuorumQueues);
-  const auto* put = std::get_if<PutUser>(&command);
-  const auto* set = std::get_if<SetPassword>(&command);
-  if ((put != nullptr && is_slow_hash(put->user.password_hash)) || (set != nullptr && is_slow_hash(set->password_hash)))
-    return check_feature(catalog, kSlowPasswordHash);
-  if (std::holds_alternative<ReassignMirrors>(command)) return check_feature(catalog, kChangesInParts);
-  const auto* policy = std::get_if<SetPolicy>(&command);
-  if (const auto* parameter = std::get_if<SetParameter>(&command); parameter != nullptr && parameter->id != 0)
-    return check_feature(catalog, kShovels);
-  if (needs_delays(command)) return check_feature(catalog, kQuorumQueues);
-  if (needs_partitions(command)) return check_feature(catalog, kPartitionedQueues);
-  if (policy != nullptr && !federation_key(policy->policy).empty()) return check_feature(catalog, kFederationPolicies);
-  return {};
 }
 
 }  // namespace warren::broker

@@ -91,10 +91,8 @@ CheckError check_binding_arguments(const Catalog& catalog, const Bind& bind);
 // The three checks above, in this order.
 CheckError check_bind(const Catalog& catalog, const Bind& bind);
 
-// Fails until the catalog has committed the feature's level, and names the members that must be upgraded.
+// Fails until the catalog has committed the feature's level, and names the members that must be upgraded. Call it
+// before anything is proposed, sent or stored that a member of a lower level would misread.
 CheckError check_feature(const Catalog& catalog, const Feature& feature);
-// Does the same for the feature that a command needs. Call it before the command is proposed: a member of a lower level
-// would misread the command, or stop.
-CheckError check_feature(const Catalog& catalog, const Command& command);
 
 }  // namespace warren::broker

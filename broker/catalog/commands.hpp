@@ -185,9 +185,6 @@ struct NodeDown {
   // The process may still run. Its transient and exclusive queues stay until a NodeDown without this flag, or until
   // another process of the node starts.
   bool may_return = false;
-  // The node may force a recovery and serve clients (autoheal, ignore). Its mirrored queues begin new epochs, so that
-  // positions show which messages it lacks.
-  bool may_continue = false;
 };
 
 // Removes the node from the cluster and deletes its queues, the durable ones included.

@@ -26,9 +26,8 @@ inline constexpr std::string_view kEventExchange = "amq.rabbitmq.event";
 // How a node stores definitions. A witness has neither queues nor clients. The values are on disk.
 enum class NodeKind : std::uint8_t { none, disc, ram, witness };
 
-// The reason why a node leaves its mirrored queues. `partition`: like a failure, but the node may still serve its copy.
-// The values are on disk.
-enum class NodeExit : std::uint8_t { none, failure, partition, shutdown, removal };
+// The reason why a node leaves its mirrored queues. The values are on disk.
+enum class NodeExit : std::uint8_t { none, failure, shutdown, removal };
 
 struct NodeDefinition {
   NodeId id;
@@ -163,7 +162,7 @@ struct EpochHistory {
   // The last epoch whose messages another side of a partition may have delivered too; zero: none.
   Epoch contested = {};
   // The next three show which messages another generation lacks. The epochs from which the last generations of this
-  // log began, oldest first, since the queue is mirrored. kFirstEpoch: no later one is certain.
+  // log began, oldest first, since the queue is mirrored.
   std::vector<Epoch> fork_epochs = {};
   Revision epoch_revision = {};    // at which the epoch began; zero for the first one
   Revision reduced_revision = {};  // the last one at which the in-sync set lost a node within an epoch
@@ -264,8 +263,7 @@ struct GenerationStart {
   Epoch epoch = {};    // the highest one
   QueueId queue = {};  // the last id assigned up to `revision`
   std::uint64_t epoch_offset = 0;
-  Revision revision = {};  // the last one that every log of that generation has with the same contents, if at all
-  std::uint64_t members_version = 0;  // at `revision`
+  Revision revision = {};  // the last one of the former generation
   friend bool operator==(const GenerationStart&, const GenerationStart&) = default;
 
   template <class Self, class Visitor>
@@ -274,7 +272,6 @@ struct GenerationStart {
     visit.number(2, self.queue.value);
     visit.number(3, self.epoch_offset);
     visit.number(4, self.revision.value);
-    visit.number(5, self.members_version);
   }
 };
 
@@ -283,9 +280,8 @@ struct GenerationHistory {
   std::vector<std::uint64_t> ids = {};       // the last one is the log's own; only the latest are kept
   Epoch floor = {};                          // epochs above it with this log's offset began in this generation
   QueueId queues = {};                       // queues with higher ids were declared in this generation
-  std::vector<GenerationStart> starts = {};  // of the last ids, in their order; an older version did not record them
-  // The nodes that have come up in this generation, until they are a majority; then empty (are_members_suspended).
-  std::vector<NodeId> joined = {};
+  std::vector<GenerationStart> starts = {};  // of the last ids, in their order
+  bool suspends_members = false;  // no majority of the nodes has run in this generation yet (are_members_suspended)
   friend bool operator==(const GenerationHistory&, const GenerationHistory&) = default;
 
   // Returns whether the log belongs to that generation or descends from it.
@@ -305,9 +301,8 @@ struct CatalogCounters {
   Epoch epoch_floor = {};
   GenerationHistory generations = {};
   FeatureLevel feature_level = 0;  // committed: all members have announced it. It never falls.
-  // Grows with each change of the owner or the mirrors of a queue with members, unless they are suspended. Of two
-  // generations, the one with the higher version knows where the confirmed messages are.
-  std::uint64_t members_version = 0;
+  // Whether there has ever been a queue with members. Until then nothing needs to look for one.
+  bool has_had_members = false;
 };
 
 // A whole catalog as plain values. Each list is in order of identity, without duplicates.

@@ -46,6 +46,8 @@ CheckError check_process(const NodeDefinition& node, std::uint64_t incarnation) 
   return precondition_failed("node '" + node.name + "' has restarted meanwhile; try again");
 }
 
+NodeExit exit_of(const NodeDown& command) { return command.orderly ? NodeExit::shutdown : NodeExit::failure; }
+
 // Skips ids whose epoch offset a member already has: two members may each start a generation.
 NodeId next_member(NodeId last, const std::vector<std::unique_ptr<NodeDefinition>>& members) {
   const auto same_offset = [&](const auto& held) { return epoch_offset_of(held->id) == epoch_offset_of(last); };
@@ -115,15 +117,12 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   if (CheckError error = check_level(catalog_, node->name, command.feature_level)) return error;
   const bool another = node->incarnation != command.incarnation;
   const bool moved = node->host != command.host || node->cluster_port != command.cluster_port;
-  MemberCommands members(catalog_, changes_);
-  if (!another && !moved && node->running && !command.last_epoch) {
-    members.on_generation_joined(node->id);
-    return {};
-  }
+  if (!another && !moved && node->running && !command.last_epoch) return {};
   const bool restarted = another && node->incarnation != 0;
   // The former process ends first, in parts. Without another node no client waits.
   if (restarted && !command.last_epoch && node->running && leave_some_queues(*node, NodeExit::failure)) return {};
-  if (restarted && !command.last_epoch && is_other_running(node->id) && needs_parts(ending_with_process(node->id))) {
+  if (restarted && !command.last_epoch && is_other_running(node->id) &&
+      catalog_.topology_.exceeds_command(ending_with_process(node->id))) {
     node->may_return = true;
     return execute(NodeDown{node->id, node->incarnation});
   }
@@ -137,6 +136,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   node->feature_level = command.feature_level;
   raise_feature_level();
   changes_.push_back(NodeWentUp{node->id, restarted});
+  MemberCommands members(catalog_, changes_);
   if (restarted && command.has_damaged_data) members.on_data_damaged(node->id);
   if (command.last_epoch && command.last_epoch > catalog_.highest_epoch())
     catalog_.counters_.epoch_floor = std::max(catalog_.counters_.epoch_floor, command.last_epoch);
@@ -146,7 +146,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
     Assigner(catalog_, changes_).bump_epochs(node->id);
   if (another || !counted) Assigner(catalog_, changes_).add_node(node->id);
   members.on_node_up(node->id);
-  members.on_generation_joined(node->id);
+  members.resume_with_majority();
   if (another && !restarted) DelayedCommands(catalog_, changes_).on_new_node(*node);
   return {};
 }
@@ -167,12 +167,6 @@ CheckError Catalog::NodeCommands::execute(const NodeDown& command) {
   const bool runs = node != nullptr && node->incarnation == command.incarnation && node->running;
   if (!runs || !leave_some_queues(*node, exit_of(command))) mark_down(command);
   return {};
-}
-
-NodeExit Catalog::NodeCommands::exit_of(const NodeDown& command) const {
-  if (command.orderly) return NodeExit::shutdown;
-  const bool continues = command.may_continue && catalog_.feature_level() >= kPartitionEpochs.level;
-  return continues ? NodeExit::partition : NodeExit::failure;
 }
 
 bool Catalog::NodeCommands::leave_some_queues(NodeDefinition& node, NodeExit reason) {
@@ -204,7 +198,7 @@ void Catalog::NodeCommands::mark_down(const NodeDown& command) {
   }
   if (!ends) return;
   // The process counts as ended when the last part of its queues is deleted.
-  if (const Topology::QueueFilter queues = ending_with_process(node->id); needs_parts(queues)) {
+  if (const Topology::QueueFilter queues = ending_with_process(node->id); catalog_.topology_.exceeds_command(queues)) {
     node->may_return = true;
     catalog_.topology_.remove_some_queues(queues, changes_);
     delete_unused(node->id);
@@ -221,7 +215,7 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
   const Topology::QueueFilter without_mirrors = [&](const QueueRecord& queue) {
     return queue.definition.mirrors.empty() && belongs_to(queue.definition, command.node);
   };
-  if (!node->running && needs_parts(without_mirrors)) {
+  if (!node->running && catalog_.topology_.exceeds_command(without_mirrors)) {
     catalog_.topology_.remove_some_queues(without_mirrors, changes_);
     catalog_.topology_.delete_unused(changes_);
     return {};
@@ -277,10 +271,6 @@ bool Catalog::NodeCommands::is_unfinished(const Catalog& catalog, const Command&
   }
   const auto* removal = std::get_if<RemoveNode>(&command);
   return removal != nullptr && catalog.node(removal->node) != nullptr;
-}
-
-bool Catalog::NodeCommands::needs_parts(const Topology::QueueFilter& queues) const {
-  return catalog_.changes_in_parts() && catalog_.topology_.exceeds_command(queues);
 }
 
 void Catalog::NodeCommands::remove_process_state(NodeId node) {

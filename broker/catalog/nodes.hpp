@@ -25,9 +25,6 @@ class Catalog::NodeCommands {
   static bool is_unfinished(const Catalog& catalog, const Command& command);
 
  private:
-  // Returns whether one command may not delete all these queues.
-  bool needs_parts(const Topology::QueueFilter& queues) const;
-  NodeExit exit_of(const NodeDown& command) const;
   // Takes a part of its mirrored queues from a running node. Returns false without any change if one command may take
   // all. The reason of the first part holds for all.
   bool leave_some_queues(NodeDefinition& node, NodeExit reason);

@@ -60,7 +60,7 @@ void Catalog::TopologyCommands::add_predeclared_exchanges(VhostRecord& vhost) {
 CheckError Catalog::TopologyCommands::execute(const DeleteVhost& command) {
   VhostRecord* vhost = tenants_.vhost(command.name);
   if (vhost == nullptr) return {};
-  if (catalog_.changes_in_parts() && topology_.remove_part_of_vhost(vhost->definition.id, changes_)) {
+  if (topology_.remove_part_of_vhost(vhost->definition.id, changes_)) {
     // Clients must not declare faster than the parts delete.
     Tenants::clear_permissions(*vhost, changes_);
     return {};

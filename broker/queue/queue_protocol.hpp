@@ -100,7 +100,7 @@ enum class AckOutcome : std::uint8_t {
   undelivered,  // never reached the client: marked only if a later message was delivered meanwhile
 };
 
-// Why messages are requeued. Only quorum queues get it, so older nodes never see another value than the first.
+// Why messages are requeued. Only quorum queues get it.
 enum class RequeueCause : std::uint8_t {
   nack,  // or basic.recover
   reject,

@@ -11,11 +11,7 @@ std::string ClusterView::name_of(NodeId node) const {
   return known == nullptr ? std::to_string(node.value) : known->name;
 }
 
-bool ClusterView::reaches(NodeId node) const {
-  if (node == identity.self) return true;
-  if (detector.is_unreachable(node)) return false;
-  return !handling.keeps_partitions_separate() || tracker.is_voter_in(node, generation.id, tracked_at).value_or(true);
-}
+bool ClusterView::reaches(NodeId node) const { return node == identity.self || !detector.is_unreachable(node); }
 
 bool ClusterView::is_stopping(NodeId node) const {
   if (node == identity.self) return is_shutting_down;

@@ -9,9 +9,9 @@
 #include "cluster/controller/identity.hpp"
 #include "cluster/controller/members/outages.hpp"
 #include "cluster/controller/proposals/local_proposals.hpp"
+#include "cluster/controller/raft_state.hpp"
 #include "cluster/controller/status/peer_statuses.hpp"
 #include "cluster/failure_detector.hpp"
-#include "cluster/partition/generation_tracker.hpp"
 #include "cluster/raft/raft.hpp"
 
 namespace warren::cluster {
@@ -27,8 +27,6 @@ struct ClusterView {
   const FailureDetector& detector;
   const Outages& outages;
   const PeerStatuses& peer_statuses;
-  const GenerationTracker& tracker;
-  Instant tracked_at = 0;  // time of the tracker's last update
   const LocalProposals& proposals;
   ProposalSeq announcement = 0;  // the proposal that announces this node
 
@@ -43,7 +41,6 @@ struct ClusterView {
   bool is_serving = true;  // an operator wants it to serve clients
   bool is_shutting_down = false;
   bool is_paused = false;
-  bool is_rejoining = false;  // it follows a winning partition and has not served clients there yet
 
   const broker::NodeDefinition* self() const { return catalog.node(identity.self); }
   // The catalog knows this process, not only a former one of this node.
@@ -55,7 +52,7 @@ struct ClusterView {
   bool is_leader() const { return raft.role == raft::Role::leader; }
   bool is_voter() const { return raft.configuration.is_voter(identity.self, raft.member_id) && raft.promoted; }
   bool is_only_member() const { return raft.configuration.members().size() == 1; }
-  // Whether the node is reachable and in this node's generation, so that it counts towards a majority.
+  // Whether the node is this one or reachable, so that it counts towards a majority.
   bool reaches(NodeId node) const;
   // Whether the last known process of the node has begun to stop in order.
   bool is_stopping(NodeId node) const;

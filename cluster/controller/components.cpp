@@ -14,7 +14,7 @@ Components::Components(const NodeIdentity& self, const ControllerSettings& setti
       membership(identity.known_nodes),
       announcements(identity.serves),
       liveness(identity.self, settings, now),
-      partitions(settings.detector, now),
+      partitions(settings.detector),
       recovery(stored.generation.value_or(LogGeneration{identity.generation, {}, {}})) {
   if (stored.applied) {
     proposals.restore(std::move(stored.applied->applied_proposals));
@@ -32,8 +32,6 @@ ClusterView Components::view() const {
           .detector = liveness.detector(),
           .outages = liveness.outages(),
           .peer_statuses = liveness.peer_statuses(),
-          .tracker = partitions.tracker(),
-          .tracked_at = partitions.updated_at(),
           .proposals = proposals.pending(),
           .announcement = announcements.last(),
           .definition_limits = definition_limits,
@@ -42,8 +40,7 @@ ClusterView Components::view() const {
           .is_recovering = recovery.is_pending(),
           .is_serving = announcements.serves(),
           .is_shutting_down = announcements.is_shutting_down(),
-          .is_paused = partitions.is_paused(),
-          .is_rejoining = partitions.is_rejoining()};
+          .is_paused = partitions.is_paused()};
 }
 
 }  // namespace warren::cluster

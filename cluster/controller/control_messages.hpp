@@ -12,7 +12,6 @@
 #include "cluster/controller/log_command.hpp"
 #include "cluster/controller/raft_state.hpp"
 #include "cluster/controller/status/node_status.hpp"
-#include "cluster/partition/partition_status.hpp"
 #include "cluster/raft/effects.hpp"
 #include "cluster/raft/inputs.hpp"
 #include "cluster/raft/limits.hpp"
@@ -150,9 +149,8 @@ struct NodeList {
   }
 };
 
-using ControlMessage =
-    std::variant<EncodedRaftMessage, Heartbeat, ForwardProposals, ForwardResults, MembershipRequest, GenerationNotice,
-                 AppliedNotice, NodeList, PartitionStatus, FollowWinner, KeepAlive>;
+using ControlMessage = std::variant<EncodedRaftMessage, Heartbeat, ForwardProposals, ForwardResults, MembershipRequest,
+                                    GenerationNotice, AppliedNotice, NodeList, KeepAlive>;
 
 std::string encode(const ControlMessage& message);
 // Returns false for malformed input.

@@ -24,15 +24,6 @@ Instant Controller::deadline() const {
 // ---- requests ----
 
 void Controller::propose(broker::CatalogProposal proposal, Instant now) {
-  // A silent mirror may be about to continue in a partition of its own. It leaves the in-sync set with NodeDown, which
-  // begins a new epoch; the owner repeats its proposal meanwhile.
-  constexpr Instant kSilent_ms = 2000;
-  if (const auto* change = std::get_if<broker::SetInSync>(&proposal.command);
-      change != nullptr && !change->in_sync && parts_.handling.every_partition_runs() &&
-      detector().is_silent_since(change->node, now - kSilent_ms)) {
-    const broker::QueueDefinition* queue = parts_.catalog.queue(change->queue);
-    if (queue == nullptr || !queue->has_members()) return;
-  }
   if (auto admitted = parts_.announcements.admit(std::move(proposal), view()))
     dispatcher_.step(parts_.proposals, *std::move(admitted), now);
 }

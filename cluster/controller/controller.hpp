@@ -49,7 +49,6 @@ class Controller {
   void set_listeners(std::vector<ListenerInfo> listeners) { parts_.liveness.set_listeners(std::move(listeners)); }
   // This node's client connections by vhost.
   void set_connections(broker::session::ClientTotals counts) { parts_.liveness.set_connections(std::move(counts)); }
-  void set_client_count(std::uint64_t connections) { parts_.partitions.set_client_count(connections); }
   void report_epochs(Epoch up_to) { parts_.announcements.report_epochs(up_to); }
   void on_stall(Instant now);
   // Announces that this node stops, and transfers leadership.
@@ -85,8 +84,8 @@ class Controller {
   // is applied and the catalog has a new generation, call start_generation with the resulting snapshot.
   bool wants_forced_recovery() const { return parts_.recovery.is_pending(); }
   bool is_recovery_by_operator() const { return parts_.recovery.is_by_operator(); }
-  // Nodes that the catalog lists as running and that will not follow this node's new generation.
-  std::vector<NodeId> excluded_nodes() const { return cluster::excluded_nodes(peers(), view()); }
+  // Nodes that the catalog lists as running. They are no part of this node's new generation until they follow it.
+  std::vector<NodeId> excluded_nodes() const { return cluster::excluded_nodes(peers()); }
   void start_generation(raft::SnapshotBytes snapshot, Instant now) {
     dispatcher_.start_generation(std::move(snapshot), now);
   }
@@ -136,9 +135,6 @@ class Controller {
            parts_.partitions.refuses_clients(parts_.proposals.pending());
   }
   bool is_paused() const { return parts_.partitions.is_paused(); }
-  std::vector<NodeId> partitioned_from(NodeId observer) const {
-    return parts_.partitions.partitioned_from(observer, view());
-  }
 
   // Replicated state that is stored with the applied index.
   const std::vector<AppliedProposals>& applied_proposals() const { return parts_.proposals.applied(); }

@@ -84,7 +84,6 @@ struct OwnCommand {
 // This node drops its log and follows another generation.
 struct FollowGeneration {
   LogGeneration generation;
-  bool aborts_proposals = false;  // their ids have another meaning in that generation
 };
 
 // The id of the proposal that this is the result of.
@@ -105,12 +104,12 @@ struct StepEffects {
   ProposalSeq last_proposal;
   std::vector<OwnCommand> commands;  // to be proposed
   std::vector<raft::Input> raft_inputs;
-  std::vector<ProposalSeq> applied;  // this node's proposals that the catalog has now
-  bool updates_soon = false;         // the next update of the controller is due at once
-  std::optional<ReachabilityChanged> reachability;
-  bool ends_pause = false;       // this node may serve clients again
-  bool forces_recovery = false;  // this node continues without the other members
-  bool commits_log = false;      // this node treats its whole log as committed
+  std::vector<ProposalSeq> applied;   // this node's proposals that the catalog has now
+  bool updates_soon = false;          // the next update of the controller is due at once
+  bool changes_reachability = false;  // this node reaches other nodes than before
+  bool ends_pause = false;            // this node may serve clients again
+  bool forces_recovery = false;       // this node continues without the other members
+  bool commits_log = false;           // this node treats its whole log as committed
   std::optional<FollowGeneration> follows;
 };
 

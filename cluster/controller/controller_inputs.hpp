@@ -1,8 +1,6 @@
 // Inputs that several components of the controller take. Each component's header has its own ones.
 #pragma once
 
-#include <vector>
-
 #include "base/ids.hpp"
 
 namespace warren::cluster {
@@ -27,9 +25,7 @@ struct NodesChanged {};
 struct GroupChanged {};
 
 // This node reaches other nodes than before.
-struct ReachabilityChanged {
-  std::vector<NodeId> became_unreachable;
-};
+struct ReachabilityChanged {};
 
 // After a forced recovery another Raft log replaces this node's log.
 struct LogReplaced {

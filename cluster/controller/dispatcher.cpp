@@ -23,8 +23,6 @@ Dispatcher::Dispatcher(Components& parts, Instant now) : parts_(parts) {
 
 void Dispatcher::carry_out(StepEffects& effects, Instant now) {
   const bool peers_changed = effects.output.peers_changed;
-  std::erase_if(effects.output.control_messages,
-                [this](const auto& message) { return parts_.partitions.ignores(message.first); });
   effects_.append(std::move(effects.output));
   WARREN_CHECK(effects.commands.empty() || effects.last_proposal == parts_.proposals.pending().last_seq(),
                "the components know the numbers of their proposals");
@@ -34,10 +32,7 @@ void Dispatcher::carry_out(StepEffects& effects, Instant now) {
   if (peers_changed) step(parts_.liveness, DetectorInput(parts_.membership.cluster_members(parts_.view())), now);
   for (raft::Input& input : effects.raft_inputs) step_raft(std::move(input), now);
   if (!effects.commands.empty()) step(parts_.proposals, SendProposals{}, now);
-  if (effects.reachability) {
-    step(parts_.partitions, *effects.reachability, now);
-    step(parts_.proposals, *effects.reachability, now);
-  }
+  if (effects.changes_reachability) step(parts_.proposals, ReachabilityChanged{}, now);
   if (effects.ends_pause) step(parts_.announcements, AnnounceAgain{true}, now);
   if (effects.forces_recovery) step(parts_.recovery, BeginRecovery{}, now);
   if (effects.commits_log) parts_.raft_driver.commit_log(effects_.committed);
@@ -76,7 +71,6 @@ void Dispatcher::on(const raft::RoleChanged& event, Instant now) {
 // ---- control messages ----
 
 void Dispatcher::on_control(NodeId from, std::string_view bytes, Instant now) {
-  if (parts_.partitions.ignores(from)) return;
   ControlMessage message;
   if (!decode(bytes, message)) {
     effects_.log_lines.push_back({"peer: ignored an undecodable control message", LogLevel::warning});
@@ -112,8 +106,6 @@ void Dispatcher::receive(NodeId from, Message& message, Instant now) {
     step(parts_.membership, std::move(input), now);
   else if constexpr (std::is_same_v<Message, GenerationNotice>)
     step(parts_.recovery, std::move(input), now);
-  else if constexpr (std::is_same_v<Message, PartitionStatus> || std::is_same_v<Message, FollowWinner>)
-    step(parts_.partitions, std::move(input), now);
   else if constexpr (!std::is_same_v<Message, KeepAlive>)  // only a sign of life
     step(parts_.proposals, std::move(input), now);
 }
@@ -125,22 +117,14 @@ void Dispatcher::tick(Instant now) {
   if (parts_.has_peers()) step(parts_.liveness, DetectorInput(DetectorTick{}), now);
   if (now < next_update_at_) return;
   next_update_at_ = now + kUpdateEach_ms;
-  update_partitions(now);
+  // A node that must pause does so before it announces anything.
+  step(parts_.partitions, CheckPartitions{parts_.membership.peers(parts_.view())}, now);
   step(parts_.liveness, Update{}, now);
   step(parts_.announcements, Update{}, now);
   step(parts_.proposals, Update{}, now);
   step(parts_.recovery, AnnounceGeneration{parts_.membership.peers(parts_.view())}, now);
   step(parts_.membership, Update{}, now);
   step(parts_.recovery, Update{}, now);
-}
-
-// Before this node announces anything.
-void Dispatcher::update_partitions(Instant now) {
-  const PartitionSurvey survey = parts_.partitions.survey(parts_.membership.peers(parts_.view()), parts_.view());
-  step(parts_.partitions, CheckPause{survey}, now);
-  step(parts_.partitions, ChooseGeneration{survey}, now);
-  step(parts_.partitions, FollowWinnerWhenDue{survey}, now);
-  step(parts_.partitions, SharePartitionStatus{survey}, now);
 }
 
 // ---- forced recovery ----
@@ -156,9 +140,8 @@ void Dispatcher::start_generation(raft::SnapshotBytes snapshot, Instant now) {
 }
 
 void Dispatcher::follow(const FollowGeneration& input, Instant now) {
-  step(parts_.proposals, input, now);
   step(parts_.recovery, input, now);
-  parts_.raft_driver.drop_log(parts_.recovery.generation().id, parts_.recovery.next_incarnation(parts_.view()), now);
+  parts_.raft_driver.drop_log(parts_.recovery.generation().id, now);
   on_log_replaced(LogReplaced{true}, now);
   next_update_at_ = now;
 }

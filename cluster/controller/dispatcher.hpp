@@ -41,7 +41,6 @@ class Dispatcher {
   void carry_out(StepEffects& effects, Instant now);
   void follow(const FollowGeneration& input, Instant now);
   void on_log_replaced(const LogReplaced& input, Instant now);
-  void update_partitions(Instant now);
   void on(const raft::RoleChanged& event, Instant now);
 
   void receive(NodeId from, EncodedRaftMessage& encoded, Instant now);

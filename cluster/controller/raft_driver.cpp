@@ -176,20 +176,20 @@ raft::Persist RaftDriver::start_log(std::uint64_t generation, raft::SnapshotByte
   beginning.sync = true;
   beginning.state = *start.state;
   beginning.snapshot = start.snapshot;
-  restart(std::move(start), generation, identity_.incarnation, now);
+  restart(std::move(start), generation, now);
   return beginning;
 }
 
-void RaftDriver::drop_log(std::uint64_t generation, std::uint64_t incarnation, Instant now) {
+void RaftDriver::drop_log(std::uint64_t generation, Instant now) {
   applied_configuration_ = {};
-  restart({}, generation, incarnation, now);
+  restart({}, generation, now);
 }
 
-void RaftDriver::restart(raft::InitialState start, std::uint64_t generation, std::uint64_t incarnation, Instant now) {
+void RaftDriver::restart(raft::InitialState start, std::uint64_t generation, Instant now) {
   start.self = identity_.self;
   start.settings = settings_;
   start.generation = generation;
-  start.incarnation = incarnation;
+  start.incarnation = identity_.incarnation;
   start.boot_id = identity_.boot_id;
   start.seed = ++seed_;
   deadline_ = kNever;

@@ -52,12 +52,12 @@ class RaftDriver {
   // Starts another log with this node as its only member, after the entries of the present one. Returns its first
   // write. Requires: the identity is that of a disc node by now.
   raft::Persist start_log(std::uint64_t generation, raft::SnapshotBytes snapshot, Instant now);
-  // Drops the log. The other nodes admit this one again, under a member id derived from `incarnation`.
-  void drop_log(std::uint64_t generation, std::uint64_t incarnation, Instant now);
+  // Drops the log. The other nodes admit this one again.
+  void drop_log(std::uint64_t generation, Instant now);
 
  private:
   void time_commit(raft::Status& status, Instant now);
-  void restart(raft::InitialState start, std::uint64_t generation, std::uint64_t incarnation, Instant now);
+  void restart(raft::InitialState start, std::uint64_t generation, Instant now);
 
   const NodeIdentity& identity_;
   raft::RaftSettings settings_;

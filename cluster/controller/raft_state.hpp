@@ -104,14 +104,16 @@ inline constexpr std::size_t kAncestorsMax = 64;
 // that lists theirs as an ancestor.
 struct LogGeneration {
   std::uint64_t id = 0;
-  std::vector<std::uint64_t> ancestors;  // oldest first; at most kAncestorsMax
-  std::string recovered_by = {};         // name of the node that forced the recovery
+  std::vector<std::uint64_t> ancestors;   // oldest first; at most kAncestorsMax
+  std::string recovered_by = {};          // name of the node that forced the recovery
+  std::uint64_t operator_recoveries = 0;  // how many of it and its ancestors began with force_boot
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.number(1, self.id);
     visit.numbers(2, self.ancestors, kAncestorsMax);
     visit.text(3, self.recovered_by);
+    visit.number(4, self.operator_recoveries);
   }
 };
 

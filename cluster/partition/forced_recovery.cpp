@@ -31,26 +31,48 @@ bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, 
   });
 }
 
-// In a cluster of two disc nodes, one may continue alone: both have every committed entry, so nothing is lost. It must
-// have served clients since its start, otherwise it may lack entries.
+bool descends_from(const LogGeneration& younger, const LogGeneration& older) {
+  return std::ranges::find(younger.ancestors, older.id) != younger.ancestors.end();
+}
+
+// Counting voters is not enough: a third node has no vote for a while after it has joined, resigned or lost its memory,
+// and after an operator's forced recovery it is not even in the Raft group. A node that has never started has nothing
+// that could diverge.
+bool is_cluster_of_two(const ClusterView& view) {
+  const raft::Configuration& group = view.raft.configuration;
+  bool has_third = false;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    has_third |= node.incarnation != 0 && group.find(node.id) == nullptr;
+  });
+  return group.members().size() == 2 && group.voter_count() == 2 && !has_third;
+}
+
+// In a cluster of two nodes, a disc node may continue alone: both have every committed entry, so nothing is lost. It
+// must have served clients since its start, otherwise it may lack entries.
 bool may_continue_alone(const ClusterView& view) {
   const raft::Configuration& configuration = view.raft.configuration;
-  // With resigned members the cluster is larger than two. And the peer of a stopping node may be the only voter by now.
-  if (configuration.has_resigned_members() || view.is_shutting_down) return false;
+  // The peer of a stopping node may be the only voter by now.
+  if (!is_cluster_of_two(view) || view.is_shutting_down) return false;
   const raft::Member* self = configuration.find(view.identity.self);
   // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
   // Peers::commit_index).
   const bool certain = configuration == view.applied_configuration || mutant("recover_uncommitted_configuration");
-  return certain && configuration.voter_count() == 2 && self != nullptr && self->voter && view.raft.promoted &&
-         view.has_registered() && view.identity.kind == broker::NodeKind::disc;
+  return certain && self != nullptr && self->voter && view.raft.promoted && view.has_registered() &&
+         view.identity.kind == broker::NodeKind::disc;
 }
 
 }  // namespace
 
+bool takes_precedence(const LogGeneration& one, const LogGeneration& other) {
+  if (one.id == other.id || descends_from(other, one)) return false;
+  if (descends_from(one, other)) return true;
+  if (one.operator_recoveries != other.operator_recoveries) return one.operator_recoveries > other.operator_recoveries;
+  return std::pair(one.recovered_by, one.id) < std::pair(other.recovered_by, other.id);
+}
+
 void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
-  using enum PartitionMode;
-  if (view.handling.mode != automatic && (view.handling.mode != pause_if_all_down || view.is_paused)) return;
-  if (!may_continue_alone(view) || view.is_majority_reachable()) {
+  const bool must_wait = view.handling.mode == PartitionMode::pause_minority || view.is_paused;
+  if (must_wait || !may_continue_alone(view) || view.is_majority_reachable()) {
     isolated_since_ = kNever;
     return;
   }
@@ -72,46 +94,43 @@ void ForcedRecovery::start_generation(const NodeIdentity& identity, std::uint64_
   is_pending_ = false;
   isolated_since_ = kNever;
   Rng rng(Rng(seed).next() + 3 * Rng(identity.incarnation).next() + identity.self.value);
-  LogGeneration next{rng.next() | 1, generation_.ancestors, identity.name};
+  LogGeneration next{rng.next() | 1, generation_.ancestors, identity.name, generation_.operator_recoveries};
+  if (is_by_operator_) ++next.operator_recoveries;
   if (next.ancestors.size() >= kAncestorsMax) next.ancestors.erase(next.ancestors.begin());
   next.ancestors.push_back(generation_.id);
   generation_ = std::move(next);
   is_durable_ = false;
 }
 
-std::vector<NodeId> excluded_nodes(const std::vector<broker::NodeDefinition>& peers, const ClusterView& view) {
+std::vector<NodeId> excluded_nodes(const std::vector<broker::NodeDefinition>& peers) {
   std::vector<NodeId> nodes;
-  for (const broker::NodeDefinition& peer : peers) {
-    const bool follows = view.handling.every_partition_runs() && !view.detector.is_unreachable(peer.id) &&
-                         !view.tracker.partitioned(peer.id);
-    if (peer.running && !follows) nodes.push_back(peer.id);
-  }
+  for (const broker::NodeDefinition& peer : peers)
+    if (peer.running) nodes.push_back(peer.id);
   return nodes;
 }
 
 // ---- generations of other nodes ----
 
 // The receiver may drop its own log, so this generation must already be durable here.
-void ForcedRecovery::send_generation(NodeId to, const ClusterView& view, StepEffects& effects) const {
-  if (view.handling.keeps_partitions_separate()) return;  // PartitionStatus is sent instead
+void ForcedRecovery::send_generation(NodeId to, StepEffects& effects) const {
   if (is_durable_) effects.send(to, GenerationNotice{generation_});
 }
 
-void ForcedRecovery::step(const OtherGenerationSeen& input, const ClusterView& view, Instant, StepEffects& effects) {
-  send_generation(input.from, view, effects);
+void ForcedRecovery::step(const OtherGenerationSeen& input, const ClusterView&, Instant, StepEffects& effects) {
+  send_generation(input.from, effects);
 }
 
 void ForcedRecovery::step(const AnnounceGeneration& input, const ClusterView& view, Instant, StepEffects& effects) {
   if (!view.is_leader() || (view.self() == nullptr && !view.is_only_member()) || mutant("hide_generation")) return;
   for (const broker::NodeDefinition& peer : input.peers)
-    if (view.raft.configuration.find(peer.id) == nullptr) send_generation(peer.id, view, effects);
+    if (view.raft.configuration.find(peer.id) == nullptr) send_generation(peer.id, effects);
 }
 
 void ForcedRecovery::step(const Received<GenerationNotice>& notice, const ClusterView& view, Instant,
                           StepEffects& effects) {
   const LogGeneration& other = notice.message.generation;
-  if (other.id == generation_.id || is_pending_ || view.handling.keeps_partitions_separate()) return;
-  if (descends_from(generation_, other)) return send_generation(notice.from, view, effects);
+  if (other.id == generation_.id || is_pending_) return;
+  if (descends_from(generation_, other)) return send_generation(notice.from, effects);
   if (!descends_from(other, generation_)) {
     const bool yields = takes_precedence(other, generation_);
     const std::string name = view.name_of(notice.from);
@@ -119,7 +138,7 @@ void ForcedRecovery::step(const Received<GenerationNotice>& notice, const Cluste
         {fmt::format("partition: node {} forced a recovery too; {} discards its generation", name,
                      yields ? "this node" : "that node"),
          LogLevel::warning});
-    if (!yields) return send_generation(notice.from, view, effects);
+    if (!yields) return send_generation(notice.from, effects);
     // The partition has already ended: publish both events now.
     for (const bool began : {true, false}) effects.output.node_events.emplace_back(PartitionChange{name, began});
   }
@@ -132,13 +151,6 @@ void ForcedRecovery::step(const FollowGeneration& input, const ClusterView&, Ins
        LogLevel::warning, LogCategory::raft});
   generation_ = input.generation;
   is_durable_ = true;
-}
-
-// A node that drops a log of which it is a member needs a new member id, although its process is the same.
-std::uint64_t ForcedRecovery::next_incarnation(const ClusterView& view) {
-  const std::uint64_t incarnation = view.identity.incarnation;
-  if (!view.handling.keeps_partitions_separate()) return incarnation;
-  return Rng(incarnation + 2 * ++dropped_logs_).next() | 1;
 }
 
 }  // namespace warren::cluster

@@ -11,7 +11,12 @@
 
 namespace warren::cluster {
 
-// An operator or partition handling decides that this node must continue alone.
+// Whether nodes with the other generation follow this one. All nodes must give the same answer, or they would keep
+// dropping each other's log. A generation takes precedence over its ancestors. Otherwise the one that operators have
+// chosen more often wins, because only there can queues with members have confirmed messages; then the names decide.
+bool takes_precedence(const LogGeneration& one, const LogGeneration& other);
+
+// This node must continue alone: an operator says so, or it has lost its only peer.
 struct BeginRecovery {
   bool is_by_operator = false;
 };
@@ -46,21 +51,18 @@ class ForcedRecovery {
   bool is_pending() const { return is_pending_; }
   bool is_by_operator() const { return is_by_operator_; }
   const LogGeneration& generation() const { return generation_; }
-  // For a member id that the dropped log does not have.
-  std::uint64_t next_incarnation(const ClusterView& view);
 
  private:
-  void send_generation(NodeId to, const ClusterView& view, StepEffects& effects) const;
+  void send_generation(NodeId to, StepEffects& effects) const;
 
   LogGeneration generation_;
   bool is_durable_ = true;  // on this disk; peers may follow only a durable generation
   bool is_pending_ = false;
   bool is_by_operator_ = false;      // of the last recovery
   Instant isolated_since_ = kNever;  // since when the other node of a cluster of two is unreachable
-  std::uint64_t dropped_logs_ = 0;
 };
 
-// Nodes that the catalog lists as running and that will not follow this node's new generation.
-std::vector<NodeId> excluded_nodes(const std::vector<broker::NodeDefinition>& peers, const ClusterView& view);
+// Nodes that the catalog lists as running. They are no part of this node's new generation until they follow it.
+std::vector<NodeId> excluded_nodes(const std::vector<broker::NodeDefinition>& peers);
 
 }  // namespace warren::cluster

@@ -21,20 +21,12 @@ std::vector<PartialPartition> find_partial_partitions(NodeId self, const std::ve
     if (target.is_reachable) continue;
     PartialPartition partial{target.id, {}};
     for (const MemberView& third : members)
-      if (third.id != self && third.is_reachable && !third.is_partitioned &&
+      if (third.id != self && third.is_reachable &&
           detector.reachability(third.id, target.id) == Reachability::reachable)
         partial.bridges.push_back(third.id);
     if (!partial.bridges.empty()) partials.push_back(std::move(partial));
   }
   return partials;
-}
-
-bool must_isolate(NodeId self, const PartialPartition& partial, const std::vector<MemberView>& members) {
-  const auto is_disc = [&](NodeId node) {
-    const auto found = std::ranges::find(members, node, &MemberView::id);
-    return found != members.end() && found->kind == broker::NodeKind::disc;
-  };
-  return is_disc(self) && (!is_disc(partial.node) || partial.node < self);
 }
 
 }  // namespace warren::cluster

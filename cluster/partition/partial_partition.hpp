@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/catalog/definitions.hpp"
 #include "cluster/failure_detector.hpp"
 
 namespace warren::cluster {
@@ -14,9 +14,7 @@ namespace warren::cluster {
 struct MemberView {
   NodeId id;
   std::string name;
-  broker::NodeKind kind = broker::NodeKind::disc;
-  bool is_reachable = true;     // this node reaches it; always true for this node
-  bool is_partitioned = false;  // has another generation, so its reports do not count
+  bool is_reachable = true;  // this node reaches it; always true for this node
 };
 
 struct PartialPartition {
@@ -32,16 +30,10 @@ Instant partial_for_ms(const DetectorSettings& settings);
 struct PartitionSurvey {
   std::vector<MemberView> members;  // this node first
   std::vector<PartialPartition> partials;
-  bool compares_generations = false;  // partitions may have separate generations
 };
 
 // In the order of the members. A node that no other node reaches is down and not included.
 std::vector<PartialPartition> find_partial_partitions(NodeId self, const std::vector<MemberView>& members,
                                                       const FailureDetector& detector);
-
-// Whether this node, and not `gap.node`, must leave the nodes that reach both, to turn the partial partition into a
-// full one. A disc node must leave, because a partition without one cannot force a recovery; of two disc nodes, the
-// one with the higher id leaves.
-bool must_isolate(NodeId self, const PartialPartition& partial, const std::vector<MemberView>& members);
 
 }  // namespace warren::cluster

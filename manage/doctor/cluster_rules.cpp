@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/catalog/assignment/members.hpp"
 #include "manage/doctor/cluster_report.hpp"
 #include "manage/doctor/rules.hpp"
 
@@ -63,27 +62,6 @@ class ClusterRules {
                 fmt::format("Node {} gets no heartbeats from node {}, which runs.", one.name, other.name),
                 {{fmt::format("Repair the network between their cluster ports {} and {}. They reconnect by themselves.",
                               definition(one).cluster_port, definition(other).cluster_port)}}};
-          });
-        else if (one.name == cluster_.node && reaches(one, other) &&
-                 std::ranges::count(one.cannot_see, other.name) != 0)
-          problems_.add("partitioned", Severity::critical, [&] {
-            // No disc node follows a side on which the queues with members have missed changes.
-            const bool must_yield = are_members_suspended(catalog_) && catalog_.counters().members_version != 0;
-            const std::string& loser = must_yield ? one.name : other.name;
-            return Problem{
-                fmt::format("Node {} has continued separately from node {} since a network partition.", other.name,
-                            one.name),
-                {{must_yield
-                      ? "Restart the nodes of this side: without a majority its quorum queues and streams are "
-                        "suspended."
-                      : fmt::format(
-                            "To keep the state of {}, restart the other side. To keep that side, run doctor there.",
-                            one.name),
-                  {"systemctl restart warren"},
-                  fmt::format("the definitions and messages that only {} has accepted since the partition, and its "
-                              "transient messages",
-                              loser),
-                  loser}}};
           });
       }
   }

@@ -7,7 +7,7 @@
 namespace warren::manage {
 namespace {
 
-// Running nodes that the running node cannot reach, or that are in another partition.
+// Running nodes that the running node cannot reach.
 std::vector<std::string> unseen_by(const cluster::MembershipView& view, const broker::NodeDefinition& node) {
   std::vector<std::string> names;
   view.catalog().for_each_node([&](const broker::NodeDefinition& other) {
@@ -17,10 +17,6 @@ std::vector<std::string> unseen_by(const cluster::MembershipView& view, const br
                                                           cluster::Reachability::unreachable;
     if (unseen) names.push_back(other.name);
   });
-  for (const NodeId unreached : view.controller().partitioned_from(node.id))
-    if (const broker::NodeDefinition* other = view.catalog().node(unreached);
-        other != nullptr && std::ranges::find(names, other->name) == names.end())
-      names.push_back(other->name);
   return names;
 }
 

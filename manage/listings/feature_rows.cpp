@@ -13,6 +13,7 @@ struct FeatureFlag {
   std::string_view description;
 };
 
+// The flags that concern only RabbitMQ's stream protocol are missing.
 constexpr FeatureFlag kFlags[] = {
     {"classic_mirrored_queue_version", "the version of mirrored queues can be set"},
     {"classic_queue_type_delivery_support", "all queues deliver in the same way"},
@@ -26,19 +27,15 @@ constexpr FeatureFlag kFlags[] = {
     {"maintenance_mode_status", "nodes can be put into maintenance mode"},
     {"message_containers", "messages keep the format of their protocol"},
     {"message_containers_deaths_v2", "the deaths of a message are kept in their order"},
-    {"tracking_records_in_ets", "connections are not stored with the definitions"},
-    {"user_limits", "users can have limits"},
-    {"virtual_host_metadata", "virtual hosts can have a description and tags"},
-};
-
-// These are enabled with kQuorumQueues. The flags that concern only RabbitMQ's stream protocol are missing.
-constexpr FeatureFlag kQueueTypeFlags[] = {
     {"quorum_queue", "queues can have the type quorum"},
     {"quorum_queue_non_voters", "a new member of a quorum queue counts only when it is in sync"},
     {"restart_streams", "restart_stream gives a stream another owner"},
     {"stream_filtering", "consumers of streams can have filters"},
     {"stream_queue", "queues can have the type stream"},
     {"stream_update_config_command", "a policy changes the retention of a running stream"},
+    {"tracking_records_in_ets", "connections are not stored with the definitions"},
+    {"user_limits", "users can have limits"},
+    {"virtual_host_metadata", "virtual hosts can have a description and tags"},
 };
 
 // ---- deprecated features ----
@@ -113,18 +110,12 @@ JsonList feature_flag_rows(const std::vector<std::string>& columns, const broker
                              columns));
   };
   for (const FeatureFlag& flag : kFlags) add(flag, true, "required", "rabbit");
-  for (const FeatureFlag& flag : kQueueTypeFlags)
-    add(flag, !check_supported(kQuorumQueues, catalog), "required", "rabbit");
   for (const Feature& feature : kFeatures) add(feature, !check_supported(feature, catalog), "stable", "warren");
   return rows;
 }
 
-bool is_queue_type_flag(std::string_view name) {
-  return std::ranges::find(kQueueTypeFlags, name, &FeatureFlag::name) != std::end(kQueueTypeFlags);
-}
-
 bool is_feature_flag(std::string_view name) {
-  return is_queue_type_flag(name) || std::ranges::find(kFlags, name, &FeatureFlag::name) != std::end(kFlags) ||
+  return std::ranges::find(kFlags, name, &FeatureFlag::name) != std::end(kFlags) ||
          std::ranges::find(kFeatures, name, &Feature::name) != std::end(kFeatures);
 }
 

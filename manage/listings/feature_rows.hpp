@@ -17,8 +17,6 @@ std::optional<AdminError> check_supported(const Feature& feature, const broker::
 // RabbitMQ's flags whose features Warren has, and those of base/features.
 JsonList feature_flag_rows(const std::vector<std::string>& columns, const broker::Catalog& catalog);
 bool is_feature_flag(std::string_view name);
-// Whether it is a flag of RabbitMQ that needs kQuorumQueues. Its other flags are always enabled.
-bool is_queue_type_flag(std::string_view name);
 
 // `used_only`: without those that this cluster does not use, as far as its definitions show.
 JsonList deprecated_feature_rows(const broker::Catalog& catalog, bool used_only,

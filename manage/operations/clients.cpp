@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "base/features.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/list_columns.hpp"
@@ -40,8 +39,6 @@ RequestStep list_unacked(const JsonMap& arguments, const AdminContext& context) 
   if (queue == nullptr)
     return refuse(fmt::format("there is no queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments)),
                   kUnavailable, "not_found");
-  if (context.catalog.feature_level() < kShovels.level)
-    return refuse("unacked messages can be listed when all nodes have this version", kUnavailable, "not_supported");
   ShardQuery query{QueryKind::unacked, vhost_in(arguments), columns_in(arguments)};
   query.queue = queue->ref.id;
   if (!has_tag(context, RequiredTag::monitoring)) query.user = context.user;

@@ -18,7 +18,7 @@ RequestStep list_feature_flags(const JsonMap& arguments, const AdminContext& con
 RequestStep enable_feature_flag(const JsonMap& arguments, const AdminContext& context) {
   const std::string_view name = text_of(arguments, "name");
   for (const Feature& feature : kFeatures)
-    if (name == "all" || name == feature.name || (feature.name == kQuorumQueues.name && is_queue_type_flag(name)))
+    if (name == "all" || name == feature.name)
       if (auto error = check_supported(feature, context.catalog)) return AdminResult(*std::move(error));
   if (name == "all" || is_feature_flag(name)) return AdminResult(JsonValue());
   return AdminResult(AdminError{

@@ -32,7 +32,6 @@ RequestStep list_links(const JsonMap& arguments, const AdminContext& context) {
                                   .vhost = text_in(arguments, "vhost"),
                                   .columns = std::move(columns),
                                   .user = std::string(context.node)},
-                        .local_only = context.catalog.feature_level() < kShovels.level,
                         .next_step = merged_links,
                         .arguments = arguments};
 }

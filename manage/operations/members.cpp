@@ -7,7 +7,6 @@
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/columns.hpp"
-#include "manage/listings/feature_rows.hpp"
 #include "manage/members/member_changes.hpp"
 #include "manage/members/member_state.hpp"
 #include "manage/operations/table.hpp"
@@ -57,7 +56,6 @@ RequestStep convert_queue(const JsonMap& arguments, const AdminContext& context)
   const std::string_view type = text_of(arguments, "type");
   if (type != "classic" && type != "quorum")
     return refuse("the type must be classic or quorum", kUsage, "bad_argument");
-  if (auto error = check_supported(kQuorumQueues, context.catalog)) return AdminResult(*std::move(error));
   const QueueDefinition* queue = queue_in(arguments, context);
   if (queue == nullptr)
     return refuse(fmt::format("no queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments)),

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "base/features.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
 
@@ -146,7 +145,6 @@ void RegistryImport::check_kind(ObjectReader& object, const registry::Name& name
 void RegistryImport::add(ObjectReader& object, registry::Call call, std::uint64_t bytes, std::uint64_t former_bytes) {
   calls_.push_back(std::move(call));
   if (target_ == nullptr) return;
-  if (const broker::CheckError error = broker::check_feature(catalog_, kRegistry)) object.fail(error->text);
   added_bytes_ += bytes;
   freed_bytes_ += former_bytes;
   const auto check_limit = [&](std::string_view setting, bool grows, std::uint64_t total, std::uint64_t limit) {

@@ -34,15 +34,13 @@ enum class QueryKind : std::uint8_t {
   vhost_counts,
   exchange_counts,
   history_reset,
-  // Since feature level 1.
   browsing,    // one row with the messages of `queue` that `messages` selects
   job_start,   // of a job on these messages; its row, or one with kQueryError
   job_cancel,  // the row of the job of `queue`
   jobs,        // a row for each queue's last job
   problems,    // see manage/doctor/problem.hpp
   timeline,    // a row for each recent event of the cluster
-  // Since feature level 7.
-  unacked,  // the oldest deliveries of `queue` that wait for an ack
+  unacked,     // the oldest deliveries of `queue` that wait for an ack
   // One part of each node answers these, not its shards.
   shovels,  // see manage/links/link_rows.hpp
   federation_links,

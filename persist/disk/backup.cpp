@@ -21,7 +21,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kManifestHead = "warren-backup 1";
+// The number is the format of the data directory (server/membership/identity_file), except in format 2, which wrote 1.
+constexpr std::string_view kManifestHead = "warren-backup 3";
+constexpr std::string_view kHeadOfAnyFormat = "warren-backup ";
 constexpr std::size_t kCopyBytes = 1 << 20;
 // Unsynced copies would delay the syncs of the WAL.
 constexpr std::uint64_t kSyncEveryBytes = 8 * kCopyBytes;
@@ -106,7 +108,14 @@ IoResult read_backup(const fs::path& folder, const fs::path& to) {
   std::ifstream manifest(folder / "manifest");
   std::string name;
   if (!manifest) return damaged(path_error("open", "its manifest").message);
-  if (!std::getline(manifest, name) || name != kManifestHead) return damaged("its manifest has an unknown format");
+  if (!std::getline(manifest, name) || !name.starts_with(kHeadOfAnyFormat))
+    return damaged("its manifest has an unknown format");
+  if (name != kManifestHead)
+    return IoError{IoErrorKind::foreign,
+                   fmt::format("{} is a backup of another version of Warren: restore it with that version, run "
+                               "'warrenctl export_definitions' and consume the messages that you need; then run "
+                               "'warrenctl import_definitions' with this version",
+                               folder.string())};
   std::uint32_t lines_crc = 0;
   for (FileSum wanted; manifest >> name && name != "end" && manifest >> wanted.bytes >> wanted.crc;) {
     if (name.starts_with('/') || name.find("..") != name.npos)
@@ -184,7 +193,7 @@ void BackupWriter::discard() {
 bool is_backup(const std::string& folder) {
   std::ifstream manifest(fs::path(folder) / "manifest");
   std::string head;
-  return std::getline(manifest, head) && head == kManifestHead;
+  return std::getline(manifest, head) && head.starts_with(kHeadOfAnyFormat);
 }
 
 IoResult check_backup(const std::string& folder) { return read_backup(folder, {}); }

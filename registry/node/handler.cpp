@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/features.hpp"
 #include "broker/catalog/checks.hpp"
 #include "registry/node/queries.hpp"
 #include "registry/node/registry.hpp"
@@ -72,8 +71,6 @@ MaybeError Registry::Handler::check_write(Subject subject, const Name& name) {
 }
 
 Registry::Handler::Reply Registry::Handler::propose(const Command& command, Answer answer) {
-  if (const broker::CheckError error = broker::check_feature(view_.catalog, kRegistry))
-    return Error{Status::unavailable, error->text};
   Outbox& outbox = is_definition(command) ? registry_.definitions_ : registry_.ephemeral_;
   if (outbox.add(command, Outbox::Requester{request_.client, request_.id, std::move(answer)})) return std::nullopt;
   return Error{Status::unavailable, "too many changes of the registry are pending; try again later"};

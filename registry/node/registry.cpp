@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/features.hpp"
 #include "base/records.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
@@ -156,7 +155,7 @@ void Registry::check(const View& view) {
 }
 
 void Registry::propose_renewal(const View& view) {
-  if (!view.is_serving || !view.leader || broker::check_feature(view.catalog, kRegistry)) return;
+  if (!view.is_serving || !view.leader) return;
   wants_renewal_ = false;
   renewal_batch_ = ++last_batch_;
   const Batch batch{renewal_batch_, std::max(view.wall_ms(), renew_after_ms_), settings_.limits, {}, true};

@@ -18,8 +18,9 @@
 namespace warren::server {
 namespace {
 
-// The format covers the whole data directory. In format 1 the index of the store was a log; since 2 it is in LMDB.
-constexpr int kFormat = 2;
+// The format covers the whole data directory. Formats 1 and 2 were written by builds that were never released. The head
+// of a backup's manifest (persist/disk/backup) changes with it.
+constexpr int kFormat = 3;
 constexpr std::size_t kBytesMax = 256 << 10;
 constexpr const char* kCopySuffix = ".spare";
 

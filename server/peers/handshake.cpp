@@ -42,7 +42,9 @@ Handshake::Step Handshake::on_preamble(std::string_view preamble) {
   if (version == 0) return failed_step("this port is only for nodes of a Warren cluster");
   if (version == cluster::kLinkVersion) return {};
   return failed_step(
-      fmt::format("cluster protocol versions differ: this node has {}, the peer {}", cluster::kLinkVersion, version));
+      fmt::format("cluster protocol versions differ: this node has {}, the peer {}; such versions cannot "
+                  "be in one cluster (docs/upgrading.md)",
+                  cluster::kLinkVersion, version));
 }
 
 Handshake::Step Handshake::on_frame(LinkFrame kind, std::string_view payload) {

@@ -49,7 +49,8 @@ struct ClusterSettings {
   std::int64_t publish_timeout_ms = 10'000;
   std::int64_t ended_after_s = 60;
   cluster::PartitionHandling partition;
-  TlsFiles tls;  // between nodes
+  std::string partition_alias;  // the name of another mode of RabbitMQ that was read as `auto`; empty: none
+  TlsFiles tls;                 // between nodes
 };
 
 // By its name in rabbitmq.conf.

@@ -76,6 +76,10 @@ void report_unused(Settings& settings) {
   report_unused_tls(settings.prometheus, "prometheus.ssl", "prometheus.ssl.port", settings.notices);
   report_unused_tls(settings.registry_listeners.http, "registry.ssl", "registry.ssl.port", settings.notices);
   const cluster::PartitionHandling& partition = settings.cluster.partition;
+  if (!settings.cluster.partition_alias.empty())
+    settings.notices.push_back("cluster_partition_handling = " + settings.cluster.partition_alias +
+                               " means auto: a minority of three or more nodes does not continue as a cluster of its "
+                               "own, and rejoins by itself");
   if (!partition.preferred.empty() && partition.mode != cluster::PartitionMode::pause_if_all_down)
     settings.notices.emplace_back(
         "cluster_partition_handling.pause_if_all_down.* has no effect: cluster_partition_handling has another mode");

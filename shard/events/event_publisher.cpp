@@ -289,7 +289,6 @@ Events describe(const broker::NodeWentDown& change, const Names& names) {
 }
 
 // `node.down` will follow.
-Events describe(const broker::GenerationJoined&, const Names&) { return {}; }
 Events describe(const broker::NodeLeaving&, const Names&) { return {}; }
 // `node.down` was already published.
 Events describe(const broker::NodeEnded&, const Names&) { return {}; }

@@ -136,9 +136,8 @@ class QueueHost {
 
   // Makes this shard host the queue, a mirror of it or neither, as the definition says. end_batch must follow. While
   // this node is marked as down nothing is dropped, because it may be needed when the node is back. Then this must be
-  // called again. With `keeps_copy` a queue that is not assigned to this node stays as a mirror too, or becomes one.
-  void reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects,
-                 bool keeps_copy = false);
+  // called again.
+  void reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects);
   // Transfers every queue to an in-sync mirror, if one can take it over. Returns whether a transfer is in progress.
   bool transfer_all(const Now& now, HostEffects effects);
   // Transfers one queue to that mirror. A queue that has just come from another node stays for two seconds first: what

@@ -31,11 +31,8 @@ bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
 }
 
 // The contents of a new mirror. One that is in sync from the declaration on knows that there were no publishes.
-broker::QueueContents first_contents(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
-                                     NodeId self) {
-  if (queue.mirrors_version != 1 || !contains(queue.in_sync, self) ||
-      catalog.feature_level() < kNumberedPublishes.level)
-    return {};
+broker::QueueContents first_contents(const broker::QueueDefinition& queue, NodeId self) {
+  if (queue.mirrors_version != 1 || !contains(queue.in_sync, self)) return {};
   broker::QueueContents contents{std::make_unique<broker::QueueStorage>()};
   contents.storage->senders(queue.ref.epoch);
   return contents;
@@ -55,26 +52,24 @@ NodeId member_with_chunks(const broker::QueueDefinition& queue, const std::vecto
 
 }  // namespace
 
-void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects,
-                          bool keeps_copy) {
+void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects) {
   const QueueId id = definition.ref.id;
   const bool is_mirror = contains(definition.mirrors, self);
   LocalQueue* hosted = find(id);
   if (hosted != nullptr && !sweep_.idle()) apply_peer_changes(*hosted, effects);
   mirror::Mirror* mirror = mirrors_.find(id);
   if (definition.owner != self) {
-    if (hosted != nullptr || (mirror == nullptr && (is_mirror || keeps_copy))) {
+    if (hosted != nullptr || (mirror == nullptr && is_mirror)) {
       const broker::PositionSet damaged = hosted == nullptr ? broker::PositionSet() : hosted->damaged_positions();
       broker::QueueContents contents =
-          hosted == nullptr ? first_contents(catalog_, definition, self) : take_contents(*hosted, definition, effects);
+          hosted == nullptr ? first_contents(definition, self) : take_contents(*hosted, definition, effects);
       mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
                    std::move(contents));
       if (!damaged.empty()) mirrors_.discard(id, damaged, now, effects.of_mirrors());
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
       mirror->set_epoch(definition.ref);
     }
-    if (!is_mirror && !keeps_copy && !is_marked_down(catalog_, self))
-      mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
+    if (!is_mirror && !is_marked_down(catalog_, self)) mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
     return;
   }
   const bool has_moved = mirror != nullptr;
@@ -137,7 +132,6 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
     replicator =
         std::make_unique<mirror::Replicator>(definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s);
   replicator->set_mirrors(definition, syncs_automatically(hosted.policy));
-  if (catalog_.feature_level() >= kNumberedPublishes.level) replicator->send_senders();
   hosted.queue->set_mirrored(true);
 }
 

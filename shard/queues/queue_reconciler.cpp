@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/queue/arguments.hpp"
 
 namespace warren::shard {
@@ -11,10 +10,6 @@ namespace {
 
 // The new log counts as complete after this time.
 constexpr Instant kNewLogTimeout_ms = 10'000;
-// Added to the time after which a silent node is unreachable. By then every shard knows that it is.
-constexpr Instant kKeepCopyFor_ms = 5000;
-constexpr Instant kCheckCopiesEach_ms = 1000;
-constexpr std::size_t kCopiesPerStepMax = 1000;
 
 // A mirror leaves the divergent messages to the owner, unless that node may not know that it is the owner: the log is
 // discarded on each node at another entry. Replication or a message in the last epoch shows that it knows.
@@ -41,8 +36,6 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
   for (broker::RecoveredQueue& queue : recovered) {
     const broker::QueueDefinition* definition = catalog_.queue(queue.meta.queue);
     const bool belongs_here = definition != nullptr && is_on_this_shard(*definition);
-    if (belongs_here && !queues_.has_any(queue.meta.queue) && keep_copy(queue.meta.queue, now.instant_ms))
-      queues_.reconcile(*definition, self, now, effects, true);
     if (queues_.has_any(queue.meta.queue)) {
       queues_.restore(std::move(queue), now);
     } else if (belongs_here) {
@@ -78,49 +71,11 @@ void QueueReconciler::reconcile(QueueId id, const Now& now, HostEffects effects)
   const NodeId self = settings_.identity.self;
   if (queues_.has_any(id)) wal_tracker_.mark_changed(id);
   if (queue->is_delayed() && settings_.storage.enabled) clocks_.add(id);
-  if (queue->owner == self || queue->mirrored_by(self)) {
-    kept_until_.erase(id);
+  if (queue->owner == self || queue->mirrored_by(self) || queues_.has_any(id))
     queues_.reconcile(*queue, self, now, effects);
-  } else if (queues_.has_any(id)) {
-    queues_.reconcile(*queue, self, now, effects, keep_copy(id, now.instant_ms));
-  }
-}
-
-bool QueueReconciler::keep_copy(QueueId id, Instant now) {
-  const cluster::ControllerSettings& settings = settings_.controller;
-  if (!settings.partition.every_partition_runs()) return false;
-  if (mutant("drop_copy_during_partition") || mutant("serve_as_former_process")) return false;
-  kept_until_.try_emplace(id, now + settings.detector.down_after_ms + kKeepCopyFor_ms);
-  kept_deadline_ms_ = std::min(kept_deadline_ms_, now + kCheckCopiesEach_ms);
-  return true;
-}
-
-void QueueReconciler::drop_kept_copies(const Now& now, HostEffects effects) {
-  bool may_drop = !change_;
-  // Only disc nodes force a recovery by themselves.
-  catalog_.for_each_node([&](const broker::NodeDefinition& node) {
-    const bool may_lead = node.kind == broker::NodeKind::disc && node.incarnation != 0;
-    may_drop &= !may_lead || catalog_.node_reachable(node.id);
-  });
-  std::size_t left = kCopiesPerStepMax;
-  for (auto kept = kept_until_.begin(); may_drop && left > 0 && kept != kept_until_.end();) {
-    const auto [id, until] = *kept++;
-    if (now.instant_ms < until) continue;
-    --left;
-    kept_until_.erase(id);
-    const broker::QueueDefinition* queue = catalog_.queue(id);
-    if (queue == nullptr) {
-      drop(id, effects);
-      continue;
-    }
-    wal_tracker_.mark_changed(id);
-    queues_.reconcile(*queue, settings_.identity.self, now, effects);
-  }
-  kept_deadline_ms_ = kept_until_.empty() ? kNever : now.instant_ms + (left == 0 ? 0 : kCheckCopiesEach_ms);
 }
 
 void QueueReconciler::drop(QueueId id, HostEffects effects) {
-  kept_until_.erase(id);
   if (queues_.has_any(id)) wal_tracker_.mark_changed(id);
   queues_.on_deleted(id, effects);
 }
@@ -161,8 +116,7 @@ void QueueReconciler::execute(const CompareGenerations& action, const Now& now, 
 
 void QueueReconciler::execute(const ReviewMissingQueue& action, const Now&, HostEffects effects) {
   const QueueId id = action.queue.queue.id;
-  // The manifest of a ram node does not have the name of a kept copy.
-  if (!queues_.has_any(id) || kept_until_.contains(id)) return;
+  if (!queues_.has_any(id)) return;
   // The snapshot may be older than the queue: a later entry may still declare it.
   if (change_ && catalog_.queue(id) == nullptr)
     change_->undeclared.push_back(action.queue);

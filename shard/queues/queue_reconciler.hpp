@@ -1,7 +1,6 @@
 // Makes the queues of a shard follow the catalog, also while the catalog changes to another generation.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <vector>
 
@@ -14,9 +13,8 @@
 
 namespace warren::shard {
 
-// Queues that a discarded generation had, and the new one has not, are kept until the new log is complete. If every
-// partition runs, a copy that is no longer assigned to this node is kept as long as another partition may exist, whose
-// catalog may still assign it (decision 53). Requires: the constructor's arguments outlive this.
+// Queues that a discarded generation had, and the new one has not, are kept until the new log is complete.
+// Requires: the constructor's arguments outlive this.
 class QueueReconciler {
  public:
   QueueReconciler(const ShardSettings& settings, const broker::Catalog& catalog, QueueHost& queues,
@@ -54,10 +52,6 @@ class QueueReconciler {
   Instant change_deadline() const { return change_ ? change_->deadline_ms : kNever; }
   // The new log is complete or will not be soon: drops the queues that it does not have.
   void end_generation_change(HostEffects effects);
-  // When drop_kept_copies() must be called next.
-  Instant kept_deadline() const { return kept_deadline_ms_; }
-  // Drops the copies that no other partition can need.
-  void drop_kept_copies(const Now& now, HostEffects effects);
   // Must not be stepped while the generation changes.
   DivergentReplay& replay() { return replay_; }
   const DivergentReplay& replay() const { return replay_; }
@@ -78,8 +72,6 @@ class QueueReconciler {
   std::vector<QueueId> defined_queues() const;
   // Makes this shard the owner or a mirror of the queue, or drops the queue, as the catalog says.
   void reconcile(QueueId id, const Now& now, HostEffects effects);
-  // Requires: the queue is not assigned to this node. Returns whether its copy here must be kept for now.
-  bool keep_copy(QueueId id, Instant now);
   HeldMessages& set_aside(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered, const Now& now);
   void drop(QueueId id, HostEffects effects);
 
@@ -88,8 +80,6 @@ class QueueReconciler {
   QueueHost& queues_;
   WalTracker& wal_tracker_;
   std::optional<GenerationChange> change_;
-  std::map<QueueId, Instant> kept_until_;  // copies that are not assigned to this node, and when they may be dropped
-  Instant kept_deadline_ms_ = kNever;
   DivergentReplay replay_;
   ClockRecorder clocks_;
 };

@@ -14,7 +14,7 @@ bool Resender::can_answer(const broker::QueueDefinition& queue) const {
 
 const broker::QueueDefinition* Resender::find_target(QueueId id) const {
   const broker::QueueDefinition* queue = catalog_.queue(id);
-  if (queue == nullptr || !broker::session::has_numbered_publishes(catalog_, *queue)) return nullptr;
+  if (queue == nullptr || !broker::session::has_numbered_publishes(*queue)) return nullptr;
   return can_answer(*queue) && (queue->owner != self_.node || stream_of_.contains(id)) ? queue : nullptr;
 }
 

@@ -41,17 +41,15 @@ struct Divergence {
   EpochSpan common = {};  // this log's epochs of the last common generation
   // How the generations that only the other log has began, the latest first.
   std::vector<broker::GenerationStart> other = {};
-  std::uint64_t shared_members_version = 0;
 };
 
 // Returns how the generations of `history` after the last one that `other` has too began, the latest first.
 std::vector<broker::GenerationStart> starts_since_common(const broker::GenerationHistory& history,
                                                          const broker::GenerationHistory& other) {
   std::vector<broker::GenerationStart> starts;
-  for (std::size_t age = 0; age < history.ids.size() && !other.contains(history.ids.rbegin()[age]); ++age)
-    // An older version recorded only the start of the log's own generation.
-    starts.push_back(age < history.starts.size() ? history.starts.rbegin()[age]
-                                                 : broker::GenerationStart{history.floor, history.queues});
+  const std::size_t recorded = std::min(history.ids.size(), history.starts.size());
+  for (std::size_t age = 0; age < recorded && !other.contains(history.ids.rbegin()[age]); ++age)
+    starts.push_back(history.starts.rbegin()[age]);
   return starts;
 }
 
@@ -59,11 +57,9 @@ Divergence compare_generations(const broker::CatalogCounters& former, Epoch last
                                const broker::GenerationHistory& next) {
   Divergence found{{}, former.queue};
   std::uint64_t offset = former.epoch_offset;
-  found.shared_members_version = former.members_version;
   for (const broker::GenerationStart& start : starts_since_common(former.generations, next)) {
     found.epochs.push_back({start.epoch, last, offset});
     found.last_shared_queue = start.queue;
-    found.shared_members_version = start.members_version;
     last = start.epoch;
     offset = start.epoch_offset;
   }
@@ -71,7 +67,6 @@ Divergence compare_generations(const broker::CatalogCounters& former, Epoch last
   found.other = starts_since_common(next, former.generations);
   if (found.other.empty()) return found;
   found.last_shared_queue = std::min(found.last_shared_queue, found.other.back().queue);
-  found.shared_members_version = std::min(found.shared_members_version, found.other.back().members_version);
   return found;
 }
 
@@ -82,7 +77,7 @@ std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::Q
   if (found.other.empty()) return epochs;
   // The other log has the entries of the common generation only up to its own forced recovery.
   const broker::GenerationStart& start = found.other.back();
-  const bool is_recorded = there != nullptr && start.revision;
+  const bool is_recorded = there != nullptr;
   const bool was_mirrored = is_recorded && there->history->fork_epochs.size() >= found.other.size();
   Epoch fork = is_recorded ? broker::kFirstEpoch : start.epoch;
   if (was_mirrored) fork = there->history->fork_epochs[there->history->fork_epochs.size() - found.other.size()];
@@ -139,8 +134,6 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
       DivergentQueue queue{vhost.name, definition, last,
                            divergent_epochs(found, definition, winner.queue(definition.ref.id)),
                            definition.ref.id > found.last_shared_queue};
-      // The winner knows the members that have confirmed in this log, so they keep their messages.
-      if (definition.has_members() && !queue.is_new && counters.members_version <= found.shared_members_version) return;
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
       if (!queue.is_new && queue.epochs.empty()) return;

@@ -84,30 +84,14 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
   reader.queue(to);
   switch (tag) {
     case WireTag::enqueue: return read_as<broker::Enqueue>(reader, to, items);
-    case WireTag::enqueue_redelivered:
-      if (!read_as<broker::Enqueue>(reader, to, items)) return false;
-      std::get<broker::Enqueue>(items.back().command).redelivered = true;
-      return true;
-    case WireTag::enqueue_migrated:
-      items.push_back({to, broker::Enqueue{.message = {}, .publisher = {}, .channel = {}, .is_migrated = true}});
-      message_fields(std::get<broker::Enqueue>(items.back().command), reader);
-      return reader.ok();
     case WireTag::consume: return read_as<broker::Consume>(reader, to, items);
     case WireTag::cancel: return read_as<broker::Cancel>(reader, to, items);
     case WireTag::get: return read_as<broker::Get>(reader, to, items);
     case WireTag::ack: return read_as<broker::Ack>(reader, to, items);
-    case WireTag::ack_with_cause:
-      if (!read_as<broker::Ack>(reader, to, items)) return false;
-      reader.choice(std::get<broker::Ack>(items.back().command).cause, broker::RequeueCause::channel_end);
-      return reader.ok();
     case WireTag::reclaim: return read_as<broker::Reclaim>(reader, to, items);
     case WireTag::window_update: return read_as<broker::WindowUpdate>(reader, to, items);
     case WireTag::pause: return read_as<broker::Pause>(reader, to, items);
     case WireTag::inspect: return read_as<broker::Inspect>(reader, to, items);
-    case WireTag::inspect_demand:
-      if (!read_as<broker::Inspect>(reader, to, items)) return false;
-      std::get<broker::Inspect>(items.back().command).counts_demand = true;
-      return true;
     case WireTag::purge: return read_as<broker::Purge>(reader, to, items);
     case WireTag::delete_queue: return read_as<broker::Delete>(reader, to, items);
     case WireTag::claim: return read_as<broker::Claim>(reader, to, items);
@@ -126,10 +110,6 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedEvent>& items) 
     case WireTag::publish_confirmed: return read_as<broker::PublishConfirmed>(reader, to, items);
     case WireTag::publish_rejected: return read_as<broker::PublishRejected>(reader, to, items);
     case WireTag::consume_ok: return read_as<broker::ConsumeOk>(reader, to, items);
-    case WireTag::consume_ok_at_offset:
-      if (!read_as<broker::ConsumeOk>(reader, to, items)) return false;
-      reader.number(std::get<broker::ConsumeOk>(items.back().event).offset.emplace());
-      return reader.ok();
     case WireTag::consume_refused: return read_as<broker::ConsumeRefused>(reader, to, items);
     case WireTag::cancel_ok: return read_as<broker::CancelOk>(reader, to, items);
     case WireTag::get_reply: return read_as<broker::GetReply>(reader, to, items);

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -50,6 +51,11 @@ class BatchReader {
     const std::uint8_t byte = reader_.octet();
     value = byte != 0;
     if (byte > 1) reader_.mark_invalid();
+  }
+  void number_or_none(std::optional<std::uint64_t>& value) {
+    bool has_value = false;
+    flag(has_value);
+    if (has_value) number(value.emplace());
   }
   void flag_and_counter(bool& value, broker::CounterKind& kind, std::uint64_t& counter) {
     const std::uint8_t byte = reader_.octet();

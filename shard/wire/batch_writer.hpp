@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -49,7 +50,11 @@ class BatchWriter {
     at_ = broker::put_varint(at_, number < 0 ? ~shifted : shifted);
   }
   void flag(bool value) { *at_++ = value ? 1 : 0; }
-  // Without a counter this is a flag, which is all that nodes without quorum queues and streams can read.
+  void number_or_none(const std::optional<std::uint64_t>& value) {
+    flag(value.has_value());
+    if (value) number(*value);
+  }
+  // Most deliveries have no counter, and then need one byte.
   void flag_and_counter(bool value, broker::CounterKind kind, std::uint64_t counter) {
     *at_++ = static_cast<char>(static_cast<int>(kind) << 1 | (value ? 1 : 0));
     if (kind != broker::CounterKind::none) number(counter);

@@ -25,18 +25,13 @@ enum class WireTag : std::uint8_t {
   purge = 9,
   delete_queue = 10,
   abort_delete = 11,
-  enqueue_redelivered = 12,  // an enqueue of a message that a client may have seen
   claim = 13,
   routes_flushed = 14,
-  ack_with_cause = 15,
   reclaim = 16,
-  enqueue_migrated = 17,
-  inspect_demand = 18,
   delivery = 32,
   publish_confirmed = 33,
   publish_rejected = 34,
   consume_ok = 35,
-  consume_ok_at_offset = 48,
   consume_refused = 36,
   cancel_ok = 37,
   get_reply = 38,
@@ -65,16 +60,14 @@ concept Of = std::same_as<std::remove_const_t<Self>, Kind>;
 
 // ---- commands ----
 
-constexpr WireTag tag_of(const broker::Enqueue& item) {
-  if (item.is_migrated) return WireTag::enqueue_migrated;
-  return item.redelivered ? WireTag::enqueue_redelivered : WireTag::enqueue;
-}
+constexpr WireTag tag_of(const broker::Enqueue&) { return WireTag::enqueue; }
 void message_fields(Of<broker::Enqueue> auto& item, auto& visit) {
   visit.message(item.message);
   visit.session(item.publisher);
   visit.channel(item.channel);
   visit.number(item.sequence);
-  if (item.is_migrated) visit.flag(item.redelivered);
+  visit.flag(item.redelivered);
+  visit.flag(item.is_migrated);
   if (!item.is_numbered()) return;
   visit.flag(item.starts);
   visit.flag(item.is_awaited);
@@ -110,16 +103,14 @@ void message_fields(Of<broker::Get> auto& item, auto& visit) {
   visit.flag(item.no_ack);
 }
 
-constexpr WireTag tag_of(const broker::Ack& item) {
-  return item.cause == broker::RequeueCause::nack ? WireTag::ack : WireTag::ack_with_cause;
-}
+constexpr WireTag tag_of(const broker::Ack&) { return WireTag::ack; }
 void message_fields(Of<broker::Ack> auto& item, auto& visit) {
   visit.session(item.session);
   visit.channel(item.channel);
   visit.number(item.first);
   visit.number(item.last);
   visit.choice(item.outcome, broker::AckOutcome::undelivered);
-  if (tag_of(item) == WireTag::ack_with_cause) visit.choice(item.cause, broker::RequeueCause::channel_end);
+  visit.choice(item.cause, broker::RequeueCause::channel_end);
 }
 
 constexpr WireTag tag_of(const broker::Reclaim&) { return WireTag::reclaim; }
@@ -143,13 +134,12 @@ void message_fields(Of<broker::Pause> auto& item, auto& visit) {
   visit.number(item.after);
 }
 
-constexpr WireTag tag_of(const broker::Inspect& item) {
-  return item.counts_demand ? WireTag::inspect_demand : WireTag::inspect;
-}
+constexpr WireTag tag_of(const broker::Inspect&) { return WireTag::inspect; }
 void message_fields(Of<broker::Inspect> auto& item, auto& visit) {
   visit.session(item.session);
   visit.channel(item.channel);
   visit.flag(item.declared);
+  visit.flag(item.counts_demand);
 }
 
 constexpr WireTag tag_of(const broker::Purge&) { return WireTag::purge; }
@@ -212,15 +202,13 @@ void message_fields(Of<broker::PublishRejected> auto& item, auto& visit) {
   visit.number(item.last);
 }
 
-constexpr WireTag tag_of(const broker::ConsumeOk& item) {
-  return item.offset ? WireTag::consume_ok_at_offset : WireTag::consume_ok;
-}
+constexpr WireTag tag_of(const broker::ConsumeOk&) { return WireTag::consume_ok; }
 void message_fields(Of<broker::ConsumeOk> auto& item, auto& visit) {
   visit.queue(item.queue);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
   visit.number(item.slot.value);
-  if (item.offset) visit.number(*item.offset);
+  visit.number_or_none(item.offset);
 }
 
 constexpr WireTag tag_of(const broker::ConsumeRefused&) { return WireTag::consume_refused; }

@@ -105,7 +105,7 @@ def remaining():
         Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", ("install",), 3600),
-        Step("build-baseline", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
+        Step("build-next-version", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
         # Not in CI: a bug that a new seed finds is older than the commit, and must be no reason to keep that back.
         seeds("fresh-seeds", "release", "build-simulators", share=4, first=first_fresh_seed()),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
@@ -117,5 +117,5 @@ def remaining():
         live("differential", "CLUSTER_PATIENCE=5 tests/differential/run.py", "install-rabbitmq"),
         live("shovels-reference", "CLUSTER_PATIENCE=5 tests/scenarios/shovels/reference/run.py", "install-rabbitmq"),
         live("package", "tests/package/run.sh", "build-package"),
-        live("upgrade", "CLUSTER_PATIENCE=5 tests/scenarios/care/upgrade/run.sh", "build-baseline"),
+        live("upgrade", "CLUSTER_PATIENCE=5 tests/scenarios/care/upgrade/run.sh", "build-next-version"),
     ]

@@ -25,12 +25,6 @@ MirrorSpec spec_for(const Catalog& catalog, const QueueRecord& queue) {
   return catalog.has_mirror_policy(queue) ? mirror_spec(catalog, catalog.policy_of(queue)) : MirrorSpec{};
 }
 
-// Whether a node that continues in a partition may not know that it has left the in-sync set of another node's queue.
-bool may_be_taken_over(const Catalog& catalog, const QueueDefinition& queue, NodeId node, NodeExit reason) {
-  return reason == NodeExit::partition && queue.owner != node && catalog.feature_level() >= kNumberedPublishes.level &&
-         queue.history->reduced_revision > queue.history->epoch_revision;
-}
-
 // Makes the oldest in-sync mirror the owner. Without one, `allow_unsynced` selects the oldest mirror.
 void elect_owner(QueueAssignment& assignment, bool allow_unsynced) {
   auto next_owner =
@@ -69,7 +63,7 @@ bool Catalog::has_mirror_policy(const QueueRecord& queue) const {
 }
 
 void Catalog::Assigner::assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const {
-  count_change(definition);
+  catalog_.counters_.has_had_members |= definition.has_members();
   if (definition.has_members()) return choose_members(catalog_, definition);
   definition.group = {};
   QueueAssignment assignment{definition.owner};
@@ -146,11 +140,6 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
                                     definition.syncing});
   definition.syncing &= definition.in_sync.size() < definition.mirrors.size();
   ++definition.mirrors_version;
-  count_change(definition);
-}
-
-void Catalog::Assigner::count_change(const QueueDefinition& queue) const {
-  if (queue.has_members() && !are_members_suspended(catalog_)) ++catalog_.counters_.members_version;
 }
 
 void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
@@ -159,13 +148,10 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   epoch = next_epoch(std::max(epoch, catalog_.counters_.epoch_floor), catalog_.counters_.epoch_offset);
   queue.definition.history.edit().epoch_revision = next_revision();
   ++queue.definition.mirrors_version;
-  count_change(queue.definition);
   changes_.push_back(OwnerChanged{queue.definition.ref.id, from, to});
 }
 
-Revision Catalog::Assigner::next_revision() const {
-  return catalog_.feature_level() >= kPartitionEpochs.level ? Revision(catalog_.revision().value + 1) : Revision();
-}
+Revision Catalog::Assigner::next_revision() const { return Revision(catalog_.revision().value + 1); }
 
 template <class Wanted>
 std::vector<QueueRecord*> Catalog::Assigner::queues(const Wanted& wanted) const {
@@ -176,20 +162,17 @@ std::vector<QueueRecord*> Catalog::Assigner::queues(const Wanted& wanted) const 
 void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
   const auto held = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
-    return (!definition.mirrors.empty() && (definition.owner == node || contains(definition.mirrors, node))) ||
-           may_be_taken_over(catalog_, definition, node, reason);
+    return !definition.mirrors.empty() && (definition.owner == node || contains(definition.mirrors, node));
   };
   for (QueueRecord* queue : queues(held)) remove_node(*queue, node, reason);
 }
 
 // A queue that stays with the node is left to remove_node(), so every part makes progress.
 bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
-  if (!catalog_.changes_in_parts()) return false;
   const auto loses_node = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
     if (definition.has_members()) return MemberCommands(catalog_, changes_).loses(definition, node);
-    if (definition.owner != node)
-      return contains(definition.mirrors, node) || may_be_taken_over(catalog_, definition, node, reason);
+    if (definition.owner != node) return contains(definition.mirrors, node);
     return !definition.in_sync.empty() || (!definition.mirrors.empty() && may_elect_unsynced(queue, reason));
   };
   std::vector<QueueRecord*> part = catalog_.topology_.oldest_queues(limits::kReassignedPerCommandMax + 1, loses_node);
@@ -215,10 +198,6 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
   const MirrorSpec spec = spec_for(catalog_, queue);
   if (spec.mode == MirrorSpec::Mode::exactly)
     assignment = preferred_assignment(catalog_, queue.definition, spec, assignment);
-  if (reason == NodeExit::partition && assignment.owner != node) {
-    queue.definition.history.edit().contested = queue.definition.ref.epoch;
-    if (assignment.owner == queue.definition.owner) bump_epoch(queue, assignment.owner);
-  }
   apply(queue, std::move(assignment));
 }
 
@@ -250,7 +229,7 @@ void Catalog::Assigner::bump_epochs(NodeId node) {
   }
 }
 
-void Catalog::Assigner::fork_epochs(Revision certain, bool is_by_operator) {
+void Catalog::Assigner::fork_epochs(bool is_by_operator) {
   const auto mirrored = [&](const QueueRecord& queue) {
     return queue.definition.mirrors_version != 0 || queue.definition.has_members() || catalog_.has_mirror_policy(queue);
   };
@@ -263,7 +242,7 @@ void Catalog::Assigner::fork_epochs(Revision certain, bool is_by_operator) {
       definition.history.edit().contested = definition.ref.epoch;
     std::vector<Epoch>& forks = definition.history.edit().fork_epochs;
     if (forks.size() == kGenerationsMax) forks.erase(forks.begin());
-    forks.push_back(definition.history->epoch_revision <= certain ? definition.ref.epoch : kFirstEpoch);
+    forks.push_back(definition.ref.epoch);
     bump_epoch(*queue, definition.owner);
   }
 }
@@ -275,9 +254,8 @@ void Catalog::Assigner::add_node(NodeId node) {
     const QueueDefinition& definition = queue.definition;
     return definition.owner != node && !contains(definition.mirrors, node) && catalog_.has_mirror_policy(queue);
   };
-  const std::size_t count = catalog_.changes_in_parts() ? limits::kReassignedPerCommandMax : catalog_.queue_count();
-  std::vector<QueueRecord*> part = catalog_.topology_.oldest_queues(count + 1, missing);
-  if (part.size() > count) {
+  std::vector<QueueRecord*> part = catalog_.topology_.oldest_queues(limits::kReassignedPerCommandMax + 1, missing);
+  if (part.size() > limits::kReassignedPerCommandMax) {
     catalog_.tenants_.for_each_vhost([&](VhostRecord& vhost) {
       if (vhost.policies.sets_mirrors()) reassign_later(vhost.definition, part.back()->definition.ref.id);
     });

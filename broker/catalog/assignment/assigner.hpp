@@ -37,9 +37,8 @@ class Catalog::Assigner {
   void remove_mirrors(const std::vector<NodeId>& nodes);
   // Begins new epochs for the mirrored queues of the node, because another process of it owns them now.
   void bump_epochs(NodeId node);
-  // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay. `certain`: other
-  // logs may have given another meaning to the epochs that began after this revision.
-  void fork_epochs(Revision certain, bool is_by_operator);
+  // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay.
+  void fork_epochs(bool is_by_operator);
   // Makes the node a mirror wherever the policy wants one more; of many queues, later.
   void add_node(NodeId node);
 
@@ -50,8 +49,7 @@ class Catalog::Assigner {
  private:
   void remove_node(QueueRecord& queue, NodeId node, NodeExit reason);
   bool may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const;
-  void count_change(const QueueDefinition& queue) const;
-  // The revision that this command begins; zero while a member would not record it.
+  // The revision that this command begins.
   Revision next_revision() const;
   template <class Wanted>
   std::vector<QueueRecord*> queues(const Wanted& wanted) const;

@@ -31,24 +31,21 @@ Epoch next_epoch(Epoch behind, std::uint64_t offset) {
 CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   Changes changes;
   if (NodeDefinition* founder = node_record(generation.founder)) founder->kind = NodeKind::disc;
-  const CatalogCounters certain = generation.certain.value_or(counters_);
   // New epochs must be above those of every queue.
   GenerationHistory& generations = counters_.generations;
   generations.floor = counters_.epoch_floor = std::max(last_epoch(), generation.unreported_epoch);
   generations.ids.push_back(generation.id);
   generations.starts.push_back({.epoch = generations.floor,
-                                .queue = certain.queue,
+                                .queue = counters_.queue,
                                 .epoch_offset = counters_.epoch_offset,
-                                .revision = certain.revision,
-                                .members_version = certain.members_version});
-  counters_.members_version = certain.members_version;
-  if (feature_level() >= kQuorumQueues.level) generations.joined = {generation.founder};
+                                .revision = counters_.revision});
+  generations.suspends_members = true;
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
   if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());
   if (!mutant("repeat_epochs_after_fork")) {
     counters_.epoch_offset = next_epoch_offset(counters_.epoch_offset, generation.founder);
     counters_.queue.value += 1 + generation.id % kQueuesSkippedMax;
-    Assigner(*this, changes).fork_epochs(certain.revision, generation.is_by_operator);
+    Assigner(*this, changes).fork_epochs(generation.is_by_operator);
   }
   generations.queues = counters_.queue;
   // Above the floor even without a queue: a node that reports this epoch was part of this generation.
@@ -60,7 +57,10 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
     NodeCommands(*this, changes).mark_down(NodeDown{excluded, node->incarnation, false, true});
   }
   MemberCommands members(*this, changes);
-  generation.is_by_operator ? members.resume_alone(generation.founder) : members.resume_with_majority();
+  if (generation.is_by_operator)
+    members.resume_alone(generation.founder);
+  else
+    members.resume_with_majority();
   ++counters_.revision.value;
   routes_revision_ = counters_.revision;
   return {std::move(changes)};

@@ -12,9 +12,6 @@
 namespace warren::broker {
 namespace {
 
-// A log in which the queues have resumed is ahead of every log from before, however many changes that one has.
-constexpr std::uint64_t kVersionsPerResumption = std::uint64_t{1} << 40;
-
 CheckError check_changeable(const Catalog& catalog, const QueueRecord* queue) {
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
   if (!are_members_suspended(catalog)) return {};
@@ -87,7 +84,7 @@ CheckError Catalog::MemberCommands::execute(const ConvertQueue& command) {
   if (CheckError error = check_convertible(catalog_, first, command.type)) return error;
   for_each_partition(catalog_, first,
                      [&](const QueueDefinition& one) { convert(*catalog_.topology_.queue(one.ref.id), command.type); });
-  ++catalog_.counters_.members_version;
+  catalog_.counters_.has_had_members = true;
   return {};
 }
 
@@ -158,7 +155,7 @@ std::vector<QueueRecord*> Catalog::MemberCommands::queues_where(const Topology::
 }
 
 void Catalog::MemberCommands::on_node_up(NodeId node) {
-  if (catalog_.counters_.members_version == 0) return;
+  if (!catalog_.counters_.has_had_members) return;
   const auto is_affected = [&](const QueueRecord& queue) {
     return queue.definition.owner == node || contains(queue.definition.in_sync, node);
   };
@@ -194,28 +191,17 @@ void Catalog::MemberCommands::readmit(NodeId node, const std::vector<QueueId>& q
 
 // ---- forced recovery ----
 
-void Catalog::MemberCommands::on_generation_joined(NodeId node) {
-  std::vector<NodeId>& joined = catalog_.counters_.generations.joined;
-  if (!joined.empty() && !contains(joined, node)) {
-    std::erase_if(joined, [this](NodeId one) { return catalog_.node(one) == nullptr; });
-    joined.push_back(node);
-    changes_.push_back(GenerationJoined{node});
-  }
-  resume_with_majority();
-}
-
+// A forced recovery marks all other nodes as down, so a node that runs has joined this generation.
 void Catalog::MemberCommands::resume_with_majority() {
-  const auto running = std::ranges::count_if(catalog_.counters_.generations.joined,
-                                             [this](NodeId node) { return catalog_.node_running(node); });
+  if (!are_members_suspended(catalog_)) return;
+  const auto running = std::ranges::count_if(catalog_.nodes_, [](const auto& node) { return node->running; });
   if (2 * static_cast<std::size_t>(running) > catalog_.node_count()) resume();
 }
 
 // The new epochs are above all that the nodes have reported from their former generations.
 void Catalog::MemberCommands::resume() {
-  catalog_.counters_.generations.joined.clear();
-  const std::vector<QueueRecord*> queues = queues_where([](const QueueRecord&) { return true; });
-  if (!queues.empty()) catalog_.counters_.members_version += kVersionsPerResumption;
-  for (QueueRecord* queue : queues) {
+  catalog_.counters_.generations.suspends_members = false;
+  for (QueueRecord* queue : queues_where([](const QueueRecord&) { return true; })) {
     const NodeId owner = queue->definition.owner;
     update(*queue);
     if (queue->definition.owner == owner) Assigner(catalog_, changes_).bump_epoch(*queue, owner);

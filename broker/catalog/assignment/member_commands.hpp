@@ -35,8 +35,7 @@ class Catalog::MemberCommands {
 
   // ---- forced recovery ----
 
-  // Counts a node that has come up in this generation. The queues resume if a majority of the nodes has.
-  void on_generation_joined(NodeId node);
+  // Suspended queues resume if a majority of the nodes runs.
   void resume_with_majority();
   // An operator has given up the other nodes. Queues without a majority continue on this one, if it is in sync.
   void resume_alone(NodeId node);

@@ -61,7 +61,7 @@ bool has_majority(const Catalog& catalog, const QueueDefinition& queue) {
   return 1 + static_cast<std::size_t>(online) >= majority_of(queue);
 }
 
-bool are_members_suspended(const Catalog& catalog) { return !catalog.counters().generations.joined.empty(); }
+bool are_members_suspended(const Catalog& catalog) { return catalog.counters().generations.suspends_members; }
 
 std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinition& queue,
                                     const std::vector<NodeId>& copies) {

@@ -26,8 +26,9 @@ inline std::size_t majority_of(const QueueDefinition& queue) {
 std::vector<NodeId> online_members(const Catalog& catalog, const QueueDefinition& queue);
 // Whether the queue can serve, at the latest when its online members have caught up.
 bool has_majority(const Catalog& catalog, const QueueDefinition& queue);
-// Whether the catalog belongs to a generation that a majority of the nodes has not joined yet. Other nodes may have
-// chosen other owners, so no queue with members serves.
+// Whether this is one of two nodes and has continued alone. The other one may have done the same, and its generation
+// may win; messages that were confirmed here would then lose their order and their offsets. So no queue with members
+// serves or changes its members, until the other node has joined or an operator has given it up.
 bool are_members_suspended(const Catalog& catalog);
 
 // Chooses the members of a new queue, and sets its owner, mirrors and in-sync set.

@@ -38,7 +38,6 @@ CheckError Catalog::PartitionCommands::execute(const SetPartitions& command) {
 }
 
 void Catalog::PartitionCommands::on_declared(QueueRecord& queue, std::size_t count) {
-  if (catalog_.feature_level() < kPartitionedQueues.level) return;
   const PartitionNumber of_policy = count_of_policy(queue);
   if (count == 0) count = partition_count(queue.definition.arguments.find(kPartitionsArgument));
   if (count == 0) count = of_policy;

@@ -1,10 +1,9 @@
-// Numbered fields (base/numbered_fields) for AMQP tables and feature levels.
+// Numbered fields (base/numbered_fields) for AMQP tables.
 #pragma once
 
 #include <utility>
 
 #include "amqp/table.hpp"
-#include "base/features.hpp"
 #include "base/numbered_fields.hpp"
 
 namespace warren::broker {
@@ -20,10 +19,6 @@ class CatalogFieldWriter : public warren::NumberedWriter {
     store_big(to, field);
     amqp::write_table(value, to + sizeof field);
   }
-  // Writes the distance from the first level, so that a missing field means that level.
-  void level(FieldNumber field, FeatureLevel value) {
-    number(field, static_cast<FeatureLevel>(value - kFirstFeatureLevel));
-  }
 };
 
 class CatalogFieldReader : public warren::NumberedReader {
@@ -37,11 +32,6 @@ class CatalogFieldReader : public warren::NumberedReader {
     if (!table) return fail();
     value = std::move(*table);
     advance_past(field);
-  }
-  void level(FieldNumber field, FeatureLevel& value) {
-    FeatureLevel distance = 0;
-    number(field, distance);
-    value = static_cast<FeatureLevel>(kFirstFeatureLevel + distance);
   }
 };
 

@@ -146,7 +146,7 @@ void fields(IsCommand<AddNode> auto& command, auto& visit) {
   visit.name(3, command.host);
   visit.number(4, command.cluster_port);
   visit.number(5, command.replaces);
-  visit.level(6, command.feature_level);
+  visit.number(6, command.feature_level);
 }
 
 void fields(IsCommand<NodeUp> auto& command, auto& visit) {
@@ -155,7 +155,7 @@ void fields(IsCommand<NodeUp> auto& command, auto& visit) {
   visit.name(3, command.host);
   visit.number(4, command.cluster_port);
   visit.number(5, command.last_epoch.value);
-  visit.level(6, command.feature_level);
+  visit.number(6, command.feature_level);
   visit.flag(7, command.has_damaged_data);
 }
 
@@ -164,7 +164,6 @@ void fields(IsCommand<NodeDown> auto& command, auto& visit) {
   visit.number(2, command.incarnation);
   visit.flag(3, command.orderly);
   visit.flag(4, command.may_return);
-  visit.flag(5, command.may_continue);
 }
 
 void fields(IsCommand<RemoveNode> auto& command, auto& visit) {

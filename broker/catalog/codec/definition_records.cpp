@@ -26,7 +26,7 @@ void fields(IsOne<NodeDefinition> auto& node, Visitor& visit) {
   visit.flag(7, node.draining);
   visit.number(8, node.down_count);
   visit.flag(9, node.may_return);
-  visit.level(10, node.feature_level);
+  visit.number(10, node.feature_level);
   visit.choice(11, node.leaving, NodeExit::shutdown);
 }
 
@@ -233,8 +233,8 @@ void fields(IsOne<CatalogCounters> auto& counters, Visitor& visit) {
   visit.number(11, counters.generations.queues.value);
   visit.number(12, counters.feature_level);
   visit.records(13, counters.generations.starts, kGenerationsMax);
-  visit.numbers(14, counters.generations.joined, limits::kNodesMax);
-  visit.number(15, counters.members_version);
+  visit.flag(14, counters.generations.suspends_members);
+  visit.flag(15, counters.has_had_members);
 }
 
 template <class Definition>

@@ -33,12 +33,6 @@ void Catalog::PolicyCommands::change_policies(VhostRecord& vhost, Change change,
   const bool had_mirrors = vhost.policies.sets_mirrors();
   const bool had_partitions = vhost.policies.sets_partitions();
   const bool had_alternates = vhost.policies.sets_alternates();
-  // Nodes of the first feature level reassign at once, and only the queues whose effective policy changes.
-  std::vector<std::pair<QueueRecord*, PolicyList::EffectivePolicyPtr>> former;
-  if (!catalog_.changes_in_parts())
-    for (QueueRecord* queue : catalog_.topology_.oldest_queues(
-             catalog_.queue_count(id), [id](const QueueRecord& one) { return one.definition.vhost == id; }))
-      former.emplace_back(queue, catalog_.policy_of(queue->definition.ref.id));
   if (!modify()) return;
   changes_.push_back(std::move(change));
   catalog_.alternates_changed_ = had_alternates || vhost.policies.sets_alternates();
@@ -46,12 +40,7 @@ void Catalog::PolicyCommands::change_policies(VhostRecord& vhost, Change change,
   if ((had_partitions || vhost.policies.sets_partitions()) && catalog_.queue_count(id) != 0)
     assigner.reassign_later(vhost.definition, QueueId(1));
   if (!had_mirrors && !vhost.policies.sets_mirrors()) return;
-  for (const auto& [queue, before] : former) {
-    const EffectivePolicy* policy = catalog_.policy_of(*queue);
-    if (policy != before.get() && (is_mirrored(before.get()) || is_mirrored(policy))) assigner.reassign(*queue);
-  }
-  if (catalog_.changes_in_parts() && catalog_.node_count() > 1 && catalog_.queue_count(id) != 0)
-    assigner.reassign_later(vhost.definition, QueueId(1));
+  if (catalog_.node_count() > 1 && catalog_.queue_count(id) != 0) assigner.reassign_later(vhost.definition, QueueId(1));
 }
 
 CheckError Catalog::PolicyCommands::execute(const SetPolicy& command) {
@@ -121,11 +110,7 @@ const PolicyDefinition* Catalog::find_policy(VhostId vhost, PolicyKind kind, std
   return record == nullptr ? nullptr : record->policies.find(kind, name);
 }
 
-PolicyList& Catalog::policies_of(VhostId vhost) const {
-  PolicyList& policies = tenants_.vhost(vhost)->policies;
-  policies.limit_work(feature_level() != kFirstFeatureLevel);
-  return policies;
-}
+PolicyList& Catalog::policies_of(VhostId vhost) const { return tenants_.vhost(vhost)->policies; }
 
 const EffectivePolicy* Catalog::policy_of(const QueueRecord& queue) const {
   // A delayed queue has the policy of its exchange.

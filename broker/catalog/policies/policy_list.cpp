@@ -1,7 +1,6 @@
 #include "broker/catalog/policies/policy_list.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <tuple>
 
 #include "base/work_budget.hpp"
@@ -104,8 +103,7 @@ const PolicyList::StoredPolicy* PolicyList::find_match(PolicyKind kind, std::str
                                                        std::optional<QueueType> queue) const {
   const std::int64_t end = WorkBudget::spent_by_thread() + kNameUnitsMax;
   for (const StoredPolicy* held : by_priority_[static_cast<std::size_t>(kind)]) {
-    const std::int64_t units = limits_work_ ? std::min(end - WorkBudget::spent_by_thread(), Regex::kSearchUnitsMax)
-                                            : std::numeric_limits<std::int64_t>::max();
+    const std::int64_t units = std::min(end - WorkBudget::spent_by_thread(), Regex::kSearchUnitsMax);
     if (units <= 0) break;
     const ApplyTo apply_to = held->definition.apply_to;
     const bool applies = queue ? applies_to_queues(apply_to, *queue) : applies_to_exchanges(apply_to);

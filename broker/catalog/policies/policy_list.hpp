@@ -42,8 +42,6 @@ class PolicyList {
   // Makes `match` current for the name. `queue`: the type of the queue that has it; none: an exchange has it. Not
   // const: it caches merged policies.
   void update(Match& match, std::string_view name, std::optional<QueueType> queue);
-  // Nodes of the first feature level do not limit the work for a name, and all members must assign the same mirrors.
-  void limit_work(bool on) { version_ += std::exchange(limits_work_, on) != on ? 1 : 0; }
 
   // Whether any policy has the key for mirrors, for partitions, or for an alternate exchange.
   bool sets_mirrors() const { return with_mirrors_ != 0; }
@@ -76,7 +74,6 @@ class PolicyList {
   std::size_t with_mirrors_ = 0;     // number of policies with that key
   std::size_t with_partitions_ = 0;  // likewise
   std::size_t with_alternate_ = 0;   // likewise
-  bool limits_work_ = true;
 };
 
 }  // namespace warren::broker

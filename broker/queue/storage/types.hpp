@@ -54,7 +54,7 @@ struct ChunkMeta {
   Position last = 0;
   std::uint32_t messages = 0;         // number when the chunk was written
   std::uint64_t body_bytes = 0;       // of these messages
-  WallMs earliest_deadline = kNever;  // no message left has an earlier one; older versions stored 0 for any
+  WallMs earliest_deadline = kNever;  // no message left has an earlier one
   std::vector<std::uint64_t> removed = {};
   std::vector<BodyId> bodies = {};  // shared bodies of its messages; ascending, each once
   bool changed = false;             // in recovery: `removed` has bits that the store does not have; not stored

@@ -22,7 +22,7 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
       continue;
     }
     targets.queues.push_back(ref);
-    if (owner != self && has_numbered_publishes(catalog, *queue)) continue;
+    if (owner != self && has_numbered_publishes(*queue)) continue;
     targets.are_numbered = false;
     if (owner != self && !contains(targets.remote_nodes, owner)) targets.remote_nodes.push_back(owner);
   }

@@ -53,7 +53,7 @@ void repeat_acks(MethodContext& ctx) {
 }
 
 void reclaim_deliveries(MethodContext& ctx) {
-  if (ctx.step.catalog.counters().members_version == 0) return;  // there has never been a queue with members
+  if (!ctx.step.catalog.counters().has_had_members) return;
   std::map<std::pair<QueueRef, ConsumerId>, std::vector<PositionRange>> held;
   ctx.channel.unacked.for_each_up_to(0, [&](UnackedDelivery& entry) {
     if (entry.queue_gone || !enter_new_epoch(ctx, entry.queue)) return;

@@ -31,7 +31,7 @@ broker::NodeUp node_up(const ClusterView& view, Epoch epochs) {
           .cluster_port = self.cluster_port,
           .last_epoch = epochs,
           .feature_level = self.feature_level,
-          .has_damaged_data = self.has_damaged_data && view.catalog.feature_level() >= kQuorumQueues.level};
+          .has_damaged_data = self.has_damaged_data};
 }
 
 // Whether a failover in parts has begun, which ends with this node marked as down.
@@ -93,10 +93,7 @@ void Announcements::step(const AnnounceAgain& input, const ClusterView& view, In
 void Announcements::announce_up(const ClusterView& view, Instant now, StepEffects& effects) {
   // Only as a voter, because a running node counts towards quorums.
   if (!serves_ || is_shutting_down_ || view.self() == nullptr || !view.raft.leader || !view.is_voter()) return;
-  if (view.is_paused || (view.handling.keeps_partitions_separate() && view.tracker.must_wait())) return;
-  const bool has_joined = !are_members_suspended(view.catalog) ||
-                          warren::contains(view.catalog.counters().generations.joined, view.identity.self);
-  if (view.has_registered() && view.self()->running && !unreported_epochs_ && has_joined) return;
+  if (view.is_paused || (view.has_registered() && view.self()->running && !unreported_epochs_)) return;
   if (announced_at_ != 0 && now < announced_at_ + kAnnounceEach_ms) return;
   if (view.proposals.contains(up_) || is_losing_queues(view)) return;
   announced_at_ = std::max<Instant>(now, 1);

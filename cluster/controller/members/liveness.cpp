@@ -30,7 +30,7 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
     const broker::NodeDefinition* node = view.catalog.node(liveness.node);
     // A second proposal could hit the restarted node.
     if (liveness.down && node != nullptr && node->running && !view.proposals.has_down_proposal(node->id))
-      effects.propose({outages_.down_command(*node, view.handling.every_partition_runs()), node->id});
+      effects.propose({outages_.down_command(*node), node->id});
   }
 }
 
@@ -51,9 +51,7 @@ void Liveness::report(const DetectorEffects& found, const ClusterView& view, Ins
         {fmt::format("peer: node {} unreachable: no heartbeat", name), LogLevel::warning});
     effects.output.node_events.emplace_back(PeerReachability{name, false});
   }
-  if (!effects.reachability) effects.reachability.emplace();
-  std::vector<NodeId>& all = effects.reachability->became_unreachable;
-  all.insert(all.end(), found.became_unreachable.begin(), found.became_unreachable.end());
+  effects.changes_reachability = true;
 }
 
 void Liveness::step(Received<Heartbeat> heartbeat, const ClusterView& view, Instant now, StepEffects& effects) {
@@ -134,14 +132,14 @@ void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEff
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (view.is_leader() && node.running && node.leaving == broker::NodeExit::none && outages_.seems_ended(node) &&
         detector_.majority_reports(node.id, true) && !view.proposals.has_down_proposal(node.id))
-      effects.propose({outages_.down_command(node, view.handling.every_partition_runs()), node.id});
+      effects.propose({outages_.down_command(node), node.id});
   });
   // A failover in parts is completed even if its proposer has failed, or the node is reachable again.
   constexpr Instant kNextPartWithin_ms = 1000;
   if (!view.is_leader() || now < nodes_changed_at_ + kNextPartWithin_ms) return;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.leaving != broker::NodeExit::none && !view.proposals.has_down_proposal(node.id))
-      effects.propose({outages_.down_command(node, view.handling.every_partition_runs()), node.id});
+      effects.propose({outages_.down_command(node), node.id});
   });
 }
 

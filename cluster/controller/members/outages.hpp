@@ -41,9 +41,9 @@ class Outages {
   // Whether the last process that had connected counts as ended, so that the node runs none.
   bool is_stopped(NodeId node) const;
   // Marks the node as down. An unreachable process may still run, so its exclusive queues and the like stay until it is
-  // known to have ended. `may_continue`: a partition without a majority keeps running.
-  broker::NodeDown down_command(const broker::NodeDefinition& node, bool may_continue) const {
-    return {node.id, node.incarnation, false, !has_ended(node), may_continue};
+  // known to have ended.
+  broker::NodeDown down_command(const broker::NodeDefinition& node) const {
+    return {node.id, node.incarnation, false, !has_ended(node)};
   }
   // Whether another process connected at least kQuorumGrace_ms ago: by then the catalog should list that one.
   bool was_replaced_long_ago(const broker::NodeDefinition& node, Instant now) const;

@@ -5,7 +5,6 @@
 #include <tuple>
 #include <utility>
 
-#include "base/features.hpp"
 #include "cluster/controller/disc_rule.hpp"
 
 namespace warren::cluster {
@@ -35,7 +34,7 @@ bool is_staying_disc_voter(const raft::Member& member, const ClusterView& view) 
 
 ResignationPlan plan_resignations(const ClusterView& view) {
   const raft::Configuration& group = view.raft.configuration;
-  if (view.catalog.feature_level() < kResigningVoters.level || group.voter_count() < 2) return {};
+  if (group.voter_count() < 2) return {};
   std::vector<NodeId> gone;
   std::vector<NodeId> stopping;
   std::vector<NodeId> staying;

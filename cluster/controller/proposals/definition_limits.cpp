@@ -25,7 +25,6 @@ std::size_t vhost_count(const broker::Catalog& catalog) {
 
 std::optional<broker::ClientError> check_limits(const DefinitionLimits& limits, const broker::Command& command,
                                                 const broker::Catalog& catalog) {
-  if (broker::CheckError error = broker::check_feature(catalog, command)) return error;
   if (const auto* add = std::get_if<broker::AddVhost>(&command); add != nullptr && limits.vhosts) {
     if (catalog.find_vhost(add->name) != nullptr || vhost_count(catalog) < *limits.vhosts) return std::nullopt;
     return limit_error(

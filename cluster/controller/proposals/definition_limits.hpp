@@ -17,7 +17,6 @@ struct DefinitionLimits {
 };
 
 // Returns an error if the command would create an object beyond a limit.
-// Also refuses a command that needs a higher feature level than the committed one.
 std::optional<broker::ClientError> check_limits(const DefinitionLimits& limits, const broker::Command& command,
                                                 const broker::Catalog& catalog);
 

@@ -24,10 +24,6 @@ constexpr std::size_t kSentMax = 128;
 
 ClientError precondition_error(std::string text) { return {amqp::ReplyCode::precondition_failed, std::move(text)}; }
 
-ClientError rejoining_error() {
-  return precondition_error("this node is rejoining the cluster after a network partition; try again later");
-}
-
 ClientError error_of(raft::ProposalError why) {
   switch (why) {
     case raft::ProposalError::no_required_member: return *no_disc_error();
@@ -76,10 +72,6 @@ void Proposals::add(const OwnCommand& own, const ClusterView& view, Instant now)
 }
 
 void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, Instant now, StepEffects& effects) {
-  // Owners replicate as soon as the winner lists this node as running, and they propose a mirror only once.
-  const bool is_of_owner = std::holds_alternative<broker::SetInSync>(proposal.command) && view.is_voter() &&
-                           view.has_registered() && view.self()->running;
-  if (view.is_rejoining && !is_of_owner) return reject(proposal, rejoining_error(), now, effects);
   if (auto why = check_limits(view.definition_limits, proposal.command, view.catalog))
     return effects.output.session_messages.push_back(
         {proposal.from, broker::ProposalReply{proposal.channel, *std::move(why), false}});
@@ -131,8 +123,7 @@ void Proposals::step(AdminRequest request, const ClusterView& view, Instant now,
 void Proposals::step(RegistryRequest request, const ClusterView& view, Instant now, StepEffects& effects) {
   LocalProposal proposal;
   proposal.type = request.is_definition ? kDefinitions : kTopology;
-  std::optional<ClientError> why =
-      view.is_rejoining ? rejoining_error() : lasting_rejection_reason(proposal.type, view, now);
+  std::optional<ClientError> why = lasting_rejection_reason(proposal.type, view, now);
   if (why) return effects.output.admin_replies.push_back({request.id, std::move(why), false});
   proposal.seq = pending_.last_seq() + 1;
   proposal.created_at = now;
@@ -259,11 +250,6 @@ void Proposals::step(const raft::RoleChanged& input, const ClusterView&, Instant
   if (input.role == raft::Role::leader) return;
   forwarded_.clear();
   pending_.drop_down_proposals();  // the next leader makes its own
-}
-
-void Proposals::step(const FollowGeneration& input, const ClusterView&, Instant, StepEffects& effects) {
-  while (input.aborts_proposals && pending_.size() != 0)
-    complete(pending_.all().front().seq, rejoining_error(), effects);
 }
 
 void Proposals::step(const LogReplaced& input, const ClusterView&, Instant, StepEffects&) {

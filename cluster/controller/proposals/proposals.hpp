@@ -50,7 +50,6 @@ class Proposals {
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const NodesChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const raft::RoleChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
-  void step(const FollowGeneration& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const LogReplaced& input, const ClusterView& view, Instant now, StepEffects& effects);
 
   // ---- results ----

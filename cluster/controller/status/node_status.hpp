@@ -37,7 +37,7 @@ struct NodeStatus {
   bool serves = false;                             // accepts clients (start_app)
   bool is_stopping = false;                        // the process ends within seconds
   raft::LogId last_log = {};                       // end of its log; zero: it has no definitions
-  Revision revision = {};                          // of its catalog; zero: an older version does not send it
+  Revision revision = {};                          // of its catalog; zero: it has none yet
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

@@ -51,16 +51,15 @@ constexpr SettingRow kClusterRows[] = {
      [](V v, S s) { return parse_number<std::uint32_t>(v.text, 0, 1'000'000'000, s.cluster.discovery.ordinal_start); }},
     {"cluster_formation.k8s.seed_node", "node name", "the first seed node (the pod with the first ordinal)",
      [](V v, S s) { return !cluster::parse_seed(s.cluster.discovery.seed_node = v.text).host.empty(); }},
-    {"cluster_partition_handling", "auto, ignore, autoheal, pause_minority or pause_if_all_down",
-     "partition handling mode (auto)", [](V v, S s) { return parse_partition_mode(v.text, s.cluster.partition.mode); }},
+    {"cluster_partition_handling", "auto, pause_minority, pause_if_all_down, autoheal or ignore",
+     "what nodes without a majority do; autoheal and ignore mean auto (auto)",
+     [](V v, S s) {
+       s.cluster.partition_alias = cluster::is_alias_of_auto(v.text) ? v.text : "";
+       return parse_partition_mode(v.text, s.cluster.partition.mode);
+     }},
     {"cluster_partition_handling.pause_if_all_down.nodes.N", "node name", "a node that reaches none of these pauses",
      [](V v, S s) { return s.cluster.partition.preferred.emplace_back(v.text), !v.text.empty(); }},
-    {"cluster_partition_handling.pause_if_all_down.recover", "ignore or autoheal",
-     "if both partitions kept running (ignore)",
-     [](V v, S s) {
-       s.cluster.partition.autoheals_after_pause = v.text == "autoheal";
-       return v.text == "ignore" || v.text == "autoheal";
-     }},
+    ignored("cluster_partition_handling.pause_if_all_down.recover", "nodes always rejoin by themselves"),
     {"cluster_heartbeat_interval", "milliseconds", "between heartbeats of nodes (100)",
      [](V v, S s) { return parse_number<std::int64_t>(v.text, 10, 60'000, s.cluster.heartbeat_ms); }},
     {"cluster_down_after", "milliseconds", "without a heartbeat before a node is unreachable (600)",

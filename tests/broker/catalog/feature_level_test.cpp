@@ -78,23 +78,4 @@ TEST_CASE("a snapshot has the committed level and the announced ones") {
   CHECK(restored.node(NodeId(1))->feature_level == 3);
 }
 
-TEST_CASE("a command that needs a feature is refused below its level") {
-  CatalogFixture world;
-  DeclareQueue declare{world.queue_definition("q")};
-  CHECK_FALSE(check_feature(world.catalog(), declare));
-  declare.queue.type = QueueType::quorum;
-  CHECK(check_feature(world.catalog(), declare));
-  world.apply(add_node(1, kQuorumQueues.level));
-  CHECK_FALSE(check_feature(world.catalog(), declare));
-}
-
-TEST_CASE("a policy with a key of federation needs level 2, because older nodes would reject it") {
-  CatalogFixture world;
-  world.apply(add_node(1, 1));
-  SetPolicy set;
-  CHECK_FALSE(check_feature(world.catalog(), set));
-  set.policy.definition.set("federation-upstream-set", "all");
-  CHECK(check_feature(world.catalog(), set));
-}
-
 }  // namespace warren::feature_level_test

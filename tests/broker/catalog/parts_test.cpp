@@ -12,14 +12,14 @@ constexpr std::size_t kMany = limits::kRemovedPerCommandMax + 100;
 constexpr NodeId kFirst{1};
 constexpr NodeId kSecond{2};
 
-// Two running nodes of this feature level.
+// Two running nodes.
 struct TwoNodes : CatalogFixture {
-  explicit TwoNodes(FeatureLevel level_in = kFeatureLevel) : level(level_in) {
-    for (const char* name : {"a", "b"}) apply(AddNode{name, NodeKind::disc, "h", 1, 0, level});
+  TwoNodes() {
+    for (const char* name : {"a", "b"}) apply(AddNode{name, NodeKind::disc, "h", 1});
     for (const NodeId node : {kFirst, kSecond}) apply(start(node, 1));
   }
   NodeUp start(NodeId node, std::uint64_t incarnation) const {
-    return {.node = node, .incarnation = incarnation, .host = "h", .feature_level = level};
+    return {.node = node, .incarnation = incarnation, .host = "h"};
   }
   void declare_on_second(std::size_t count, bool durable, const std::string& prefix = "q") {
     for (std::size_t i = 0; i < count; ++i) {
@@ -49,8 +49,6 @@ struct TwoNodes : CatalogFixture {
     catalog().for_each_queue(vhost(), [&](const QueueDefinition& queue) { count += queue.mirrors.size(); });
     return count;
   }
-
-  FeatureLevel level;
 };
 
 SetPolicy mirror_policy(std::string name, std::string pattern) {
@@ -164,14 +162,6 @@ TEST_CASE("the mirrors of a removed node take over in parts") {
   REQUIRE(world.catalog().queues_of(kSecond) == kQueues);
   CHECK(has_small_parts(world.apply_parts(RemoveNode{kSecond}), 2 * limits::kReassignedPerCommandMax));
   CHECK(world.catalog().queues_of(kFirst) == kQueues);
-}
-
-TEST_CASE("beside nodes of the first feature level a command has no further parts") {
-  TwoNodes world(kFirstFeatureLevel);
-  world.declare_on_second(kMany, true);
-  CHECK(world.apply(mirror_policy("ha", "^q")).size() == kMany + 1);
-  world.apply(DeleteVhost{"/"});
-  CHECK(world.catalog().queue_count() == 0);
 }
 
 TEST_CASE("expensive patterns make no command and no restart expensive") {

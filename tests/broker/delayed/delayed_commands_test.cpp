@@ -48,9 +48,5 @@ TEST_CASE_FIXTURE(DelayedCatalog, "a delayed exchange gets a new owner when its 
   CHECK(held().owner == NodeId(2));
 }
 
-TEST_CASE_FIXTURE(DelayedCatalog, "a delayed exchange needs the support of all members") {
-  CHECK(check_feature(Catalog(), Command(declaration)).has_value());
-}
-
 }  // namespace
 }  // namespace warren::broker

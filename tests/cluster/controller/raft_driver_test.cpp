@@ -86,7 +86,7 @@ TEST_CASE("a new log continues after the entries of the old one, with this node 
 TEST_CASE("a node that drops its log is no member until others add it") {
   DriverFixture fixture(true);
   fixture.run(raft::Tick{});
-  fixture.driver->drop_log(9, 77, 2000);
+  fixture.driver->drop_log(9, 2000);
   CHECK(fixture.driver->status().configuration.members().empty());
   CHECK(fixture.driver->applied_configuration().members().empty());
 }

@@ -43,7 +43,6 @@ struct TestView {
             .detector = detector,
             .outages = outages,
             .peer_statuses = peer_statuses,
-            .tracker = tracker,
             .proposals = proposals,
             .definition_limits = definition_limits,
             .is_disc_alive = true,
@@ -58,7 +57,6 @@ struct TestView {
   LogGeneration generation{7, {}, {}};
   cluster::FailureDetector detector{NodeId(1), {}, 0};
   Outages outages{60'000, 1000};
-  GenerationTracker tracker{0, 1000};
   PeerStatuses peer_statuses;
   LocalProposals proposals;
   DefinitionLimits definition_limits;

@@ -91,13 +91,59 @@ TEST_CASE("a forced recovery includes a received snapshot that is not durable ye
   CHECK(cluster.add_vhost(2, "own") == "");
 }
 
-TEST_CASE("no node of a cluster of three forces a recovery") {
+TEST_CASE("no node of a cluster of three forces a recovery, whatever the types of the nodes and the mode") {
+  for (const std::vector<Kinds>& kinds : {std::vector{Kinds::disc, Kinds::disc, Kinds::disc},
+                                          {Kinds::disc, Kinds::ram, Kinds::ram},
+                                          {Kinds::disc, Kinds::disc, Kinds::ram},
+                                          {Kinds::disc, Kinds::disc, Kinds::witness}})
+    for (const PartitionMode mode : {PartitionMode::automatic, PartitionMode::pause_if_all_down}) {
+      ControllerCluster cluster;
+      cluster.settings.partition = {mode, {"n1", "n2"}};
+      cluster.start(kinds);
+      cluster.node(1).disconnected = cluster.node(2).disconnected = cluster.node(3).disconnected = true;
+      cluster.advance(4000);
+      for (std::uint32_t at = 1; at <= 3; ++at)
+        CHECK(cluster.node(at).controller->generation().id == ControllerCluster::kGeneration);
+    }
+}
+
+TEST_CASE("one of two voters forces no recovery if the cluster has a third node without a vote") {
+  TestView cluster(3);
+  std::vector<raft::Member> members{{NodeId(1), kDiscMember, true, 1}, {NodeId(2), kDiscMember, true, 2}};
+  SUBCASE("it is a learner") { members.push_back({NodeId(3), kDiscMember, false, 3}); }
+  SUBCASE("it has not followed an operator's forced recovery yet") {}
+  cluster.applied = cluster.raft.configuration = raft::Configuration(members);
+  cluster.isolate();
+  ForcedRecovery recovery(cluster.generation);
+  for (const Instant now : {5000, 9000}) {
+    StepEffects effects(0);
+    recovery.step(Update{}, cluster.view(), now, effects);
+    CHECK_FALSE(effects.forces_recovery);
+  }
+}
+
+TEST_CASE("the generation of an operator wins against one that began by itself, whatever the names") {
   ControllerCluster cluster;
-  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
-  cluster.node(1).disconnected = cluster.node(2).disconnected = cluster.node(3).disconnected = true;
-  cluster.advance(4000);
-  for (std::uint32_t at = 1; at <= 3; ++at)
-    CHECK(cluster.node(at).controller->generation().id == ControllerCluster::kGeneration);
+  cluster.start({Kinds::disc, Kinds::disc});
+  cluster.node(1).disconnected = true;
+  cluster.advance(3000);
+  cluster.node(2).controller->force_recovery(cluster.now);
+  cluster.run_until_idle();
+  CHECK(cluster.add_vhost(2, "chosen") == "");
+  cluster.node(1).disconnected = false;
+  cluster.advance(5000);
+  for (const std::uint32_t at : {1u, 2u}) CHECK(cluster.node(at).catalog->find_vhost("chosen") != nullptr);
+}
+
+TEST_CASE("a generation takes precedence over its ancestors, and otherwise by the name of its founder") {
+  const LogGeneration root{1, {}, ""};
+  const LogGeneration of_a{20, {1}, "a@h"};
+  const LogGeneration of_b{10, {1}, "b@h"};
+  CHECK(takes_precedence(of_b, root));
+  CHECK_FALSE(takes_precedence(root, of_b));
+  CHECK(takes_precedence(of_a, of_b));
+  CHECK_FALSE(takes_precedence(of_b, of_a));
+  CHECK_FALSE(takes_precedence(of_a, of_a));
 }
 
 TEST_CASE("an isolated node of two recovers after a short time, unless its configuration is not applied yet") {

@@ -5,7 +5,6 @@
 namespace warren::partial_partition_test {
 
 using namespace warren::cluster;
-using Kinds = broker::NodeKind;
 
 namespace {
 
@@ -27,9 +26,7 @@ struct PartialPartitionFixture {
 
   Instant now = 1000;
   cluster::FailureDetector detector{NodeId(1), {.heartbeat_ms = 100, .down_after_ms = 600}, 1000};
-  std::vector<MemberView> members{{NodeId(1), "a@h", Kinds::disc, true, false},
-                                  {NodeId(2), "b@h", Kinds::disc, false, false},
-                                  {NodeId(3), "c@h", Kinds::disc, true, false}};
+  std::vector<MemberView> members{{NodeId(1), "a@h", true}, {NodeId(2), "b@h", false}, {NodeId(3), "c@h", true}};
 };
 
 }  // namespace
@@ -57,23 +54,6 @@ TEST_CASE("a third node that has no message from a node yet does not reach it") 
 TEST_CASE("a partial partition must last longer than the reports of an ended node can differ") {
   CHECK(partial_for_ms({.heartbeat_ms = 100, .down_after_ms = 600}) == 1000);
   CHECK(partial_for_ms({.heartbeat_ms = 2000, .down_after_ms = 10'000}) > 2 * 3 * 2000);
-}
-
-TEST_CASE("a node with another generation does not count as a third node") {
-  PartialPartitionFixture seen;
-  seen.members[2].is_partitioned = true;
-  CHECK(find_partial_partitions(NodeId(1), seen.members, seen.detector).empty());
-}
-
-TEST_CASE("of two nodes without a connection one isolates itself, and it is a disc node") {
-  std::vector<MemberView> members{{NodeId(1), "a@h", Kinds::disc}, {NodeId(2), "b@h", Kinds::disc}};
-  CHECK_FALSE(must_isolate(NodeId(1), {NodeId(2), {}}, members));
-  CHECK(must_isolate(NodeId(2), {NodeId(1), {}}, members));
-  members[1].kind = Kinds::ram;
-  CHECK(must_isolate(NodeId(1), {NodeId(2), {}}, members));
-  CHECK_FALSE(must_isolate(NodeId(2), {NodeId(1), {}}, members));
-  members[0].kind = Kinds::ram;
-  CHECK_FALSE(must_isolate(NodeId(1), {NodeId(2), {}}, members));
 }
 
 }  // namespace warren::partial_partition_test

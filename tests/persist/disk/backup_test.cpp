@@ -39,13 +39,21 @@ TEST_CASE_FIXTURE(BackupFixture, "neither a backup nor a restore overwrites data
 
 TEST_CASE_FIXTURE(BackupFixture, "nothing of a damaged backup is restored") {
   SUBCASE("a changed file") { std::ofstream(backup + "/journal/0.0") << "abcd"; }
-  SUBCASE("a cut manifest") { std::ofstream(backup + "/manifest") << "warren-backup 1\n"; }
+  SUBCASE("a cut manifest") { std::ofstream(backup + "/manifest") << "warren-backup 3\n"; }
   SUBCASE("a manifest without its lines") {
     const std::string text = read_file(backup + "/manifest");
-    std::ofstream(backup + "/manifest") << "warren-backup 1" << text.substr(text.rfind("\nend"));
+    std::ofstream(backup + "/manifest") << "warren-backup 3" << text.substr(text.rfind("\nend"));
   }
-  SUBCASE("a foreign file") { std::ofstream(backup + "/manifest") << "warren-backup 1\n../x 0 0\nend\n"; }
+  SUBCASE("a foreign file") { std::ofstream(backup + "/manifest") << "warren-backup 3\n../x 0 0\nend\n"; }
   CHECK(restore_backup(backup, target).error().kind == IoErrorKind::corrupt);
+  CHECK_FALSE(std::filesystem::exists(target + "/journal"));
+}
+
+TEST_CASE_FIXTURE(BackupFixture, "a backup of an older version is refused with instructions") {
+  const std::string text = read_file(backup + "/manifest");
+  std::ofstream(backup + "/manifest") << "warren-backup 1" << text.substr(text.find('\n'));
+  CHECK(is_backup(backup));
+  CHECK(restore_backup(backup, target).error().message.find("export_definitions") != std::string::npos);
   CHECK_FALSE(std::filesystem::exists(target + "/journal"));
 }
 

@@ -7,7 +7,7 @@ from advice import find, follow, healthy, problems, repair, with_messages
 from links import Authority
 from mirrored import drained, fill
 from nodes import free_port, same, wait_for
-from partition_modes import IGNORE, PAUSE, await_both_sides
+from partition_modes import PAUSE
 from partitions import cut, three_nodes
 
 THREE = ("disc",) * 3
@@ -246,14 +246,6 @@ def minority_paused(cluster):
     with contextlib.ExitStack() as network:
         network.enter_context(cut((a, c), (b, c)))
         repair(c, "node_waiting", by_hand=network.close)
-
-
-def partition_ignored(cluster):
-    """one side is restarted, and its loss is announced"""
-    a, b, c = with_messages(three_nodes(cluster, IGNORE))
-    with cut((a, b), (a, c)):
-        await_both_sides(a, b, c)
-    repair(b, "partitioned", loses=True)
 
 
 def setting_without_effect(cluster):

@@ -23,7 +23,6 @@ from partitions import cut, namespaced_nodes
 MODES = {
     "auto": (),
     "pause_minority": ("cluster_partition_handling = pause_minority",),
-    "autoheal": ("cluster_partition_handling = autoheal",),  # mirrored queues may lose messages in it
 }
 KEPT, WORKED = "m kept", "m worked"  # the first queue has no consumer until the end
 HEALED_WITHIN = 60.0  # seconds
@@ -164,13 +163,13 @@ def main():
     options.add_argument("--bin", type=pathlib.Path, default=nodes.programs, help="directory of warren and warrenctl")
     options.add_argument("--nodes", type=int, default=5)
     options.add_argument("--minutes", type=float, default=3)
-    options.add_argument("--mode", choices=(*MODES, "both"), default="both", help="cluster_partition_handling; both: the first two")
+    options.add_argument("--mode", choices=(*MODES, "both"), default="both", help="cluster_partition_handling")
     options.add_argument("--queues", choices=("mirrored", "quorum"), default="mirrored")
     options.add_argument("--runs", type=int, default=1, help="runs of each mode")
     options.add_argument("--seed", type=int, default=int(time.time()) % 100000, help="seed of the first run")
     options = options.parse_args()
     nodes.programs = options.bin
-    modes = tuple(MODES)[:2] if options.mode == "both" else (options.mode,)
+    modes = tuple(MODES) if options.mode == "both" else (options.mode,)
     good = [once(options, mode, options.seed + run) for run in range(options.runs) for mode in modes]
     print(f"{good.count(True)} passed, {good.count(False)} failed, 0 skipped")
     return 0 if all(good) else 1

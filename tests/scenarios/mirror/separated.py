@@ -141,16 +141,6 @@ def w06_divergent_messages_on_disk(cluster):
     check_all_messages((a, b), (BEFORE, *taken), (a, b))
 
 
-def w06_autoheal_keeps_divergent_messages(cluster):
-    """autoheal: the messages that the losing side confirmed are republished to the queue's owner on the winning side"""
-    a, b, c = declared(namespaced_nodes(cluster, "abc", "cluster_partition_handling = autoheal"))
-    fill(a, BEFORE)
-    with cut((a, b), (a, c)):
-        publish_on_each_side(([a], [b, c]), (AT_A, AT_B))
-    cluster.await_running(a, b, c)
-    check_all_messages((b, c), (BEFORE, AT_A, AT_B), (a, b, c))
-
-
 def await_divergent(node, count):
     """Waits until doctor reports this number of divergent messages."""
     text = f"has {count} messages for queue 'm'"
@@ -185,21 +175,6 @@ def w06_queue_of_the_losing_side_is_declared_again(cluster):
         fill(b, AT_B, "new")
     wait_for(lambda: "divergent messages republished" in b.log(), what="divergent messages are republished")
     same(drained(a, "new"), AT_B, "the messages")
-
-
-def w06_autoheal_against_the_majority(cluster):
-    """autoheal: if the majority with the queue's owner loses, its messages are kept, and those that it delivered are flagged"""
-    a, b, c = declared(namespaced_nodes(cluster, "abc", "cluster_partition_handling = autoheal"))
-    fill(a, BEFORE)
-    clients = [c.connect() for _ in range(5)]
-    with cut((c, a), (c, b)):
-        publish_on_each_side(([a, b], [c]), (AT_A, AT_B))
-        same(a.channel().get("m", no_ack=True).body, BEFORE[0], "the first message")
-    wait_for(lambda: "divergent messages republished" in a.log() + b.log(), what="divergent messages are republished")
-    reader = clients[0].channel()
-    flags = {message.body: message.redelivered for message in iter(lambda: reader.get("m"), None)}
-    same(list(flags), BEFORE + AT_B + AT_A, "the messages")
-    same([body for body, flag in flags.items() if not flag], AT_B, "the messages without the flag")
 
 
 def w08_partitioned_mirror(cluster):

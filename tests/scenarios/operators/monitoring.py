@@ -82,12 +82,12 @@ def nagios_checks_of_dead_nodes(cluster):
 
 
 def nagios_check_of_partitions(cluster):
-    """check_rabbitmq_partition is CRITICAL after a partition in which both sides continued, until one side is restarted"""
+    """check_rabbitmq_partition is CRITICAL while a node cannot reach others that are listed as running"""
     names = ("mq1", "mq2", "mq3")
     network = Hosts(cluster, names)
     config = cluster.folder / "partitioned.conf"
     seeds = "".join(f"cluster_formation.classic_config.nodes.{i} = rabbit@{name}\n" for i, name in enumerate(names))
-    config.write_text(f"loopback_users = none\ncluster_partition_handling = ignore\n{seeds}")
+    config.write_text(f"loopback_users = none\n{seeds}")
     hosts = [HostedNode(cluster, network, name, "--config", str(config)) for name in names]
     cluster.nodes += hosts
     for node in hosts:
@@ -99,11 +99,8 @@ def nagios_check_of_partitions(cluster):
     first, second, third = hosts
     check(first, "partition", "-n", "mq1")
     with cut((first, second), (first, third)):
-        sides = (first, 1), (second, 2), (third, 2)
-        wait_for(lambda: all(len(node.status()["running_nodes"]) == size for node, size in sides), what="two sides")
-    wait_for(lambda: first.status()["partitions"].get(first.name), what="the partition is reported")
-    check(first, "partition", "-n", "mq1", state=CRITICAL, output="Partitions detected: rabbit@mq")
-    first.restart()
+        wait_for(lambda: first.status()["partitions"].get(first.name), what="the partition is reported")
+        check(first, "partition", "-n", "mq1", state=CRITICAL, output="Partitions detected: rabbit@mq")
     wait_for(lambda: len(second.status()["running_nodes"]) == 3 and not first.status()["partitions"], what="one cluster")
     check(first, "partition", "-n", "mq1")
 

@@ -105,6 +105,8 @@ TEST_CASE("a setting that needs another one causes a notice without it") {
       {tls + "ssl_options.fail_if_no_peer_cert = true", "without verify = verify_peer"},
       {tls + "ssl_options.versions.1 = tlsv1.2\nssl_options.versions.2 = tlsv1.1", "tlsv1.1 has no effect"},
       {"cluster_partition_handling.pause_if_all_down.nodes.1 = a@h", "has another mode"},
+      {"cluster_partition_handling = autoheal", "autoheal means auto"},
+      {"cluster_partition_handling = ignore", "ignore means auto"},
       {"proxy_protocol.networks.1 = 10.0.0.0/8", "proxy_protocol is false"},
       {"management.rates_mode = detailed", "rates of basic"}};
   const auto notices_of = [](const std::string& text) {

@@ -14,7 +14,7 @@ TEST_CASE("the effective settings are a valid configuration file with the same e
                                                         {"consumer_timeout", "undefined"},
                                                         {"loopback_users", "none"},
                                                         {"vm_memory_high_watermark.absolute", "1GB"},
-                                                        {"cluster_partition_handling", "autoheal"},
+                                                        {"cluster_partition_handling", "pause_minority"},
                                                         {"log.connection.level", "error"}})
     REQUIRE(apply_setting(settings, name, value).ok());
   settings.management.listeners = {{"127.0.0.1", 8080}};
@@ -30,7 +30,7 @@ TEST_CASE("the effective settings are a valid configuration file with the same e
   CHECK(again.session.consumer_timeout_ms == 0);
   CHECK(again.session.loopback_users.empty());
   CHECK(again.memory_watermark_bytes == 1'000'000'000);
-  CHECK(again.cluster.partition.mode == cluster::PartitionMode::autoheal);
+  CHECK(again.cluster.partition.mode == cluster::PartitionMode::pause_minority);
   CHECK(again.log.categories.at("connection") == LogLevel::error);
 }
 

@@ -56,30 +56,6 @@ TEST_CASE_FIXTURE(ReconcilerFixture,
   CHECK_FALSE(host.has_any(queue));
 }
 
-TEST_CASE_FIXTURE(ReconcilerFixture, "if every partition runs, a copy is kept until all disc nodes are back") {
-  apply(broker::ClearPolicy{"/", broker::PolicyKind::user, "ha"});
-  const QueueId queue = host_queue("q", kPeerNode);
-  host.reconcile(*catalog.queue(queue), kLocalNode, now, effects, true);
-  REQUIRE(host.has_any(queue));
-  SUBCASE("in other modes it is dropped at once") { CHECK_FALSE(execute(ReconcileQueue{queue}, queue)); }
-  SUBCASE("autoheal") {
-    shard_settings.controller.partition.mode = cluster::PartitionMode::autoheal;
-    const auto is_kept_after = [&](Instant ms) {
-      now.instant_ms += ms;
-      CHECK(reconciler.kept_deadline() <= now.instant_ms);
-      reconciler.drop_kept_copies(now, effects);
-      return host.has_any(queue);
-    };
-    CHECK(execute(ReconcileQueue{queue}, queue));
-    CHECK(is_kept_after(1000));
-    catalog.set_unreachable({kPeerNode});
-    CHECK(is_kept_after(60'000));
-    catalog.set_unreachable({});
-    CHECK_FALSE(is_kept_after(1000));
-    CHECK(reconciler.kept_deadline() == kNever);
-  }
-}
-
 TEST_CASE_FIXTURE(ReconcilerFixture, "divergent messages outlast their queue, whose consumers are cancelled") {
   apply(broker::ClearPolicy{"/", broker::PolicyKind::user, "ha"});
   const QueueId queue = host_queue("q");

@@ -99,7 +99,7 @@ TEST_CASE("the new owner gets the unanswered publishes in order, also those with
 TEST_CASE("a repeated publish is flagged if the former owner may continue in a partition") {
   ResenderFixture test;
   test.publish(70);
-  test.world.apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7, .may_return = true, .may_continue = true});
+  test.world.catalog.start_generation({kLocalNode, 77, {}, {kPeerNode}});
   test.resender.on_owner_changed(test.id, 0);
   CHECK(std::get<broker::Enqueue>(test.pending.requeued_commands.at(0).command).redelivered);
 }

@@ -57,14 +57,4 @@ TEST_CASE("a login with a slow hash waits for the driver, whose result decides")
   CHECK(lone.connections() == 1);
 }
 
-TEST_CASE("no slow hash is stored while a member has the first feature level") {
-  LoginShard lone;
-  REQUIRE(lone.shard->catalog().feature_level() == kFirstFeatureLevel);
-  const broker::SetPassword command{"guest", slow_hash_of(hash_password("guest", 1), {}, 1)};
-  const ShardEffects effects = lone.step(AdminProposal{1, {}, command});
-  REQUIRE(effects.admin_replies.size() == 1);
-  REQUIRE(effects.admin_replies.front().error);
-  CHECK(effects.admin_replies.front().error->text.find("slow_password_hash") != std::string::npos);
-}
-
 }  // namespace warren::shard::logins_test

@@ -92,9 +92,8 @@ TEST_CASE_FIXTURE(ForkFixture, "a mirror takes the place of an owner that the wi
 
 TEST_CASE_FIXTURE(ForkFixture, "a majority that loses knows what it has accepted without the winner") {
   const Position shared = next_in(catalog);
-  REQUIRE(catalog.feature_level() >= kPartitionEpochs.level);
-  apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7, .may_return = true, .may_continue = true});
-  CHECK(catalog.queue(queue)->history->contested == broker::epoch_of(shared));
+  for (const NodeId to : {kPeerNode, kLocalNode})
+    apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, to});
   declare_queue("later");
   peer.start_generation({kPeerNode, 88});
   peer.start_generation({kPeerNode, 89});
@@ -137,22 +136,6 @@ TEST_CASE_FIXTURE(ForkFixture, "an epoch is divergent if the winner has missed t
     peer.start_generation({kPeerNode, 88, {}, {kLocalNode}});
     CHECK(follow_peer().empty());
   }
-}
-
-TEST_CASE_FIXTURE(ForkFixture, "epochs and queues of entries that only the winner has committed are not shared") {
-  const broker::CatalogCounters certain = peer.counters();
-  REQUIRE(peer.apply(broker::TransferOwner{queue, peer.queue(queue)->ref.epoch, kPeerNode}).ok());
-  const QueueId later = declare_queue("later").id;
-  broker::QueueDefinition other = *catalog.queue(later);
-  other.owner = kPeerNode;
-  REQUIRE(peer.apply(broker::DeclareQueue{other}).ok());
-  apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7, .may_return = true, .may_continue = true});
-  REQUIRE(peer.queue(queue)->ref == catalog.queue(queue)->ref);
-  REQUIRE(peer.queue(later) != nullptr);
-  peer.start_generation({kPeerNode, 88, {}, {kLocalNode}, certain});
-  const std::vector<DivergentQueue> found = follow_peer();
-  REQUIRE(found.size() == 2);
-  for (const DivergentQueue& one : found) CHECK(one.is_divergent(next_in(catalog)));
 }
 
 TEST_CASE_FIXTURE(ForkFixture, "messages of a generation whose beginning a power loss has taken are divergent") {

@@ -58,7 +58,7 @@ TEST_CASE("a batch has these bytes in every version") {
                 "\x01\x01\x01\x02\x02\x02"      // a message: persistent, priority 1, two lengths
                 "ex\x03key\x00\x00hi"           //
                 "\x83\x80\x14\x07\x03\x09\x04"  // session, node, shard; channel
-                "\xc8\x01"                      // sequence
+                "\xc8\x01\x00\x00"              // sequence, two flags
                 "\x01\x21\x83\x80\x14\x07\x03\x09\x04\x01\x05"
                 "\x01\x42\x83\x80\x14\x07\x03\x09\x04\x01"
                 "\x01\x63\xac\x02\x02\x05\x07\x08"));  // a mirror has stored batch 7 and received batch 8
@@ -169,7 +169,8 @@ TEST_CASE("digests that do not ascend or are too many are rejected") {
 
 TEST_CASE("an enqueue needs a message with valid properties") {
   const auto with_message = [](const std::string& message) {
-    return literal("\x00\x00\x00\x00\x01\x01\x01\x01") + message + literal("\x00\x00\x00\x00\x00\x00\x00\x00\x00");
+    return literal("\x00\x00\x00\x00\x01\x01\x01\x01") + message +
+           literal("\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00");
   };
   CHECK(is_valid(with_message(literal("\x01\x00\x00\x02\x00\x00\x00\x00\x00"))));
   CHECK_FALSE(is_valid(with_message(literal("\x00"))));  // none

@@ -29,6 +29,10 @@ class BatchPrinter {
   void number(std::uint64_t number) { text_ += fmt::format(" {}", number); }
   void signed_number(std::int64_t number) { text_ += fmt::format(" {}", number); }
   void flag(bool value) { text_ += value ? " yes" : " no"; }
+  void number_or_none(const std::optional<std::uint64_t>& value) {
+    flag(value.has_value());
+    if (value) number(*value);
+  }
   void flag_and_counter(bool value, broker::CounterKind kind, std::uint64_t counter) {
     flag(value);
     if (kind == broker::CounterKind::none) return;

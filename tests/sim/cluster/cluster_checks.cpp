@@ -86,9 +86,6 @@ void ClusterChecks::observe(Member& member) {
     sim_.log("{} has the configuration{}", member.identity.name, describe_group(status.configuration));
   }
   const broker::Catalog& catalog = member.shard->catalog();
-  if (const std::vector<std::uint64_t>& ids = catalog.counters().generations.ids; !ids.empty())
-    generation_starts_.try_emplace(ids.back(), last_revisions_[member.index].value + 1);
-  last_revisions_[member.index] = catalog.revision();
   // The catalog from a ram node's file or from an earlier log does not count before the leader has sent entries.
   if (status.applied == 0 || member.seen_revision == catalog.revision()) return;
   member.seen_revision = catalog.revision();
@@ -190,11 +187,9 @@ void ClusterChecks::on_committed(std::size_t number, bool removal, const Member&
   if (removal) {
     entity.deleted = RequestState::committed;
     entity.deleted_in = generation;
-    entity.deleted_at = by.shard->catalog().revision();
   } else {
     entity.created = RequestState::committed;
     entity.created_in = generation;
-    entity.created_at = by.shard->catalog().revision();
   }
   const bool goes_with_node = entity.type == EntityType::queue && (entity.transient || leaving_.contains(entity.owner));
   const bool steady = entity.deleted == RequestState::none && !goes_with_node;
@@ -221,13 +216,9 @@ void ClusterChecks::on_majority_lost(const broker::Catalog& catalog) {
   }
 }
 
-// After a partition one of two generations is abandoned, with everything that it committed since. That may
-// be the one from which the winner descends, if a majority continued it.
-bool ClusterChecks::is_abandoned(std::uint64_t generation, Revision revision, const Member& any) const {
+// After a partition one of two generations is abandoned, with everything that it committed.
+bool ClusterChecks::is_abandoned(std::uint64_t generation, const Member& any) {
   const cluster::LogGeneration& last = any.controller()->generation();
-  const std::vector<std::uint64_t>& ids = any.shard->catalog().counters().generations.ids;
-  const auto began = ids.empty() ? generation_starts_.end() : generation_starts_.find(ids.front());
-  if (every_partition_runs_ && began != generation_starts_.end() && revision >= began->second) return true;
   return generation != last.id && std::ranges::find(last.ancestors, generation) == last.ancestors.end();
 }
 
@@ -240,14 +231,13 @@ void ClusterChecks::check_definitions(const Member& any) {
         entity.type == EntityType::queue && (entity.transient || leaving_.contains(entity.owner));
     if (!stands && entity.created == RequestState::committed && entity.deleted == RequestState::none &&
         !gone_with_node) {
-      if (!is_abandoned(entity.created_in, entity.created_at, any))
+      if (!is_abandoned(entity.created_in, any))
         sim_.fail("a committed definition is not lost", "{} is gone", entity.name);
       ++counts["definitions lost with an abandoned generation"];
     }
-    if (stands && entity.deleted == RequestState::committed && !is_abandoned(entity.deleted_in, entity.deleted_at, any))
+    if (stands && entity.deleted == RequestState::committed && !is_abandoned(entity.deleted_in, any))
       sim_.fail("deleted definitions stay deleted", "{} exists again", entity.name);
-    const bool is_abandoned_queue =
-        entity.created == RequestState::committed && is_abandoned(entity.created_in, entity.created_at, any);
+    const bool is_abandoned_queue = entity.created == RequestState::committed && is_abandoned(entity.created_in, any);
     // An abandoned generation may have removed the owner, which then dropped its messages.
     const bool may_be_emptied = leaving_.contains(entity.owner) && !catalog.counters().generations.ids.empty();
     if (!stands || is_abandoned_queue || may_be_emptied) lost_queues_.insert(number);
@@ -257,7 +247,7 @@ void ClusterChecks::check_definitions(const Member& any) {
 
 void ClusterChecks::check_exclusive_queue(const Member& any, const Entity& queue) {
   const cluster::LogGeneration& last = any.controller()->generation();
-  if (is_abandoned(queue.created_in, queue.created_at, any) || leaving_.contains(queue.owner)) return;
+  if (is_abandoned(queue.created_in, any) || leaving_.contains(queue.owner)) return;
   // A node loses them if it was down for `net_ticktime`, or down behind a port that kept refusing connections.
   const broker::NodeDefinition* owner = any.shard->catalog().node(queue.owner);
   const bool may_have_ended = timeouts_.ended_after_ms < Timeouts::kEndedAfter_ms || given_up_.contains(queue.owner);

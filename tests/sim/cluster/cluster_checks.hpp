@@ -39,10 +39,8 @@ struct Entity {
   std::uint64_t created_in = 0;   // generation of the log that committed it
   std::uint64_t deleted_in = 0;
   std::uint64_t requested_in = 0;  // of a client's queue: catalog_generation() of its node when it was declared
-  Revision created_at = {};        // of the catalog that reported the commit
-  Revision deleted_at = {};
-  Epoch epoch = {};     // of a queue: the present one
-  Micros moved_at = 0;  // of a queue: when the last transfer was seen
+  Epoch epoch = {};                // of a queue: the present one
+  Micros moved_at = 0;             // of a queue: when the last transfer was seen
 
   void set_owner(const broker::QueueDefinition& queue, Micros now) {
     if (owner != queue.owner) moved_at = now;
@@ -80,12 +78,7 @@ class ClusterChecks {
  public:
   explicit ClusterChecks(SimContext& sim) : sim_(sim) {}
 
-  // `every_partition_runs`: nodes may force a recovery while a majority continues the log.
-  void set_settings(const Timeouts& timeouts, bool every_partition_runs) {
-    timeouts_ = timeouts;
-    every_partition_runs_ = every_partition_runs;
-  }
-  bool every_partition_runs() const { return every_partition_runs_; }
+  void set_timeouts(const Timeouts& timeouts) { timeouts_ = timeouts; }
 
   // ---- during the run ----
 
@@ -115,8 +108,8 @@ class ClusterChecks {
   // Requires: all live nodes have the same catalog.
   void check_definitions(const Member& any);
   void check_messages();
-  // Whether what this generation of the log has committed at this revision may be lost.
-  bool is_abandoned(std::uint64_t generation, Revision revision, const Member& any) const;
+  // Whether what this generation of the log has committed may be lost.
+  static bool is_abandoned(std::uint64_t generation, const Member& any);
   // Whether this one of entities() exists only because of its divergent messages. Requires: check_definitions().
   bool is_declared_again(const Entity& queue) const {
     return abandoned_queues_.contains(static_cast<std::size_t>(&queue - entities_.data()));
@@ -141,11 +134,8 @@ class ClusterChecks {
   SimContext& sim_;
   Timeouts timeouts_;
   std::set<NodeId> given_up_;
-  bool every_partition_runs_ = false;
   std::vector<Entity> entities_;
   std::vector<Publish> publishes_;
-  std::map<MemberIndex, Revision> last_revisions_;
-  std::map<std::uint64_t, Revision> generation_starts_;  // first revisions, by the catalog's id of the generation
   std::set<NodeId> leaving_;
   std::set<std::size_t> lost_queues_;       // and other entities that are not in the final catalog
   std::set<std::size_t> abandoned_queues_;  // declared in an abandoned generation; only divergent messages are kept

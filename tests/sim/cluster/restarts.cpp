@@ -1,6 +1,4 @@
 // Timeouts and partition modes, restarts as the only faults, and restarts while a partition heals.
-#include <algorithm>
-
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -11,22 +9,19 @@ constexpr Micros kAwayMax = 1500 * kMilli;
 constexpr Micros kHealingFor = 3 * kSecond;
 // Far below every timeout, so that no running node is unreachable.
 constexpr Micros kHealthyDelayMax = 20 * kMilli;
-// Long enough for a restarted owner to lose its queue while its mirror notices nothing.
-constexpr Instant kPatientDownAfter_ms = 3000;
 
 }  // namespace
 
 // Half of the seeds keep the default settings. Requires: the members and the scenario are chosen.
 void World::choose_settings() {
   using enum cluster::PartitionMode;
-  constexpr cluster::PartitionMode kModes[] = {automatic, ignore, autoheal, pause_minority, pause_if_all_down};
+  constexpr cluster::PartitionMode kModes[] = {automatic, automatic, automatic, pause_minority, pause_if_all_down};
   restarts_healing_nodes_ = restart_rng_.one_in(2);
   if (restart_rng_.one_in(2)) return;
   if (!restart_rng_.one_in(4)) timeouts_ = Timeouts::random(restart_rng_);
   cluster::PartitionHandling& handling = group_.partition;
   handling.mode = kModes[restart_rng_.below(std::size(kModes))];
   if (handling.mode == pause_if_all_down) {
-    handling.autoheals_after_pause = restart_rng_.one_in(2);
     for (const auto& member : members_)
       if (restart_rng_.one_in(2)) handling.preferred.push_back(member->identity.name);
   }
@@ -34,13 +29,10 @@ void World::choose_settings() {
     scenario_ = Scenario::restarts;
     trigger_each_ = 0;
     network_.set_delays(kHealthyDelayMax, 0);
-  } else if (mix_ == Mix::mirrors && scenario_ == Scenario::none && handling.every_partition_runs()) {
-    scenario_ = Scenario::outdated_mirror;
-    timeouts_.down_after_ms = std::max(timeouts_.down_after_ms, kPatientDownAfter_ms);
   }
   group_.detector = {timeouts_.heartbeat_ms, timeouts_.down_after_ms};
   group_.ended_after_ms = timeouts_.ended_after_ms;
-  checks_.set_settings(timeouts_, handling.every_partition_runs());
+  checks_.set_timeouts(timeouts_);
   sim_.log("mode {}, heartbeat {} ms, down after {} ms, ended after {} ms, publish timeout {} ms, scenario {}",
            cluster::partition_mode_text(handling.mode), timeouts_.heartbeat_ms, timeouts_.down_after_ms,
            timeouts_.ended_after_ms, timeouts_.publish_ms, static_cast<int>(scenario_));
@@ -88,30 +80,6 @@ void World::heal_with_restarts() {
   is_healing_ = true;
   network_.remove_faults();
   run_until(sim_.now + kHealingFor);
-}
-
-// Without autoheal an operator ends a partition: all nodes of the other sides are stopped, and started again.
-void World::end_partition() {
-  if (!faults_off_ || !network_.is_connected() || group_.partition.uses_autoheal()) return;
-  const auto is_partitioned = [](const Member& member) {
-    return member.up() && !member.controller()->view().tracker.partitioned().empty();
-  };
-  // No disc node gives up the log in which queues with members have changed last.
-  const auto version_of = [](const Member& member) { return member.shard->catalog().counters().members_version; };
-  const auto can_win = [&](const auto& one) {
-    return is_partitioned(*one) && one->leads() && std::ranges::none_of(members_, [&](const auto& other) {
-             return other->up() && other->disc() && knows(*one, *other) && version_of(*other) > version_of(*one);
-           });
-  };
-  const auto found = std::ranges::find_if(members_, can_win);
-  if (found == members_.end()) return;
-  const Member& winner = **found;
-  sim_.log("an operator ends the partition in favour of {}", winner.identity.name);
-  ++checks_.counts["partitions ended by an operator"];
-  for (const auto& member : members_)
-    if (member->up() && member->identity.generation == winner.identity.generation &&
-        member->controller()->generation().id != winner.controller()->generation().id)
-      crash(*member, CrashKind::process, kAwayMax);
 }
 
 }  // namespace warren::sim::multi_node

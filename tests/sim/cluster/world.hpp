@@ -158,7 +158,6 @@ class World {
   void restart_some_nodes();
   void on_log_line(Member& member, std::string_view line);
   void heal_with_restarts();
-  void end_partition();
 
   // work.cpp
   void define(Member& at);
@@ -258,8 +257,6 @@ class World {
   void leave_joiner_alone();
   void release_target();
   void split_in_two();
-  void outdate_mirror(const Trigger& trigger);
-  void recover_on_outdated_mirror();
 
   // mirrors/failovers.cpp
   void plan_failovers();

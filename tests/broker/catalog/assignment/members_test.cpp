@@ -128,15 +128,12 @@ TEST_CASE_FIXTURE(MembersFixture, "a member that is down is not replaced, and on
 }
 
 TEST_CASE_FIXTURE(MembersFixture, "after a forced recovery the members stay until a majority of the nodes has joined") {
-  const std::uint64_t version = catalog.counters().members_version;
   recover_on_c(false);
   CHECK(roles() == "a:BC");
   CHECK_FALSE(catalog.apply(member('a', false)).ok());
-  CHECK(catalog.counters().members_version == version);
   start('a');
   CHECK(roles() == "a:bC");
   CHECK(serves());
-  CHECK(catalog.counters().members_version > version);
 }
 
 TEST_CASE_FIXTURE(MembersFixture, "force_boot lets a member continue alone only if it is in sync") {

@@ -14,7 +14,7 @@ namespace {
 struct PartitionedCatalog : CatalogFixture {
   explicit PartitionedCatalog(std::int32_t count) {
     for (const char* name : {"a", "b", "c"}) apply(AddNode{name, NodeKind::disc, "h", 1});
-    for (const std::uint32_t node : {1, 2, 3}) apply(NodeUp{NodeId(node), 5, "", 0, {}, kPartitionedQueues.level});
+    for (const std::uint32_t node : {1, 2, 3}) apply(NodeUp{NodeId(node), 5, "", 0});
     QueueDefinition queue = queue_definition("q");
     queue.owner = NodeId(1);
     queue.arguments = table({{"x-partitions", count}});

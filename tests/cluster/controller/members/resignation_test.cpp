@@ -20,7 +20,6 @@ namespace {
 struct StoppingCluster : ControllerCluster {
   explicit StoppingCluster(const std::vector<broker::NodeKind>& kinds, PartitionMode mode = PartitionMode::automatic) {
     settings.partition.mode = mode;
-    for (std::uint32_t number = 1; number <= kinds.size(); ++number) feature_levels[number] = kFeatureLevel;
     start(kinds);
   }
 
@@ -53,7 +52,7 @@ TEST_CASE("the voters stay the same while those that run are a majority") {
 }
 
 TEST_CASE("the last disc node to stop works alone without a forced recovery, whatever the order") {
-  for (const PartitionMode mode : {PartitionMode::automatic, PartitionMode::pause_minority, PartitionMode::autoheal}) {
+  for (const PartitionMode mode : {PartitionMode::automatic, PartitionMode::pause_minority}) {
     std::vector<std::uint32_t> order{1, 2, 3};
     do {
       StoppingCluster cluster({disc, disc, disc}, mode);

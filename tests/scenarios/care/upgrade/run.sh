@@ -1,15 +1,17 @@
 #!/bin/bash
-# Builds the baseline (baseline.txt), or the commit PREVIOUS, and runs the scenarios of upgrades against it.
+# Builds an artificial next version: the last commit with one more feature level. Then runs the scenarios of upgrades to it.
 source "$(dirname "$0")/../../../../tools/lib.sh"
 cd "$ROOT"
-commit=$(git rev-parse --verify "${PREVIOUS:-$(git log -1 --format=%H -- tests/scenarios/care/upgrade/baseline.txt)}") ||
-  die "the history has no baseline; fetch it, or set PREVIOUS"
-tree=build/previous/$commit
+commit=$(git rev-parse --verify HEAD) || die "the next version is made from the last commit, and there is none"
+tree=build/next/$commit
 if [ ! -e "$tree/meson.build" ]; then
+  rm -rf build/next
   mkdir -p "$tree" && git archive "$commit" | tar -x -C "$tree"
-  # Operators tell versions apart by their number, which this commit may still share with the baseline.
-  sed -i "1s/version: '[0-9.]*/&-baseline/" "$tree/meson.build"
+  sed -i "1s/version: '[0-9.]*/&-next/" "$tree/meson.build"
+  sed -i -e 's/\(FeatureLevel kFeatureLevel = [0-9]*\);/\1 + 1;/' \
+    -e '/^inline constexpr Feature kFeatures/a {"next_level", kFeatureLevel, "exists only in the test of upgrades"},' \
+    "$tree/base/features.hpp"
 fi
 "$tree/tools/install"
 "$tree/tools/build" debug warren
-WARREN_PREVIOUS=$tree/build/debug exec tests/scenarios/care/run.py --jobs 1 "$@"
+WARREN_NEXT=$tree/build/debug exec tests/scenarios/care/run.py --jobs 1 "$@"

@@ -1,4 +1,4 @@
-"""Clusters of this version and the previous one."""
+"""Clusters of this version and an artificial next one (run.sh)."""
 
 import os
 import pathlib
@@ -10,15 +10,13 @@ from load import Consumer, History, Publisher
 from mirrored import declared, drained, queue_nodes
 from nodes import PATIENCE, same, wait_for
 
-PREVIOUS = pathlib.Path(os.environ["WARREN_PREVIOUS"]).resolve()
+THIS, NEXT = None, pathlib.Path(os.environ["WARREN_NEXT"]).resolve()
 
 
-def previous_cluster(empty_cluster):
+def present_cluster(empty_cluster):
     config = empty_cluster.folder / "paged.conf"
     config.write_text(PAGED)
-    first, *others = members = [empty_cluster.node(name, "--config", str(config)) for name in "abc"]
-    for node in members:
-        node.version = PREVIOUS
+    first, *others = [empty_cluster.node(name, "--config", str(config)) for name in "abc"]
     return empty_cluster.await_running(first.start(), *(node.start("--join", f"localhost:{first.cluster_port}") for node in others))
 
 
@@ -32,7 +30,7 @@ def replace(node, version, queue):
 
 def upgrade_and_downgrade_under_load(cluster):
     """two of three nodes are upgraded and downgraded, then all are upgraded; nothing is lost, and no publisher waits for a second"""
-    a, b, c = members = declared(previous_cluster(cluster))
+    a, b, c = members = declared(present_cluster(cluster))
     a.declare(queue="paged", durable=True)
     backlog(a, "paged", 5000, 200)
     history = History()
@@ -42,7 +40,7 @@ def upgrade_and_downgrade_under_load(cluster):
     for worker in publishers + consumers:
         worker.start()
     # The way back is open until all members have the new version.
-    for step, (version, node) in enumerate([(None, a), (None, b), (PREVIOUS, a), (PREVIOUS, b), (None, c), (None, a), (None, b)]):
+    for step, (version, node) in enumerate([(NEXT, a), (NEXT, b), (THIS, a), (THIS, b), (NEXT, c), (NEXT, a), (NEXT, b)]):
         count = len(history.confirmed)
         wait_for(lambda count=count: len(history.confirmed) > count + 1500, what="messages flow")
         replace(node, version, "m")
@@ -65,22 +63,26 @@ def upgrade_and_downgrade_under_load(cluster):
     assert max(pause, slowest) < 1.0 * PATIENCE
 
 
-def partitions_wait_for_all_members(cluster):
-    """partitioned queues are refused until all members have them, and then an old queue can be partitioned"""
-    a, b, c = with_messages(previous_cluster(cluster))
+def features_wait_for_all_members(cluster):
+    """a new feature is unavailable until all members have it, and then no member can be downgraded"""
+    a, b, c = with_messages(present_cluster(cluster))
     for node in (a, b):
-        replace(node, None, "kept")
-    refusal = f"the feature 'partitioned_queues' needs the support of all members; upgrade or remove {c.name}"
-    a.channel().expect_refusal("queue.declare", 406, refusal, queue="q", arguments={"x-partitions": 2})
-    for words in (("set_partitions", "kept", "3"), ("set_policy", "p", "^q$", '{"partitions": 2}')):
-        assert "partitioned_queues" in a.run_ctl(nodes.programs, words, 60).stderr
-    replace(c, None, "kept")
-    wait_for(lambda: a.ctl_code("set_partitions", "kept", "3") == 0, what="the feature is active")
-    same((len(b.rows("list_partitions", "kept")), drained(c, "kept")), (3, KEPT))
+        replace(node, NEXT, "kept")
+    refusal = f"the feature 'next_level' needs the support of all members; upgrade or remove {c.name}"
+    assert refusal in a.run_ctl(nodes.programs, ("enable_feature_flag", "next_level"), 60).stderr
+    replace(c, NEXT, "kept")
+    wait_for(lambda: c.ctl_code("enable_feature_flag", "next_level") == 0, what="the feature is active")
+    c.stop()
+    c.version = THIS
+    c.launch()
+    wait_for(lambda: not c.alive(), what="the older version ends")
+    assert "a downgrade is no longer possible" in c.log()
+    c.version = NEXT
+    same(drained(c.start(), "kept"), KEPT)
 
 
 def unfinished_upgrade(cluster):
     """doctor reports mixed versions until all nodes are upgraded"""
-    a, b, c = with_messages(previous_cluster(cluster))
-    replace(a, None, "kept")
-    repair(a, "mixed_versions", by_hand=lambda: [replace(node, None, "kept") for node in (b, c)])
+    a, b, c = with_messages(present_cluster(cluster))
+    replace(a, NEXT, "kept")
+    repair(a, "mixed_versions", by_hand=lambda: [replace(node, NEXT, "kept") for node in (b, c)])

@@ -3,7 +3,7 @@
 import re
 import time
 
-from clients import Traffic, accepted
+from clients import PERSISTENT, Traffic, accepted, confirming
 from nodes import same, wait_for
 from partitions import cut, namespaced_nodes, three_nodes
 
@@ -14,18 +14,6 @@ SHUTDOWN = re.compile("broker forced connection closure with reason 'shutdown'")
 
 def is_paused(node):
     return '"is_paused":true' in node.ctl("status", "--formatter", "json").replace(" ", "")
-
-
-def unreachable_from(node):
-    """Returns the short names of the nodes that this node lists as partitioned from it."""
-    names = node.status()["partitions"].get(node.name, [])
-    return "".join(sorted(name.split("@")[0] for name in names))
-
-
-def await_both_sides(a, *others):
-    """Waits until a runs alone and the other nodes run without it."""
-    rest = "".join(node.short for node in others)
-    wait_for(lambda: a.running() == "a" and all(node.running() == rest for node in others), what="each side runs without the other")
 
 
 def declare(node, queue):
@@ -43,30 +31,27 @@ def await_healed(*nodes):
         wait_for(lambda node=node: not node.status()["partitions"], what=f"{node.short} reports no partition")
 
 
-def partitioned(cluster, mode, first_clients=0, other_clients=0):
-    """Partitions a from b and c until both sides run alone, each with this number of clients, then ends the partition."""
-    a, b, c = three_nodes(cluster, mode)
+def check_minority_yields(cluster, mode):
+    """The only disc node is cut off, and has more clients than the two ram nodes."""
+    a, b, c = namespaced_nodes(cluster, "abc", mode, ram="bc")
+    assert f"{mode} means auto" in a.log()
+    a.declare(queue="q", durable=True, arguments={"x-queue-type": "quorum"})
+    bodies = [b"%d" % number for number in range(20)]
+    client = a.connect()
     with cut((a, b), (a, c)):
-        await_both_sides(a, b, c)
-        declare(a, "of a")
-        declare(b, "of b")
-        kept = [a.connect() for _ in range(first_clients)] + [b.connect() for _ in range(other_clients)]
-        time.sleep(1.5)  # clients are counted once a second
-    return (a, b, c), kept
+        wait_for(lambda: b.running() == "bc", what="b and c run without a")
+        channel = confirming(b.channel())
+        for body in bodies:
+            channel.publish_confirmed("q", body, **PERSISTENT)
+        client.channel().expect_refusal("queue.declare", 406, re.compile("no majority"), queue="of a", durable=True)
+    await_healed(a, b, c)
+    same(client.channel().drain("q"), bodies, "the messages")
+    assert not any("forced recovery" in node.log() for node in (a, b, c))
 
 
 def row_88_ignore(cluster):
-    """ignore: both sides continue separately and report the partition until the nodes of one side are restarted"""
-    (a, b, c), _ = partitioned(cluster, IGNORE)
-    wait_for(lambda: unreachable_from(a) == "bc" and unreachable_from(b) == "a" == unreachable_from(c), what="a partition on both sides")
-    same((a.running(), b.running()), ("a", "bc"), "the running nodes that each side lists")
-    assert f"Node {a.name} cannot communicate with {b.name}, {c.name}" in a.ctl("cluster_status")
-    same((a.queues(), c.queues()), (["of a"], ["of b"]), "the queues of both sides")
-    declare(a, "of a, after")
-    a.restart()
-    await_healed(a, b, c)
-    same(a.queues(), ["of b"], "the queues of the restarted node")
-    assert "partition: node" in b.log() and f"partition with node {a.name} ended" in b.log()
+    """ignore means auto: a minority keeps its clients, changes no definitions, and rejoins by itself"""
+    check_minority_yields(cluster, IGNORE)
 
 
 def row_89_pause_minority(cluster):
@@ -134,10 +119,10 @@ def row_90_listed_node_on_both_sides(cluster):
     same(a.queues(), ["meanwhile", "q"], "the queues")
 
 
-def row_90_recover_autoheal(cluster):
-    """pause_if_all_down: with recover = autoheal, two partitioned listed nodes both continue, and one rejoins the other by itself"""
+def row_90_recover(cluster):
+    """pause_if_all_down: whatever recover says, two partitioned listed nodes both continue, and one rejoins the other by itself"""
     key = LISTED.split(" ")[0] + ".pause_if_all_down"
-    a, b = namespaced_nodes(cluster, "ab", LISTED, key + ".nodes.1 = {a}", key + ".nodes.2 = {b}", key + ".recover = autoheal")
+    a, b = namespaced_nodes(cluster, "ab", LISTED, key + ".nodes.1 = {a}", key + ".nodes.2 = {b}", key + ".recover = ignore")
     with cut((a, b)):
         wait_for(lambda: a.running() == "a" and b.running() == "b", what="both nodes run alone")
         declare(a, "of a")
@@ -147,83 +132,9 @@ def row_90_recover_autoheal(cluster):
     same(b.queues(), ["of a"], "the queues")
 
 
-def row_91_autoheal_more_clients(cluster):
-    """autoheal: the side with more clients wins, even if it has fewer nodes; the losing nodes close their clients and rejoin"""
-    (a, b, c), kept = partitioned(cluster, AUTOHEAL, first_clients=4, other_clients=1)
-    kept[-1].expect_connection_error(320, SHUTDOWN)
-    await_healed(a, b, c)
-    for node in (a, b, c):
-        same(node.queues(), ["of a"], f"the queues of {node.short}")
-    declare(c, "after")
-    kept[0].channel()
-
-
-def row_91_autoheal_more_nodes(cluster):
-    """autoheal: without clients, the side with more nodes wins"""
-    (a, b, c), _ = partitioned(cluster, AUTOHEAL)
-    await_healed(a, b, c)
-    for node in (a, b, c):
-        same(node.queues(), ["of b"], f"the queues of {node.short}")
-
-
-def row_92_autoheal_leader_loses(cluster):
-    """autoheal: the cluster heals even if the node that chooses the winner is on the losing side"""
-    (a, b, c), kept = partitioned(cluster, AUTOHEAL, first_clients=1, other_clients=3)
-    kept[0].expect_connection_error(320, SHUTDOWN)
-    await_healed(a, b, c)
-    for node in (a, b, c):
-        same(node.queues(), ["of b"], f"the queues of {node.short}")
-    assert "closing client connections and rejoining" in a.log()
-
-
-def row_93_autoheal_winner_dies(cluster):
-    """autoheal: if the winner dies while the cluster heals, the losing nodes serve again, and the winner rejoins when it restarts"""
-    (a, b, c), kept = partitioned(cluster, AUTOHEAL, first_clients=5, other_clients=1)
-    kept[-1].expect_connection_error(320, SHUTDOWN)
-    a.kill()
-    for node in (b, c):
-        node.await_serving(20)
-    cluster.await_running(b, c)
-    declare(b, "still served")
-    a.start()
-    await_healed(a, b, c)
-    for node in (a, b, c):
-        assert "still served" in node.queues(), node.short
-
-
-def row_93_autoheal_loser_dies(cluster):
-    """autoheal: if a losing node dies while the cluster heals, the other nodes heal, and it rejoins when it restarts"""
-    (a, b, c), kept = partitioned(cluster, AUTOHEAL, first_clients=5, other_clients=1)
-    kept[-1].expect_connection_error(320, SHUTDOWN)
-    b.kill()
-    await_healed(a, c)
-    b.start()
-    await_healed(a, b, c)
-    same(b.queues(), ["of a"], "the queues")
-
-
-def row_94_partial_partition_ignore(cluster):
-    """ignore: a partial partition of two nodes becomes a full one; the third node stays with one side"""
-    a, b, c = three_nodes(cluster, IGNORE)
-    with cut((a, b)):
-        wait_for(lambda: a.running() == "ac" == c.running() and b.running() == "b", 30, "b runs alone")
-        declare(a, "of a")
-        declare(b, "of b")
-        wait_for(lambda: unreachable_from(c) == "b", what="c reports the partition")
-    wait_for(lambda: unreachable_from(a) == "b" == unreachable_from(c) and unreachable_from(b) == "ac", what="a partition at all nodes")
-    b.restart()
-    await_healed(a, b, c)
-    same(b.queues(), ["of a"], "the queues")
-
-
-def row_94_partial_partition_autoheal(cluster):
-    """autoheal: after a partial partition, one side wins once all nodes reach each other"""
-    a, b, c = three_nodes(cluster, AUTOHEAL)
-    with cut((a, b)):
-        wait_for(lambda: a.running() == "ac" == c.running() and b.running() == "b", 30, "b runs alone")
-        declare(a, "of a")
-    await_healed(a, b, c)
-    same(b.queues(), ["of a"], "the queues")
+def row_91_autoheal(cluster):
+    """autoheal means auto: the majority wins, even against the side with the only disc node and more clients"""
+    check_minority_yields(cluster, AUTOHEAL)
 
 
 def row_94_partial_partition_pause_minority(cluster):

@@ -73,8 +73,8 @@ def three_nodes(empty_cluster, *settings):
     return namespaced_nodes(empty_cluster, "abc", *settings)
 
 
-def namespaced_nodes(empty_cluster, names, *settings):
-    """Starts a cluster of these nodes, each in its own network namespace. A setting may name node a as {a}."""
+def namespaced_nodes(empty_cluster, names, *settings, ram=""):
+    """Starts a cluster of these nodes, each in its own network namespace. A setting may name node a as {a}; `ram` names the ram nodes."""
     network = Network(empty_cluster, len(names))
     named = {name: f"{name}@{network.net}.{i + 1}" for i, name in enumerate(names)}
     config = empty_cluster.folder / "far.conf"
@@ -83,7 +83,7 @@ def namespaced_nodes(empty_cluster, names, *settings):
     empty_cluster.nodes += members
     members[0].start()
     for node in members[1:]:
-        node.start("--join", f"{members[0].host}:{members[0].cluster_port}")
+        node.start("--join", f"{members[0].host}:{members[0].cluster_port}", *(("--node-type", "ram") if node.short in ram else ()))
     return empty_cluster.await_running(*members)
 
 

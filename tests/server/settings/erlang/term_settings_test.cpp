@@ -28,8 +28,6 @@ TEST_CASE("terms have the effect of the lines that they stand for") {
       {"{cluster_nodes, {['a@h', b@h], ram}}",
        "cluster_formation.classic_config.nodes.1 = a@h\ncluster_formation.classic_config.nodes.2 = b@h\n"
        "cluster_formation.node_type = ram"},
-      {"{cluster_partition_handling, {pause_if_all_down, [a@h], autoheal}}",
-       "cluster_partition_handling = pause_if_all_down\ncluster_partition_handling.pause_if_all_down.nodes.1 = a@h"},
       {"{consumer_timeout, false}", "consumer_timeout = undefined"},
       {"{auth_mechanisms, ['EXTERNAL']}, {auth_backends, [rabbit_auth_backend_internal]}",
        "auth_mechanisms.1 = EXTERNAL"},
@@ -43,6 +41,14 @@ TEST_CASE("terms have the effect of the lines that they stand for") {
     CHECK(effective_settings(settings) == effective_settings(configured(pair.second)));
     CHECK(settings.notices.empty());
   }
+}
+
+TEST_CASE("the tuple of pause_if_all_down lists nodes, and its way to recover causes a notice") {
+  const Settings settings = configured(of_rabbit("{cluster_partition_handling, {pause_if_all_down, [a@h], autoheal}}"));
+  CHECK(settings.cluster.partition.mode == cluster::PartitionMode::pause_if_all_down);
+  CHECK(settings.cluster.partition.preferred == std::vector<std::string>{"a@h"});
+  REQUIRE(settings.notices.size() == 1);
+  CHECK(settings.notices.front().find("recover has no effect") != std::string::npos);
 }
 
 TEST_CASE("terms set the first user, TLS, definitions and the HTTP listeners") {

@@ -18,7 +18,7 @@ constexpr Micros kNextFailoverAfter = 100 * kMilli;
 
 void World::plan_failovers() {
   timeouts_.publish_ms = kDefaultPublishTimeout_ms;
-  checks_.set_settings(timeouts_, false);
+  checks_.set_timeouts(timeouts_);
   network_.set_delays(1 + random(kFailoverDelayMax), 0);
   mirrors_.expect_unnoticed_failovers();
 }

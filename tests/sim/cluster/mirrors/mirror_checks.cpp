@@ -293,8 +293,6 @@ void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
   for (const auto& [number, generation] : confirmed_) {
     Publish& publish = checks_.publishes()[number];
     const auto is_abandoned = [&](std::uint64_t log) {
-      // A majority may have continued any generation after another one had begun from it.
-      if (has_forked_ && checks_.every_partition_runs()) return true;
       return log != last.id && std::ranges::find(last.ancestors, log) == last.ancestors.end();
     };
     // The shard of the queue may learn of another generation later than the controller.

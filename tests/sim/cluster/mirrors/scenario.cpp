@@ -35,12 +35,8 @@ void World::advance_scenario(const Trigger& trigger) {
   if (scenario_ == Scenario::split || scenario_ == Scenario::restarts) return;
   if (scenario_ == Scenario::failovers) return kill_owner(trigger);
   if (target_ && sim_.now > target_->until) release_target();
-  if (!target_) return scenario_ == Scenario::outdated_mirror ? outdate_mirror(trigger) : choose_target(trigger);
+  if (!target_) return choose_target(trigger);
   if (target_->entity != trigger.entity) return;
-  if (scenario_ == Scenario::outdated_mirror) {
-    if (trigger.kind == Kind::owner_changed && trigger.node == target_->node) recover_on_outdated_mirror();
-    return;
-  }
   if (scenario_ == Scenario::slow_disk) {
     if (trigger.kind == Kind::confirmed && trigger.publish >= target_->publish) lose_power_everywhere();
     return;
@@ -141,36 +137,6 @@ void World::split_in_two() {
   sim_.log("the link between the two nodes is cut");
   network_.cut_both(0, 1);
   schedule(kApart + timeouts_.detection_delay() + static_cast<Micros>(mirror_rng_.below(kApart)), 0, HealNetwork{});
-}
-
-void World::outdate_mirror(const Trigger& trigger) {
-  const std::vector<NodeId> holders = mirrors_.holders(trigger.entity);
-  if (trigger.kind != Trigger::Kind::confirmed || holders.size() != 2 || sim_.now < next_fault_at_) return;
-  const Member* mirror = running(holders.back());
-  if (mirror == nullptr || !mirror->disc() || members_.size() < 3 || !network_.is_connected()) return;
-  sim_.log("{} is cut off before it becomes an owner", mirror->identity.name);
-  for (const auto& other : members_)
-    if (other.get() != mirror) network_.cut_both(mirror->index, other->index);
-  crash_later(holders.front(), CrashKind::process, 0, 1);
-  quiet_until_ = sim_.now + timeouts_.down_after_ms * kMilli;
-  target_ = {trigger.entity, holders.front(), holders.back(), trigger.publish, quiet_until_};
-  schedule(quiet_until_ - sim_.now, 0, HealNetwork{});
-}
-
-// The former owner has time to drop its messages first.
-void World::recover_on_outdated_mirror() {
-  Member* mirror = running(std::exchange(target_, {})->node);
-  next_fault_at_ = quiet_until_ + kHoldersAway;
-  if (mirror == nullptr) return;
-  schedule(kLateJoin, mirror->index, Deferred{0, [this, mirror] {
-                                                if (faults_off_ || !mirror->up() || !mirror->serving) return;
-                                                ++checks_.counts["recoveries on an outdated mirror"];
-                                                for (const auto& other : members_)
-                                                  if (other.get() != mirror)
-                                                    crash(*other, CrashKind::process, kScenarioMissed);
-                                                network_.heal();
-                                                feed(*mirror, shard::ForceRecovery{});
-                                              }});
 }
 
 }  // namespace warren::sim::multi_node

@@ -24,9 +24,6 @@ enum class Scenario : std::uint8_t {
   split,
   // No fault of the network: nodes are only killed or stopped, often several at once. Also in the mix of definitions.
   restarts,
-  // The only in-sync mirror is cut off, and does not learn that it has replaced its restarted owner. It forces a
-  // recovery in which that node is still the owner; all other nodes restart and follow it.
-  outdated_mirror,
   // No fault but the end of an owner's node during publishes, and often that of the next owner right afterwards. A
   // majority and an in-sync mirror always survive, so clients must not notice.
   failovers,

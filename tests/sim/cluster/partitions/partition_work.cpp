@@ -30,7 +30,7 @@ void World::plan_partitions() {
   for (const auto& member : members_)
     if (member->index != 4) member->identity.kind = broker::NodeKind::disc;
   timeouts_.publish_ms = restart_rng_.one_in(3) ? kLongPublishTimeout_ms : kUsualPublishTimeout_ms;
-  checks_.set_settings(timeouts_, false);
+  checks_.set_timeouts(timeouts_);
   network_.set_delays(1 + random(kDelayMax), 0);
   fault_rarity_ = rng_.below(4);
   for (std::size_t number = 0, count = 2 + rng_.below(4); number < count; ++number) {

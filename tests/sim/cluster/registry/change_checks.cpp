@@ -30,7 +30,6 @@ void ChangeChecks::on_response(std::size_t number, const registry::Outcome& outc
   ++cluster_.counts["registry: changes acknowledged"];
   change.acknowledged_at = ++events_;
   change.acknowledged_in = by.controller()->generation().id;
-  change.revision = by.shard->catalog().revision();
 }
 
 bool ChangeChecks::may_follow(const Change& change, const std::string& content) const {
@@ -52,10 +51,7 @@ void ChangeChecks::check_end(const Member& leader) {
   std::map<std::string, const Change*> winners;  // by the MD5 that they expected
   for (const Change& change : changes_) {
     if (change.acknowledged_at == kOpen) continue;
-    // A change of the registry leaves the revision as it is, so it lies between this one and the next.
-    const Revision next(change.revision.value + 1);
-    if (cluster_.is_abandoned(change.sent_in, next, leader) ||
-        cluster_.is_abandoned(change.acknowledged_in, next, leader)) {
+    if (cluster_.is_abandoned(change.sent_in, leader) || cluster_.is_abandoned(change.acknowledged_in, leader)) {
       ++cluster_.counts["registry: changes abandoned"];
       continue;
     }

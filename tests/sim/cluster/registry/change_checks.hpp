@@ -46,7 +46,6 @@ class ChangeChecks {
     std::uint64_t sent_in = 0;              // generation of the log
     std::uint64_t acknowledged_at = kOpen;  // without an acknowledgement it may be applied at any time
     std::uint64_t acknowledged_in = 0;
-    Revision revision = {};  // of the catalog then
     bool is_refused = false;
   };
 

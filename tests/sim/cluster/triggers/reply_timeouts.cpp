@@ -18,7 +18,6 @@ constexpr Micros kQueuePatience = 16 * kSecond;
 void World::on_event(Member&, CheckTimeouts& event) {
   schedule(kReplyCheckEach, 0, event);
   check_commands_answered();
-  end_partition();
   reset_abandoned_nodes();
   // While the links of the scenario are slow, no other event may end it.
   if (target_ && sim_.now > target_->until) release_target();
