@@ -147,6 +147,11 @@ bool FailureDetector::is_unreachable(NodeId node) const {
   return found != peers_.end() && found->second.is_unreachable;
 }
 
+bool FailureDetector::is_silent_since(NodeId node, Instant time) const {
+  const auto found = peers_.find(node);
+  return found != peers_.end() && found->second.last_received_at <= time;
+}
+
 Reachability FailureDetector::reachability(NodeId observer, NodeId node) const {
   if (observer == node) return Reachability::reachable;
   if (observer == self_) {

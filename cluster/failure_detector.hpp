@@ -86,6 +86,8 @@ class FailureDetector {
   bool is_unreachable(NodeId node) const;
   // The peers that are not unreachable yet, but have sent nothing recently, or nothing since this process started.
   std::vector<NodeId> silent_peers() const;
+  // Whether nothing has arrived from this peer after that time.
+  bool is_silent_since(NodeId node, Instant time) const;
   // Whether a majority of all members reports the node as unreachable or, without `down`, as reachable.
   bool majority_reports(NodeId node, bool down) const;
   Reachability reachability(NodeId observer, NodeId node) const;

@@ -59,7 +59,8 @@ CatalogActions CatalogReplica::refuse_clients(bool on) {
 
 void CatalogReplica::restore(const ShardSettings& settings, ControllerHost* controller, LogLines& log) {
   const auto apply = [&](const broker::Command& command) {
-    const broker::CatalogChanges applied = apply_valid(command);
+    CatalogActions none;  // the queues do not run yet
+    const broker::CatalogChanges applied = apply_valid(command, none);
     if (controller != nullptr) controller->write_changes(applied);
   };
   const cluster::NodeIdentity& identity = settings.identity;
@@ -79,17 +80,63 @@ void CatalogReplica::restore(const ShardSettings& settings, ControllerHost* cont
 }
 
 // Applies a command that every shard gets.
-broker::CatalogChanges CatalogReplica::apply_valid(const broker::Command& command) {
-  Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
+broker::CatalogChanges CatalogReplica::apply_valid(const broker::Command& command, CatalogActions& actions) {
+  Result<broker::CatalogChanges, broker::ClientError> applied = apply_to_catalog(command, actions);
   WARREN_CHECK(applied.ok(), "what the controller shard has applied is valid on every shard");
   return std::move(*applied);
+}
+
+// ---- the removal of this node ----
+
+Result<broker::CatalogChanges, broker::ClientError> CatalogReplica::apply_to_catalog(const broker::Command& command,
+                                                                                     CatalogActions& actions) {
+  const auto* removal = std::get_if<broker::RemoveNode>(&command);
+  if (removal == nullptr || removal->node != self_ || !queues_run_ || kept_) return catalog_.apply(command);
+  KeepQueues own = own_queues();
+  std::vector<QueueOwnership> all = ownership_of(catalog_);
+  Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
+  if (applied && !applied->changes.empty()) {
+    kept_ = std::move(all);
+    actions.push_back(std::move(own));
+  }
+  return applied;
+}
+
+KeepQueues CatalogReplica::own_queues() const {
+  KeepQueues own;
+  catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog_.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+      if (queue.owner == self_) own.queues.push_back(queue);
+    });
+  });
+  return own;
+}
+
+void CatalogReplica::guard_kept_queues(CatalogActions& actions) {
+  if (!kept_) return;
+  if (!is_registered()) {
+    std::erase_if(actions, [](const CatalogAction& action) {
+      return std::holds_alternative<ReconcileQueue>(action) || std::holds_alternative<ReconcileQueues>(action) ||
+             std::holds_alternative<DropQueue>(action) || std::holds_alternative<ReviewMissingQueue>(action);
+    });
+    return;
+  }
+  // These come first, because another generation may have given the id of a kept queue to another one.
+  CatalogActions missing;
+  for (const QueueOwnership& queue : *kept_)
+    if (same_queue(queue, catalog_) == nullptr) missing.push_back(ReviewMissingQueue{queue});
+  kept_.reset();
+  const auto first = std::ranges::find_if(
+      actions, [](const CatalogAction& action) { return !std::holds_alternative<CompareGenerations>(action); });
+  actions.insert(first, missing.begin(), missing.end());
+  actions.push_back(ReconcileQueues{});
 }
 
 // ---- the changes of a command ----
 
 CatalogActions CatalogReplica::apply(const broker::Command& command) {
   CatalogActions actions;
-  react(apply_valid(command), actions);
+  react(apply_valid(command, actions), actions);
   return actions;
 }
 
@@ -127,6 +174,7 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions
     if (const broker::QueueDefinition* queue = catalog_.queue(first))
       std::ranges::for_each(queue->partitioning->partitions, reconcile);
   if (!partitioned.empty()) actions.push_back(UpdatePartitions{{partitioned.begin(), partitioned.end()}});
+  guard_kept_queues(actions);
 }
 
 void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions& actions) {
@@ -180,7 +228,8 @@ CatalogActions CatalogReplica::set_unreachable(const std::vector<NodeId>& nodes)
 // ---- snapshots ----
 
 bool CatalogReplica::start_before(const broker::CatalogImage& next) {
-  if (queues_run_) return false;
+  // A catalog that has removed this node lacks the queues whose messages recovery has kept.
+  if (queues_run_ || catalog_.node(self_) == nullptr) return false;
   broker::Catalog next_catalog;
   (void)next.restore(next_catalog);
   queues_run_ = next_catalog.counters().generations.ids != catalog_.counters().generations.ids;
@@ -199,11 +248,17 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
   CatalogActions actions;
   const Former former = describe();
   CompareGenerations replaced{catalog_.counters(), catalog_.last_epoch()};
+  const bool may_be_removed = queues_run_ && !kept_ && catalog_.node(self_) != nullptr;
+  KeepQueues own = may_be_removed ? own_queues() : KeepQueues{};
   catalog_.reset();
   for (std::string& warning : image.restore(catalog_).warnings)
     actions.push_back(WriteLog{{std::move(warning), LogLevel::warning}});
   actions.push_back(std::move(replaced));
   const broker::NodeDefinition* self = catalog_.node(self_);
+  if (may_be_removed && self == nullptr) {
+    kept_ = former.queues;
+    actions.push_back(std::move(own));
+  }
   lists_former_process_ = self == nullptr || self->incarnation != incarnation_;
   for (const QueueOwnership& queue : former.queues)
     if (same_queue(queue, catalog_) == nullptr) actions.push_back(ReviewMissingQueue{queue});
@@ -224,6 +279,7 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
   }
   if (const std::set<QueueId>& partitioned = catalog_.partitioned_queues(); !partitioned.empty())
     actions.push_back(UpdatePartitions{{partitioned.begin(), partitioned.end()}});
+  guard_kept_queues(actions);
   return actions;
 }
 
@@ -319,7 +375,7 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
         item, false, broker::ClientError{amqp::ReplyCode::precondition_failed, "the node has forced a recovery"}, now);
     return actions;
   }
-  Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
+  Result<broker::CatalogChanges, broker::ClientError> applied = apply_to_catalog(command, actions);
   host.replies().on_applied(kControllerShard, catalog_.revision());
   if (!applied) {
     controller.on_applied(item, false, std::move(applied.error()), now);

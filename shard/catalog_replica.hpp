@@ -36,6 +36,10 @@ struct ReconcileQueues {
 struct DropQueue {
   QueueId queue;
 };
+// The cluster has removed this node. These queues of it stop, and their messages stay as copies.
+struct KeepQueues {
+  std::vector<broker::QueueDefinition> queues;
+};
 struct ApplyPolicies {
   bool to_all = false;  // also to queues whose policy is the same: a ram node's manifest lacks most arguments
 };
@@ -96,7 +100,7 @@ struct PublishChanges {
 };
 
 using CatalogAction =
-    std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, ApplyPolicies, TransferQueues,
+    std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, DropPeer, ResolvePeer, RestartPeer,
                  ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, PublishChanges>;
 // In the order in which the shard must take them, before it applies anything else.
@@ -104,6 +108,10 @@ using CatalogActions = std::vector<CatalogAction>;
 
 // Knows whether the queues of this shard run, which is from when the catalog says that this process is up, because only
 // then is it up to date.
+//
+// A node that is removed from the cluster keeps its messages, although the catalog deletes its queues: the operator's
+// `reset` or `join_cluster` may still fail, and a forced recovery on a node that has missed the removal makes this one
+// a member again, with its queues. Only an operator's command that succeeds erases the data.
 class CatalogReplica {
  public:
   explicit CatalogReplica(const cluster::NodeIdentity& identity)
@@ -159,7 +167,13 @@ class CatalogReplica {
   bool is_registered() const;
   // Whether a node's process is known to have ended, so that it cannot return.
   bool has_ended(NodeId node) const;
-  broker::CatalogChanges apply_valid(const broker::Command& command);
+  // Applies a command, and notices whether it removes this node.
+  Result<broker::CatalogChanges, broker::ClientError> apply_to_catalog(const broker::Command& command,
+                                                                       CatalogActions& actions);
+  KeepQueues own_queues() const;
+  // Must see all actions of a change of the catalog, because it takes out those that would drop kept messages.
+  void guard_kept_queues(CatalogActions& actions);
+  broker::CatalogChanges apply_valid(const broker::Command& command, CatalogActions& actions);
   void react(const broker::CatalogChanges& applied, CatalogActions& actions);
   void react_to_node(const broker::Change& change, CatalogActions& actions);
   void on_committed(const broker::CatalogChanges& applied, ControllerHost& controller, Instant now,
@@ -171,6 +185,8 @@ class CatalogReplica {
   NodeId self_;
   std::uint64_t incarnation_;
   broker::Catalog catalog_;
+  // The queues of the catalog before it removed this node, until it lists this process as running again.
+  std::optional<std::vector<QueueOwnership>> kept_;
   bool queues_run_ = false;
   bool lists_former_process_ = false;
   bool refuses_clients_ = false;

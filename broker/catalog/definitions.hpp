@@ -205,6 +205,9 @@ struct QueueDefinition {
   ShardIndex declared_on = 0;           // shard of the declaring session; the owner uses the same shard
   QueueType type = QueueType::classic;  // set by the declaration, and changed only by ConvertQueue
   bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
+  // `arguments` is incomplete, because the definition comes from the manifest of a ram node. Never so in the cluster's
+  // catalog.
+  bool lacks_arguments = false;
   // Oldest first, without the owner. Only running nodes, unless the owner is down or the queue has members.
   std::vector<NodeId> mirrors = {};
   std::vector<NodeId> in_sync = {};   // mirrors that have every confirmed message, in the order in which they joined

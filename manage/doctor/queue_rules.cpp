@@ -25,7 +25,8 @@ Remedy remedy_for(const ExaminedReplay& replay) {
     case ReplayObstacle::owner_away: return {"Start the queue's owner, or repair the link to it."};
     case ReplayObstacle::rejected: return {"The queue rejects them. Add consumers, or raise its length limit."};
     case ReplayObstacle::no_queue:
-      return {"Declare the queue.", {ctl_command({"declare_queue", "-p", replay.vhost}, {replay.queue})}};
+      return {"Let the application declare the queue, so that it has its arguments. Or declare it without any.",
+              {ctl_command({"declare_queue", "-p", replay.vhost}, {replay.queue})}};
     case ReplayObstacle::no_vhost:
       return {"Add the vhost. The node then declares the queue.", {ctl_command({"add_vhost"}, {replay.vhost})}};
     case ReplayObstacle::none: break;

@@ -141,8 +141,10 @@ shard::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
 }
 
 shard::RecoveredNode NodeDisk::recover(ShardIndex shards) {
+  const std::optional<IdentityOnDisk> stored = read_identity(settings_.data_dir);
+  const NodeId self = stored ? stored->identity.self : NodeId();
   shard::RecoveredNode recovered =
-      or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks()));
+      or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks(), self));
   finish_conversion(settings_.data_dir, recovered);
   for (std::string& line : std::exchange(recovered.log, {}))
     log(fault_line(LastingFault::data_damaged, std::move(line), LogLevel::warning));

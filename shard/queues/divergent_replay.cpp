@@ -151,8 +151,10 @@ Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, 
   }
   const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
   held.obstacle = vhost == nullptr ? ReplayObstacle::no_vhost : ReplayObstacle::no_queue;
-  // A delayed exchange is left to its application: without its bindings it would drop the messages.
-  if (is_declared_again && vhost != nullptr && !former.is_delayed())
+  // A delayed exchange is left to its application: without its bindings it would drop the messages. So is a queue whose
+  // arguments this node does not know: it would lack its limits and its dead-letter exchange, and refuse the
+  // application's own declaration.
+  if (is_declared_again && vhost != nullptr && !former.is_delayed() && !former.lacks_arguments)
     effects.proposals.push_back({{}, {}, declaration_like(former, vhost->id, self_)});
   return now.instant_ms + kDeclareRetry_ms;
 }

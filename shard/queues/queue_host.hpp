@@ -162,6 +162,9 @@ class QueueHost {
 
   // ---- divergent messages (queue_host_storage.cpp) ----
 
+  // If this shard hosts the queue, it becomes a mirror without an owner: its messages stay, and neither expire nor are
+  // delivered. The catalog need not have the queue. A later reconcile() makes it a queue again.
+  void keep_as_copy(const broker::QueueDefinition& definition, HostEffects effects);
   // Takes them out of the queue or mirror here. If there are any, the rest becomes a mirror; reconcile() must follow.
   HeldMessages& set_aside(DivergentQueue queue, HostEffects effects);
   DivergentMessages& divergent() { return divergent_; }

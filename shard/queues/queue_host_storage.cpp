@@ -21,6 +21,13 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   paging_.lists().update(paged);
 }
 
+void QueueHost::keep_as_copy(const broker::QueueDefinition& definition, HostEffects effects) {
+  LocalQueue* hosted = find(definition.ref.id);
+  if (hosted == nullptr) return;
+  broker::QueueContents contents = take_contents(*hosted, definition, effects);
+  mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, nullptr), std::move(contents));
+}
+
 HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
   const broker::QueueDefinition& definition = queue.definition;
   const QueueId id = definition.ref.id;

@@ -38,6 +38,9 @@ class QueueReconciler {
   }
   void execute(const ReconcileQueues& action, const Now& now, HostEffects effects);
   void execute(const DropQueue& action, const Now&, HostEffects effects) { drop(action.queue, effects); }
+  void execute(const KeepQueues& action, const Now&, HostEffects effects) {
+    for (const broker::QueueDefinition& queue : action.queues) queues_.keep_as_copy(queue, effects);
+  }
   void execute(const ApplyPolicies& action, const Now& now, HostEffects effects) {
     queues_.apply_policies(action.to_all ? PolicyScope::all : PolicyScope::changed, now, effects);
   }

@@ -68,6 +68,7 @@ void QueueManifest::put_queue(const broker::QueueDefinition& queue, const broker
   if (!queue.survives_restart()) return;
   broker::QueueDefinition entry = queue;
   entry.arguments = fixed_arguments(queue.arguments);
+  entry.lacks_arguments |= entry.arguments.size() != queue.arguments.size();
   broker::VhostDefinition vhost{queue.vhost, catalog.vhost(queue.vhost)->name};
   if (queue.owner != self_ && !queue.mirrored_by(self_)) {
     vhost = {kOtherNodesVhost, std::string(kOtherNodesVhostName)};

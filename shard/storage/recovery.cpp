@@ -32,8 +32,8 @@ constexpr std::uint32_t kSharedByShards = ~std::uint32_t{0};
 class Recovery {
  public:
   Recovery(persist::Folder& folder, persist::Store& store, ShardIndex shards, const StorageSettings& settings,
-           const Now& now)
-      : folder_(folder), store_(store), shards_(shards), settings_(settings), now_(now) {}
+           const Now& now, NodeId self)
+      : folder_(folder), store_(store), shards_(shards), settings_(settings), now_(now), self_(self) {}
 
   persist::IoResult read();
   // Moves the result out. Nothing: the contents of the WALs must be moved to the store first.
@@ -49,6 +49,7 @@ class Recovery {
   void read_wal_batch(std::uint32_t shard, std::string_view payload, bool& valid);
   void read_definitions(std::vector<broker::DefinitionWrite> writes);
   void assign_to_shard(broker::RecoveredQueue queue);
+  bool may_be_declared_later(QueueId queue) const;
   void keep_undeclared(broker::RecoveredQueue queue);
   const broker::QueueDefinition* definition_of(QueueId queue);
   using ReadRecord = std::function<bool(std::string_view key, std::string_view value)>;  // false: cannot be decoded
@@ -63,6 +64,7 @@ class Recovery {
   ShardIndex shards_;
   const StorageSettings& settings_;
   Now now_;
+  NodeId self_;
 
   std::map<std::uint32_t, Checkpoint> checkpoints_;
   std::map<std::uint32_t, persist::WalTail> tails_;
@@ -235,8 +237,7 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
   const QueueId id = queue.meta.queue;
   highest_epoch_ = std::max(highest_epoch_, broker::epoch_of(std::max<Position>(queue.meta.next_position, 1) - 1));
   const broker::QueueDefinition* definition = definition_of(id);
-  if (definition == nullptr && id > catalog_.counters().queue && has_other_members(raft_state_))
-    return keep_undeclared(std::move(queue));
+  if (definition == nullptr && may_be_declared_later(id)) return keep_undeclared(std::move(queue));
   if (definition == nullptr || !definition->survives_restart()) {
     // The queue was deleted, or does not survive a restart.
     for (const broker::ChunkMeta& meta : queue.chunks) garbage_.erased_chunks.push_back(meta.key);
@@ -267,6 +268,13 @@ const broker::QueueDefinition* Recovery::definition_of(QueueId queue) {
     apply_log_entries(raft_state_, *next_catalog_);
   }
   return next_catalog_->queue(queue);
+}
+
+// The stored catalog may be older than the queue. Or it has removed this node with all its queues, and a forced
+// recovery may undo that (CatalogReplica).
+bool Recovery::may_be_declared_later(QueueId queue) const {
+  const bool is_removed = self_ && catalog_.node_count() != 0 && catalog_.node(self_) == nullptr;
+  return is_removed || (queue > catalog_.counters().queue && has_other_members(raft_state_));
 }
 
 // The other members send the queue's declaration again. Until then its shard is unknown, so its messages go to the
@@ -376,11 +384,11 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
 }  // namespace
 
 Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
-                                       const StorageSettings& settings, const Now& now) {
+                                       const StorageSettings& settings, const Now& now, NodeId self) {
   std::vector<std::string> log;
   bool has_damaged_data = false;
   for (int attempt = 0;; ++attempt) {
-    Recovery recovery(folder, store, shards, settings, now);
+    Recovery recovery(folder, store, shards, settings, now, self);
     if (persist::IoResult outcome = recovery.read(); !outcome) return std::move(outcome.error());
     std::optional<RecoveredNode> recovered = recovery.result();
     std::ranges::move(recovery.take_log(), std::back_inserter(log));

@@ -39,9 +39,10 @@ struct RecoveredNode {
 
 // Reads the store and the WALs. Can be interrupted at any point and repeated. If the number of shards has changed, or a
 // WAL of a former shard is left, the contents of all WALs are moved to the store first, and the WALs are dropped.
+// `self` is this node, or none if it has no id yet. If the catalog has removed it, the messages of deleted queues stay.
 // Requires: no shard runs.
 // Errors: the disk cannot be read, or has an intact record that this version cannot decode. Damage is not an error.
 Result<RecoveredNode, persist::IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
-                                                const StorageSettings& settings, const Now& now);
+                                                const StorageSettings& settings, const Now& now, NodeId self = {});
 
 }  // namespace warren::shard

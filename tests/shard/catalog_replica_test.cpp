@@ -116,6 +116,29 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a queue that a snapshot lacks is reviewed, be
   CHECK(find<ReviewMissingQueue>(actions)->queue.name == "q");
 }
 
+TEST_CASE_FIXTURE(ReplicaFixture, "a node that is removed keeps its queues until it is a member again") {
+  go_up();
+  broker::DeclareQueue own = declare_queue();
+  own.queue.owner = kSelf;
+  own.queue.durable = true;
+  replica.apply(own);
+  replica.apply(broker::NodeDown{kSelf, kProcess});
+  const std::shared_ptr<const broker::CatalogImage> before = replica.image();
+  CatalogActions actions;
+  SUBCASE("by a command") { actions = replica.apply(broker::RemoveNode{kSelf}); }
+  SUBCASE("by a snapshot") { actions = replace_after({broker::RemoveNode{kSelf}}); }
+  REQUIRE(find<KeepQueues>(actions) != nullptr);
+  CHECK(find<KeepQueues>(actions)->queues.at(0).name == "q");
+  CHECK(find<DropQueue>(actions) == nullptr);
+  CHECK(find<ReviewMissingQueue>(actions) == nullptr);
+  replica.replace(*before);
+  actions = go_up();
+  CHECK(find<ReconcileQueues>(actions) != nullptr);
+  CHECK(find<ReviewMissingQueue>(actions) == nullptr);
+  const QueueId id = replica.catalog().find_queue(own.queue.vhost, "q")->ref.id;
+  CHECK(find<DropQueue>(replica.apply(broker::DeleteQueue{id})) != nullptr);
+}
+
 TEST_CASE_FIXTURE(ReplicaFixture, "the queues rest while a snapshot lists a former process of this node") {
   go_up();
   replace_after({});

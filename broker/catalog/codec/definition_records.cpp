@@ -197,6 +197,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   sparse_fields(queue.history, visit);
   partitioning_fields(queue.partitioning, visit);
   sparse_fields(queue.group, visit);
+  visit.flag(40, queue.lacks_arguments);
 }
 
 void kind_field(FieldNumber field, const DestinationKind& kind, CatalogFieldWriter& visit) {

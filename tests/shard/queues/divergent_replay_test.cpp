@@ -156,6 +156,17 @@ TEST_CASE_FIXTURE(ReplayFixture, "a durable queue that only the discarded genera
   CHECK(catalog.queue(sent.front().to.id)->durable);
 }
 
+TEST_CASE_FIXTURE(ReplayFixture, "a queue whose arguments a ram node has not stored is left to its application") {
+  hold("new", 1, true);
+  held->queue.definition.lacks_arguments = true;
+  proposals.clear();
+  CHECK(publish().empty());
+  CHECK(held->obstacle == ReplayObstacle::no_queue);
+  CHECK(proposals.empty());
+  declare_queue("new");
+  CHECK(publish(1000) == Keys{"1"});
+}
+
 TEST_CASE_FIXTURE(ReplayFixture, "paged-out divergent messages are read in order, and unreadable ones are counted") {
   storage.chunk_bytes = 1 << 20;
   hold("q", 4);

@@ -92,6 +92,7 @@ void ClusterChecks::observe(Member& member) {
   member.seen_generation = generation;
   sim_.log("{} is at revision {}, last applied {}, last index {}", member.identity.name, catalog.revision().value,
            status.applied, status.last.index);
+  check_arguments(member);
   const std::string snapshot = broker::catalog_snapshot(catalog);
   const Seen seen{snapshot, member.identity.name, controller->is_only_member()};
   const auto [found, first] = catalogs_.emplace(std::pair{generation, catalog.revision().value}, seen);
@@ -100,6 +101,25 @@ void ClusterChecks::observe(Member& member) {
   sim_.log("{}", difference(found->second.snapshot, snapshot));
   sim_.fail("equal catalogs at equal revisions", "{} and {} differ at revision {}", found->second.by,
             member.identity.name, catalog.revision().value);
+}
+
+// The queues of clients have unique names, so a queue with a known name and another id was declared again.
+void ClusterChecks::check_arguments(const Member& member) {
+  const broker::Catalog& catalog = member.shard->catalog();
+  const broker::VhostDefinition* vhost = catalog.find_vhost("/");
+  if (vhost == nullptr) return;
+  for (const Entity& entity : entities_) {
+    const broker::QueueDefinition* queue = entity.of_client ? catalog.find_queue(vhost->id, entity.name) : nullptr;
+    if (queue == nullptr || queue->lacks_arguments) continue;
+    const broker::QueueDefinition& first = first_definitions_.try_emplace(entity.name, *queue).first->second;
+    if (first.ref.id != queue->ref.id && !entity.is_converted && first.arguments != queue->arguments)
+      sim_.fail("a queue that is declared again has its arguments", "{} on {}", entity.name, member.identity.name);
+  }
+}
+
+const broker::QueueDefinition* ClusterChecks::first_definition(const std::string& name) const {
+  const auto found = first_definitions_.find(name);
+  return found == first_definitions_.end() ? nullptr : &found->second;
 }
 
 void ClusterChecks::observe_copy(Member& member, ShardIndex index) {
@@ -238,9 +258,9 @@ void ClusterChecks::check_definitions(const Member& any) {
     if (stands && entity.deleted == RequestState::committed && !is_abandoned(entity.deleted_in, any))
       sim_.fail("deleted definitions stay deleted", "{} exists again", entity.name);
     const bool is_abandoned_queue = entity.created == RequestState::committed && is_abandoned(entity.created_in, any);
-    // An abandoned generation may have removed the owner, which then dropped its messages.
-    const bool may_be_emptied = leaving_.contains(entity.owner) && !catalog.counters().generations.ids.empty();
-    if (!stands || is_abandoned_queue || may_be_emptied) lost_queues_.insert(number);
+    // The queue still stands if the removal of its owner was lost in a forced recovery.
+    const bool is_erased = erased_.contains(entity.owner) && !catalog.counters().generations.ids.empty();
+    if (!stands || is_abandoned_queue || is_erased) lost_queues_.insert(number);
     if (is_abandoned_queue && entity.deleted == RequestState::none && !gone_with_node) abandoned_queues_.insert(number);
   }
 }

@@ -100,6 +100,9 @@ class ClusterChecks {
   // An operator asked to remove the node: its queues may be deleted, now or later.
   void on_leaving(NodeId node) { leaving_.insert(node); }
 
+  // An operator has erased or discarded the data directory of the node.
+  void on_data_erased(NodeId node) { erased_.insert(node); }
+
   // Operators have removed the data of a majority, and the cluster continues with this catalog. Later changes are lost.
   void on_majority_lost(const broker::Catalog& catalog);
 
@@ -110,12 +113,10 @@ class ClusterChecks {
   void check_messages();
   // Whether what this generation of the log has committed may be lost.
   static bool is_abandoned(std::uint64_t generation, const Member& any);
-  // Whether this one of entities() exists only because of its divergent messages. Requires: check_definitions().
-  bool is_declared_again(const Entity& queue) const {
-    return abandoned_queues_.contains(static_cast<std::size_t>(&queue - entities_.data()));
-  }
   // The port of this running node has refused connections for so long that its process may count as ended.
   void on_given_up(NodeId node) { given_up_.insert(node); }
+  // The definition with which a queue of this name first appeared in a catalog; null: none has.
+  const broker::QueueDefinition* first_definition(const std::string& name) const;
   // Requires: the connection that declared the queue is still open.
   void check_exclusive_queue(const Member& any, const Entity& queue);
 
@@ -131,12 +132,16 @@ class ClusterChecks {
   std::map<std::string, long> counts;
 
  private:
+  void check_arguments(const Member& member);
+
   SimContext& sim_;
   Timeouts timeouts_;
   std::set<NodeId> given_up_;
   std::vector<Entity> entities_;
   std::vector<Publish> publishes_;
   std::set<NodeId> leaving_;
+  std::set<NodeId> erased_;
+  std::map<std::string, broker::QueueDefinition> first_definitions_;  // by name
   std::set<std::size_t> lost_queues_;       // and other entities that are not in the final catalog
   std::set<std::size_t> abandoned_queues_;  // declared in an abandoned generation; only divergent messages are kept
   std::map<std::pair<std::uint64_t, raft::Term>, std::pair<NodeId, std::uint64_t>> leaders_;

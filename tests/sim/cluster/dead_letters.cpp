@@ -28,8 +28,6 @@ void ClusterChecks::got_dead_letter(std::size_t number, bool redelivered, std::u
 void World::wait_for_dead_letters() {
   if (sim_.failed()) return;
   std::string waits_for;
-  // A ram node that has restarted does not know the arguments of a queue that it declares again (decision 24).
-  const bool has_ram_node = !std::ranges::all_of(members_, &Member::disc);
   const auto arrived = [&] {
     const Member* first = leader();
     const broker::VhostDefinition* vhost = first == nullptr ? nullptr : first->shard->catalog().find_vhost("/");
@@ -39,7 +37,6 @@ void World::wait_for_dead_letters() {
       const broker::QueueDefinition* queue = first->shard->catalog().find_queue(vhost->id, entity.name);
       const Member* owner = queue == nullptr ? nullptr : running(queue->owner);
       if (owner == nullptr || !owner->host_of(*queue).has(queue->ref.id)) return false;
-      if (has_ram_node && checks_.is_declared_again(entity) && queue->arguments.empty()) return false;
       waits_for = entity.name;
       const broker::QueueStats source = owner->host_of(*queue).queue(queue->ref.id).stats();
       return source.ready != 0 || source.unconfirmed_dead != 0;

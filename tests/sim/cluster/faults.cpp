@@ -142,7 +142,7 @@ void World::form_by_operator() {
 void World::start(Member& member) {
   if (member.up() || !member.member) return;
   choose_shards(member);
-  std::optional<shard::RecoveredNode> recovered = member.storage->start(clock(member));
+  std::optional<shard::RecoveredNode> recovered = member.storage->start(clock(member), member.identity.self);
   if (!recovered) return sim_.fail("a disk without faults can be recovered", "{}", member.identity.name);
   if (with_story_) sim_.log("{} finds on its disk:\n{}", member.identity.name, describe(*recovered));
   restarts_.starts(member, *recovered);

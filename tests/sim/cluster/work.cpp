@@ -157,8 +157,36 @@ void World::reset_abandoned_nodes() {
       sim_.log("{} is reset: {} does not know it", member->identity.name, winner->identity.name);
       ++checks_.counts["nodes of abandoned generations reset"];
       crash(*member, CrashKind::process, 0);
+      checks_.on_data_erased(member->identity.self);
       member->member = member->retiring = false;
       member->identity.self = {};
+    }
+  }
+}
+
+// A ram node that has restarted does not know the arguments of a queue of an abandoned generation. It keeps the
+// messages until the application declares that queue again (decision 24).
+void World::declare_awaited_queues() {
+  if (!faults_off_) return;
+  for (const auto& member : members_) {
+    const broker::VhostDefinition* vhost = member->up() ? member->shard->catalog().find_vhost("/") : nullptr;
+    if (vhost == nullptr || member->frozen(sim_.now)) continue;
+    std::vector<broker::QueueDefinition> awaited;
+    for (const ShardThread& thread : member->threads)
+      thread.shard->queues().divergent().for_each([&](const shard::HeldMessages& held) {
+        const broker::QueueDefinition* first = checks_.first_definition(held.queue.definition.name);
+        if (first == nullptr || !held.queue.definition.lacks_arguments) return;
+        if (held.obstacle != manage::ReplayObstacle::no_queue) return;
+        awaited.push_back({.vhost = vhost->id,
+                           .name = first->name,
+                           .durable = true,
+                           .arguments = first->arguments,
+                           .owner = member->identity.self,
+                           .type = first->type});
+      });
+    for (broker::QueueDefinition& queue : awaited) {
+      ++checks_.counts["queues declared again by their application"];
+      feed(*member, shard::AdminProposal{++requests_, "operator", broker::DeclareQueue{std::move(queue)}});
     }
   }
 }
@@ -188,6 +216,7 @@ void World::left(NodeId node) {
     // An operator may start the removed node once more. By its own state it is still a voter.
     if (trigger_each_ != 0 && trigger_rng_.one_in(3)) return start(*member);
     sim_.log("{} is removed", member->identity.name);
+    checks_.on_data_erased(node);
     member->member = member->retiring = false;
     member->identity.self = {};
   }

@@ -154,11 +154,12 @@ std::string Storage::dry_run_recovery(const Now& now) const {
   copy.set({});
   const auto folder = copy.folder(kFolder);
   const auto store = copy.store();
-  auto recovered = shard::recover(*folder, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now);
+  auto recovered = shard::recover(*folder, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now, self_);
   return recovered ? describe(*recovered) : "nothing: " + recovered.error().message;
 }
 
-std::optional<shard::RecoveredNode> Storage::start(const Now& now) {
+std::optional<shard::RecoveredNode> Storage::start(const Now& now, NodeId self) {
+  self_ = self;
   if (plan_.interrupt_each == 0) return read(now);
   const std::string expected = dry_run_recovery(now);
   sim_.log("the disk contains:\n{}", expected);
@@ -183,7 +184,7 @@ std::optional<shard::RecoveredNode> Storage::start(const Now& now) {
 std::optional<shard::RecoveredNode> Storage::read(const Now& now) {
   folder_ = disk_.folder(kFolder);
   store_ = disk_.store();
-  auto recovered = shard::recover(*folder_, *store_, static_cast<ShardIndex>(shards_.size()), plan_.node, now);
+  auto recovered = shard::recover(*folder_, *store_, static_cast<ShardIndex>(shards_.size()), plan_.node, now, self_);
   if (!recovered) {
     sim_.log("recovery fails: {}", recovered.error().message);
     return std::nullopt;

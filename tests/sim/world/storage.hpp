@@ -34,7 +34,7 @@ class Storage {
   Storage(SimContext& sim, EventQueue& events, std::uint64_t seed, const StoragePlan& plan, ShardIndex shards);
 
   // Runs recovery; simulated crashes may interrupt and repeat it. Returns nothing if the disk fails: try again later.
-  std::optional<shard::RecoveredNode> start(const Now& now);
+  std::optional<shard::RecoveredNode> start(const Now& now, NodeId self = {});
   // Sets the number of shards for the next start. Requires: the node is down.
   void set_shards(ShardIndex shards) {
     shards_.clear();
@@ -87,6 +87,7 @@ class Storage {
   EventQueue& events_;
   Rng rng_;
   StoragePlan plan_;
+  NodeId self_;  // of the node, at its last start
   Disk disk_;
   std::unique_ptr<persist::Folder> folder_;
   std::unique_ptr<persist::Store> store_;

@@ -54,6 +54,7 @@ void World::start_process(Member& member) {
 }
 
 void World::new_disk(Member& member) {
+  if (member.member) checks_.on_data_erased(member.identity.self);
   member.disk_events = {};
   member.storage = std::make_unique<Storage>(sim_, member.disk_events, rng_.next(), storage_plan_, 1);
   member.last_acked = {};

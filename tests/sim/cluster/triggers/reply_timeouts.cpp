@@ -19,6 +19,7 @@ void World::on_event(Member&, CheckTimeouts& event) {
   schedule(kReplyCheckEach, 0, event);
   check_commands_answered();
   reset_abandoned_nodes();
+  declare_awaited_queues();
   // While the links of the scenario are slow, no other event may end it.
   if (target_ && sim_.now > target_->until) release_target();
   for (const auto& member : members_) {
