@@ -32,6 +32,7 @@ broker_sources = files(
   'queue/dead_letter.cpp',
   'queue/dropped_messages.cpp',
   'queue/queue_types.cpp',
+  'queue/removal_recorder.cpp',
   'queue/quorum/delivery_counts.cpp',
   'queue/quorum/quorum_queue.cpp',
   'queue/quorum/returned_messages.cpp',

@@ -47,11 +47,15 @@ class MessageRef {
 // Properties that the broker needs often, decoded once.
 struct MessageTraits {
   static constexpr std::int64_t kNoExpiration = -1;
+  static constexpr std::uint8_t kAllDeaths = 255;
 
   std::int64_t expiration_ms = kNoExpiration;
   std::uint8_t priority = 0;
   bool persistent = false;     // delivery-mode 2
   bool dead_lettered = false;  // published by a queue as a dead letter, not by a client
+  // How many entries at the front of x-death are deaths since a client last published the message. Only these can make
+  // a cycle. kAllDeaths: that many or more, so all entries count.
+  std::uint8_t recent_deaths = 0;
 };
 
 // One allocation holds this header, the exchange name and the routing key as AMQP short strings, the properties as in a

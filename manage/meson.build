@@ -109,6 +109,7 @@ manage_sources = files(
   'doctor/process_rules.cpp',
   'doctor/queue_rules.cpp',
   'doctor/registry_rules.cpp',
+  'doctor/removal_rules.cpp',
   'messages/message_arguments.cpp',
   'messages/partition_results.cpp',
   'messages/route_explanation.cpp',

@@ -74,6 +74,9 @@ bool Replicator::on(NodeId from, MirrorPositions& reported, const broker::QueueM
   progress->must_catch_up |=
       !theirs.empty() || queue_.epoch.value > 1 || std::ranges::count(ever_caught_up_, from) != 0;
   progress->state = MirrorProgress::State::catching_up;
+  // A mirror that waits for an operator gets no batch from an idle queue. Without one it could not report how many
+  // messages it lacks if it is promoted.
+  if (!is_catch_up_wanted(*progress) && !progress->missing.empty()) records().touch(queue_.id);
   return true;
 }
 
@@ -81,8 +84,7 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
                           ReplicatorEffects& effects) {
   progress.rate_limiter.pause();
   // A new mirror waits until an operator requests the catch-up or consumers have removed all messages that it lacks.
-  const bool wanted = may_catch_up_ || progress.in_sync || progress.must_catch_up;
-  if (!wanted && !progress.missing.empty()) return;
+  if (!is_catch_up_wanted(progress) && !progress.missing.empty()) return;
   // While publishers wait for confirms, send one catch-up batch at a time: new messages go first.
   const std::size_t window = pending_confirms_.empty() ? kCatchUpWindowBytes : 1;
   while (progress.unacked_bytes < window && !progress.loading) {

@@ -44,7 +44,8 @@ std::uint64_t digest_of(const broker::Message& message) {
   sum = mix(sum, message.properties());
   sum = mix(sum, message.body());
   sum = mix(sum, static_cast<std::uint64_t>(traits.expiration_ms));
-  const auto flags = static_cast<std::uint64_t>((traits.persistent ? 1 : 0) | (traits.dead_lettered ? 2 : 0));
+  const auto flags = static_cast<std::uint64_t>((traits.persistent ? 1 : 0) | (traits.dead_lettered ? 2 : 0) |
+                                                traits.recent_deaths << 2);
   return mix(mix(sum, traits.priority), flags);
 }
 

@@ -40,7 +40,8 @@ struct ReplicationBatch {
   std::uint64_t number = 0;  // from 1 in each replication stream, without gaps
   // Encoded as in the WAL (broker/queue/storage/wal_records.hpp); null: none.
   std::shared_ptr<const ByteBuffer> records;
-  bool completes = false;  // catch-up ends with this batch
+  bool completes = false;     // catch-up ends with this batch
+  std::uint64_t missing = 0;  // the owner's messages that the mirror still lacks after this batch, as far as it knows
 };
 
 // Sent in parts of at most kRangesPerPart ranges.

@@ -109,6 +109,7 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
   const bool gap = batch.number != received_batch_ + 1;
   if (batch.replication_id != replication_id_ || gap) return report_gap(batch.replication_id, effects);
   received_batch_ = batch.number;
+  missing_count_ = batch.missing;
   wrote_wal_ = false;
   // The ack of a deferred batch only lets the owner send more: nothing counts before the catch-up is complete.
   if (defer(batch)) return unacked_batches_.push_back({received_batch_, positions_write_});

@@ -59,6 +59,8 @@ class Mirror final : public broker::QueueMessages {
   bool is_replicating() const { return replication_id_ != 0; }
 
   std::size_t message_count() const { return messages_.size(); }
+  // The number of messages that the owner had and this mirror lacked, as of the last batch.
+  std::uint64_t missing_count() const { return missing_count_; }
   // Calls visit(position, message) for positions first..last in memory, until it returns false.
   template <class Visit>
   void for_each_in_memory(Position first, Position last, Visit&& visit) const {
@@ -135,6 +137,7 @@ class Mirror final : public broker::QueueMessages {
   ReplicationId replication_id_ = 0;  // 0: no replication
   std::uint64_t received_batch_ = 0;  // the last batch received
   std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received; at most received_batch_
+  std::uint64_t missing_count_ = 0;   // from the last batch received
   Position next_position_ = 1;        // above all messages
   std::map<Position, broker::QueuedMessage> messages_;  // messages in no chunk, or in one that is being written
   std::size_t memory_bytes_ = 0;                        // footprint of messages_

@@ -184,8 +184,8 @@ void Replicator::send(MirrorProgress& progress, std::shared_ptr<const ByteBuffer
                       ReplicatorEffects& effects) {
   effects.outbound_replication.push_back(
       {progress.node,
-       {queue_,
-        ReplicationBatch{progress.current_replication_id, progress.last_batch + 1, std::move(records), completes}}});
+       {queue_, ReplicationBatch{progress.current_replication_id, progress.last_batch + 1, std::move(records),
+                                 completes, progress.missing.count()}}});
 }
 
 void Replicator::start_replication(MirrorProgress& progress, const broker::QueueMessages& queue,
@@ -340,8 +340,7 @@ std::optional<std::uint64_t> Replicator::catch_up_progress() const {
   for (const MirrorProgress& progress : mirrors_) {
     const bool replicating =
         progress.state == MirrorProgress::State::catching_up || progress.state == MirrorProgress::State::finishing;
-    const bool wanted = may_catch_up_ || progress.in_sync || progress.must_catch_up;
-    if (replicating && wanted && progress.missing_at_start != 0)
+    if (replicating && is_catch_up_wanted(progress) && progress.missing_at_start != 0)
       sent = std::max(sent.value_or(0), progress.missing_sent);
   }
   return sent;

@@ -124,6 +124,9 @@ class Replicator {
   void hold_events(bool replicated, Instant now, ReplicatorEffects& effects);
   void drop_removed();
   void start_replication(MirrorProgress& progress, const broker::QueueMessages& queue, ReplicatorEffects& effects);
+  bool is_catch_up_wanted(const MirrorProgress& progress) const {
+    return may_catch_up_ || progress.in_sync || progress.must_catch_up;
+  }
   void catch_up(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now,
                 ReplicatorEffects& effects);
   void finish_catch_up(MirrorProgress& progress, const broker::QueueMessages& queue, ReplicatorEffects& effects);

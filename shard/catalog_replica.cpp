@@ -152,6 +152,7 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions
     } else if (const auto* deleted = std::get_if<broker::QueueDeleted>(&change)) {
       actions.push_back(DropQueue{deleted->queue.ref.id});
     } else if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) {
+      if (moved->is_unsynced && moved->to == self_) actions.push_back(ReportUnsyncedPromotion{moved->queue});
       reconcile(moved->queue);
       moves.changes.push_back(*moved);
     } else if (const auto* mirrors = std::get_if<broker::MirrorsChanged>(&change)) {

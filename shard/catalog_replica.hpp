@@ -28,6 +28,10 @@ struct StartQueues {};
 struct ReconcileQueue {
   QueueId queue;
 };
+// A mirror of this node that is not in sync becomes the owner. ReconcileQueue follows.
+struct ReportUnsyncedPromotion {
+  QueueId queue;
+};
 // Any queue may have another owner or other mirrors: those of the catalog, or those that this shard hosts.
 struct ReconcileQueues {
   bool hosted = false;
@@ -102,7 +106,7 @@ struct PublishChanges {
 using CatalogAction =
     std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, DropPeer, ResolvePeer, RestartPeer,
-                 ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, PublishChanges>;
+                 ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, PublishChanges, ReportUnsyncedPromotion>;
 // In the order in which the shard must take them, before it applies anything else.
 using CatalogActions = std::vector<CatalogAction>;
 

@@ -9,9 +9,11 @@ namespace warren::shard {
 
 void Forwarder::forward(broker::AddressedCommand& addressed) {
   const broker::QueueDefinition* queue = catalog_.queue(addressed.to.id);
-  if (queue == nullptr)
-    return broker::session::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
   const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
+  if (queue == nullptr) {
+    if (enqueue != nullptr) removals_.record(broker::RemovalReason::queue_gone, addressed.to.id);
+    return broker::session::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
+  }
   // The resender sends it to the new owner itself.
   if (enqueue != nullptr && enqueue->is_numbered())
     return pending_.session_events.push_back({enqueue->publisher, broker::PublishRejected{enqueue->channel}});

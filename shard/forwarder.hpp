@@ -12,8 +12,13 @@ namespace warren::shard {
 class Forwarder {
  public:
   Forwarder(const ShardSettings& settings, const broker::Catalog& catalog, PendingMessages& pending,
-            ShardSender& sender, SessionHost& sessions)
-      : settings_(settings), catalog_(catalog), pending_(pending), sender_(sender), sessions_(sessions) {}
+            ShardSender& sender, SessionHost& sessions, broker::RemovalRecorder& removals)
+      : settings_(settings),
+        catalog_(catalog),
+        pending_(pending),
+        sender_(sender),
+        sessions_(sessions),
+        removals_(removals) {}
 
   // Sends a command to the owner of its queue, and moves from it. Requires: the queue is not on this shard.
   void forward(broker::AddressedCommand& addressed);
@@ -33,6 +38,7 @@ class Forwarder {
   PendingMessages& pending_;
   ShardSender& sender_;
   SessionHost& sessions_;
+  broker::RemovalRecorder& removals_;
 };
 
 }  // namespace warren::shard

@@ -45,7 +45,7 @@ Shard::Shard(ShardSettings settings)
       publishers_(catalog(), router_, rng_, pending_),
       resender_(catalog(), shard_sender_, pending_, {settings_.identity.self, settings_.shard},
                 settings_.stalled_after_ms, first_stream(settings_)),
-      forwarder_(settings_, catalog(), pending_, shard_sender_, sessions_),
+      forwarder_(settings_, catalog(), pending_, shard_sender_, sessions_, queues_.removals()),
       flow_({.settings = settings_,
              .catalog = catalog(),
              .wal_tracker = wal_tracker_,
@@ -210,6 +210,7 @@ void Shard::collect_effects(ShardEffects& effects) {
   queries_.collect_results(catalog(), queues_, sessions_, effects.query_results);
   if (controller_) controller_->collect_effects(now_.instant_ms, effects);
   if (controller_) controller_->announce(replica_.is_serving(), replica_.refuses_clients(), effects);
+  queues_.removals().end_step(now_.instant_ms, pending_.log);
   for (LogLine& line : std::exchange(pending_.log, {})) effects.log.push_back(std::move(line));
   effects.wake_at_ms = deadline();
 }
@@ -232,10 +233,11 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
-  Instant next = std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
-                           reconciler_.clocks().deadline(), order_barriers_.deadline(),
-                           queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
-                           queries_.deadline(now), sessions_.deadline(), resender_.deadline()});
+  Instant next =
+      std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
+                reconciler_.clocks().deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
+                shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline(),
+                resender_.deadline(), queues_.removals().deadline()});
   if (controller_) next = std::min(next, controller_->deadline(now));
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));

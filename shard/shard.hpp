@@ -146,6 +146,7 @@ class Shard {
   void execute(const ChangeOwners& action);
   void execute(const CompareGenerations& action);
   void execute(const ReviewMissingQueue& action);
+  void execute(const ReportUnsyncedPromotion& action) { queues_.on_unsynced_promotion(action.queue); }
   void execute(const WriteLog& action) { pending_.log.push_back(action.line); }
   void execute(const PublishChanges& action);
   // All other actions are for the sessions or for the queues.

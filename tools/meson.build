@@ -39,7 +39,7 @@ ctl_commands = custom_target('ctl-commands', output: 'node_commands.cpp', comman
 ctl_sources = files(
   'ctl/migrate/brokers.cpp',
   'ctl/migrate/migrate.cpp',
-  'ctl/migrate/policy_conflicts.cpp',
+  'ctl/migrate/quorum_ttl.cpp',
   'ctl/migrate/progress.cpp',
   'ctl/migrate/survey.cpp',
   'ctl/banner.cpp',

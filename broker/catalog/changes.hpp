@@ -139,6 +139,7 @@ struct OwnerChanged {
   QueueId queue;
   NodeId from;
   NodeId to;
+  bool is_unsynced = false;  // `to` was a mirror outside the in-sync set, and may lack confirmed messages
 };
 // The mirrors, the in-sync set, `syncing`, `group` or the type changed. May accompany OwnerChanged.
 struct MirrorsChanged {

@@ -152,10 +152,12 @@ void DelayedQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   const bool is_done = ack.outcome == AckOutcome::acked || ack.outcome == AckOutcome::rejected;
   if (!is_done) paused_until_ = now.instant_ms + kDuePause_ms;
   for (Position position = ack.first; position <= ack.last; ++position)
-    if (!is_done)
+    if (!is_done) {
       messages_.take_back(position);
-    else if (messages_.remove(position, is_durable_) && ack.outcome == AckOutcome::rejected)
+    } else if (messages_.remove(position, is_durable_) && ack.outcome == AckOutcome::rejected) {
       effects.count(&MessageCounts::drop_unroutable);
+      effects.record_removal(RemovalReason::delayed_unroutable, messages_.ref().id);
+    }
 }
 
 void DelayedQueue::tick(const Now& now, QueueEffects& effects) {

@@ -39,8 +39,8 @@ bool Partition::accepts(const Enqueue& publish) {
   recent_slots_.add(*slot);
   // Other publishes of the broker would be lost, or repeated to the same partition for ever.
   const SessionId publisher = publish.publisher.id;
-  const bool may_reject =
-      publish.is_numbered() || (publisher && publisher < kFirstInternalSession) || publisher == kDeadLetterSession;
+  const bool may_reject = publish.is_numbered() || (publisher && publisher < kFirstInternalSession) ||
+                          (publisher == kDeadLetterSession && publish.channel != kAtMostOnceChannel);
   return !may_reject || hand_overs_.accepts(role_->slots->range_of(*slot));
 }
 

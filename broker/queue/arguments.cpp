@@ -168,7 +168,8 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
     add_stream_policy(*policy, settings);
   else if (policy != nullptr)
     add_policy(*policy, definition.arguments, settings);
-  if (settings.quorum) add_quorum_rules(policy == nullptr ? Table() : *policy, definition.arguments, settings);
+  if (settings.quorum) add_quorum_rules(policy == nullptr ? Table() : *policy, settings);
+  add_dead_letter_rule(policy, definition.arguments, settings);
   // As in RabbitMQ. But a conversion must not make a queue drop the messages that it has confirmed.
   if (settings.quorum && settings.overflow == Overflow::reject_publish_dlx && !definition.group->is_converted)
     settings.overflow = Overflow::drop_head;

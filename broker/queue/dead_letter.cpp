@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include "amqp/properties.hpp"
@@ -92,8 +93,8 @@ Table new_death(const Message& message, const Table& headers, std::string_view q
 }
 
 // Adds an x-death entry. There is one per queue and reason: a repeat only increments its count and moves it to the
-// front.
-void record_death(Array& deaths, Table death) {
+// front. Returns whether it was one of the first `recent` entries already.
+bool record_death(Array& deaths, Table death, std::size_t recent) {
   const std::string queue = *death.find("queue")->text();
   const std::string reason = *death.find("reason")->text();
   const auto known = std::find_if(deaths.begin(), deaths.end(), [&](const Value& one) {
@@ -102,12 +103,13 @@ void record_death(Array& deaths, Table death) {
   });
   if (known == deaths.end()) {
     deaths.insert(deaths.begin(), Value(std::move(death)));
-    return;
+    return false;
   }
   Table& table = *known->get<Table>();
   const Value* count = table.find("count");
   table.set("count", (count == nullptr ? 0 : amqp::as_integer(*count).value_or(0)) + 1);
   std::rotate(deaths.begin(), known, known + 1);
+  return static_cast<std::size_t>(known - deaths.begin()) < recent;
 }
 
 void record_death_summary(Table& headers, std::string_view which, const Message& message, std::string_view queue,
@@ -143,7 +145,9 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
   amqp::Properties properties = properties_of(message);
   Table& headers = properties.headers;
   Array deaths = deaths_of(headers);
-  record_death(deaths, new_death(message, headers, queue, reason, now_s));
+  MessageTraits traits = message.traits();
+  const bool was_recent = record_death(deaths, new_death(message, headers, queue, reason, now_s), traits.recent_deaths);
+  if (!was_recent && traits.recent_deaths != MessageTraits::kAllDeaths) ++traits.recent_deaths;
   if (headers.find("x-first-death-reason") == nullptr) record_death_summary(headers, "first", message, queue, reason);
   record_death_summary(headers, "last", message, queue, reason);
   headers.set(kDeaths, std::move(deaths));
@@ -151,7 +155,6 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
   properties.has_headers = true;
   properties.expiration.reset();
 
-  MessageTraits traits = message.traits();
   traits.expiration_ms = MessageTraits::kNoExpiration;
   traits.dead_lettered = true;
   ByteBuffer encoded;
@@ -164,12 +167,21 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
 }
 
 bool is_dead_letter_cycle(const Message& dead_letter, std::string_view queue) {
-  for (const Value& one : deaths_of(properties_of(dead_letter).headers)) {
+  const Array deaths = deaths_of(properties_of(dead_letter).headers);
+  const std::size_t recent = dead_letter.traits().recent_deaths;
+  const std::size_t count = recent == MessageTraits::kAllDeaths ? deaths.size() : std::min(recent, deaths.size());
+  for (const Value& one : std::span(deaths).first(count)) {
     const Table* death = one.get<Table>();
     if (death == nullptr || has_text(*death, "reason", name_of(DeathReason::rejected))) return false;
     if (has_text(*death, "queue", queue)) return true;
   }
   return false;
+}
+
+MessageRef without_recent_deaths(MessageRef message) {
+  MessageTraits traits = message->traits();
+  if (std::exchange(traits.recent_deaths, 0) == 0) return message;
+  return make_message(message->exchange(), message->routing_key(), message->properties(), message->body(), traits);
 }
 
 std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
@@ -185,6 +197,7 @@ std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
       names_text(death, "exchange") ? *death.find("exchange")->text() : dead_letter.exchange();
   MessageTraits traits = dead_letter.traits();
   traits.dead_lettered = false;
+  traits.recent_deaths = 0;
   return RedrivenMessage{*death.find("queue")->text(),
                          make_message(as_short_string(exchange), as_short_string(key), dead_letter.properties(),
                                       dead_letter.body(), traits)};

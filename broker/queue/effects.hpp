@@ -8,6 +8,7 @@
 #include "broker/counts/counts.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/queue_protocol.hpp"
+#include "broker/queue/removal_recorder.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "broker/queue/storage/wal_records.hpp"
 
@@ -26,9 +27,19 @@ struct AddressedEvent {
 
 enum class DeathReason : std::uint8_t { rejected, expired, maxlen, delivery_limit };
 
+// Returns the reason for the removal of a dead message that gets no dead letter.
+constexpr RemovalReason removal_reason(DeathReason reason) {
+  constexpr RemovalReason kReasons[] = {RemovalReason::rejected, RemovalReason::expired, RemovalReason::length_limit,
+                                        RemovalReason::delivery_limit};
+  return kReasons[static_cast<std::size_t>(reason)];
+}
+
 // The session that publishes dead letters. Each shard has one for its own queues. A queue delivers dead messages to it
 // on the channel whose number is the DeathReason, and gets an ack when all target queues have confirmed.
 inline constexpr SessionId kDeadLetterSession{~std::uint64_t{2}};
+// The channel on which that session publishes the dead letters that it does not repeat. It wants their confirms only to
+// count those that are lost.
+inline constexpr ChannelRef kAtMostOnceChannel{1, 2};
 
 // A message that the caller publishes to the queue's dead-letter exchange. A message that stays in the queue until its
 // dead letter is confirmed is delivered to kDeadLetterSession instead.
@@ -79,6 +90,8 @@ struct QueueEffects {
   std::vector<CatalogProposal>* proposals = nullptr;
   // The shard's. Requires: not null for a stream.
   StreamContext* streams = nullptr;
+  // The shard's. Null: removals are not recorded.
+  RemovalRecorder* removals = nullptr;
 
   void count(MessageCounter counter, std::uint64_t number = 1) {
     if (counts != nullptr) counts->*counter += number;
@@ -86,6 +99,10 @@ struct QueueEffects {
   void count_dead(DeathReason reason, DeadLetterStrategy strategy) {
     if (host_counts != nullptr)
       ++host_counts->dead[static_cast<std::size_t>(strategy)][static_cast<std::size_t>(reason)];
+  }
+  // Must accompany every removal of messages that no consumer has acked, unless they become dead letters.
+  void record_removal(RemovalReason reason, QueueId queue, std::uint64_t messages = 1) {
+    if (removals != nullptr) removals->record(reason, queue, messages);
   }
   void count_disk_write() {
     count(&MessageCounts::disk_writes);

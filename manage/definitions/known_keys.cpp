@@ -134,7 +134,10 @@ JsonList policy_key_rows(broker::PolicyKind kind) {
   JsonList rows;
   for (const std::string_view key : broker::policy_keys(kind)) {
     const std::string_view types = help_for(key).types;
-    types_in(rows, key) = types.empty() ? types_in(arguments, "x-" + std::string(key)) : words_of(types);
+    const JsonList all = types.empty() ? types_in(arguments, "x-" + std::string(key)) : words_of(types);
+    JsonList& supported = types_in(rows, key);
+    for (const JsonValue& type : all)
+      if (is_supported_by(broker::queue_type_named(type.get_string()), key)) supported.push_back(type);
   }
   return rows;
 }

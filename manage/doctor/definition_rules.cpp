@@ -42,6 +42,13 @@ Problem federation_policy(const std::string& vhost, broker::PolicyDefinition pol
           vhost};
 }
 
+// Whether the policy is meant for queues, but each type has a key in it that it does not support.
+bool is_skipped_by_all_queues(const broker::PolicyDefinition& policy) {
+  using enum broker::QueueType;
+  return policy.apply_to != broker::ApplyTo::exchanges && !is_applicable(policy, classic) &&
+         !is_applicable(policy, quorum) && !is_applicable(policy, stream);
+}
+
 void examine_policy(const broker::Catalog& catalog, const std::string& vhost, const broker::PolicyDefinition& policy,
                     ProblemList& problems) {
   const auto changed = [&](std::string_view text, const char* advice, const amqp::Table& changes) {
@@ -61,6 +68,14 @@ void examine_policy(const broker::Catalog& catalog, const std::string& vhost, co
             fmt::format("sets {} to always, so a mirror that lacks confirmed messages may become the owner", key),
             "Let the queues wait for their owner instead.", {{{std::string(key), "when-synced"}}});
       });
+  if (is_skipped_by_all_queues(policy))
+    problems.add("policy_without_effect", Severity::warning, [&] {
+      return Problem{fmt::format("Policy '{}' in vhost '{}' applies to no queue, because a queue skips a policy with a "
+                                 "key that its type does not support.",
+                                 policy.name, vhost),
+                     {{"Replace it by one policy for each type of queue, with only the keys of that type."}},
+                     vhost};
+    });
   if (const std::string_view key = broker::federation_key(policy); !key.empty() && lacks_upstream(catalog, policy, key))
     problems.add("upstream_missing", Severity::warning, [&] { return federation_policy(vhost, policy, key); });
   const amqp::Value* params = policy.definition.find(broker::kMirrorParamsKey);

@@ -1,7 +1,6 @@
 // Problems of the messages that a delayed exchange holds.
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "broker/delayed/delayed_exchange.hpp"
@@ -12,13 +11,6 @@ namespace warren::manage {
 namespace {
 
 constexpr std::int64_t kOverdueReportedAfter_ms = 10'000;
-
-bool has_dropped_recently(const ExaminedQueue& examined) {
-  constexpr broker::StatsInterval kRecent = 300 / broker::kStatsInterval_s;
-  if (examined.traffic == nullptr) return false;
-  const auto& counts = examined.traffic->counts;
-  return counts.now.drop_unroutable != counts.at(examined.now - std::min(examined.now, kRecent)).drop_unroutable;
-}
 
 }  // namespace
 
@@ -43,10 +35,6 @@ void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems)
           {"Or remove the messages.",
            {ctl_command({"purge_delayed", "-p", vhost}, {queue.name})},
            "all messages that the exchange holds"}}});
-  if (has_dropped_recently(examined))
-    add("delayed_unroutable", Severity::notice,
-        {"has dropped messages that no binding matched when they were due.",
-         {{"Bind a queue, or give the exchange an alternate exchange."}}});
 }
 
 }  // namespace warren::manage

@@ -44,7 +44,8 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On the owner of a delayed queue; likewise.
 void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems);
-// On each shard.
+// These two run on each shard.
+void find_removal_problems(const broker::RemovalRecorder& removals, std::string_view node, ProblemList& problems);
 void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
 // These three run on each reachable node.
 void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);

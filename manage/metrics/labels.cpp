@@ -79,6 +79,10 @@ void write_labels(const DeadLetterStats& dead, std::string& out) {
   LabelWriter(out).add("queue_type", kClassicQueue).add("dead_letter_strategy", dead.strategy);
 }
 
+void write_labels(const RemovalStats& removed, std::string& out) {
+  LabelWriter(out).add("reason", name_of(removed.reason));
+}
+
 void write_labels(const CertificateStats& certificate, std::string& out) {
   LabelWriter(out).add("protocol", certificate.protocol).add("file", certificate.file);
 }

@@ -85,6 +85,10 @@ void MetricSamples::add_node(NodeStats node) {
   for (std::size_t i = 0; i < std::size(kStrategies); ++i)
     add(DeadLetterStats{traffic_.queues.dead[i], i == kAtLeastOnce ? traffic_.queues.dead_confirmed : 0,
                         kStrategies[i]});
+  for (std::size_t i = 0; i < broker::kRemovalReasons; ++i) {
+    const auto reason = static_cast<broker::RemovalReason>(i);
+    add(RemovalStats{reason, traffic_.removals[reason]});
+  }
 }
 
 SamplePage& MetricSamples::page_with_room(ObjectSamples& objects) {

@@ -221,6 +221,8 @@ constexpr Metric kMetrics[] = {
          [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},
     {"", "erlang_vm_dist_node_state", gauge, "State of the link to another node: 1 pending, 3 up", always,
      source<PeerStats>([](const PeerStats& peer) { return peer.is_reachable ? 3 : 1; })},
+    {"", "messages_removed_total", counter, "Messages that are gone although no consumer has acked them", always,
+     source<RemovalStats>([](const RemovalStats& removed) { return removed.messages; })},
     {"", "divergent_messages", gauge, "Messages from the losing side of a partition that are not republished yet", none,
      source<NodeStats>([](const NodeStats& node) { return node.traffic.divergent_messages; })},
     {"", "password_hashes_waiting", gauge, "Logins and changes of passwords that wait for a slow hash", none,

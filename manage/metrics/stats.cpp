@@ -30,6 +30,7 @@ TrafficCounts& TrafficCounts::operator+=(const TrafficCounts& more) {
   for (std::size_t i = 0; i < queues.dead.size(); ++i) add_each(queues.dead[i], more.queues.dead[i]);
   for (const auto counter : kQueues) queues.*counter += more.queues.*counter;
   divergent_messages += more.divergent_messages;
+  removals += more.removals;
   return *this;
 }
 

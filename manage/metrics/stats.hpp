@@ -11,6 +11,7 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/counts.hpp"
+#include "broker/counts/removals.hpp"
 #include "cluster/raft/raft.hpp"
 #include "manage/listings/queue_rows.hpp"
 #include "manage/listings/session_rows.hpp"
@@ -30,6 +31,7 @@ struct TrafficCounts {
   broker::MessageSizes sizes;
   broker::QueueHostCounts queues;
   std::uint64_t divergent_messages = 0;  // that are not republished yet
+  broker::RemovalCounts removals = {};
 
   TrafficCounts& operator+=(const TrafficCounts& more);
 };
@@ -71,6 +73,11 @@ struct DeadLetterStats {
   const std::array<std::uint64_t, 4>& dead;  // by DeathReason
   std::uint64_t confirmed = 0;
   std::string_view strategy;
+};
+// Messages that were removed without a consumer's ack.
+struct RemovalStats {
+  broker::RemovalReason reason;
+  std::uint64_t messages = 0;
 };
 // A file with certificates that a listener presents or trusts.
 struct CertificateStats {

@@ -111,8 +111,7 @@ RequestStep set_stream_retention(const JsonMap& arguments, const AdminContext& c
 // Policies that are compared with a name, as many in each step as its work allows.
 struct PolicySearch {
   std::string name;
-  std::optional<broker::QueueType> queue;  // none: the name is that of an exchange
-  JsonList policies;
+  JsonList policies;  // that are for objects of its type
   std::size_t next = 0;
   JsonList matching = {};
 };
@@ -122,11 +121,8 @@ RequestStep continue_search(const std::shared_ptr<PolicySearch>& search) {
   for (work.refill(limits::kStepUnits); search->next < search->policies.size(); ++search->next) {
     if (work.spent()) return LaterStep{[search](const AdminContext&) { return continue_search(search); }};
     JsonMap& policy = search->policies[search->next].get_object();
-    broker::ApplyTo apply_to{};
     const auto pattern = Regex::compile(text_of(policy, "pattern"));
-    const bool applies = broker::parse_apply_to(text_of(policy, "apply-to"), apply_to) &&
-                         (search->queue ? applies_to_queues(apply_to, *search->queue) : applies_to_exchanges(apply_to));
-    if (applies && pattern && pattern->matches(search->name)) search->matching.push_back(std::move(policy));
+    if (pattern && pattern->matches(search->name)) search->matching.push_back(std::move(policy));
   }
   std::ranges::stable_sort(search->matching, std::greater(),
                            [](const JsonValue& row) { return integer_of(*row.if_object(), "priority").value_or(0); });
@@ -138,12 +134,17 @@ RequestStep list_matching_policies(const JsonMap& arguments, const AdminContext&
   if (!type.empty() && type != "queue" && type != "exchange")
     return AdminResult(invalid_argument(fmt::format("the object type must be queue or exchange, not '{}'", type)));
   const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
-  const broker::QueueDefinition* queue =
-      vhost == nullptr ? nullptr : context.catalog.find_queue(vhost->id, text_of(arguments, "name"));
+  if (vhost == nullptr) return AdminResult(JsonList());
+  const broker::QueueDefinition* queue = context.catalog.find_queue(vhost->id, text_of(arguments, "name"));
   const broker::QueueType queue_type = queue == nullptr ? broker::QueueType::classic : queue->type;
-  return continue_search(std::make_shared<PolicySearch>(
-      PolicySearch{text_in(arguments, "name"), type == "exchange" ? std::nullopt : std::optional(queue_type),
-                   policy_rows(context.catalog, vhost_in(arguments), PolicyKind::user)}));
+  JsonList policies;
+  for (JsonValue& row : policy_rows(context.catalog, vhost_in(arguments), PolicyKind::user)) {
+    const broker::PolicyDefinition& policy =
+        *context.catalog.find_policy(vhost->id, PolicyKind::user, text_of(row.get_object(), "name"));
+    if (is_applicable(policy, type == "exchange" ? std::nullopt : std::optional(queue_type)))
+      policies.push_back(std::move(row));
+  }
+  return continue_search(std::make_shared<PolicySearch>(PolicySearch{text_in(arguments, "name"), std::move(policies)}));
 }
 
 const std::initializer_list<Option> kPolicyOptions = {

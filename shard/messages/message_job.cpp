@@ -120,7 +120,8 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
         destination->is_partition() ? broker::message_slot(destination->name, *found.message) : std::nullopt;
     destination = &broker::choose_partition(catalog, *destination, slot, batch_.size());
     const bool redelivered = found.redelivered || removal.position < context.queues.copied_end(queue_.id);
-    publisher_.publish(context.publisher, *destination, {std::move(found.message), redelivered, batch_.size()},
+    publisher_.publish(context.publisher, *destination,
+                       {broker::without_recent_deaths(std::move(found.message)), redelivered, batch_.size()},
                        context.now.instant_ms, context.effects.queue_commands);
     batch_.push_back({found.place.level, removal, destination->ref.id});
   }
@@ -149,6 +150,7 @@ void MessageJob::finish_batch(const JobContext& context) {
   for (const auto& [level, of_level] : removals) {
     const std::size_t removed = context.queues.remove_ready(queue_.id, level, of_level, context.now, context.effects);
     const bool were_copied = query_.action != JobAction::purge;
+    if (!were_copied) context.queues.removals().record(broker::RemovalReason::purged, queue_.id, removed);
     done_ += were_copied ? of_level.size() : removed;
     repeated_ += were_copied ? of_level.size() - removed : 0;
   }

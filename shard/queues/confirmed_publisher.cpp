@@ -16,6 +16,12 @@ void ConfirmedPublisher::publish(SessionRef session, const broker::QueueDefiniti
       SentPublish{.publish = std::move(publish), .queue = queue.ref.id, .sent_at = now, .owner = queue.owner});
 }
 
+void ConfirmedPublisher::publish_once(SessionRef session, const broker::QueueDefinition& queue, Publish publish,
+                                      Instant now, std::vector<broker::AddressedCommand>& commands) {
+  this->publish(session, queue, std::move(publish), now, commands);
+  sent_.rbegin()->second.publish.message = {};
+}
+
 ConfirmedPublisher::EndedPublish ConfirmedPublisher::end(SentPublish& sent, Outcome outcome) {
   // A former owner may have forwarded the message that it rejects.
   if (outcome == Outcome::rejected && sent.former_owner) outcome = Outcome::unknown;

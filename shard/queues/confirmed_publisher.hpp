@@ -44,6 +44,9 @@ class ConfirmedPublisher {
   // Appends the publish to `commands`. The queue replies to `session`, whose events must be given to on_reply().
   void publish(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
                std::vector<broker::AddressedCommand>& commands);
+  // Likewise, for a caller that will not repeat it: the EndedPublish has no message, so none is kept in memory.
+  void publish_once(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
+                    std::vector<broker::AddressedCommand>& commands);
   // Ignores all events but confirms and rejections on this channel.
   EndedPublishes on_reply(const broker::QueueEvent& event);
 

@@ -17,6 +17,7 @@ namespace {
 
 using broker::AddressedCommand;
 using broker::QueueDefinition;
+using broker::RemovalReason;
 
 // A target queue that rejects dead letters gets one after the first delay, then after twice as long, and so on.
 constexpr Instant kBacklogDelayMin_ms = 50;
@@ -24,59 +25,104 @@ constexpr Instant kBacklogDelayMax_ms = 2000;
 // Each confirm lets this many waiting dead letters go.
 constexpr std::size_t kSentPerConfirm = 2;
 
+// Whether the other members may have continued without this node, and changed definitions that it does not know.
+bool is_without_majority(const broker::Catalog& catalog) {
+  std::size_t reachable = 0;
+  catalog.for_each_node(
+      [&](const broker::NodeDefinition& node) { reachable += catalog.node_reachable(node.id) ? 1 : 0; });
+  return 2 * reachable <= catalog.node_count();
+}
+
+// Whether a definition is missing without which no dead letter for this target reaches a queue, whatever its keys.
+bool is_undefined(const broker::Catalog& catalog, VhostId vhost, const broker::DeadLetterTarget& target) {
+  const broker::Exchange* exchange = catalog.find_exchange(vhost, target.exchange);
+  if (exchange == nullptr) return true;
+  if (exchange->is_default()) return target.routing_key && catalog.find_queue(vhost, *target.routing_key) == nullptr;
+  return exchange->outgoing.empty() && catalog.alternate_of(*exchange) == nullptr;
+}
+
 }  // namespace
 
-template <class Visit>
-bool DeadLetterPublisher::route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target,
-                                const Now& now, Rng& rng, DeadLetterEffects effects, Visit&& visit) {
+DeadLetterPublisher::Route DeadLetterPublisher::route(const broker::DeadLetter& letter,
+                                                      const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
+                                                      DeadLetterEffects effects) {
   const QueueDefinition* source = catalog_.queue(letter.queue);
   const broker::Exchange* exchange =
       source == nullptr ? nullptr : catalog_.find_exchange(source->vhost, target.exchange);
-  if (exchange == nullptr) return false;
-  bool is_routed = false;
+  if (exchange == nullptr) return {};
   const std::vector<std::string> keys = broker::dead_letter_keys(*letter.message, target);
-  const broker::MessageRef message =
-      broker::make_dead_letter(*letter.message, source->name, letter.reason, target, now.wall_s);
+  Route found{broker::make_dead_letter(*letter.message, source->name, letter.reason, target, now.wall_s)};
   amqp::PropertiesView properties;
-  amqp::scan_properties(message->properties(), properties);
+  amqp::scan_properties(found.message->properties(), properties);
   const std::vector<std::string_view> more_keys(keys.begin() + 1, keys.end());
   for (const QueueRef& queue : router_.route(*exchange, keys.front(), {more_keys, &properties}, rng)) {
     const QueueDefinition* to = catalog_.queue(queue.id);
-    const bool cycle = letter.reason != broker::DeathReason::rejected && to != nullptr && !to->is_delayed() &&
-                       broker::is_dead_letter_cycle(*message, to->name);
-    if (to != nullptr && !cycle) visit(message, *to);
-    is_routed |= to != nullptr;
+    if (to == nullptr) continue;
+    if (letter.reason != broker::DeathReason::rejected && !to->is_delayed() &&
+        broker::is_dead_letter_cycle(*found.message, to->name))
+      ++found.cycles;
+    else
+      found.queues.push_back(to);
   }
-  for (const ExchangeId history : router_.history_exchanges()) effects.history.push_back({history, message});
-  return is_routed;
+  for (const ExchangeId history : router_.history_exchanges()) effects.history.push_back({history, found.message});
+  return found;
+}
+
+// During a partition the other side may have declared the target, so a dead letter is not yet known to be unroutable.
+// A target that only lacks a binding for some keys does not count: their messages would hold up all others.
+bool DeadLetterPublisher::must_keep(QueueId source, const broker::DeadLetterTarget& target) const {
+  if (target.is_mandatory) return true;
+  const QueueDefinition* queue = catalog_.queue(source);
+  return queue != nullptr && is_without_majority(catalog_) && is_undefined(catalog_, queue->vhost, target);
+}
+
+void DeadLetterPublisher::record_undelivered(QueueId source, const Route& route) {
+  if (route.cycles != 0)
+    removals_.record(RemovalReason::dead_letter_cycle, source, route.cycles);
+  else if (route.queues.empty())
+    removals_.record(RemovalReason::dead_letter_unroutable, source);
+}
+
+void DeadLetterPublisher::record_unconfirmed(const ConfirmedPublisher::EndedPublishes& ended) {
+  for (const ConfirmedPublisher::EndedPublish& one : ended)
+    if (one.outcome != ConfirmedPublisher::Outcome::confirmed)
+      removals_.record(RemovalReason::dead_letter_unconfirmed, one.queue);
 }
 
 void DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target,
                                                const Now& now, Rng& rng, DeadLetterEffects effects) {
-  route(letter, target, now, rng, effects, [&](const broker::MessageRef& message, const QueueDefinition& to) {
-    effects.queue_commands.push_back({to.ref, broker::Enqueue{message, {}, {}, 0}});
-  });
+  const Route found = route(letter, target, now, rng, effects);
+  record_undelivered(letter.queue, found);
+  for (const QueueDefinition* to : found.queues)
+    once_publisher_.publish_once(self_, *to, {found.message}, now.instant_ms, effects.queue_commands);
 }
 
 void DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead, const broker::DeadLetterTarget* target,
                                                 const Now& now, Rng& rng, DeadLetterEffects effects) {
-  if (const QueueDefinition* source = catalog_.queue(dead.queue.id); source != nullptr && source->is_delayed())
-    return publish_delayed(dead, *source, now.instant_ms, rng, effects);
+  const QueueId source = dead.queue.id;
+  if (const QueueDefinition* queue = catalog_.queue(source); queue != nullptr && queue->is_delayed())
+    return publish_delayed(dead, *queue, now.instant_ms, rng, effects);
   Letter letter{dead.queue, dead.position, dead.channel};
-  std::vector<const QueueDefinition*> durable;
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
-  const bool is_routed =
-      target != nullptr &&
-      route(
-          {dead.message, dead.queue.id, reason}, *target, now, rng, effects,
-          [&](const broker::MessageRef& message, const QueueDefinition& to) {
-            if (!to.survives_restart())
-              return effects.queue_commands.push_back({to.ref, broker::Enqueue{message, {}, {}, 0, dead.redelivered}});
-            letter.message = message;
-            durable.push_back(&to);
-          });
-  if (!is_routed && target != nullptr && target->is_mandatory)
+  if (target == nullptr) {
+    removals_.record(removal_reason(reason), source);
+    return ack(letter, effects.queue_commands);
+  }
+  const Route found = route({dead.message, source, reason}, *target, now, rng, effects);
+  if (found.queues.empty() && must_keep(source, *target)) {
+    removals_.record_kept(found.cycles != 0 ? RemovalReason::dead_letter_cycle : RemovalReason::dead_letter_unroutable,
+                          source);
     return ack(letter, effects.queue_commands, broker::AckOutcome::undelivered);
+  }
+  record_undelivered(source, found);
+  letter.message = found.message;
+  std::vector<const QueueDefinition*> durable;
+  for (const QueueDefinition* to : found.queues)
+    if (to->survives_restart())
+      durable.push_back(to);
+    else
+      once_publisher_.publish_once(self_, *to, {found.message, dead.redelivered}, now.instant_ms,
+                                   effects.queue_commands);
   if (durable.empty()) return ack(letter, effects.queue_commands);
   letter.unconfirmed = static_cast<std::uint32_t>(durable.size());
   bytes_ += letter.message->footprint_bytes();
@@ -99,6 +145,7 @@ void DeadLetterPublisher::send(LetterId id, const QueueDefinition& target, bool 
 
 void DeadLetterPublisher::on_reply(const broker::QueueEvent& event, Instant now,
                                    std::vector<AddressedCommand>& queue_commands) {
+  record_unconfirmed(once_publisher_.on_reply(event));
   for (const auto& [publish, target, outcome] : publisher_.on_reply(event)) {
     if (outcome == ConfirmedPublisher::Outcome::confirmed) {
       on_confirmed(target, publish.tag, now, queue_commands);
@@ -167,7 +214,18 @@ void DeadLetterPublisher::repeat_now(const ConfirmedPublisher::EndedPublishes& l
   }
 }
 
+void DeadLetterPublisher::on_peer_reset(NodeId node, Instant now) {
+  record_unconfirmed(once_publisher_.on_peer_reset(node));
+  repeat_now(publisher_.on_peer_reset(node), now);
+}
+
+void DeadLetterPublisher::on_node_restart(NodeId node, Instant now) {
+  record_unconfirmed(once_publisher_.on_node_restart(node));
+  repeat_now(publisher_.on_node_restart(node), now);
+}
+
 void DeadLetterPublisher::on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now) {
+  record_unconfirmed(once_publisher_.on_owner_changes(moves, missed, catalog_, self_.node));
   repeat_now(publisher_.on_owner_changes(moves, missed, catalog_, self_.node), now);
   for (auto& [id, letter] : letters_)
     letter.source_moved |= std::ranges::find(moves, letter.source.id, &broker::OwnerChanged::queue) != moves.end();
@@ -206,6 +264,7 @@ void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count, Insta
     waiting.erase(waiting.begin());
     const Letter& letter = letters_.at(id);
     if (queue == nullptr || letter.source_moved || (letter.due && catalog_.queue(letter.source.id) == nullptr)) {
+      if (queue == nullptr) removals_.record(RemovalReason::queue_gone, target);
       finish(id, queue == nullptr, queue_commands);
       continue;
     }

@@ -38,17 +38,19 @@ struct DeadLetterEffects {
 // refuse them. The rest go back to their delayed queue as retries, so that it can continue (shard/delayed).
 class DeadLetterPublisher {
  public:
-  // Requires: both outlive this.
-  DeadLetterPublisher(const broker::Catalog& catalog, broker::Router& router) : catalog_(catalog), router_(router) {}
+  // Requires: the references outlive this.
+  DeadLetterPublisher(const broker::Catalog& catalog, broker::Router& router, broker::RemovalRecorder& removals)
+      : catalog_(catalog), router_(router), removals_(removals) {}
 
   // Target queues confirm to `self`. Sequence numbers start after `last_sequence`, because those of a former process
   // must not be used again.
   void start(SessionRef self, std::uint64_t last_sequence) {
     self_ = self;
     publisher_ = ConfirmedPublisher(kChannel, last_sequence);
+    once_publisher_ = ConfirmedPublisher(broker::kAtMostOnceChannel, last_sequence);
   }
 
-  // Publishes a dead letter once, without a confirm.
+  // Publishes a dead letter once. If a target queue does not confirm it, it counts as removed.
   void publish_at_most_once(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now,
                             Rng& rng, DeadLetterEffects effects);
   // Publishes the dead letter of a message that stays in its queue until this acks it. Null: the queue has no
@@ -59,9 +61,9 @@ class DeadLetterPublisher {
   // A target queue has confirmed or rejected dead letters.
   void on_reply(const broker::QueueEvent& event, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
   // Confirms from that node may be lost.
-  void on_peer_reset(NodeId node, Instant now) { repeat_now(publisher_.on_peer_reset(node), now); }
+  void on_peer_reset(NodeId node, Instant now);
   // The node has restarted. Dead letters that former owners of its queues forwarded to its last process may be lost.
-  void on_node_restart(NodeId node, Instant now) { repeat_now(publisher_.on_node_restart(node), now); }
+  void on_node_restart(NodeId node, Instant now);
   // Queues have new owners, or the same owner in a new epoch. Source queues send again what is not confirmed. `missed`:
   // it is unknown what happened to the former owners since.
   void on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now);
@@ -102,10 +104,20 @@ class DeadLetterPublisher {
     Instant delay = 0;
   };
 
-  // Returns whether the dead letter matches a queue, even one that drops it to end a cycle.
-  template <class Visit>
-  bool route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
-             DeadLetterEffects effects, Visit&& visit);
+  // Where a dead letter goes.
+  struct Route {
+    broker::MessageRef message = {};                          // the dead letter; null: there is no such exchange
+    std::vector<const broker::QueueDefinition*> queues = {};  // that get it
+    std::size_t cycles = 0;                                   // further queues that match, but would close a cycle
+  };
+
+  Route route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
+              DeadLetterEffects effects);
+  // Whether the source queue must keep a message whose dead letter reaches no queue.
+  bool must_keep(QueueId source, const broker::DeadLetterTarget& target) const;
+  // Records the copies of a dead letter that no queue gets.
+  void record_undelivered(QueueId source, const Route& route);
+  void record_unconfirmed(const ConfirmedPublisher::EndedPublishes& ended);
   void send(LetterId id, const broker::QueueDefinition& target, bool repeated, Instant now,
             std::vector<broker::AddressedCommand>& queue_commands);
   void defer(QueueId target, LetterId id, bool repeated, Instant now);
@@ -132,8 +144,10 @@ class DeadLetterPublisher {
 
   const broker::Catalog& catalog_;
   broker::Router& router_;
+  broker::RemovalRecorder& removals_;
   SessionRef self_;
   ConfirmedPublisher publisher_{kChannel};  // tags are keys of letters_
+  ConfirmedPublisher once_publisher_{broker::kAtMostOnceChannel};
   LetterId last_letter_ = 0;
   std::map<LetterId, Letter> letters_;
   std::map<QueueId, Backlog> backlogs_;

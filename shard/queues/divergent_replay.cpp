@@ -144,6 +144,7 @@ Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, 
   const bool is_behind = !held.queue.is_new && catalog_.counters().queue < former.ref.id;
   const bool is_declared_again = held.queue.is_new && former.survives_restart();
   if (replay.target || (!is_behind && !is_declared_again)) {
+    removals_.record(broker::RemovalReason::divergent_discarded, former, held.queue.vhost, held.count);
     replay.result.lost += held.count;
     replay.result.owner.clear();
     messages_.remove(held, held.messages.positions(), now, effects.of_mirrors());
@@ -214,6 +215,7 @@ void DivergentReplay::on_chunk_loaded(const broker::ChunkRequest& load,
   for (Position position = next; position <= last; ++position) {
     if (!chunks.find_holding(load.level, position) || replay.loaded.contains(position)) continue;
     replay.settled.push_back({position, position});
+    removals_.record(broker::RemovalReason::damaged, replay.held.queue.definition, replay.held.queue.vhost, 1);
     ++replay.result.lost;
   }
   schedule(found->first, replay, 0);

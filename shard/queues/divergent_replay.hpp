@@ -37,8 +37,9 @@ class DivergentReplay {
   };
 
   // Requires: the references outlive this.
-  DivergentReplay(const broker::Catalog& catalog, DivergentMessages& messages, NodeId self, ShardIndex shard)
-      : catalog_(catalog), messages_(messages), self_{kPublisher, self, shard} {}
+  DivergentReplay(const broker::Catalog& catalog, DivergentMessages& messages, broker::RemovalRecorder& removals,
+                  NodeId self, ShardIndex shard)
+      : catalog_(catalog), messages_(messages), removals_(removals), self_{kPublisher, self, shard} {}
 
   // Begins to republish messages that were just added to those of the constructor. There may be none.
   void add(HeldMessages& held, const Now& now, const HostEffects& effects);
@@ -97,6 +98,7 @@ class DivergentReplay {
 
   const broker::Catalog& catalog_;
   DivergentMessages& messages_;
+  broker::RemovalRecorder& removals_;
   SessionRef self_;
   std::map<std::uint32_t, QueueReplay> replays_;  // by the channel of their publisher
   std::set<std::pair<Instant, std::uint32_t>> due_;

@@ -124,8 +124,13 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
   ++statistics_.host_counts().deleted;
   transfers_.end(id, effects.of_transfers());
+  const broker::QueueStats stats = hosted->queue->stats();
+  removals_.record(hosted->deletion_reason, id, stats.ready + stats.unacked);
   broker::QueueEffects out = queue_effects(*hosted, effects);
+  // The dead messages that the queue gives up now are part of that count.
+  const std::size_t dead_letters = at_most_once_dead_letters_.size();
   hosted->queue->on_deleted(out);
+  at_most_once_dead_letters_.resize(dead_letters);
   if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
   erase(*hosted);
 }
@@ -161,7 +166,8 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
           .window_reserve = &window_reserve_,
           .deferred_consumers = deferred_consumers_,
           .proposals = &effects.proposals,
-          .streams = &streams_};
+          .streams = &streams_,
+          .removals = &removals_};
 }
 
 bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {
@@ -226,6 +232,8 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     if (const LocalQueue* hosted = find(letter.queue); hosted != nullptr && hosted->dead_letter_target)
       dead_letter_publisher_.publish_at_most_once(letter, *hosted->dead_letter_target, now, rng,
                                                   {effects.queue_commands, effects.history});
+    else
+      removals_.record(removal_reason(letter.reason), letter.queue);
   propose_deletions(unused_queues_, effects);
 }
 

@@ -87,7 +87,8 @@ class QueueHost {
         window_reserve_(self),
         streams_{{broker::kCommitSession, self, shard}},
         deferred_consumers_(deferred_consumers),
-        dead_letter_publisher_(catalog, router),
+        removals_(catalog),
+        dead_letter_publisher_(catalog, router, removals_),
         statistics_(catalog) {}
 
   // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
@@ -138,6 +139,8 @@ class QueueHost {
   // this node is marked as down nothing is dropped, because it may be needed when the node is back. Then this must be
   // called again.
   void reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects);
+  // The mirror here becomes the owner although it is not in sync. Must precede the reconcile() that makes it so.
+  void on_unsynced_promotion(QueueId id);
   // Transfers every queue to an in-sync mirror, if one can take it over. Returns whether a transfer is in progress.
   bool transfer_all(const Now& now, HostEffects effects);
   // Transfers one queue to that mirror. A queue that has just come from another node stays for two seconds first: what
@@ -223,6 +226,8 @@ class QueueHost {
   }
   // The last interval in which the queue got a command, or was created. Requires: it is here.
   broker::StatsInterval last_used(QueueId id) const { return find(id)->last_used; }
+  broker::RemovalRecorder& removals() { return removals_; }
+  const broker::RemovalRecorder& removals() const { return removals_; }
   const QueueStatistics& statistics() const { return statistics_; }
   // Requires: it is here.
   const broker::Queue& queue(QueueId id) const { return *(*queues_.find(id))->queue; }
@@ -283,6 +288,7 @@ class QueueHost {
   std::vector<QueueId> dirty_;
   std::vector<QueueId> may_need_chunks_;  // had input since the last request_chunks()
   std::vector<QueueId> recheck_chunks_;   // to check again when the store has written something
+  broker::RemovalRecorder removals_;
   DeadLetterPublisher dead_letter_publisher_;
   std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
   std::vector<QueueId> blocked_dead_letters_;  // queues that could not send because dead_letter_publisher_ was full

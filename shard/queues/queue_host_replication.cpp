@@ -95,6 +95,11 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   mark_dirty(*hosted);
 }
 
+void QueueHost::on_unsynced_promotion(QueueId id) {
+  if (const mirror::Mirror* mirror = mirrors_.find(id))
+    removals_.record(broker::RemovalReason::unsynced_promotion, id, mirror->missing_count());
+}
+
 broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
                                                HostEffects effects) {
   if (!sweep_.idle()) apply_peer_changes(hosted, effects);

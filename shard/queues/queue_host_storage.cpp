@@ -139,6 +139,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
   } else {
     broker::QueueEffects out = queue_effects(*hosted, effects);
     lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);
+    if (lost != 0) removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
     statistics_.end_call(hosted->traffic, *hosted->queue);
   }
   mark_dirty(*hosted);

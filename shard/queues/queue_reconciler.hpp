@@ -23,7 +23,7 @@ class QueueReconciler {
         catalog_(catalog),
         queues_(queues),
         wal_tracker_(wal_tracker),
-        replay_(catalog, queues.divergent(), settings.identity.self, settings.shard) {}
+        replay_(catalog, queues.divergent(), queues.removals(), settings.identity.self, settings.shard) {}
 
   // Creates the queues of this shard with their recovered contents. Not at the start of the process, because deadlines
   // need the clock, which comes with the first input. Requires: `recovered` is ascending by id.

@@ -72,7 +72,8 @@ manage::TrafficCounts traffic_of(const Shard& shard) {
           clients.all_churn().now,
           clients.sizes,
           shard.queues().statistics().counts().now,
-          shard.queues().divergent().count()};
+          shard.queues().divergent().count(),
+          shard.queues().removals().counts()};
 }
 
 }  // namespace

@@ -191,6 +191,7 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
     if (listing.query.kind == manage::QueryKind::problems) {
       manage::find_client_problems(sessions.counts(), catalog, listing.problems);
       examine_replays(queues, sessions.node_name(), listing.problems);
+      manage::find_removal_problems(queues.removals(), sessions.node_name(), listing.problems);
     }
     listing.problems.append_rows(listing.rows);
     results_.push_back({listing.query_id, std::move(listing.rows)});

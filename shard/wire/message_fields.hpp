@@ -297,6 +297,7 @@ void message_fields(Of<mirror::ReplicationBatch> auto& item, auto& visit) {
   visit.number(item.replication_id);
   visit.number(item.number);
   visit.flag(item.completes);
+  visit.number(item.missing);
   visit.bytes_or_none(item.records);
 }
 

@@ -63,6 +63,7 @@ broker_tests = files(
   'queue/dropped_messages_test.cpp',
   'queue/model/queue_model_test.cpp',
   'queue/queue_types_test.cpp',
+  'queue/removal_recorder_test.cpp',
   'queue/quorum/delivery_counts_test.cpp',
   'queue/quorum/returned_messages_test.cpp',
   'queue/quorum/takeover_test.cpp',

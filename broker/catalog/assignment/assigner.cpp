@@ -148,7 +148,8 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   epoch = next_epoch(std::max(epoch, catalog_.counters_.epoch_floor), catalog_.counters_.epoch_offset);
   queue.definition.history.edit().epoch_revision = next_revision();
   ++queue.definition.mirrors_version;
-  changes_.push_back(OwnerChanged{queue.definition.ref.id, from, to});
+  const bool is_unsynced = to != from && !contains(queue.definition.in_sync, to);
+  changes_.push_back(OwnerChanged{queue.definition.ref.id, from, to, is_unsynced});
 }
 
 Revision Catalog::Assigner::next_revision() const { return Revision(catalog_.revision().value + 1); }

@@ -25,6 +25,23 @@ amqp::Table converted_arguments(amqp::Table arguments, QueueType type) {
   return arguments;
 }
 
+// A queue of the other type may have another policy. Returns what the conversion would take from the queue so that it
+// drops messages which it keeps now, or an empty text.
+std::string_view lost_protection(const Catalog& catalog, const QueueDefinition& queue, QueueType type) {
+  const auto settings_for = [&](const QueueDefinition& definition) {
+    const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(definition);
+    return settings_of(definition, policy == nullptr ? nullptr : &policy->settings);
+  };
+  QueueDefinition converted = queue;
+  converted.type = type;
+  converted.group.edit().is_converted = true;
+  const QueueSettings before = settings_for(queue);
+  const QueueSettings after = settings_for(converted);
+  if (before.dead_letter && !after.dead_letter) return "dead-letter-exchange";
+  const bool drops_head = after.overflow == Overflow::drop_head && (after.max_length || after.max_length_bytes);
+  return drops_head && before.overflow != Overflow::drop_head ? "overflow" : "";
+}
+
 CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queue, QueueType type) {
   const std::string& vhost = catalog.vhost(queue.vhost)->name;
   const auto refusal = [&](const std::string& reason) {
@@ -37,6 +54,9 @@ CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queu
     return refusal("a quorum queue is durable, and neither exclusive nor auto-delete");
   if (auto checked = check_arguments(queue.name, vhost, converted_arguments(queue.arguments, type)); !checked)
     return refusal(checked.error().text);
+  if (const std::string_view key = lost_protection(catalog, queue, type); !key.empty())
+    return refusal("its policy does not apply to " + std::string(queue_type_name(type)) +
+                   " queues, so it would lose '" + std::string(key) + "'; first set a policy with that key for them");
   bool is_down = false;
   for_each_partition(catalog, queue, [&](const QueueDefinition& one) { is_down |= !catalog.node_running(one.owner); });
   return is_down ? CheckError(refusal("its owner is down")) : CheckError();

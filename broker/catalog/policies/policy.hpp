@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -41,8 +42,13 @@ struct EffectivePolicy {
 std::string_view apply_to_name(ApplyTo apply_to);
 bool parse_apply_to(std::string_view word, ApplyTo& apply_to);
 
-// Return whether the policy applies to queues of this type, or to exchanges.
-constexpr bool applies_to_queues(ApplyTo apply_to, QueueType type = QueueType::classic) {
+// Returns whether queues of this type support the policy key. As in RabbitMQ 3.13, one key that they do not support
+// makes them skip the whole policy, and they take the next one that matches. So a catch-all policy with ha-mode and a
+// TTL leaves quorum queues alone.
+bool is_supported_by(QueueType type, std::string_view key);
+
+// Return whether `apply_to` includes queues of this type, or exchanges.
+constexpr bool applies_to_queues(ApplyTo apply_to, QueueType type) {
   switch (apply_to) {
     case ApplyTo::classic_queues: return type == QueueType::classic;
     case ApplyTo::quorum_queues: return type == QueueType::quorum;
@@ -53,6 +59,9 @@ constexpr bool applies_to_queues(ApplyTo apply_to, QueueType type = QueueType::c
 constexpr bool applies_to_exchanges(ApplyTo apply_to) {
   return apply_to == ApplyTo::all || apply_to == ApplyTo::exchanges;
 }
+
+// Returns whether the policy is one for queues of this type, whatever their names. None: for exchanges.
+bool is_applicable(const PolicyDefinition& policy, std::optional<QueueType> queue);
 
 // ---- policy keys that the broker uses ----
 

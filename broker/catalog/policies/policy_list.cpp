@@ -105,9 +105,7 @@ const PolicyList::StoredPolicy* PolicyList::find_match(PolicyKind kind, std::str
   for (const StoredPolicy* held : by_priority_[static_cast<std::size_t>(kind)]) {
     const std::int64_t units = std::min(end - WorkBudget::spent_by_thread(), Regex::kSearchUnitsMax);
     if (units <= 0) break;
-    const ApplyTo apply_to = held->definition.apply_to;
-    const bool applies = queue ? applies_to_queues(apply_to, *queue) : applies_to_exchanges(apply_to);
-    if (applies && held->pattern && held->pattern->matches(name, units)) return held;
+    if (held->pattern && is_applicable(held->definition, queue) && held->pattern->matches(name, units)) return held;
   }
   return nullptr;
 }

@@ -329,19 +329,22 @@ void add_policy(const Table& policy, const Table& arguments, QueueSettings& sett
   if (overflow != nullptr && arguments.find(kOverflowArgument) == nullptr) read_overflow(*overflow, settings);
 }
 
-void add_quorum_rules(const Table& policy, const Table& arguments, QueueSettings& settings) {
+void add_quorum_rules(const Table& policy, QueueSettings& settings) {
   if (const Value* value = policy.find("delivery-limit")) {
     const std::int64_t other = amqp::as_integer(*value).value_or(-1);
     std::int64_t& limit = settings.quorum->delivery_limit;
     limit = limit < 0 || other < 0 ? std::max(limit, other) : std::min(limit, other);
   }
   if (const std::string* overflow = text(policy, kOverflow)) read_overflow(*overflow, settings);
-  const bool names_strategy =
-      arguments.find(kStrategyArgument) != nullptr || policy.find("dead-letter-strategy") != nullptr;
+}
+
+void add_dead_letter_rule(const Table* policy, const Table& arguments, QueueSettings& settings) {
+  if (!settings.dead_letter) return;
+  const bool names_strategy = arguments.find(kStrategyArgument) != nullptr ||
+                              (policy != nullptr && policy->find("dead-letter-strategy") != nullptr);
   // Only a queue that rejects publishes can bound the messages that it keeps.
-  if (settings.dead_letter)
-    settings.dead_letter->is_mandatory =
-        names_strategy && !settings.dead_letters_at_most_once && settings.overflow == Overflow::reject_publish;
+  settings.dead_letter->is_mandatory =
+      names_strategy && !settings.dead_letters_at_most_once && settings.overflow == Overflow::reject_publish;
 }
 
 }  // namespace warren::broker

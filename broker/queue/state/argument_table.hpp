@@ -52,8 +52,12 @@ ArgumentError check_bool(const amqp::Value& value);
 // precedes the policy. Ignores unknown keys and invalid values.
 void add_policy(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
-// Adds the rules of quorum queues: the policy's delivery limit and overflow, and the strategy at-least-once. Requires:
-// add_policy() has run, if there is a policy; otherwise the table is empty.
-void add_quorum_rules(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
+// Adds the rules of quorum queues: the policy's delivery limit and overflow. Requires: add_policy() has run, if there
+// is a policy; otherwise the table is empty.
+void add_quorum_rules(const amqp::Table& policy, QueueSettings& settings);
+
+// Decides whether the queue keeps a message whose dead letter reaches no queue. `policy`: null if there is none.
+// Requires: all other settings are complete.
+void add_dead_letter_rule(const amqp::Table* policy, const amqp::Table& arguments, QueueSettings& settings);
 
 }  // namespace warren::broker

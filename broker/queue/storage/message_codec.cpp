@@ -11,6 +11,7 @@ constexpr std::uint8_t kPersistent = 1;
 constexpr std::uint8_t kDeadLettered = 2;
 constexpr std::uint8_t kExpires = 4;
 constexpr std::uint8_t kSharedBody = 8;
+constexpr std::uint8_t kRecentDeaths = 16;
 
 // Reads the parts of a message whose body is in the record.
 bool read_whole(VarintReader& reader, MessageParts& parts) {
@@ -28,8 +29,10 @@ void append_message(ByteBuffer& out, const Message& message, BodyId shared_body)
   char* const begin = out.extend(most);
   char* to = begin;
   *to++ = static_cast<char>((traits.persistent ? kPersistent : 0) | (traits.dead_lettered ? kDeadLettered : 0) |
-                            (expires ? kExpires : 0) | (shared_body ? kSharedBody : 0));
+                            (expires ? kExpires : 0) | (shared_body ? kSharedBody : 0) |
+                            (traits.recent_deaths != 0 ? kRecentDeaths : 0));
   *to++ = static_cast<char>(traits.priority);
+  if (traits.recent_deaths != 0) *to++ = static_cast<char>(traits.recent_deaths);
   if (expires) to = put_varint(to, static_cast<std::uint64_t>(traits.expiration_ms));
   to = put_varint(to, message.properties().size());
   to = put_varint(to, message.body_bytes());
@@ -48,6 +51,7 @@ bool read_message_parts(VarintReader& reader, MessageParts& parts) {
   parts.traits.persistent = (flags & kPersistent) != 0;
   parts.traits.dead_lettered = (flags & kDeadLettered) != 0;
   parts.traits.priority = reader.octet();
+  if ((flags & kRecentDeaths) != 0) parts.traits.recent_deaths = reader.octet();
   if ((flags & kExpires) != 0) parts.traits.expiration_ms = static_cast<std::int64_t>(reader.varint());
   const std::uint64_t properties_bytes = reader.varint();
   parts.body_bytes = reader.varint();

@@ -1,7 +1,9 @@
 // The encoding of a message, in the WAL and in chunks.
 //
-//   flags          1 octet: 1 persistent, 2 x-death written by this broker, 4 expiration follows, 8 shared body
+//   flags          1 octet: 1 persistent, 2 x-death written by this broker, 4 expiration follows, 8 shared body,
+//                  16 recent_deaths follows
 //   priority       1 octet
+//   recent_deaths  1 octet, if the flag is set
 //   expiration_ms  varint, if the flag is set
 //   properties     varint: size in bytes
 //   body           varint: size in bytes
@@ -35,7 +37,7 @@ void append_message(ByteBuffer& out, const Message& message, BodyId shared_body 
 
 // Returns an upper bound of the bytes that append_message() adds.
 inline std::size_t message_record_bytes_max(const Message& message) {
-  return 2 + 4 * kVarintBytesMax + message.encoded_names().size() + message.properties().size() + message.body_bytes();
+  return 3 + 4 * kVarintBytesMax + message.encoded_names().size() + message.properties().size() + message.body_bytes();
 }
 
 // The fields of an encoded message. Views point into the record.

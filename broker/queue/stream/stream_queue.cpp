@@ -75,7 +75,11 @@ void StreamQueue::end_batch(const Now& now, QueueEffects& effects) {
   const bool serves = effects.majority != Majority::lost;
   log_.set_cache(reader_count() == 0 ? nullptr : &effects.streams->cache, now);
   if (serves && readers_ != nullptr) readers_->serve(commits_.is_established(), now, effects);
-  if (serves && commits_.has_removed(log_)) retention_.apply(log_, now);
+  if (serves && commits_.has_removed(log_)) {
+    const Offset first = log_.offsets().first();
+    retention_.apply(log_, now);
+    effects.record_removal(RemovalReason::retention, log_.ref().id, log_.offsets().first() - first);
+  }
   // Before the confirms: a client that has one finds its message committed.
   commits_.end_batch(log_, now, effects);
   confirms_.flush(effects);

@@ -136,7 +136,7 @@ void ClassicQueue::on_consumers_removed(const Now& now, QueueEffects& effects) {
   if (consumers_->size() > 0) return deliver_ready(now, effects);  // Another consumer may be active now.
   touch(now.instant_ms);
   if (messages_.ready().empty()) messages_.ready().clear();  // Frees the capacity for a backlog.
-  if (auto_delete_) report_unused(effects);
+  if (auto_delete_) report_unused(RemovalReason::queue_auto_deleted, effects);
 }
 
 void ClassicQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
@@ -251,6 +251,7 @@ void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects)
   discard_expired(now.instant_ms, effects);
   const std::uint32_t messages = as_count(messages_.ready().size());
   messages_.remove_ready(effects.dropped);
+  effects.record_removal(RemovalReason::purged, messages_.ref().id, messages);
   effects.events.push_back({purge.session, PurgeReply{messages_.ref(), purge.channel, messages, closed_}});
 }
 
@@ -348,7 +349,10 @@ void ClassicQueue::finish_paged_delivery(UnackedMessage&& delivery, AckOutcome o
   const Position position = queued.position;
   if (outcome == AckOutcome::rejected && dead_lettering_.has_target())
     return messages_.add_rejected_paged(delivery.level, position);
-  if (outcome == AckOutcome::rejected) effects.count_dead(DeathReason::rejected, DeadLetterStrategy::disabled);
+  if (outcome == AckOutcome::rejected) {
+    effects.count_dead(DeathReason::rejected, DeadLetterStrategy::disabled);
+    effects.record_removal(RemovalReason::rejected, messages_.ref().id);
+  }
   if (outcome == AckOutcome::acked || outcome == AckOutcome::rejected)
     return messages_.remove_paged(delivery.level, position);
   if (outcome == AckOutcome::requeued || delivery_order_.undo_delivery(delivery.level, position))

@@ -20,7 +20,10 @@ void DeadLettering::discard(ClassicMessages& messages, QueuedMessage queued, Dea
                                             : DeadLetterStrategy::disabled);
   if (awaits_confirm) return messages.add_dead(std::move(queued), reason);
   messages.remove(queued);
-  if (has_target_) effects.dead_letters.push_back({std::move(queued.message), messages.ref().id, reason});
+  if (has_target_)
+    effects.dead_letters.push_back({std::move(queued.message), messages.ref().id, reason});
+  else
+    effects.record_removal(removal_reason(reason), messages.ref().id);
 }
 
 void DeadLettering::reject(ClassicMessages& messages, QueuedMessage queued, QueueEffects& effects) const {

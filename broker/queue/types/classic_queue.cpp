@@ -124,7 +124,8 @@ void ClassicQueue::tick(const Now& now, QueueEffects& effects) {
   discard_expired(now.instant_ms, effects);
   if (effects.majority == Majority::lost) touch(now.instant_ms);
   const bool expired = limits_ != nullptr && consumers() == 0 && limits_->expiry() <= now.instant_ms;
-  if (expired || (is_awaiting_consumers() && await_consumers_until_ <= now.instant_ms)) report_unused(effects);
+  if (expired || (is_awaiting_consumers() && await_consumers_until_ <= now.instant_ms))
+    report_unused(expired ? RemovalReason::queue_expired : RemovalReason::queue_auto_deleted, effects);
 }
 
 void ClassicQueue::apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) {
@@ -188,7 +189,8 @@ void ClassicQueue::close(QueueEffects& effects) {
   for (const Get& get : std::exchange(pending_gets_, {})) reply_to_get(get, effects);
 }
 
-void ClassicQueue::report_unused(QueueEffects& effects) {
+void ClassicQueue::report_unused(RemovalReason reason, QueueEffects& effects) {
+  effects.record_removal(reason, messages_.ref().id, depth().ready + depth().unacked - messages_.unconfirmed_dead());
   await_consumers_until_ = kNever;
   effects.unused.push_back({messages_.ref()});
   close(effects);
@@ -229,7 +231,7 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
 
 bool ClassicQueue::on_node_ended(NodeId node, QueueEffects& effects) {
   if (!is_awaiting_consumers() || awaited_node_ != node || closed_) return false;
-  report_unused(effects);
+  report_unused(RemovalReason::queue_auto_deleted, effects);
   return true;
 }
 

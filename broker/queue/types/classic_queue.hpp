@@ -109,7 +109,7 @@ class ClassicQueue final : public Queue {
     if (limits_ != nullptr) limits_->touch(now);
   }
   void close(QueueEffects& effects);
-  void report_unused(QueueEffects& effects);
+  void report_unused(RemovalReason reason, QueueEffects& effects);
 
   void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects) {
     dead_lettering_.discard(messages_, std::move(queued), reason, effects);

@@ -5,6 +5,7 @@
 #include "base/limits.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "broker/session/methods/names.hpp"
 
 namespace warren::broker::session {
 

@@ -5,6 +5,7 @@
 #include <initializer_list>
 
 #include "amqp/properties.hpp"
+#include "broker/queue/storage/message_codec.hpp"
 
 namespace warren::dead_letter_test {
 
@@ -220,6 +221,29 @@ TEST_CASE("8.6/254 a cycle ends where a message died before, unless a client has
   CHECK(is_dead_letter_cycle(*after, "q4"));
   CHECK_FALSE(is_dead_letter_cycle(*after, "q1"));
   CHECK_FALSE(is_dead_letter_cycle(*plain_message(), "q1"));
+}
+
+TEST_CASE("deaths from before a client's publish make no cycle, but their counts continue") {
+  const auto expire = [](const MessageRef& message, std::string_view queue) {
+    return make_dead_letter(*message, queue, DeathReason::expired, kKeepRoutingKey, 1);
+  };
+  const MessageRef first = expire(expire(plain_message(), "long"), "short");
+  MessageRef again = with_headers(headers(*first));
+  SUBCASE("published by a client") {}
+  SUBCASE("moved by an operator") { again = without_recent_deaths(first); }
+  SUBCASE("redriven") { again = make_redriven(*first)->message; }
+  const MessageRef retried = expire(again, "long");
+  CHECK_FALSE(is_dead_letter_cycle(*retried, "short"));
+  CHECK(is_dead_letter_cycle(*retried, "long"));
+  CHECK_FALSE(is_dead_letter_cycle(*expire(retried, "long"), "short"));
+  CHECK(history(*expire(retried, "short")) == "short/expired*2 long/expired*2");
+
+  ByteBuffer stored;
+  append_message(stored, *retried);
+  VarintReader reader(stored.view());
+  const MessageRef loaded = read_message(reader);
+  CHECK_FALSE(is_dead_letter_cycle(*loaded, "short"));
+  CHECK(is_dead_letter_cycle(*expire(loaded, "short"), "long"));
 }
 
 TEST_CASE("target names that are too long for a message are truncated") {

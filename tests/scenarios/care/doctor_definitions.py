@@ -1,8 +1,9 @@
 """Broken queues and definitions, and their repair by the advice of doctor."""
 
 import json
+import urllib.request
 
-from advice import healthy, repair
+from advice import find, healthy, repair
 from clients import confirming
 from inspecting import dead_letters, depth
 from mirrored import await_mirrors, drained, fill, numbered
@@ -19,6 +20,62 @@ def set_policy(node, definition, pattern="^q"):
 def expect_dead_letter(node, queue):
     confirming(node.channel()).publish_confirmed("q", b"x", expiration="0")
     wait_for(lambda: depth(node, queue) == 1, what="the dead letter")
+
+
+def await_removed(node, reason, count):
+    def metrics():
+        with urllib.request.urlopen(f"http://127.0.0.1:{node.metrics_port}/metrics") as response:
+            return response.read().decode()
+
+    wait_for(lambda: f'rabbitmq_messages_removed_total{{reason="{reason}"}} {count}\n' in metrics(), what=f"{count} are {reason}")
+
+
+def dead_letter_cycle(cluster):
+    """the metric, the log and doctor report a dead letter that a cycle has dropped, also after its queue is deleted"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True, arguments={"x-message-ttl": 0, "x-dead-letter-exchange": ""})
+    fill(a, [b"x"], "q")
+    await_removed(a, "dead_letter_cycle", 1)
+    a.ctl("delete_queue", "q")
+    await_removed(a, "dead_letter_cycle", 1)
+    text = "queue 'q' in vhost '/' has lost 1 messages"
+    assert text in find(a, "dead_letter_cycle")[0]["text"]
+    wait_for(lambda: f"dead_letter_cycle: {text}" in a.log(), what="the log line")
+
+
+def unsynced_promotion(cluster):
+    """a mirror that is promoted without the older messages reports their number"""
+    a, b, _ = healthy(cluster, "disc", "disc", "disc")
+    a.declare(queue="q", durable=True)
+    fill(a, [b"x", b"y", b"z"], "q")
+    set_policy(a, {"ha-mode": "nodes", "ha-params": [a.name, b.name], "ha-promote-on-failure": "always"})
+    wait_for(lambda: find(a, "mirror_not_in_sync"))
+    a.kill()
+    await_removed(b, "unsynced_promotion", 3)
+    assert "at least 3 messages" in find(b, "unsynced_promotion")[0]["text"]
+
+
+def removals_that_users_ask_for(cluster):
+    """retention, a purge by filter and the end of an exclusive queue count with their reasons"""
+    (a,) = healthy(cluster)
+    a.declare(queue="q", durable=True, arguments={"x-queue-type": "stream", "x-max-length-bytes": 1})
+    fill(a, [b"x", b"y", b"z"], "q")
+    await_removed(a, "retention", 2)
+    a.ctl("purge_messages", "kept", "--count", "5")
+    await_removed(a, "purged", 5)
+    connection = a.connect()
+    channel = confirming(connection.channel())
+    channel.call("queue.declare", queue="own", exclusive=True)
+    channel.publish_confirmed("own", b"x")
+    connection.close()
+    await_removed(a, "queue_auto_deleted", 1)
+
+
+def policy_without_effect(cluster):
+    """a policy with keys of two types of queues is replaced"""
+    (a,) = healthy(cluster)
+    set_policy(a, {"ha-mode": "all", "delivery-limit": 3})
+    repair(a, "policy_without_effect", by_hand=lambda: set_policy(a, {"delivery-limit": 3}))
 
 
 def mirror_not_in_sync(cluster):

@@ -13,6 +13,7 @@
 namespace warren::dead_letter_publisher_test {
 
 using namespace warren::shard;
+using broker::RemovalReason;
 using broker::testing::message;
 
 namespace {
@@ -30,7 +31,7 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
   }
 
   void dead_letter(Position position, const std::string& routing_key = "target", bool repeated = false) {
-    const broker::DeadLetterTarget to{"", routing_key};
+    const broker::DeadLetterTarget to{"", routing_key, is_mandatory};
     const broker::ChannelRef reason{0, static_cast<ChannelNumber>(broker::DeathReason::expired)};
     publisher.publish_at_least_once({message(std::to_string(position)), source, position, reason, {}, repeated}, &to,
                                     now, rng, {queue_commands, history});
@@ -46,18 +47,20 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
     publisher.publish_due(now.instant_ms, queue_commands);
   }
   // Returns what was sent to queues since the last call: "101 102*" are publishes with their sequence numbers, with a
-  // star for redelivered ones; "ack 1-3" are acked positions.
+  // star for redelivered ones; "ack 1-3" are acked positions, and "keep 1-3" stay in their queue.
   std::string sent() {
     std::string text;
     for (const broker::AddressedCommand& addressed : std::exchange(queue_commands, {})) {
       if (!text.empty()) text += ' ';
       if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command)) {
-        if (enqueue->sequence != 0) channel = enqueue->channel;
+        channel = enqueue->channel;
+        if (channel == broker::kAtMostOnceChannel) text += "once ";
         text += std::to_string(enqueue->sequence) + (enqueue->redelivered ? "*" : "");
-        CHECK((enqueue->sequence == 0 || enqueue->publisher == kDeadLetterPublisher));
+        CHECK(enqueue->publisher == kDeadLetterPublisher);
       } else if (const auto* ack = std::get_if<broker::Ack>(&addressed.command)) {
         CHECK(addressed.to == source);
-        text += "ack " + std::to_string(ack->first) + '-' + std::to_string(ack->last);
+        text += (ack->outcome == broker::AckOutcome::undelivered ? "keep " : "ack ") + std::to_string(ack->first) +
+                '-' + std::to_string(ack->last);
       }
     }
     return text;
@@ -66,7 +69,9 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
   broker::ChannelRef channel;  // of the last publish
   QueueRef source;
   QueueRef target;
-  DeadLetterPublisher publisher{catalog, router};
+  bool is_mandatory = false;
+  broker::RemovalRecorder removals{catalog};
+  DeadLetterPublisher publisher{catalog, router, removals};
 };
 
 }  // namespace
@@ -87,9 +92,10 @@ TEST_CASE("a dead message is acked at once if no durable queue gets its dead let
   DeadLetterFixture world;
   world.dead_letter(1, "missing");
   CHECK(world.sent() == "ack 1-1");
+  CHECK(world.removals.counts()[RemovalReason::dead_letter_unroutable] == 1);
   world.declare_queue("transient");
   world.dead_letter(2, "transient");
-  CHECK(world.sent() == "0 ack 2-2");
+  CHECK(world.sent() == "once 101 ack 2-2");
 }
 
 TEST_CASE("a dead message is acked when all of several target queues have confirmed") {
@@ -211,6 +217,44 @@ TEST_CASE("a dead letter is not published again if its source queue has moved or
   other.apply(broker::DeleteQueue{other.target.id});
   other.advance(50);
   CHECK(other.sent() == "ack 1-1");
+  CHECK(other.removals.counts()[RemovalReason::queue_gone] == 1);
+}
+
+TEST_CASE("a dead letter that is published once counts as removed unless its queue confirms it") {
+  DeadLetterFixture world;
+  for (int i = 0; i < 4; ++i)
+    world.publisher.publish_at_most_once({message("m"), world.source.id}, {"", "target"}, world.now, world.rng,
+                                         {world.queue_commands, world.history});
+  CHECK(world.sent() == "once 101 once 102 once 103 once 104");
+  world.confirm(101, 101);
+  world.reject(102, 103);
+  CHECK(world.removals.counts()[RemovalReason::dead_letter_unconfirmed] == 2);
+  world.publisher.on_peer_reset(kOther, world.now.instant_ms);
+  CHECK(world.removals.counts()[RemovalReason::dead_letter_unconfirmed] == 3);
+  world.advance(2000);
+  CHECK(world.sent() == "");
+}
+
+TEST_CASE("a cycle drops the dead letter, unless its queue keeps those that reach no queue; both are reported") {
+  DeadLetterFixture world;
+  SUBCASE("dropped") {}
+  SUBCASE("kept") { world.is_mandatory = true; }
+  world.dead_letter(1, "source");
+  CHECK(world.sent() == (world.is_mandatory ? "keep 1-1" : "ack 1-1"));
+  CHECK(world.removals.counts()[RemovalReason::dead_letter_cycle] == (world.is_mandatory ? 0 : 1));
+  REQUIRE(world.removals.incidents().size() == 1);
+  CHECK(world.removals.incidents()[0].reason == RemovalReason::dead_letter_cycle);
+  CHECK(world.removals.incidents()[0].is_kept == world.is_mandatory);
+}
+
+TEST_CASE("a node without a majority keeps dead letters for a missing queue, which the other side may have") {
+  DeadLetterFixture world;
+  world.apply(broker::NodeDown{kOther, 1});
+  world.dead_letter(1, "missing");
+  CHECK(world.sent() == "keep 1-1");
+  world.apply(broker::NodeUp{kOther, 2, "", 0});
+  world.dead_letter(1, "missing");
+  CHECK(world.sent() == "ack 1-1");
 }
 
 }  // namespace warren::dead_letter_publisher_test

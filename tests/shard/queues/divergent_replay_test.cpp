@@ -64,7 +64,7 @@ struct ReplayFixture : MirroredHostFixture {
   void reject(std::uint64_t first, std::uint64_t last) { reply<broker::PublishRejected>(first, last); }
   std::uint64_t left() const { return host.divergent().count(); }
 
-  DivergentReplay replay{catalog, host.divergent(), kLocalNode, 0};
+  DivergentReplay replay{catalog, host.divergent(), host.removals(), kLocalNode, 0};
   QueueId target;
   HeldMessages* held = nullptr;
   std::string key;

@@ -240,4 +240,85 @@ TEST_CASE("queues follow their policies, dead-lettering included") {
   CHECK(world.ready(later) == 1);
 }
 
+namespace {
+
+struct RemovalFixture : HostFixture {
+  // Creates a queue, and publishes three messages to it.
+  QueueRef filled(const amqp::Table& arguments = {}, bool auto_delete = false) {
+    const QueueRef queue = create_queue("q", arguments, auto_delete);
+    for (const char* key : {"a", "b", "c"}) publish(queue, key);
+    return queue;
+  }
+  void remove(QueueRef queue) {
+    end_batch();
+    apply(broker::DeleteQueue{queue.id});
+    host.on_deleted(queue.id, effects);
+  }
+  // Returns the counters that are not zero, as in "purged=3".
+  std::string removed() const {
+    std::string text;
+    for (std::size_t i = 0; i < broker::kRemovalReasons; ++i)
+      if (const auto reason = static_cast<broker::RemovalReason>(i); host.removals().counts()[reason] != 0)
+        text += std::string(name_of(reason)) + '=' + std::to_string(host.removals().counts()[reason]);
+    return text;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a message that leaves a queue without an ack counts once, with its reason") {
+  RemovalFixture world;
+  SUBCASE("TTL") {
+    world.filled({{{"x-message-ttl", 0}}});
+    CHECK(world.removed() == "expired=3");
+  }
+  SUBCASE("length limit") {
+    world.filled({{{"x-max-length", 1}}});
+    CHECK(world.removed() == "length_limit=2");
+  }
+  SUBCASE("dead letters") {
+    world.filled({{{"x-max-length", 1}, {"x-dead-letter-exchange", "missing"}}});
+    CHECK(world.removed() == "dead_letter_unroutable=2");
+  }
+  SUBCASE("reject") {
+    const QueueRef queue = world.filled();
+    world.run(queue, broker::Get{kConsumerSession, kChannel, false});
+    const Position position = std::get<broker::GetReply>(world.session_events.back().event).position;
+    world.run(queue, broker::Ack{kConsumerSession, kChannel, position, position, broker::AckOutcome::rejected});
+    CHECK(world.removed() == "rejected=1");
+  }
+  SUBCASE("purge") {
+    world.run(world.filled(), broker::Purge{kConsumerSession, kChannel});
+    CHECK(world.removed() == "purged=3");
+  }
+}
+
+TEST_CASE("the ready and unacked messages of a deleted queue count once, with the cause of the deletion") {
+  RemovalFixture world;
+  SUBCASE("a user") {
+    const QueueRef queue = world.filled();
+    world.run(queue, broker::Get{kConsumerSession, kChannel, false});
+    world.remove(queue);
+    CHECK(world.removed() == "queue_deleted=3");
+  }
+  SUBCASE("expiry") {
+    const QueueRef queue = world.filled({{{"x-expires", 10}}});
+    world.now.instant_ms += 10;
+    world.host.tick(queue.id, world.now, world.effects);
+    world.remove(queue);
+    CHECK(world.removed() == "queue_expired=3");
+  }
+  SUBCASE("auto-delete") {
+    const QueueRef queue = world.filled({}, true);
+    broker::Consume consume;
+    consume.session = {SessionId(5), NodeId(2), 0};
+    consume.channel = kChannel;
+    consume.consumer = broker::ConsumerId(1);
+    world.run(queue, consume);
+    world.host.on_peer_reset(NodeId(2), world.now, world.effects);
+    world.remove(queue);
+    CHECK(world.removed() == "queue_auto_deleted=3");
+  }
+}
+
 }  // namespace warren::queue_host_test

@@ -10,8 +10,8 @@
 #include "manage/protocol/url_encoding.hpp"
 #include "manage/protocol/utf8.hpp"
 #include "tools/ctl/migrate/brokers.hpp"
-#include "tools/ctl/migrate/policy_conflicts.hpp"
 #include "tools/ctl/migrate/progress.hpp"
+#include "tools/ctl/migrate/quorum_ttl.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -89,9 +89,9 @@ class Migration {
     return brokers_.warren_rows("check_definitions", {{"definitions", manage::to_json(definitions)}});
   }
 
-  std::vector<Finding> skipped_policies() const {
-    if (is_peer_warren()) return {};
-    return policy_conflicts(is_outbound_ ? present_ : survey_.definitions, peer_version());
+  // `policies`: the export whose policies the moved queues will have.
+  std::vector<Finding> new_ttls(const JsonMap& policies) const {
+    return is_outbound_ ? std::vector<Finding>() : new_quorum_ttls(survey_.definitions, policies, peer_version());
   }
 
   int check() {
@@ -99,7 +99,7 @@ class Migration {
                     peer_version(), brokers_.rabbit().host, brokers_.rabbit().port,
                     list_of(survey_.definitions, "vhosts").size(), survey_.queues.size()));
     std::vector<Finding> findings = (is_outbound_ ? findings_of_return : findings_of)(survey_, present_);
-    for (Finding& finding : skipped_policies()) findings.push_back(std::move(finding));
+    for (Finding& finding : new_ttls(survey_.definitions)) findings.push_back(std::move(finding));
     for (const JsonValue& row : is_outbound_ ? JsonList() : refused_of(survey_.definitions))
       findings.push_back({fmt::format("Not imported: {}", text_of(fields_of(row), "error")),
                           "Change it on RabbitMQ, or define a replacement with that name on Warren.", true});
@@ -111,11 +111,11 @@ class Migration {
 
   // `replaces`: also users, permissions and policies that Warren has.
   void copy_definitions(bool replaces, bool with_links) {
-    if (!skipped_policies().empty())
-      return brokers_.fail("the policies of some queues would differ, so no definitions were copied; see --check");
-    if (!replaces && !is_outbound_ && !is_peer_warren())
-      if (const auto kept = kept_policy_conflicts(survey_.definitions, present_, peer_version()); !kept.empty())
-        return brokers_.fail(fmt::format("{}, and has its own copy of it. {}", kept.front().text, kept.front().advice));
+    std::vector<Finding> ttls = new_ttls(survey_.definitions);
+    if (ttls.empty() && !replaces) ttls = new_ttls(present_);
+    if (!ttls.empty())
+      return brokers_.fail(
+          fmt::format("{}, so no definitions were copied. {}", ttls.front().text, ttls.front().advice));
     JsonMap wanted = is_outbound_ ? missing_definitions(present_, survey_.definitions)
                                   : missing_definitions(survey_.definitions, replaces ? JsonMap() : present_);
     if (is_outbound_ || !with_links) remove_links(wanted);

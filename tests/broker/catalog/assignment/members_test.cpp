@@ -160,4 +160,19 @@ TEST_CASE("a queue with an argument that the other type lacks is not converted")
   CHECK_FALSE(world.catalog.apply(ConvertQueue{world.queue().ref.id, QueueType::quorum}).ok());
 }
 
+TEST_CASE("a queue is not converted while that would take its dead-letter exchange or its overflow") {
+  MembersFixture world(QueueType::classic, 0, table({{"x-max-length", std::int64_t{3}}}));
+  amqp::Table keys = table({{"dead-letter-exchange", "dead"}});
+  SUBCASE("dead letters") {}
+  SUBCASE("overflow") { keys = table({{"overflow", "reject-publish"}}); }
+  PolicyDefinition mirrored{.vhost = {}, .name = "mirrored", .pattern = "q", .priority = 1, .definition = keys};
+  mirrored.definition.set("ha-mode", "all");
+  world.apply(SetPolicy{"/", mirrored});
+  const ConvertQueue convert{world.queue().ref.id, QueueType::quorum};
+  CHECK_FALSE(world.catalog.apply(convert).ok());
+  world.apply(SetPolicy{"/", {.vhost = {}, .name = "plain", .pattern = "q", .definition = keys}});
+  world.apply(convert);
+  CHECK(world.catalog.policy_of(convert.queue)->user == "plain");
+}
+
 }  // namespace warren::broker

@@ -36,6 +36,24 @@ TEST_CASE("among equal priorities the first name wins, whatever the order in whi
   CHECK(user_of(policy_for(list, "q")) == "b");
 }
 
+TEST_CASE("a queue skips a policy with a key that its type does not support, and takes the next one") {
+  for (const PolicyKind kind : {PolicyKind::user, PolicyKind::operators}) {
+    PolicyList list;
+    list.set({{}, kind, "mirror", "", ApplyTo::all, 3, table({{"ha-mode", "all"}, {"max-length-bytes", 1}})});
+    list.set({{}, kind, "limit", "", ApplyTo::all, 4, table({{"delivery-limit", 1}})});
+    list.set({{}, kind, "size", "", ApplyTo::all, 1, table({{"max-length-bytes", 9}})});
+    const auto name_for = [&](QueueType type) {
+      const PolicyList::EffectivePolicyPtr found = policy_for(list, "q", type);
+      return found->user + found->operators;
+    };
+    CHECK(name_for(QueueType::classic) == "mirror");
+    CHECK(name_for(QueueType::quorum) == "limit");
+    CHECK(name_for(QueueType::stream) == "size");
+    list.clear(kind, "limit");
+    CHECK(name_for(QueueType::quorum) == "size");
+  }
+}
+
 TEST_CASE("a policy applies to queues, to exchanges or to both") {
   PolicyList list;
   list.set(policy("q", ".*", 2, PolicyKind::user, ApplyTo::queues));

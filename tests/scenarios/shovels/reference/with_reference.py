@@ -1,6 +1,5 @@
 """The scenarios with Debian's RabbitMQ, repeated with the release whose behaviour Warren has."""
 
-import json
 
 from migrating import OldNode, migrate
 from nodes import same, wait_for
@@ -25,7 +24,7 @@ def migration_of_three_nodes(cluster):
     migrate(cluster, ReferenceNode, ("old1", "old2", "old3"))
 
 
-def a_skipped_policy_stops_a_migration(cluster):
+def a_skipped_policy_is_skipped_after_a_migration(cluster):
     """a TTL that RabbitMQ does not apply to a quorum queue does not remove the queue's messages on Warren"""
     old, new = FederatingReference(cluster, "old").await_serving(), cluster.node("a").start()
     policy = {"vhost": "/", "name": "ha", "pattern": ".*", "definition": {"ha-mode": "all", "message-ttl": 1}}
@@ -35,32 +34,9 @@ def a_skipped_policy_stops_a_migration(cluster):
     channel.call("queue.declare", queue="q", durable=True, arguments={"x-queue-type": "quorum"})
     channel.publish_confirmed("q", b"kept", delivery_mode=2)
     command = "migrate", "--from", f"http://guest:guest@127.0.0.1:{old.http_port}"
-    new.ctl(*command, "--check", exit_code=65, output="RabbitMQ skips the policy 'ha'")
-    new.ctl(*command, "--no-wait", exit_code=69, output="no definitions were copied")
-    same((new.queues(), new.rows("list_migrations")), ([], []))
-    request(old.http_port, "definitions", method="POST", body={"policies": [{**policy, "apply-to": "classic_queues"}]})
     new.ctl(*command, "--no-wait")
     reader = new.channel()
     same(wait_for(lambda: reader.drain("q"), what="the message has moved"), [b"kept"])
-
-
-def a_copied_policy_stops_a_later_queue(cluster):
-    """a policy that was corrected only on RabbitMQ does not remove the messages of a queue that appears during the migration"""
-    old, new = FederatingReference(cluster, "old").await_serving(), cluster.node("a").start()
-    policy = {"vhost": "/", "name": "ha", "pattern": ".*", "definition": {"ha-mode": "all", "message-ttl": 1}}
-    request(old.http_port, "definitions", method="POST", body={"policies": [policy]})
-    channel = old.connect().channel()
-    channel.call("queue.declare", queue="classic", durable=True)
-    command = "migrate", "--from", f"http://guest:guest@127.0.0.1:{old.http_port}", "--no-wait"
-    new.ctl(*command)
-    wait_for(lambda: new.rows("list_migrations"), what="the migration runs")
-    channel.call("queue.declare", queue="q", durable=True, arguments={"x-queue-type": "quorum"})
-    request(old.http_port, "definitions", method="POST", body={"policies": [{**policy, "apply-to": "classic_queues"}]})
-    new.ctl(*command, exit_code=69, output="has its own copy of it")
-    same(new.queues(), ["classic"])
-    new.ctl("set_policy", "ha", ".*", json.dumps(policy["definition"]), "--apply-to", "classic_queues")
-    new.ctl(*command)
-    same(new.queues(), ["classic", "q"])
 
 
 def links_with_the_reference(cluster):

@@ -217,10 +217,6 @@ void MirrorChecks::published(std::size_t number, const Member& server) {
   const broker::QueueDefinition* queue = find(server.shard->catalog(), checks_.entities()[publish.queue]);
   if (queue != nullptr) publish.epoch = queue->ref.epoch;
   if (queue != nullptr && forbids_nacks_ && !queue->in_sync.empty()) protected_[number] = false;
-  // Dead letters are unroutable on a side of a partition that has the queue, but not their target.
-  const std::optional<std::size_t> target = checks_.entities()[publish.queue].dead_letters;
-  publish.may_be_lost |=
-      has_forked_ && publish.epoch && target && find(server.shard->catalog(), checks_.entities()[*target]) == nullptr;
   published_in_[number] = server.seen_generation;
   published_at_[number] = sim_.now;
   triggers_.push_back({Trigger::Kind::published, publish.queue, {}, number});

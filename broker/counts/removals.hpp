@@ -1,0 +1,79 @@
+// The reasons for which a message is removed without a consumer's ack, and their counters.
+//
+// A message counts once, when it is gone. One that is dead-lettered is not gone, so it counts only if its dead letter
+// is dropped. Each reason has a row in the README's table "When a message can be lost".
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace warren::broker {
+
+enum class RemovalReason : std::uint8_t {
+  // A user has asked for these. The first four are those of a queue without a dead-letter exchange.
+  expired,
+  length_limit,
+  delivery_limit,
+  rejected,
+  retention,
+  purged,
+  queue_deleted,
+  queue_expired,
+  queue_auto_deleted,  // also an exclusive queue
+  queue_gone,          // the message was on its way to a queue that was deleted
+
+  // No user has asked for these.
+  dead_letter_unroutable,
+  dead_letter_cycle,
+  dead_letter_unconfirmed,  // it was published only once, and its queue has rejected it or has not answered
+  delayed_unroutable,
+  damaged,
+  unsynced_promotion,   // a mirror that lacks the message has become the owner
+  divergent_discarded,  // the generation that won does not have its queue
+};
+inline constexpr std::size_t kRemovalReasons = static_cast<std::size_t>(RemovalReason::divergent_discarded) + 1;
+
+constexpr bool is_requested(RemovalReason reason) { return reason < RemovalReason::dead_letter_unroutable; }
+
+// Returns the name by which metrics, the log and doctor call the reason.
+constexpr std::string_view name_of(RemovalReason reason) {
+  constexpr std::string_view kNames[] = {
+      "expired",
+      "length_limit",
+      "delivery_limit",
+      "rejected",
+      "retention",
+      "purged",
+      "queue_deleted",
+      "queue_expired",
+      "queue_auto_deleted",
+      "queue_gone",
+      "dead_letter_unroutable",
+      "dead_letter_cycle",
+      "dead_letter_unconfirmed",
+      "delayed_unroutable",
+      "damaged",
+      "unsynced_promotion",
+      "divergent_discarded",
+  };
+  static_assert(std::size(kNames) == kRemovalReasons);
+  return kNames[static_cast<std::size_t>(reason)];
+}
+
+// Numbers of messages. They only grow.
+class RemovalCounts {
+ public:
+  std::uint64_t operator[](RemovalReason reason) const { return counts_[static_cast<std::size_t>(reason)]; }
+  void add(RemovalReason reason, std::uint64_t messages) { counts_[static_cast<std::size_t>(reason)] += messages; }
+  RemovalCounts& operator+=(const RemovalCounts& more) {
+    for (std::size_t i = 0; i < kRemovalReasons; ++i) counts_[i] += more.counts_[i];
+    return *this;
+  }
+
+ private:
+  std::array<std::uint64_t, kRemovalReasons> counts_{};
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,19 @@
+// Finds the policies that would give a TTL to quorum queues from RabbitMQ 3.8 or 3.9. No I/O.
+//
+// Those versions have no TTL for quorum queues, which therefore skip a policy with message-ttl. Warren applies it, as
+// later versions do, so it would remove messages that RabbitMQ has kept.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "tools/ctl/migrate/survey.hpp"
+
+namespace warren::ctl {
+
+// Returns a serious finding for each such policy of the export `policies` that matches a queue of the export `queues`.
+// Their content may be anything. `version`: RabbitMQ's.
+std::vector<Finding> new_quorum_ttls(const manage::JsonMap& queues, const manage::JsonMap& policies,
+                                     std::string_view version);
+
+}  // namespace warren::ctl
