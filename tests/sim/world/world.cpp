@@ -145,7 +145,8 @@ void World::step_shard(std::uint32_t shard, shard::ShardInput input) {
   shards_[shard].instance->step(std::move(input), now(), effects_);
   shards_[shard].instance->check_invariants();
   apply_effects(shard, effects_);
-  check_memory(shard);
+  // If the node has ended during the WAL write of this step, the store job that the shard asked for was never started.
+  if (!storage_.disk().crashed()) check_memory(shard);
 }
 
 // Unacked messages over the memory limit must be paged out unless the store is busy.
