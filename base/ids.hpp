@@ -36,8 +36,8 @@ constexpr bool contains(std::span<const NodeId> nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
 }
 
-// A queue and the owner epoch that the sender knows. The owner drops commands of an older epoch, except Enqueue, Ack
-// and AbortDelete, which stay valid.
+// A queue and the owner epoch that the sender knows. The owner drops commands of an older epoch, except Enqueue and
+// Ack, which stay valid.
 struct QueueRef {
   QueueId id;
   Epoch epoch;

@@ -66,6 +66,7 @@ enum class CommandTag : std::uint8_t {
   set_member = 45,
   convert_queue = 46,
   set_progress = 47,
+  delete_owned_queue = 48,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

@@ -42,6 +42,7 @@ broker_sources = files(
   'queue/state/dead_messages.cpp',
   'queue/state/priority_level.cpp',
   'queue/state/queue_limits.cpp',
+  'queue/state/queue_use.cpp',
   'queue/state/ready_messages.cpp',
   'queue/state/requeued.cpp',
   'queue/state/unacked_messages.cpp',

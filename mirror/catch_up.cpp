@@ -35,7 +35,7 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
 }
 
 // The state from before the start of the stream that a mirror needs beside messages: the positions up to which
-// the queue has delivered, its offsets or delivery counts, and the table of senders.
+// the queue has delivered, its offsets or delivery counts, the nodes of its consumers, and the table of senders.
 std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue) {
   const broker::QueueMeta meta = queue.meta();
   const std::vector<Position>& marks = meta.delivered;
@@ -49,6 +49,7 @@ std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queu
     writer.offsets(meta.queue, encoded.view());
   }
   for (const broker::CountRun& run : meta.delivery_counts) writer.delivery_count(queue.ref().id, run);
+  if (!queue.consumer_nodes().empty()) writer.consumer_nodes(queue.ref().id, queue.consumer_nodes());
   const broker::SenderTable none(queue.ref().epoch);
   writer.senders(queue.ref().id, queue.senders() == nullptr ? none : *queue.senders());
   return std::make_shared<const ByteBuffer>(writer.take());

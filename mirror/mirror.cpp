@@ -185,6 +185,7 @@ bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effe
         if ((has_caught_up_ || senders() != nullptr) && !storage().senders(ref_.epoch).decode(record->value))
           return false;
         break;
+      case broker::RecordTag::consumer_nodes: storage().set_consumer_nodes(record->consumer_nodes); break;
       case broker::RecordTag::offsets:
         if (!storage().track_offsets().merge(record->value)) return false;
         // The ack also waits for the removals before this record: a surplus message that came back would get an offset.

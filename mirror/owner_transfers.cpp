@@ -38,7 +38,7 @@ void OwnerTransfers::step(QueueRef queue, const Replicator* replicator, const No
   if (now.instant_ms >= transfer->deadline_ms || replicator == nullptr || !can) return end(queue.id, effects);
   if (transfer->proposed || replicator->has_pending() || !replicator->is_durable_on(transfer->to)) return;
   transfer->proposed = true;
-  effects.proposals.push_back({{}, {}, broker::TransferOwner{queue.id, queue.epoch, transfer->to}});
+  effects.proposals.add(broker::TransferOwner{queue.id, queue.epoch, transfer->to});
 }
 
 void OwnerTransfers::end(QueueId queue, TransferEffects effects) {

@@ -10,8 +10,8 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "broker/queue/owner_proposals.hpp"
 #include "broker/queue/queue_protocol.hpp"
-#include "broker/session/session_messages.hpp"
 #include "mirror/replicator.hpp"
 
 namespace warren::mirror {
@@ -20,7 +20,7 @@ namespace warren::mirror {
 struct TransferEffects {
   std::vector<broker::AddressedCommand>& queue_commands;
   std::vector<broker::AddressedCommand>& requeued_commands;  // were held back; older than queue_commands
-  std::vector<broker::CatalogProposal>& proposals;
+  broker::OwnerProposals proposals;
 };
 
 // Every transfer ends: a queue that has not moved after a while stays.
@@ -43,6 +43,11 @@ class OwnerTransfers {
 
   bool empty() const { return running_.empty(); }
   bool contains(QueueId queue) const { return running_.contains(queue); }
+  // Whether a transfer of the queue has begun, so that its commands wait.
+  bool holds_commands(QueueId queue) const {
+    const Transfer* transfer = running_.find(queue);
+    return transfer != nullptr && transfer->begun;
+  }
   // The new owner; none: the queue is not being transferred.
   NodeId target(QueueId queue) const {
     const Transfer* transfer = running_.find(queue);

@@ -275,8 +275,7 @@ void Replicator::propose_joins(ReplicatorEffects& effects) {
     if (progress.in_sync || progress.join_proposed || progress.state != MirrorProgress::State::caught_up) continue;
     if (progress.durable_index < confirmed_index_ && !mutant("propose_lagging_mirror")) continue;
     progress.join_proposed = true;
-    effects.proposals.push_back(
-        {{}, {}, broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, true}});
+    effects.proposals.add(broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, true});
   }
 }
 
@@ -315,8 +314,7 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
     if (!is_behind(progress, now) || (progress.in_sync && !can_spare_one) || progress.removal_proposed) continue;
     progress.removal_proposed = progress.in_sync && majority_ != 0;
     if (progress.in_sync)
-      effects.proposals.push_back(
-          {{}, {}, broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, false}});
+      effects.proposals.add(broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, false});
     else if (!progress.join_proposed)
       progress.state = MirrorProgress::State::disconnected;
   }

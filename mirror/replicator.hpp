@@ -15,11 +15,11 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/queue/confirms.hpp"
 #include "broker/queue/effects.hpp"
+#include "broker/queue/owner_proposals.hpp"
 #include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "broker/queue/storage/wal_records.hpp"
-#include "broker/session/session_messages.hpp"
 #include "mirror/messages.hpp"
 #include "mirror/mirror_progress.hpp"
 
@@ -27,7 +27,7 @@ namespace warren::mirror {
 
 struct ReplicatorEffects {
   std::vector<OutboundReplication>& outbound_replication;
-  std::vector<broker::CatalogProposal>& proposals;
+  broker::OwnerProposals proposals;
   std::vector<broker::AddressedEvent>& events;
   std::vector<broker::ChunkRequest>& loads;
   // Unresponsive nodes: nothing is sent to them, and clients do not wait for them.

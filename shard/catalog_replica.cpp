@@ -340,8 +340,8 @@ CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, Contro
   // The controller reports errors, and continues long removals.
   if (!applied || catalog_.rest_of(proposal.command))
     controller.propose(proposal, now);
-  else if (proposal.from.id)
-    host.replies().hold(catalog_.revision(), {proposal.from, broker::ProposalReply{proposal.channel, {}, changed}});
+  else if (std::optional<broker::SessionMessage> result = cluster::result_message(proposal, {}, changed))
+    host.replies().hold(catalog_.revision(), *std::move(result));
   host.replies().release(replies);
   if (!changed) return actions;
   host.write_unlogged_changes(*applied);

@@ -59,6 +59,10 @@ void Forwarder::deliver_session_messages() {
       forward(to, std::move(message));
       continue;
     }
+    if (auto* result = std::get_if<broker::DeletionResult>(&message.content)) {
+      pending_.deletion_results.push_back(std::move(*result));
+      continue;
+    }
     if (local && sessions_.deliver(message.to.id, message)) continue;
     if (const auto* check = std::get_if<broker::ReplyConsumerCheck>(&message.content))
       pending_.session_messages.push_back(

@@ -23,6 +23,7 @@ shard_sources = files(
   'flow/member_publishes.cpp',
   'queues/order_barriers.cpp',
   'queues/ownership.cpp',
+  'queues/queue_deletions.cpp',
   'queues/queue_host.cpp',
   'queues/queue_host_replication.cpp',
   'queues/queue_host_storage.cpp',

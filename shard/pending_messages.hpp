@@ -79,6 +79,7 @@ struct PendingMessages {
   std::vector<broker::HistoryMessage> history;
   std::vector<broker::SessionMessage> session_messages;
   std::vector<broker::CatalogProposal> proposals;
+  std::vector<broker::DeletionResult> deletion_results;                            // for queues of this shard
   std::vector<std::pair<NodeId, mirror::ReplicationMessage>> inbound_replication;  // with their senders
   std::vector<mirror::OutboundReplication> outbound_replication;
   LogLines log;

@@ -211,6 +211,7 @@ void Shard::collect_effects(ShardEffects& effects) {
   if (controller_) controller_->collect_effects(now_.instant_ms, effects);
   if (controller_) controller_->announce(replica_.is_serving(), replica_.refuses_clients(), effects);
   queues_.removals().end_step(now_.instant_ms, pending_.log);
+  pending_.add_log(queues_.deletions().take_log());
   for (LogLine& line : std::exchange(pending_.log, {})) effects.log.push_back(std::move(line));
   effects.wake_at_ms = deadline();
 }

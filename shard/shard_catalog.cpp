@@ -37,9 +37,6 @@ bool Shard::apply_controller_effects() {
   if (must_halt()) return false;
   for (broker::SessionMessage& reply : effects.session_messages)
     controller_->replies().hold(catalog().revision(), std::move(reply));
-  for (const QueueId id : effects.rejected_deletions)
-    if (const broker::QueueDefinition* queue = catalog().queue(id))
-      pending_.queue_commands.push_back({queue->ref, broker::AbortDelete{}});
   for (LogLine& line : effects.log_lines) pending_.log.push_back(std::move(line));
   for (const cluster::NodeEvent& event : effects.node_events) queries_.timeline().add(event, now_);
   for (cluster::NodeEvent& event : effects.node_events) publishers_.add(std::move(event));

@@ -69,6 +69,8 @@ bool Shard::route_all() {
   if (!pending_.history.empty()) store_history();
   deliver_session_events();
   forwarder_.deliver_session_messages();
+  for (const broker::DeletionResult& result : std::exchange(pending_.deletion_results, {}))
+    queues_.on_deletion_result(result, host_effects());
   forward_proposals();
   return true;
 }
@@ -148,14 +150,13 @@ void Shard::deliver_session_events() {
       if (addressed.to.id == broker::kDeadLetterSession && dead != nullptr)
         queues_.publish_dead_letter(*dead, now_, rng_, host_effects());
       else
-        broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands,
-                                             pending_.proposals);
+        broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands);
     } else if (!shard_sender_.is_local(to)) {
       const SessionRef session = addressed.to;
       if (shard_sender_.send(to, std::move(addressed))) deferred_consumers_.set_backlogged(session);
     } else if (!deliver_internally(addressed.to.id, addressed.event) &&
                !sessions_.deliver(addressed.to.id, addressed.event)) {
-      broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands, pending_.proposals);
+      broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands);
     } else if (sessions_.is_backlogged(addressed.to.id)) [[unlikely]] {
       deferred_consumers_.set_backlogged(addressed.to);
     }

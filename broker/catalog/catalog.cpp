@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/mutants.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/checks.hpp"
@@ -21,6 +22,20 @@ bool affects_routes(const Change& change) {
          std::holds_alternative<OwnerChanged>(change);
 }
 
+// Returns the queue of an OwnerCommand if it has another epoch than the one that the command names.
+const QueueDefinition* find_superseded(const Catalog& catalog, const Command& command) {
+  return std::visit(
+      [&]<class Kind>(const Kind& known) -> const QueueDefinition* {
+        if constexpr (OwnerCommand<Kind>) {
+          if (std::same_as<Kind, DeleteOwnedQueue> && mutant("delete_as_former_owner")) return nullptr;
+          const QueueDefinition* queue = catalog.queue(known.decided_in().id);
+          if (queue != nullptr && queue->ref != known.decided_in()) return queue;
+        }
+        return nullptr;
+      },
+      command);
+}
+
 }  // namespace
 
 std::vector<Command> default_definitions(std::string password_hash, const FirstUser& user) {
@@ -32,6 +47,10 @@ Catalog::Catalog() = default;
 Catalog::~Catalog() = default;
 
 Result<CatalogChanges, ClientError> Catalog::apply(const Command& command) {
+  if (const QueueDefinition* queue = find_superseded(*this, command)) {
+    if (!std::holds_alternative<TransferOwner>(command)) return CatalogChanges();
+    return precondition_failed(describe_queue(queue->name, vhost(queue->vhost)->name) + " has a new owner");
+  }
   alternates_changed_ = false;
   ApplyResult result = std::visit(
       [this](const auto& known) -> ApplyResult {
@@ -69,6 +88,8 @@ std::optional<Command> Catalog::rest_of(const Command& command) const {
   if (const auto* exchange = std::get_if<DeleteExchange>(&command))
     return again_if(topology_.exchange(exchange->vhost, exchange->name) != nullptr);
   if (const auto* queue = std::get_if<DeleteQueue>(&command)) return again_if(topology_.queue(queue->queue) != nullptr);
+  if (const auto* owned = std::get_if<DeleteOwnedQueue>(&command))
+    return again_if(find_superseded(*this, command) == nullptr && TopologyCommands::applies(*this, *owned));
   if (const auto* queues = std::get_if<DeleteExclusiveQueues>(&command))
     return again_if(topology_.exclusive_queue(queues->owner) != nullptr);
   if (const auto* deleted = std::get_if<DeleteVhost>(&command)) return again_if(find_vhost(deleted->name) != nullptr);

@@ -3,6 +3,7 @@
 // out of date.
 #pragma once
 
+#include <concepts>
 #include <string>
 #include <variant>
 #include <vector>
@@ -11,8 +12,16 @@
 #include "broker/catalog/changes.hpp"
 #include "broker/catalog/definitions.hpp"
 #include "broker/client_error.hpp"
+#include "broker/deletion_cause.hpp"
 
 namespace warren::broker {
+
+// A command that follows from what the owner of a queue has seen. It may be applied long after it was proposed, when
+// another owner has seen other things. So it names the owner's epoch, and Catalog::apply() executes it in no other one.
+template <class Kind>
+concept OwnerCommand = requires(const Kind& command) {
+  { command.decided_in() } -> std::same_as<QueueRef>;
+};
 
 struct AddVhost {
   std::string name;
@@ -129,9 +138,24 @@ struct DeclareQueue {
   QueueDefinition queue;
 };
 
-// By identity, so that a later queue of the same name is safe.
+// Deletes a queue without its owner: for an operator, for a queue whose owner is away, and for a partitioned queue,
+// which has several. It names the identity, so that a later queue of the same name is safe.
 struct DeleteQueue {
   QueueId queue;
+  // For if-unused and if-empty: the epoch in which each partition has reported that the condition holds. The command
+  // fails if one has another epoch by now. Empty: the deletion has no condition.
+  std::vector<Epoch> counted_in = {};
+};
+
+// Deletes a queue because its owner has decided so (shard/queues/queue_deletions.hpp). No effect if another process
+// owns the queue by now: a queue without mirrors keeps its epoch when its node restarts. No effect either if the queue
+// has become partitioned, because the owner has seen only one partition.
+struct DeleteOwnedQueue {
+  QueueRef queue;
+  std::uint64_t incarnation = 0;  // of the owner's process
+  DeletionCause cause = DeletionCause::request;
+
+  QueueRef decided_in() const { return queue; }
 };
 
 // Cleans up after a connection.
@@ -227,13 +251,18 @@ struct SetInSync {
   NodeId node;
   bool in_sync = false;
   bool has_lost_messages = false;  // a member leaves the set even if the rest is no majority
+
+  QueueRef decided_in() const { return {queue, epoch}; }
 };
 
-// Makes an in-sync mirror the owner, and the owner of that epoch a mirror.
+// Makes an in-sync mirror the owner, and the owner of that epoch a mirror. Operators propose it too, so in another
+// epoch it fails with a reason.
 struct TransferOwner {
   QueueId queue;
   Epoch epoch;
   NodeId to;
+
+  QueueRef decided_in() const { return {queue, epoch}; }
 };
 
 // Starts or stops copying old messages to mirrors that lack them, whatever the policy says.
@@ -273,6 +302,8 @@ struct EndHandOver {
   std::uint64_t incarnation = 0;
   HandOverId hand_over = 0;
   std::vector<Slot> busy = {};  // still have unacked messages, and stay in the hand-over
+
+  QueueRef decided_in() const { return source; }
 };
 
 // Makes node to[i] the owner of partitions[i], once it has a copy of the messages. Skips moves that are impossible.
@@ -301,7 +332,7 @@ using CommandVariant =
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
-                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue, SetProgress>;
+                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue>;
 using Command = OutOfLine<CommandVariant>;
 
 }  // namespace warren::broker

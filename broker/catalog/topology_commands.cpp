@@ -1,9 +1,11 @@
 #include "broker/catalog/topology_commands.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
 #include "base/limits.hpp"
+#include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
@@ -29,6 +31,14 @@ constexpr std::array<Predeclared, 8> kPredeclared{{{"", "direct"},
                                                    {"amq.match", "headers"},
                                                    {"amq.rabbitmq.trace", "topic", true},
                                                    {kEventExchange, "topic", true, kEventVhost}}};
+
+// Whether the partitions of the queue have exactly these epochs.
+bool has_epochs(const Catalog& catalog, const QueueDefinition& first, const std::vector<Epoch>& epochs) {
+  return std::ranges::equal(first.partitioning->partitions, epochs, [&](QueueId id, Epoch epoch) {
+    const QueueDefinition* partition = catalog.queue(id);
+    return partition != nullptr && partition->ref.epoch == epoch;
+  });
+}
 
 }  // namespace
 
@@ -140,9 +150,23 @@ CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue != nullptr && queue->definition.is_hidden())
     return precondition_failed("a partition is deleted only with its queue");
+  if (queue != nullptr && !command.counted_in.empty() && !has_epochs(catalog_, queue->definition, command.counted_in))
+    return precondition_failed("the partitions of the queue have changed while they were counted; try again");
   if (queue != nullptr) topology_.remove_within_budget(budget, *queue, changes_);
   topology_.delete_unused(changes_);
   return {};
+}
+
+CheckError Catalog::TopologyCommands::execute(const DeleteOwnedQueue& command) {
+  if (!applies(catalog_, command)) return {};
+  return execute(DeleteQueue{command.queue.id});
+}
+
+bool Catalog::TopologyCommands::applies(const Catalog& catalog, const DeleteOwnedQueue& command) {
+  const QueueDefinition* queue = catalog.queue(command.queue.id);
+  if (queue == nullptr || queue->is_partition()) return false;
+  const NodeDefinition* owner = catalog.node(queue->owner);
+  return (owner != nullptr && owner->incarnation == command.incarnation) || mutant("delete_as_former_owner");
 }
 
 CheckError Catalog::TopologyCommands::execute(const DeleteExclusiveQueues& command) {

@@ -19,6 +19,9 @@ class Catalog::TopologyCommands {
   CheckError execute(const DeleteExchange& command);
   CheckError execute(const DeclareQueue& command);
   CheckError execute(const DeleteQueue& command);
+  CheckError execute(const DeleteOwnedQueue& command);
+  // Whether the queue exists, is not partitioned, and belongs to the process that the command names.
+  static bool applies(const Catalog& catalog, const DeleteOwnedQueue& command);
   CheckError execute(const DeleteExclusiveQueues& command);
   CheckError execute(const Bind& command);
   CheckError execute(const Unbind& command);

@@ -58,12 +58,11 @@ class DelayedQueue final : public Queue {
     confirms_.drop_node(node);
     return false;
   }
-  bool on_node_ended(NodeId, QueueEffects&) override { return false; }
 
   QueueMessages& messages() override { return messages_; }
   const QueueMessages& messages() const override { return messages_; }
   void set_mirrored(bool on) override { messages_.storage().set_mirrored(on); }
-  QueueContents take_contents(std::vector<Enqueue>&) override { return messages_.take_contents(); }
+  QueueContents take_contents() override { return messages_.take_contents(); }
   bool take_chunk_requests(std::size_t, std::vector<ChunkRequest>& loads, bool for_dead) override {
     if (for_dead) messages_.request_chunks(loads);
     return !for_dead;

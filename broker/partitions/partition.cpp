@@ -7,7 +7,7 @@
 #include "base/check.hpp"
 #include "base/hash.hpp"
 #include "base/mutants.hpp"
-#include "broker/session/session_messages.hpp"
+#include "broker/queue/owner_proposals.hpp"
 
 namespace warren::broker {
 namespace {
@@ -145,8 +145,7 @@ void Partition::end_batch(const Consumers* consumers, const Now& now, QueueEffec
     if (consumers != nullptr)
       consumers->for_each([&](const QueueConsumer& one) { announce_to(one, *consumers, effects); });
   }
-  for (EndHandOver& command : hand_overs_.step(messages_, now))
-    effects.proposals->push_back({{}, {}, std::move(command)});
+  for (EndHandOver& command : hand_overs_.step(messages_, now)) effects.proposals->add(std::move(command));
 }
 
 // ---- hot slots ----

@@ -1,11 +1,14 @@
 // The output of Queue::step(). The caller carries it out.
 #pragma once
 
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "broker/counts/counts.hpp"
+#include "broker/deletion_cause.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/removal_recorder.hpp"
@@ -14,10 +17,10 @@
 
 namespace warren::broker {
 
-struct CatalogProposal;
 struct StreamContext;
 class DroppedMessages;
 class DeferredConsumers;
+class OwnerProposals;
 class WindowReserve;
 
 struct AddressedEvent {
@@ -49,9 +52,14 @@ struct DeadLetter {
   DeathReason reason = DeathReason::rejected;
 };
 
-// The queue must be deleted: its last consumer left (auto-delete), or it expired.
-struct QueueUnused {
+// The queue wants to be deleted. It changes nothing itself: the caller proposes the deletion, and keeps publishes and
+// requests from the queue until it has the result.
+struct DeletionRequest {
   QueueRef queue;
+  DeletionCause cause = DeletionCause::request;
+  // The DeleteReply or CancelOk for the client that has caused this. The caller sends it when it has the result.
+  std::optional<AddressedEvent> reply = {};
+  std::string user = {};  // who has requested it; empty: the broker itself
 };
 
 // Whether most members of a queue are online. While they are not, the queue must neither hand out messages nor expire.
@@ -62,7 +70,7 @@ enum class Majority : std::uint8_t { not_needed, online, lost };
 struct QueueEffects {
   std::vector<AddressedEvent>& events;
   std::vector<DeadLetter>& dead_letters;
-  std::vector<QueueUnused>& unused;
+  std::vector<DeletionRequest>& deletions;
   // Records for the WAL, in order. Requires: the caller has called begin().
   WalRecordWriter& wal;
   // Events to send once the WAL records are durable.
@@ -86,12 +94,20 @@ struct QueueEffects {
   WindowReserve* window_reserve = nullptr;
   // The shard's. Null: no consumer is deferred.
   DeferredConsumers* deferred_consumers = nullptr;
-  // For the controller. Requires: not null for a partition.
-  std::vector<CatalogProposal>* proposals = nullptr;
+  // Only for end_batch(). Requires: not null for a partition.
+  const OwnerProposals* proposals = nullptr;
   // The shard's. Requires: not null for a stream.
   StreamContext* streams = nullptr;
   // The shard's. Null: removals are not recorded.
   RemovalRecorder* removals = nullptr;
+  // Only for tick(): the nodes that have no contact with this one, but whose processes may still run.
+  std::span<const NodeId> away_nodes = {};
+
+  // Agrees to a client's request. `ready`: the number of messages for its queue.delete-ok.
+  void accept_deletion(QueueRef queue, const Delete& request, std::uint32_t ready) {
+    const DeleteReply reply{queue, request.channel, DeleteReply::DeleteStatus::deleted, ready};
+    deletions.push_back({queue, DeletionCause::request, AddressedEvent{request.session, reply}, request.user});
+  }
 
   void count(MessageCounter counter, std::uint64_t number = 1) {
     if (counts != nullptr) counts->*counter += number;

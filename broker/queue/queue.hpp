@@ -43,33 +43,36 @@ struct MessageBreakdown {
 };
 
 // The caller passes the commands of a batch to step() in runs, then calls end_batch() once, and tick() when
-// next_deadline() has passed. The queue closes in on_deleted(), or when it reports QueueUnused. A closed queue replies
-// "gone", and confirms and drops publishes. No function is called once per message.
+// next_deadline() has passed. A DeletionRequest results from end_batch(), a Delete or a Cancel, so the caller ends a
+// run after each of these two commands. No function is called once per message.
 class Queue {
  public:
   virtual ~Queue() = default;
 
   // The queue may move from the commands.
   virtual void step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) = 0;
-  // Sends confirms and delivers requeued messages. Requires: called after each batch of commands.
+  // Sends confirms, delivers requeued messages, and requests the deletion of an unused queue. Requires: called after
+  // each batch of commands.
   virtual void end_batch(const Now& now, QueueEffects& effects) = 0;
-  // Drops expired messages, and reports the queue as unused when it expires.
+  // Drops expired messages, and stops waiting for consumers that did not return. Requires: end_batch() follows.
   virtual void tick(const Now& now, QueueEffects& effects) = 0;
   // The time when tick() is due, or kNever.
   virtual Instant next_deadline() const = 0;
   // Applies a new policy. Messages keep their deadlines, and the queue its declared properties. Requires: end_batch()
   // follows.
   virtual void apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) = 0;
-  // Cancels all consumers, sends the pending confirms and drops all messages.
+  // Cancels all consumers, sends the pending confirms and drops all messages. No call may follow.
   virtual void on_deleted(QueueEffects& effects) = 0;
 
   // A node is down: the queue removes the consumers of its sessions, requeues their unacked messages and sends them
   // nothing. Returns whether there were any. If the node's process may still run (`ended` is false), its consumers may
-  // return, and an auto-delete queue waits for them. Requires: end_batch() follows.
+  // return, and the queue does not count as unused until then. Requires: end_batch() follows.
   virtual bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) = 0;
-  // The process of a node that was down has ended. Returns whether the queue was waiting for its consumers and is now
-  // unused.
-  virtual bool on_node_ended(NodeId node, QueueEffects& effects) = 0;
+  // The process of a node that was down has ended. Returns whether the queue was waiting for its consumers. Requires:
+  // end_batch() follows.
+  virtual bool on_node_ended(NodeId, const Now&) { return false; }
+  // The former owner had consumers on these nodes, which may subscribe again.
+  virtual void await_consumers(std::span<const NodeId>, const Now&) {}
 
   // ---- contents ----
 
@@ -77,9 +80,8 @@ class Queue {
   virtual const QueueMessages& messages() const = 0;
   // Starts or stops writing records for mirrors.
   virtual void set_mirrored(bool on) = 0;
-  // Moves all messages out, unacked ones included, and sends nothing to sessions. Appends to `waiting` the publishes
-  // that were held during a deletion. Closes the queue: only on_deleted() may follow.
-  virtual QueueContents take_contents(std::vector<Enqueue>& waiting) = 0;
+  // Moves all messages out, unacked ones included, and sends nothing to sessions. Only on_deleted() may follow.
+  virtual QueueContents take_contents() = 0;
   // Requests chunks that are needed soon and not requested yet, up to about bytes_ahead. If `for_dead` is false, skips
   // chunks whose messages would only be dropped or dead-lettered, and returns whether there are any.
   virtual bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) = 0;

@@ -78,7 +78,7 @@ struct Consume {
 };
 
 // Removes a consumer. The reply is CancelOk, which follows all deliveries to the consumer. Its unacked messages stay
-// with the channel.
+// with the channel. If it was the last one of an auto-delete queue, the reply also waits for the deletion.
 struct Cancel {
   SessionRef session;
   ChannelRef channel;
@@ -157,17 +157,14 @@ struct Purge {
   ChannelRef channel;
 };
 
-// Asks whether the queue may be deleted. The reply is DeleteReply. After `accepted` the queue keeps its messages and
-// holds new publishes until it is deleted or gets AbortDelete.
+// Asks the owner to delete the queue. The reply is DeleteReply, which comes when the controller has a result.
 struct Delete {
   SessionRef session;
   ChannelRef channel;
   bool if_unused = false;
   bool if_empty = false;
+  std::string user = {};  // of the session, for the event queue.deleted
 };
-
-// The controller rejected the deletion, so the queue continues.
-struct AbortDelete {};
 
 // Identifies a consumer in all partitions of its queue. Zero: none.
 using ConsumerIdentity = std::uint64_t;
@@ -197,7 +194,7 @@ struct RoutesFlushed {
 };
 
 using QueueCommand = std::variant<Enqueue, Consume, Cancel, Get, Ack, WindowUpdate, Pause, Inspect, Purge, Delete,
-                                  AbortDelete, Claim, RoutesFlushed, Reclaim>;
+                                  Claim, RoutesFlushed, Reclaim>;
 
 // A command for a queue on any node.
 struct AddressedCommand {
@@ -208,8 +205,7 @@ struct AddressedCommand {
 // Returns whether the command is valid for a queue whose epoch has changed since it was sent. Messages and positions
 // stay valid. Consumers of the former epoch are gone, and sessions repeat requests that got no reply.
 inline bool valid_across_epochs(const QueueCommand& command) {
-  return std::holds_alternative<Enqueue>(command) || std::holds_alternative<Ack>(command) ||
-         std::holds_alternative<AbortDelete>(command);
+  return std::holds_alternative<Enqueue>(command) || std::holds_alternative<Ack>(command);
 }
 
 // ---- events ----
@@ -267,7 +263,7 @@ struct CancelOk {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
-  bool gone = false;  // the queue no longer exists, or is deleted because this was its last consumer
+  bool gone = false;  // the queue was deleted because this was its last consumer
 };
 
 struct GetReply {
@@ -299,11 +295,18 @@ struct PurgeReply {
 };
 
 struct DeleteReply {
-  enum class DeleteStatus : std::uint8_t { accepted, in_use, not_empty, gone };
+  enum class DeleteStatus : std::uint8_t {
+    deleted,
+    in_use,
+    not_empty,
+    failed,  // the controller has not committed the deletion
+    gone,    // the request has not reached the queue: it was deleted before, or its owner is unreachable
+  };
   QueueRef queue;
   ChannelRef channel;
-  DeleteStatus status = DeleteStatus::accepted;
+  DeleteStatus status = DeleteStatus::deleted;
   std::uint32_t ready = 0;
+  std::string failure = {};  // why it has failed, for the client
 };
 
 // The consumer is paused. All earlier deliveries to it precede this event.

@@ -211,7 +211,8 @@ void Session::end_step(SessionContext& context) {
     if (channel.closing) continue;
     MethodContext ctx{session_, channel, context};
     // queue.delete-ok precedes the basic.cancel of the queue's consumers.
-    if (!channel.cancelled_tags.empty() && channel.awaiting != ChannelWait::catalog_reply) send_consumer_cancels(ctx);
+    const bool is_deleting = channel.awaiting != ChannelWait::none && channel.method_id == amqp::QueueDelete::id;
+    if (!channel.cancelled_tags.empty() && !is_deleting) send_consumer_cancels(ctx);
     if (channel.unconfirmed.has_changed()) write_confirms(ctx);
     const bool committing = channel.awaiting == ChannelWait::commit;
     if (MethodError failure = committing ? finish_commit(ctx) : MethodError())
@@ -244,7 +245,7 @@ void Session::deliver(QueueEvent& event, SessionContext& context) {
   if (is_stale(event, context.catalog)) return;
   Channel* channel = channels_.find_open(std::visit([](const auto& any) { return any.channel; }, event));
   if (channel == nullptr) {
-    reply_undeliverable(event, session_.self, context.queue_commands, context.proposals);
+    reply_undeliverable(event, session_.self, context.queue_commands);
     return;
   }
   MethodContext ctx{session_, *channel, context};
@@ -264,7 +265,7 @@ void Session::deliver(QueueEvent& event, SessionContext& context) {
     channel->awaiting = ChannelWait::none;
     resume_channel(*channel, on_queue_reply(ctx, event), context);
   } else if (!on_resubscribe_reply(ctx, event)) {
-    reply_undeliverable(event, session_.self, context.queue_commands, context.proposals);
+    reply_undeliverable(event, session_.self, context.queue_commands);
   }
 }
 

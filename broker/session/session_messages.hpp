@@ -21,7 +21,8 @@ struct NodeLoss {
   bool ended = true;  // its process has ended; otherwise its queues may still exist and accept their consumers again
 };
 
-// A catalog command for the controller, which answers with ProposalReply unless `from` is none.
+// A catalog command for the controller, which answers with ProposalReply unless `from` is none. DeleteOwnedQueue is
+// answered with DeletionResult instead, and its `from` names only a node and a shard.
 struct CatalogProposal {
   SessionRef from;
   ChannelRef channel;
@@ -36,6 +37,15 @@ struct ProposalReply {
   std::optional<ClientError> error;
   bool changed = false;           // false without refusal: no change was necessary
   Revision shared_revision = {};  // every shard of the node has applied it
+};
+
+// The result of a DeleteOwnedQueue. It goes to the queue's shard, whose catalog has the change, if there was one.
+struct DeletionResult {
+  QueueRef queue;
+  std::optional<ClientError> error;
+  // False: the controller has given up, but the command may still be applied. The final result follows when a majority
+  // has committed either the command or its withdrawal.
+  bool is_final = true;
 };
 
 // A message for the direct reply-to consumer of a channel.
@@ -95,8 +105,8 @@ using PeerChange =
     std::variant<NodeLoss, NodeResolved, NodeStalled, NodeRestarted, MovesMissed, OwnersMoved, PartitionsUpdated>;
 
 struct SessionMessage {
-  SessionRef to;
-  std::variant<ProposalReply, DirectReply, ReplyConsumerCheck, ReplyConsumerStatus> content;
+  SessionRef to;  // for a DeletionResult, only the node and the shard
+  std::variant<ProposalReply, DeletionResult, DirectReply, ReplyConsumerCheck, ReplyConsumerStatus> content;
 };
 
 }  // namespace warren::broker

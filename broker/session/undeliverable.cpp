@@ -10,7 +10,6 @@ namespace {
 struct UndeliverableEventVisitor {
   SessionRef receiver;
   std::vector<AddressedCommand>& out;
-  std::vector<CatalogProposal>& proposals;
 
   void operator()(const Delivery& delivery) {
     out.push_back({delivery.queue,
@@ -23,10 +22,6 @@ struct UndeliverableEventVisitor {
   }
   void operator()(const ConsumeOk& accepted) {
     out.push_back({accepted.queue, Cancel{receiver, accepted.channel, accepted.consumer, accepted.slot}});
-  }
-  // The queue has accepted its deletion and is closed. Only its definition is left.
-  void operator()(const DeleteReply& reply) {
-    if (reply.status == DeleteReply::DeleteStatus::accepted) proposals.push_back({{}, {}, DeleteQueue{reply.queue.id}});
   }
   template <class Other>
   void operator()(const Other&) {}
@@ -66,7 +61,6 @@ struct UndeliverableCommandVisitor {
   void operator()(const Reclaim&) {}
   void operator()(const WindowUpdate&) {}
   void operator()(const Pause&) {}
-  void operator()(const AbortDelete&) {}
   void operator()(const RoutesFlushed&) {}
   // The consumer is cancelled or subscribed again.
   void operator()(const Claim&) {}
@@ -90,9 +84,8 @@ bool is_stale(const QueueEvent& event, const Catalog& catalog) {
       event);
 }
 
-void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<AddressedCommand>& queue_commands,
-                         std::vector<CatalogProposal>& proposals) {
-  std::visit(UndeliverableEventVisitor{receiver, queue_commands, proposals}, event);
+void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<AddressedCommand>& queue_commands) {
+  std::visit(UndeliverableEventVisitor{receiver, queue_commands}, event);
 }
 
 void reply_undeliverable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events) {

@@ -16,10 +16,9 @@ bool is_stale(const QueueRef& queue, const Catalog& catalog);
 // confirms.
 bool is_stale(const QueueEvent& event, const Catalog& catalog);
 
-// Handles an event for a session or channel that no longer exists. Undelivered messages return to their queue, a new
-// consumer is cancelled, and a queue that has accepted its deletion is deleted. Other events are dropped.
-void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<AddressedCommand>& queue_commands,
-                         std::vector<CatalogProposal>& proposals);
+// Handles an event for a session or channel that no longer exists. Undelivered messages return to their queue, and a
+// new consumer is cancelled. Other events are dropped.
+void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<AddressedCommand>& queue_commands);
 
 // Answers a command for a deleted queue. Publishes count as confirmed, as for every deleted queue.
 void reply_undeliverable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events);

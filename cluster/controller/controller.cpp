@@ -46,7 +46,10 @@ void Controller::shut_down(Instant now) {
   dispatcher_.step(parts_.announcements, ProcessStops{}, now);
 }
 
-void Controller::on_stall(Instant now) { dispatcher_.step(parts_.announcements, ProcessStalled{}, now); }
+void Controller::on_stall(Instant now) {
+  if (view().has_peers) parts_.proposals.on_isolated(now);
+  dispatcher_.step(parts_.announcements, ProcessStalled{}, now);
+}
 
 // ---- nodes ----
 

@@ -15,8 +15,7 @@ void move_to(std::vector<T>& target, std::vector<T>& source) {
 
 bool ControllerEffects::empty() const {
   return raft_writes.empty() && committed.empty() && session_messages.empty() && admin_replies.empty() &&
-         rejected_deletions.empty() && control_messages.empty() && log_lines.empty() && node_events.empty() &&
-         !peers_changed && !new_generation;
+         control_messages.empty() && log_lines.empty() && node_events.empty() && !peers_changed && !new_generation;
 }
 
 void ControllerEffects::append(ControllerEffects&& later) {
@@ -24,7 +23,6 @@ void ControllerEffects::append(ControllerEffects&& later) {
   move_to(committed, later.committed);
   move_to(session_messages, later.session_messages);
   move_to(admin_replies, later.admin_replies);
-  move_to(rejected_deletions, later.rejected_deletions);
   move_to(control_messages, later.control_messages);
   move_to(log_lines, later.log_lines);
   move_to(node_events, later.node_events);

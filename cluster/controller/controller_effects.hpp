@@ -59,9 +59,8 @@ struct AdminReply {
 struct ControllerEffects {
   std::vector<raft::Persist> raft_writes;  // in order; confirmed with Controller::on_persisted
   std::vector<CommittedItem> committed;
-  std::vector<broker::SessionMessage> session_messages;  // ProposalReply, for sessions
+  std::vector<broker::SessionMessage> session_messages;  // ProposalReply and DeletionResult
   std::vector<AdminReply> admin_replies;
-  std::vector<QueueId> rejected_deletions;                       // prepared for a deletion that was then rejected
   std::vector<std::pair<NodeId, std::string>> control_messages;  // control messages and their receivers
   LogLines log_lines;
   std::vector<NodeEvent> node_events;

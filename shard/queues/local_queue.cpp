@@ -11,8 +11,7 @@ LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::
       queue(broker::queue_type_info(definition.type).make(definition.ref, settings, now)),
       paged(queue->messages()),
       has_members(settings.has_members),
-      deletion_reason(definition.exclusive() ? broker::RemovalReason::queue_auto_deleted
-                                             : broker::RemovalReason::queue_deleted) {
+      is_exclusive(definition.exclusive()) {
   set_dead_letter_target(settings.dead_letter);
 }
 

@@ -44,7 +44,7 @@ struct LocalQueue {
   bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
   bool is_pending = false;      // is in QueueHost::pending_; set by end_batch if its replicator holds confirms
   bool has_members;
-  broker::RemovalReason deletion_reason;  // for the messages that it has when it is deleted
+  bool is_exclusive;  // the catalog no longer says so when the queue is deleted
 };
 
 }  // namespace warren::shard

@@ -37,16 +37,21 @@ broker::Majority majority_state(const broker::Catalog& catalog, QueueId id) {
   return queue != nullptr && has_majority(catalog, *queue) ? broker::Majority::online : broker::Majority::lost;
 }
 
-void propose_deletions(std::vector<broker::QueueUnused>& queues, HostEffects effects) {
-  for (const broker::QueueUnused& unused : queues)
-    effects.proposals.push_back({{}, {}, broker::DeleteQueue{unused.queue.id}});
-  queues.clear();
+bool may_request_deletion(const broker::AddressedCommand& addressed) {
+  return std::holds_alternative<broker::Delete>(addressed.command) ||
+         std::holds_alternative<broker::Cancel>(addressed.command);
+}
+
+broker::RemovalReason reason_of_deletion(broker::DeletionCause cause, bool is_exclusive) {
+  if (cause == broker::DeletionCause::expiry) return broker::RemovalReason::queue_expired;
+  if (cause == broker::DeletionCause::auto_delete || is_exclusive) return broker::RemovalReason::queue_auto_deleted;
+  return broker::RemovalReason::queue_deleted;
 }
 
 // Returns whether end_batch has work. `replicator`: null if the queue has no mirrors.
 bool apply_peer_change(const PeerChange& change, broker::Queue& queue, mirror::Replicator* replicator,
                        broker::QueueEffects& out) {
-  if (change.kind == PeerChange::Kind::ended) return queue.on_node_ended(change.node, out);
+  if (change.kind == PeerChange::Kind::ended) return queue.on_node_ended(change.node, change.now);
   if (change.kind == PeerChange::Kind::found) return replicator != nullptr && replicator->on_peer_found(change.node);
   const bool is_reset = change.kind == PeerChange::Kind::reset;
   const bool touched = is_reset && queue.on_node_down(change.node, change.now, out, change.has_ended);
@@ -78,6 +83,7 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
   hosted->seen_changes = sweep_.change_count();
   if (defers_policy) sweep_.add(definition.ref.id);
   if (contents) hosted->load(*std::move(contents), definition.history->contested);
+  hosted->queue->await_consumers(hosted->paged.messages.consumer_nodes(), now);
   paging_.lists().update(hosted->paged);
   hosted->last_used = statistics_.interval();
   statistics_.begin_call(nullptr);
@@ -120,12 +126,14 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
 void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
   LocalQueue* hosted = find(id);
+  if (hosted != nullptr && !sweep_.idle()) apply_peer_changes(*hosted, effects);
+  const broker::QueueStats stats = hosted == nullptr ? broker::QueueStats() : hosted->queue->stats();
+  const std::uint64_t messages = stats.ready + stats.unacked;
+  const broker::DeletionCause cause = deletions_.on_deleted(id, messages, effects.of_deletions());
   if (hosted == nullptr) return;
-  if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
   ++statistics_.host_counts().deleted;
   transfers_.end(id, effects.of_transfers());
-  const broker::QueueStats stats = hosted->queue->stats();
-  removals_.record(hosted->deletion_reason, id, stats.ready + stats.unacked);
+  removals_.record(reason_of_deletion(cause, hosted->is_exclusive), id, messages);
   broker::QueueEffects out = queue_effects(*hosted, effects);
   // The dead messages that the queue gives up now are part of that count.
   const std::size_t dead_letters = at_most_once_dead_letters_.size();
@@ -133,6 +141,37 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   at_most_once_dead_letters_.resize(dead_letters);
   if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
   erase(*hosted);
+}
+
+void QueueHost::start_deletions(HostEffects effects) {
+  for (broker::DeletionRequest& request : std::exchange(deletion_requests_, {})) {
+    // Commands that wait for a transfer may use the queue. No request with a reply gets past them, and an unused queue
+    // asks again.
+    if (transfers_.holds_commands(request.queue.id)) continue;
+    transfers_.end(request.queue.id, effects.of_transfers());
+    deletions_.start(std::move(request), effects.of_deletions());
+  }
+}
+
+void QueueHost::on_deletion_result(const broker::DeletionResult& result, HostEffects effects) {
+  LocalQueue* hosted = find(result.queue.id);
+  if (hosted == nullptr) return deletions_.on_result(result, effects.of_deletions());
+  if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
+  // A CancelOk must follow the deliveries that still wait for the mirrors.
+  deletions_.on_result(result, {effects.requeued_commands, queue_effects(*hosted, effects).events, effects.proposals});
+  mark_dirty(*hosted);
+}
+
+std::span<const NodeId> QueueHost::away_nodes() {
+  if (std::exchange(away_nodes_version_, catalog_.version()) == catalog_.version()) return away_nodes_;
+  away_nodes_.clear();
+  // While this node is marked as down, its peers send it nothing.
+  const bool is_down = !catalog_.node_running(self_);
+  catalog_.for_each_node([&](const broker::NodeDefinition& node) {
+    const bool may_run = node.running || node.may_return;
+    if (node.id != self_ && may_run && (is_down || !catalog_.node_reachable(node.id))) away_nodes_.push_back(node.id);
+  });
+  return away_nodes_;
 }
 
 void QueueHost::erase(LocalQueue& hosted) {
@@ -153,7 +192,7 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
   const CommitPath commit = hosted.replicator == nullptr ? through_wal(effects) : through_mirrors(*hosted.replicator);
   return {.events = commit.events,
           .dead_letters = at_most_once_dead_letters_,
-          .unused = unused_queues_,
+          .deletions = deletion_requests_,
           .wal = effects.wal,
           .events_when_durable = commit.confirms,
           .erased_chunks = effects.erased_chunks,
@@ -165,7 +204,6 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
           .host_counts = &statistics_.host_counts(),
           .window_reserve = &window_reserve_,
           .deferred_consumers = deferred_consumers_,
-          .proposals = &effects.proposals,
           .streams = &streams_,
           .removals = &removals_};
 }
@@ -181,14 +219,28 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
   }
   if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
-  broker::QueueEffects out = queue_effects(*hosted, effects);
-  if (hosted->has_members)
-    commands = admit_publishes(commands, out.majority == broker::Majority::online, effects.session_events);
-  hosted->queue->step(commands, now, out);
+  // A deletion must begin before the queue gets the next command.
+  while (!commands.empty()) {
+    const auto request = std::ranges::find_if(commands, may_request_deletion);
+    const auto end = request == commands.end() ? request : request + 1;
+    run_commands(*hosted, {commands.begin(), end}, now, effects);
+    commands = {end, commands.end()};
+  }
   hosted->last_used = statistics_.interval();
   if (hosted->traffic == nullptr) statistics_.end_call(hosted->traffic, *hosted->queue);
   mark_dirty(*hosted);
   return true;
+}
+
+void QueueHost::run_commands(LocalQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
+                             HostEffects effects) {
+  if (!deletions_.empty() && deletions_.contains(hosted.ref.id)) [[unlikely]]
+    commands = deletions_.admit(hosted.ref.id, commands, effects.of_deletions());
+  broker::QueueEffects out = queue_effects(hosted, effects);
+  if (hosted.has_members)
+    commands = admit_publishes(commands, out.majority == broker::Majority::online, effects.session_events);
+  hosted.queue->step(commands, now, out);
+  if (!deletion_requests_.empty()) start_deletions(effects);
 }
 
 std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
@@ -216,7 +268,11 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     // apply_policy() will mark it again.
     if (hosted->lacks_settings) continue;
     broker::QueueEffects out = queue_effects(*hosted, effects);
+    const broker::OwnerProposals proposals(effects.proposals);
+    out.proposals = &proposals;
     hosted->queue->end_batch(now, out);
+    if (!deletion_requests_.empty()) start_deletions(effects);
+    if (!deletions_.empty()) deletions_.end_batch(id, effects.of_deletions());
     statistics_.end_call(hosted->traffic, *hosted->queue);
     if (out.has_blocked_dead_letters) blocked_dead_letters_.push_back(id);
     finish_replication(*hosted, out.majority, now, effects);
@@ -234,7 +290,6 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
                                                   {effects.queue_commands, effects.history});
     else
       removals_.record(removal_reason(letter.reason), letter.queue);
-  propose_deletions(unused_queues_, effects);
 }
 
 void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
@@ -243,13 +298,14 @@ void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
   hosted->scheduled_ms = kNever;
   if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   broker::QueueEffects out = queue_effects(*hosted, effects);
+  out.away_nodes = away_nodes();
   if (hosted->queue->next_deadline() <= now.instant_ms) hosted->queue->tick(now, out);
   if (hosted->transfer_retry_ms <= now.instant_ms) check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
 }
 
 void QueueHost::on_node_ended(NodeId node, const Now& now, HostEffects effects) {
-  sweep_.add(PeerChange{PeerChange::Kind::ended, node});
+  sweep_.add(PeerChange{PeerChange::Kind::ended, node, now});
   apply_policies(PolicyScope::changed, now, effects);
 }
 
@@ -262,6 +318,7 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
   bool touched = false;
   for (const PeerChange& change : sweep_.changes_after(std::exchange(hosted.seen_changes, sweep_.change_count()))) {
     broker::QueueEffects out = queue_effects(hosted, effects);
+    if (change.kind == PeerChange::Kind::reset) deletions_.on_peer_reset(hosted.ref.id, change.node);
     touched |= apply_peer_change(change, *hosted.queue, hosted.replicator.get(), out);
   }
   if (!touched) return;

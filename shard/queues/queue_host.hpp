@@ -24,6 +24,7 @@
 #include "shard/queues/dead_letter_publisher.hpp"
 #include "shard/queues/divergent_messages.hpp"
 #include "shard/queues/local_queue.hpp"
+#include "shard/queues/queue_deletions.hpp"
 #include "shard/queues/queue_paging.hpp"
 #include "shard/queues/queue_statistics.hpp"
 #include "shard/queues/queue_sweep.hpp"
@@ -36,7 +37,7 @@ namespace warren::shard {
 // them.
 struct HostEffects {
   std::vector<broker::AddressedCommand>& queue_commands;
-  std::vector<broker::AddressedCommand>& requeued_commands;  // held back during a transfer; older than queue_commands
+  std::vector<broker::AddressedCommand>& requeued_commands;  // were held back; older than queue_commands
   std::vector<broker::AddressedEvent>& session_events;
   std::vector<broker::CatalogProposal>& proposals;
   std::vector<broker::HistoryMessage>& history;
@@ -66,6 +67,7 @@ struct HostEffects {
             .stalled = stalled};
   }
   mirror::TransferEffects of_transfers() const { return {queue_commands, requeued_commands, proposals}; }
+  DeletionEffects of_deletions() const { return {requeued_commands, session_events, proposals}; }
 };
 
 // The settings of a queue or mirror on a node with this storage. `policy`: null if there is none.
@@ -78,12 +80,14 @@ class QueueHost {
   QueueHost(const broker::Catalog& catalog, broker::Router& router, Timers& timers, const StorageSettings& storage,
             ShardIndex shard = 0, NodeId self = {}, broker::DeferredConsumers* deferred_consumers = nullptr)
       : catalog_(catalog),
+        self_(self),
         timers_(timers),
         storage_(storage),
         paging_(storage, shard),
         mirrors_(catalog, paging_.lists()),
         divergent_(paging_.lists()),
         transfers_(catalog),
+        deletions_(catalog, self, shard),
         window_reserve_(self),
         streams_{{broker::kCommitSession, self, shard}},
         deferred_consumers_(deferred_consumers),
@@ -110,6 +114,9 @@ class QueueHost {
   void apply_policies(PolicyScope scope, const Now& now, HostEffects effects);
   // The queue was deleted: cancels its consumers and drops its contents.
   void on_deleted(QueueId id, HostEffects effects);
+  // The controller's answer to a deletion that a queue here has proposed. end_batch must follow.
+  void on_deletion_result(const broker::DeletionResult& result, HostEffects effects);
+  QueueDeletions& deletions() { return deletions_; }
 
   // Gives commands to their queue, or drops those whose epoch is over. False: the queue is not here. Requires: all are
   // for the same queue.
@@ -249,6 +256,12 @@ class QueueHost {
     return found == nullptr ? nullptr : found->get();
   }
   broker::QueueEffects queue_effects(LocalQueue& hosted, HostEffects effects);
+  // Gives commands to the queue, and starts the deletion that the last one may request.
+  void run_commands(LocalQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
+                    HostEffects effects);
+  void start_deletions(HostEffects effects);
+  // The nodes whose consumers cannot subscribe here at present, but may do so later.
+  std::span<const NodeId> away_nodes();
   // While a sweep is in progress, this must precede every input of a queue.
   void bring_up_to_date(LocalQueue& hosted, const Now& now, HostEffects effects);
   void apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects);
@@ -266,18 +279,19 @@ class QueueHost {
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
   // The messages of the queue or mirror here; null: neither is.
   broker::PagedMessages* find_paged(QueueId id);
-  // Moves the contents out and erases the queue. Commands that wait for it then wait for the epoch of the definition.
-  // If the catalog does not have the queue any more, its consumers are cancelled.
-  broker::QueueContents take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
-                                      HostEffects effects);
+  // Moves the contents out and erases the queue. If the catalog does not have the queue any more, its consumers are
+  // cancelled.
+  broker::QueueContents take_contents(LocalQueue& hosted, HostEffects effects);
 
   const broker::Catalog& catalog_;
+  NodeId self_;
   Timers& timers_;
   const StorageSettings& storage_;
   QueuePaging paging_;
   mirror::MirrorHost mirrors_;
   DivergentMessages divergent_;
   mirror::OwnerTransfers transfers_;
+  QueueDeletions deletions_;                       // no queue is both here and in transfers_
   broker::WindowReserve window_reserve_;           // outlives the queues
   broker::StreamContext streams_;                  // outlives the queues
   broker::DeferredConsumers* deferred_consumers_;  // null: none is deferred
@@ -292,7 +306,9 @@ class QueueHost {
   DeadLetterPublisher dead_letter_publisher_;
   std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
   std::vector<QueueId> blocked_dead_letters_;  // queues that could not send because dead_letter_publisher_ was full
-  std::vector<broker::QueueUnused> unused_queues_;
+  std::vector<broker::DeletionRequest> deletion_requests_;  // of the last call to a queue
+  std::vector<NodeId> away_nodes_;                          // as of the catalog in away_nodes_version_
+  broker::CatalogVersion away_nodes_version_;
   broker::DroppedMessages dropped_;
   QueueStatistics statistics_;
   QueueSweep sweep_;

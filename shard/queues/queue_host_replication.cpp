@@ -57,12 +57,13 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   const bool is_mirror = contains(definition.mirrors, self);
   LocalQueue* hosted = find(id);
   if (hosted != nullptr && !sweep_.idle()) apply_peer_changes(*hosted, effects);
+  deletions_.on_epoch(definition.ref, effects.of_deletions());
   mirror::Mirror* mirror = mirrors_.find(id);
   if (definition.owner != self) {
     if (hosted != nullptr || (mirror == nullptr && is_mirror)) {
       const broker::PositionSet damaged = hosted == nullptr ? broker::PositionSet() : hosted->damaged_positions();
       broker::QueueContents contents =
-          hosted == nullptr ? first_contents(definition, self) : take_contents(*hosted, definition, effects);
+          hosted == nullptr ? first_contents(definition, self) : take_contents(*hosted, effects);
       mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
                    std::move(contents));
       if (!damaged.empty()) mirrors_.discard(id, damaged, now, effects.of_mirrors());
@@ -78,7 +79,7 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   else if (hosted == nullptr)
     create(definition, now);
   else if (hosted->ref.epoch != definition.ref.epoch)  // Consumers subscribe again; unacked messages are requeued.
-    create(definition, now, take_contents(*hosted, definition, effects));
+    create(definition, now, take_contents(*hosted, effects));
   hosted = find(id);
   if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
   // The members that had a better copy may be gone.
@@ -100,19 +101,13 @@ void QueueHost::on_unsynced_promotion(QueueId id) {
     removals_.record(broker::RemovalReason::unsynced_promotion, id, mirror->missing_count());
 }
 
-broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, const broker::QueueDefinition& definition,
-                                               HostEffects effects) {
+broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, HostEffects effects) {
   if (!sweep_.idle()) apply_peer_changes(hosted, effects);
   transfers_.end(hosted.ref.id, effects.of_transfers());
   if (hosted.replicator != nullptr && mutant("confirm_on_takeover"))
     hosted.replicator->release_all(effects.session_events);
   if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
-  std::vector<broker::Enqueue> waiting;
-  broker::QueueContents contents = hosted.queue->take_contents(waiting);
-  std::vector<broker::AddressedCommand> requeued;
-  for (broker::Enqueue& enqueue : waiting) requeued.push_back({definition.ref, std::move(enqueue)});
-  effects.requeued_commands.insert(effects.requeued_commands.begin(), std::make_move_iterator(requeued.begin()),
-                                   std::make_move_iterator(requeued.end()));
+  broker::QueueContents contents = hosted.queue->take_contents();
   if (catalog_.queue(hosted.ref.id) == nullptr)
     on_deleted(hosted.ref.id, effects);
   else
@@ -204,7 +199,7 @@ void QueueHost::check_preferred_owner(LocalQueue& hosted, const Now& now) {
 bool QueueHost::transfer_all(const Now& now, HostEffects) {
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     const broker::QueueDefinition* definition = catalog_.queue(id);
-    if (definition == nullptr || transfers_.contains(id)) return;
+    if (definition == nullptr || transfers_.contains(id) || deletions_.contains(id)) return;
     const auto at = std::ranges::find_if(definition->mirrors,
                                          [&](NodeId node) { return transfers_.is_possible(*definition, node); });
     if (at == definition->mirrors.end()) return;
@@ -218,6 +213,7 @@ bool QueueHost::transfer(QueueId id, NodeId to, const Now& now) {
   LocalQueue* hosted = find(id);
   const broker::QueueDefinition* definition = catalog_.queue(id);
   if (hosted == nullptr || definition == nullptr || !transfers_.is_possible(*definition, to)) return false;
+  if (deletions_.contains(id)) return false;
   if (transfers_.contains(id)) return transfers_.target(id) == to;
   transfers_.start(id, to, Instant{hosted->movable_at_s} * 1000, now);
   mark_dirty(*hosted);

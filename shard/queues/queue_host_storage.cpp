@@ -37,7 +37,7 @@ HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
   broker::QueueContents divergent;
   if (std::ranges::any_of(positions.ranges(), [&](const auto& range) { return queue.is_divergent(range.first); })) {
     LocalQueue* hosted = find(id);
-    broker::QueueContents rest = hosted == nullptr ? mirrors_.take(id) : take_contents(*hosted, definition, effects);
+    broker::QueueContents rest = hosted == nullptr ? mirrors_.take(id) : take_contents(*hosted, effects);
     divergent = take_divergent(rest, queue);
     if (rest.storage != nullptr) rest.storage->forget_senders();
     mirrors_.add(definition, settings, std::move(rest));

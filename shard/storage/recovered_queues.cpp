@@ -89,6 +89,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record) {
       if (!queue.meta.offsets) queue.meta.offsets.emplace();
       return queue.meta.offsets->merge(record.value);
     case broker::RecordTag::senders:
+    case broker::RecordTag::consumer_nodes:
     case broker::RecordTag::queue:
     case broker::RecordTag::definition: break;
   }

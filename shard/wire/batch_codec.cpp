@@ -47,10 +47,11 @@ void write(BatchWriter& writer, const mirror::ReplicationMessage& message) {
 }
 
 void write(BatchWriter& writer, const broker::SessionMessage& message) {
-  WARREN_CHECK(!std::holds_alternative<broker::ProposalReply>(message.content),
+  WARREN_CHECK(!std::holds_alternative<broker::ProposalReply>(message.content) &&
+                   !std::holds_alternative<broker::DeletionResult>(message.content),
                "replies to proposals stay within their node");
   const auto write_one = [&]<class Content>(const Content& content) {
-    if constexpr (!std::same_as<Content, broker::ProposalReply>)
+    if constexpr (!std::same_as<Content, broker::ProposalReply> && !std::same_as<Content, broker::DeletionResult>)
       write_content(writer, content, [&] { writer.session(message.to); });
   };
   std::visit(write_one, message.content);
@@ -96,7 +97,6 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
     case WireTag::delete_queue: return read_as<broker::Delete>(reader, to, items);
     case WireTag::claim: return read_as<broker::Claim>(reader, to, items);
     case WireTag::routes_flushed: return read_as<broker::RoutesFlushed>(reader, to, items);
-    case WireTag::abort_delete: return read_as<broker::AbortDelete>(reader, to, items);
     default: return false;
   }
 }

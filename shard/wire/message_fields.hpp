@@ -24,7 +24,6 @@ enum class WireTag : std::uint8_t {
   inspect = 8,
   purge = 9,
   delete_queue = 10,
-  abort_delete = 11,
   claim = 13,
   routes_flushed = 14,
   reclaim = 16,
@@ -148,15 +147,13 @@ void message_fields(Of<broker::Purge> auto& item, auto& visit) {
   visit.channel(item.channel);
 }
 
-constexpr WireTag tag_of(const broker::AbortDelete&) { return WireTag::abort_delete; }
-void message_fields(Of<broker::AbortDelete> auto&, auto&) {}
-
 constexpr WireTag tag_of(const broker::Delete&) { return WireTag::delete_queue; }
 void message_fields(Of<broker::Delete> auto& item, auto& visit) {
   visit.session(item.session);
   visit.channel(item.channel);
   visit.flag(item.if_unused);
   visit.flag(item.if_empty);
+  visit.text(item.user);
 }
 
 constexpr WireTag tag_of(const broker::Claim&) { return WireTag::claim; }
@@ -262,6 +259,7 @@ void message_fields(Of<broker::DeleteReply> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.choice(item.status, broker::DeleteReply::DeleteStatus::gone);
   visit.number(item.ready);
+  visit.text(item.failure);
 }
 
 constexpr WireTag tag_of(const broker::PauseOk&) { return WireTag::pause_ok; }

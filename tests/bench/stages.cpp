@@ -141,11 +141,11 @@ RoundTimes measure_queue() {
   const std::unique_ptr<broker::Queue> queue = broker::queue_type_info(broker::QueueType::classic).make(ref, {}, kNow);
   std::vector<broker::AddressedEvent> events;
   std::vector<broker::DeadLetter> dead_letters;
-  std::vector<broker::QueueUnused> unused;
+  std::vector<broker::DeletionRequest> deletions;
   broker::WalRecordWriter wal_records;
   std::vector<broker::AddressedEvent> durable_events;
   std::vector<broker::ChunkKey> erased_chunks;
-  broker::QueueEffects effects{events, dead_letters, unused, wal_records, durable_events, erased_chunks};
+  broker::QueueEffects effects{events, dead_letters, deletions, wal_records, durable_events, erased_chunks};
   broker::Consume consumer;
   consumer.session = kSession;
   consumer.channel = {1, kChannel};

@@ -94,7 +94,7 @@ class MirroredQueue {
   std::vector<OutboundReplication> outbound_replication_;
   std::vector<broker::ChunkRequest> loads_;
   std::vector<broker::DeadLetter> dead_letters_;
-  std::vector<broker::QueueUnused> unused_;
+  std::vector<broker::DeletionRequest> deletions_;
   broker::WalRecordWriter wal_;
   std::vector<broker::ChunkKey> erased_chunks_;
   std::map<broker::ChunkKey, std::vector<broker::StoredMessage>> store_;

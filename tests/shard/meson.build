@@ -17,6 +17,7 @@ shard_tests = files(
   'queues/ownership_test.cpp',
   'queues/queue_host_replication_test.cpp',
   'queues/queue_host_storage_test.cpp',
+  'queues/queue_deletions_test.cpp',
   'queues/queue_host_test.cpp',
   'queues/queue_host_verify_test.cpp',
   'queues/queue_paging_test.cpp',

@@ -7,11 +7,11 @@
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
-// No effect if the proposal refers to an older epoch, older mirrors, or a node that is no longer a mirror.
+// No effect if the proposal refers to older mirrors, or to a node that is no longer a mirror.
 Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue);
-  if (queue == nullptr || queue->definition.ref.epoch != command.epoch) return applied;
+  if (queue == nullptr) return applied;
   if (queue->definition.mirrors_version != command.mirrors_version && !mutant("apply_outdated_in_sync_set"))
     return applied;
   MemberRoles roles(queue->definition);
@@ -36,7 +36,6 @@ Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
   const QueueDefinition& definition = queue->definition;
   const std::string phrase = describe_queue(definition.name, vhost(definition.vhost)->name);
-  if (definition.ref.epoch != command.epoch) return precondition_failed(phrase + " has a new owner");
   if (!contains(definition.in_sync, command.to))
     return precondition_failed("that node is not an in-sync mirror of " + phrase);
   // The former owner stays in sync: the new owner confirms nothing without it.

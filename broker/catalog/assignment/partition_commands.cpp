@@ -124,7 +124,7 @@ CheckError Catalog::PartitionCommands::execute(const MoveSlots& command) {
 
 CheckError Catalog::PartitionCommands::execute(const EndHandOver& command) {
   const QueueDefinition* source = catalog_.queue(command.source.id);
-  if (source == nullptr || source->ref != command.source) return {};
+  if (source == nullptr) return {};
   const NodeDefinition* owner = catalog_.node(source->owner);
   QueueRecord* first = topology_.queue(source->partitioning->first);
   if (first == nullptr || owner == nullptr || owner->incarnation != command.incarnation) return {};

@@ -121,7 +121,17 @@ void fields(IsCommand<DeleteExchange> auto& command, auto& visit) {
 
 void fields(IsCommand<DeclareQueue> auto& command, auto& visit) { visit.definition(1, command.queue); }
 
-void fields(IsCommand<DeleteQueue> auto& command, auto& visit) { visit.number(1, command.queue.value); }
+void fields(IsCommand<DeleteQueue> auto& command, auto& visit) {
+  visit.number(1, command.queue.value);
+  visit.numbers(2, command.counted_in, kPartitionsMax);
+}
+
+void fields(IsCommand<DeleteOwnedQueue> auto& command, auto& visit) {
+  visit.number(1, command.queue.id.value);
+  visit.number(2, command.queue.epoch.value);
+  visit.number(3, command.incarnation);
+  visit.choice(4, command.cause, DeletionCause::expiry);
+}
 
 void fields(IsCommand<DeleteExclusiveQueues> auto& command, auto& visit) {
   visit.number(1, command.owner.id.value);
@@ -280,6 +290,7 @@ constexpr CommandTag tag_of(const DeclareExchange&) { return CommandTag::declare
 constexpr CommandTag tag_of(const DeleteExchange&) { return CommandTag::delete_exchange; }
 constexpr CommandTag tag_of(const DeclareQueue&) { return CommandTag::declare_queue; }
 constexpr CommandTag tag_of(const DeleteQueue&) { return CommandTag::delete_queue; }
+constexpr CommandTag tag_of(const DeleteOwnedQueue&) { return CommandTag::delete_owned_queue; }
 constexpr CommandTag tag_of(const DeleteExclusiveQueues&) { return CommandTag::delete_exclusive_queues; }
 constexpr CommandTag tag_of(const Bind&) { return CommandTag::bind; }
 constexpr CommandTag tag_of(const Unbind&) { return CommandTag::unbind; }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -41,6 +42,8 @@ class QueueMessages {
   // Null: no message was ever stored.
   virtual const ChunkIndex* chunks() const = 0;
   virtual QueueMeta meta() const = 0;
+  // See QueueStorage::consumer_nodes().
+  virtual std::span<const NodeId> consumer_nodes() const { return {}; }
   // Null: see QueueStorage::senders().
   virtual const SenderTable* senders() const = 0;
 

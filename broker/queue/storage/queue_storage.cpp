@@ -62,7 +62,9 @@ void QueueStorage::flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* r
     for (const Level level : delivered_for_mirrors_) replication->delivered(queue, level, delivered_[level]);
     for (const Run& run : removed_for_mirrors_) replication->removed(queue, run.first, run.last);
     if (senders_ != nullptr && senders_->take_changed()) replication->senders(queue, *senders_);
+    if (have_consumer_nodes_changed_) replication->consumer_nodes(queue, consumer_nodes_);
   }
+  have_consumer_nodes_changed_ = false;
   delivered_for_mirrors_.clear();
   removed_for_mirrors_.clear();
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -68,6 +69,14 @@ class QueueStorage {
     return *senders_;
   }
   void forget_senders() { senders_.reset(); }
+  // The nodes whose consumers keep a queue with auto-delete or x-expires alive. Mirrors get them, so that a new owner
+  // knows whom to wait for (QueueUse). They are not stored: a restart deletes no durable auto-delete queue.
+  std::span<const NodeId> consumer_nodes() const { return consumer_nodes_; }
+  void set_consumer_nodes(const std::vector<NodeId>& nodes) {
+    if (nodes == consumer_nodes_) return;
+    consumer_nodes_ = nodes;
+    have_consumer_nodes_changed_ = true;
+  }
   // Null: the queue is not a stream, or this copy has not got its offsets yet.
   const OffsetMap* offsets() const { return offsets_.get(); }
   // Begins a map if there is none.
@@ -113,6 +122,8 @@ class QueueStorage {
   std::unique_ptr<OffsetMap> offsets_;
   std::unique_ptr<SenderTable> senders_;
   std::unique_ptr<DelayClock> clock_;  // null: deadlines are stored by the wall clock
+  std::vector<NodeId> consumer_nodes_;
+  bool have_consumer_nodes_changed_ = false;  // since the last flush()
   bool mirrored_ = false;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.hpp"
+#include "base/limits.hpp"
 
 namespace warren::broker {
 
@@ -72,6 +73,13 @@ void WalRecordWriter::senders(QueueId queue, const SenderTable& table) {
   out_.extend(sizeof(std::uint16_t));
   table.encode(out_);
   store_big(out_.data() + size_at, static_cast<std::uint16_t>(out_.size() - size_at - sizeof(std::uint16_t)));
+}
+
+void WalRecordWriter::consumer_nodes(QueueId queue, std::span<const NodeId> nodes) {
+  select_queue(queue, 0);
+  tag(RecordTag::consumer_nodes);
+  append_varint(out_, nodes.size());
+  for (const NodeId node : nodes) append_varint(out_, node.value);
 }
 
 void WalRecordWriter::offsets(QueueId queue, std::string_view encoded) {
@@ -167,6 +175,13 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
     case RecordTag::senders: {
       const std::size_t high = reader_.octet();
       record_.value = reader_.bytes(high << 8 | reader_.octet());
+      return static_cast<bool>(record_.queue);
+    }
+    case RecordTag::consumer_nodes: {
+      const std::uint64_t count = reader_.varint();
+      if (count > limits::kNodesMax) return false;
+      record_.consumer_nodes.resize(count);
+      for (NodeId& node : record_.consumer_nodes) node = NodeId(static_cast<std::uint32_t>(reader_.varint()));
       return static_cast<bool>(record_.queue);
     }
     case RecordTag::offsets: record_.value = reader_.bytes(reader_.varint()); return static_cast<bool>(record_.queue);

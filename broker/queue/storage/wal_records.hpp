@@ -15,6 +15,7 @@
 //  10 delivery_count count, first position, number of further positions
 //  12 offsets        size, the OffsetMap of a stream or its last run
 //  14 clock          a ClockReading: the time of the queue's deadlines, and that of the wall clock (only on disk)
+//  15 consumer_nodes their number, and the id of each (only for other nodes)
 //
 // Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
 // between nodes.
@@ -24,6 +25,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -52,6 +54,7 @@ enum class RecordTag : std::uint8_t {
   delivery_count = 10,
   offsets = 12,
   clock = 14,
+  consumer_nodes = 15,
 };
 
 // The clock for to_wall() and to_instant() in records between nodes: a deadline is the time left, in milliseconds.
@@ -116,6 +119,7 @@ class WalRecordWriter {
   void clock(QueueId queue, ClockReading reading);
   void definition(std::string_view key, std::string_view value, bool erased);
   void senders(QueueId queue, const SenderTable& table);
+  void consumer_nodes(QueueId queue, std::span<const NodeId> nodes);
   // `encoded`: by OffsetMap::encode().
   void offsets(QueueId queue, std::string_view encoded);
   // Makes sure that there is a write, for which a confirm can wait.
@@ -153,6 +157,7 @@ struct WalRecord {
   bool erased = false;
   std::string_view key;
   std::string_view value;  // of definition, senders and offsets
+  std::vector<NodeId> consumer_nodes;
 };
 
 // Reads the records of one batch.

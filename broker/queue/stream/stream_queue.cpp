@@ -52,9 +52,7 @@ void StreamQueue::on_request(QueueCommand& command, const Now& now, QueueEffects
     return effects.events.push_back(
         {inspect->session, InspectReply{ref, inspect->channel, count, static_cast<std::uint32_t>(reader_count())}});
   // Like RabbitMQ, this ignores if-unused and if-empty.
-  if (const auto* request = std::get_if<Delete>(&command))
-    return effects.events.push_back(
-        {request->session, DeleteReply{ref, request->channel, DeleteReply::DeleteStatus::accepted, count}});
+  if (const auto* request = std::get_if<Delete>(&command)) return effects.accept_deletion(ref, *request, count);
   // Sessions refuse the other requests themselves.
   session::reply_unreachable(ref, command, effects.events);
 }

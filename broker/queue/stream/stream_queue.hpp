@@ -29,12 +29,11 @@ class StreamQueue final : public Queue {
   void apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) override;
   void on_deleted(QueueEffects& effects) override;
   bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) override;
-  bool on_node_ended(NodeId, QueueEffects&) override { return false; }
 
   QueueMessages& messages() override { return log_; }
   const QueueMessages& messages() const override { return log_; }
   void set_mirrored(bool on) override { log_.set_mirrored(on); }
-  QueueContents take_contents(std::vector<Enqueue>&) override { return log_.take_contents(); }
+  QueueContents take_contents() override { return log_.take_contents(); }
   bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override;
   std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
                                 QueueEffects& effects) override;

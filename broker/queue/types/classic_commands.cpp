@@ -43,9 +43,6 @@ void set_delivery_count(auto& event, const QueuedMessage& queued, const QuorumPa
 }  // namespace
 
 void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
-  if (closed_)
-    return effects.majority == Majority::not_needed ? confirms_.accept(enqueue, false) : confirms_.reject(enqueue);
-  if (held_during_delete_ != nullptr) return held_during_delete_->push_back(std::move(enqueue));
   if (enqueue.is_numbered() &&
       !confirms_.admit(enqueue, messages_.track_senders(), messages_.ref(), messages_.is_durable(), effects))
     return;
@@ -108,14 +105,14 @@ void ClassicQueue::reject_publish(Enqueue& enqueue, QueueEffects& effects) {
 }
 
 void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effects) {
-  if (!closed_ && consumers_ == nullptr) consumers_ = std::make_unique<Consumers>(single_active_, first_slot_serial_);
+  if (consumers_ == nullptr) consumers_ = std::make_unique<Consumers>(single_active_, first_slot_serial_);
   if (partition_ != nullptr) consumers_->set_chosen_outside(true);
-  if (closed_ || !consumers_->can_add(consume.exclusive)) {
-    effects.events.push_back(
-        {consume.session, ConsumeRefused{messages_.ref(), consume.channel, consume.consumer, closed_}});
+  if (!consumers_->can_add(consume.exclusive)) {
+    effects.events.push_back({consume.session, ConsumeRefused{messages_.ref(), consume.channel, consume.consumer}});
     return;
   }
   const ConsumerSlot slot = consumers_->add(consume);
+  if (use_ != nullptr) use_->add_consumer(consume.session.node);
   effects.events.push_back({consume.session, ConsumeOk{messages_.ref(), consume.channel, consume.consumer, slot}});
   if (partition_ != nullptr) {
     partition_->elect(consumers_.get(), now, takeover() != nullptr);
@@ -126,17 +123,23 @@ void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effe
 }
 
 void ClassicQueue::on(const Cancel& cancel, const Now& now, QueueEffects& effects) {
+  const std::size_t before = consumers();
   const bool left = consumers_ != nullptr && consumers_->erase(cancel);
-  const bool gone = closed_ || (left && auto_delete_ && consumers_->size() == 0);
-  effects.events.push_back({cancel.session, CancelOk{messages_.ref(), cancel.channel, cancel.consumer, gone}});
-  if (left && !closed_) on_consumers_removed(now, effects);
+  if (left && use_ != nullptr) use_->remove_consumers(cancel.session.node, before - consumers());
+  AddressedEvent reply{cancel.session, CancelOk{messages_.ref(), cancel.channel, cancel.consumer}};
+  if (left && is_abandoned()) {
+    use_->on_deletion_requested(now.instant_ms);
+    effects.deletions.push_back({messages_.ref(), DeletionCause::auto_delete, std::move(reply)});
+  } else {
+    effects.events.push_back(std::move(reply));
+  }
+  if (left) on_consumers_removed(now, effects);
 }
 
 void ClassicQueue::on_consumers_removed(const Now& now, QueueEffects& effects) {
   if (consumers_->size() > 0) return deliver_ready(now, effects);  // Another consumer may be active now.
   touch(now.instant_ms);
   if (messages_.ready().empty()) messages_.ready().clear();  // Frees the capacity for a backlog.
-  if (auto_delete_) report_unused(RemovalReason::queue_auto_deleted, effects);
 }
 
 void ClassicQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
@@ -159,7 +162,6 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
   reply.queue = messages_.ref();
   reply.channel = get.channel;
   reply.no_ack = get.no_ack;
-  reply.gone = closed_;
   const ConsumerChannel channel{get.session, get.channel};
   if (messages_.ready().empty() || effects.majority == Majority::lost ||
       (partition_ != nullptr && !(partition_->may_serve(channel, {}) && partition_->park_waiting()))) {
@@ -241,8 +243,8 @@ void ClassicQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effe
   discard_expired(now.instant_ms, effects);
   const std::size_t counted =
       inspect.counts_demand && consumers_ != nullptr ? consumers_->count_waiting() : consumers();
-  effects.events.push_back({inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(ready_count()),
-                                                          as_count(counted), closed_}});
+  effects.events.push_back(
+      {inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(ready_count()), as_count(counted)}});
 }
 
 void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {
@@ -252,29 +254,18 @@ void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects)
   const std::uint32_t messages = as_count(messages_.ready().size());
   messages_.remove_ready(effects.dropped);
   effects.record_removal(RemovalReason::purged, messages_.ref().id, messages);
-  effects.events.push_back({purge.session, PurgeReply{messages_.ref(), purge.channel, messages, closed_}});
+  effects.events.push_back({purge.session, PurgeReply{messages_.ref(), purge.channel, messages}});
 }
 
 void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) {
   using Status = DeleteReply::DeleteStatus;
   discard_expired(now.instant_ms, effects);
-  DeleteReply reply{messages_.ref(), del.channel, Status::accepted, as_count(ready_count())};
+  const std::uint32_t ready = as_count(ready_count());
+  const bool is_in_use = del.if_unused && (consumers() > 0 || (use_ != nullptr && !use_->nodes().empty()));
+  if (!is_in_use && !(del.if_empty && ready != 0)) return effects.accept_deletion(messages_.ref(), del, ready);
   // RabbitMQ reports "in use" before "not empty".
-  if (closed_ || held_during_delete_ != nullptr)
-    reply.status = Status::gone;
-  else if (del.if_unused && consumers() > 0)
-    reply.status = Status::in_use;
-  else if (del.if_empty && reply.ready != 0)
-    reply.status = Status::not_empty;
-  effects.events.push_back({del.session, reply});
-  // The queue keeps its messages until the controller has committed the deletion.
-  if (reply.status == Status::accepted) held_during_delete_ = std::make_unique<std::vector<Enqueue>>();
-}
-
-void ClassicQueue::on(const AbortDelete&, const Now& now, QueueEffects& effects) {
-  const std::unique_ptr<std::vector<Enqueue>> waiting = std::move(held_during_delete_);
-  if (waiting == nullptr) return;
-  for (Enqueue& enqueue : *waiting) on(enqueue, now, effects);
+  effects.events.push_back(
+      {del.session, DeleteReply{messages_.ref(), del.channel, is_in_use ? Status::in_use : Status::not_empty, ready}});
 }
 
 void ClassicQueue::on(const Claim& claim, const Now& now, QueueEffects& effects) {

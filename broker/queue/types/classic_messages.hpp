@@ -62,6 +62,10 @@ class ClassicMessages final : public QueueMessages {
     const bool in_wal = needs_wal(*queued.message);
     if (in_wal || mirrored_) storage().on_delivered(level_of(queued), queued.position, in_wal);
   }
+  // Tells the mirrors if these nodes are others than before (QueueStorage::consumer_nodes).
+  void record_consumer_nodes(const std::vector<NodeId>& nodes) {
+    if (storage_ != nullptr) storage_->set_consumer_nodes(nodes);
+  }
   // For quorum queues, which have one level.
   bool was_delivered(Position position) const { return storage_ != nullptr && storage_->was_delivered(0, position); }
   void record_count(Position position, std::uint32_t count) {
@@ -132,6 +136,9 @@ class ClassicMessages final : public QueueMessages {
   void for_each_in_memory(const Visit& visit) const override;
   const ChunkIndex* chunks() const override { return storage_ == nullptr ? nullptr : &storage_->chunks(); }
   QueueMeta meta() const override;
+  std::span<const NodeId> consumer_nodes() const override {
+    return storage_ == nullptr ? std::span<const NodeId>() : storage_->consumer_nodes();
+  }
   const SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
   // Requeued messages are ready. Rejected ones that wait, and dead ones that were sent, count as unacked.
   MemoryUse memory() const override;

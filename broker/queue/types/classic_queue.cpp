@@ -1,7 +1,6 @@
 #include "broker/queue/types/classic_queue.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -18,9 +17,6 @@ std::uint32_t first_serial(QueueId queue, const Now& now) {
   mixed = (mixed ^ mixed >> 32) * 0x94d049bb133111ebull;
   return static_cast<std::uint32_t>(mixed >> 33);
 }
-
-// An auto-delete queue waits at most this long for consumers of an unreachable node.
-constexpr Instant kAwaitConsumersMax_ms = 60'000;
 
 // Arguments of basic.consume that are valid only for streams.
 constexpr std::string_view kStreamArguments[] = {
@@ -79,6 +75,7 @@ ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const No
       first_slot_serial_(first_serial(ref.id, now)) {
   set_partition(settings.partition, now);
   set_quorum(settings);
+  track_use(settings);
   if (quorum_ != nullptr && ref.epoch > Epoch(1)) quorum_->takeover = std::make_unique<Takeover>(messages_);
 }
 
@@ -113,6 +110,7 @@ void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
   if (!pending_gets_.empty()) reply_to_pending_gets(now, effects);
   dead_lettering_.send(messages_, now.instant_ms, effects);
   if (partition_ != nullptr) partition_->end_batch(consumers_.get(), now, effects);
+  if (use_ != nullptr) end_use_batch(now, effects);
   confirms_.flush(effects);
   messages_.flush(effects);
   messages_.set_consumed(consumers() != 0);
@@ -120,19 +118,15 @@ void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
 }
 
 void ClassicQueue::tick(const Now& now, QueueEffects& effects) {
-  if (closed_) return;
   discard_expired(now.instant_ms, effects);
-  if (effects.majority == Majority::lost) touch(now.instant_ms);
-  const bool expired = limits_ != nullptr && consumers() == 0 && limits_->expiry() <= now.instant_ms;
-  if (expired || (is_awaiting_consumers() && await_consumers_until_ <= now.instant_ms))
-    report_unused(expired ? RemovalReason::queue_expired : RemovalReason::queue_auto_deleted, effects);
+  if (use_ != nullptr && use_->check_awaited(effects.away_nodes, now.instant_ms)) touch(now.instant_ms);
 }
 
 void ClassicQueue::apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) {
-  if (closed_) return;
   std::unique_ptr<QueueLimits> limits = QueueLimits::make(settings, now.instant_ms);
   if (limits != nullptr && limits_ != nullptr) limits->continue_from(*limits_);
   limits_ = std::move(limits);
+  track_use(settings);
   dead_lettering_ = DeadLettering(settings);
   set_partition(settings.partition, now);
   set_quorum(settings);
@@ -142,15 +136,24 @@ void ClassicQueue::apply_settings(const QueueSettings& settings, const Now& now,
 }
 
 Instant ClassicQueue::next_deadline() const {
-  const Instant head = std::min(
-      {messages_.ready().next_deadline(), is_awaiting_consumers() ? await_consumers_until_ : kNever,
+  return std::min(
+      {messages_.ready().next_deadline(), use_ == nullptr ? kNever : std::min(use_->next_check(), deletion_due()),
        partition_ == nullptr ? kNever : partition_->deadline(), quorum_ == nullptr ? kNever : quorum_->deadline(),
        messages_.dead() == nullptr ? kNever : messages_.dead()->retry_at()});
-  return limits_ == nullptr || consumers() > 0 ? head : std::min(head, limits_->expiry());
 }
 
 void ClassicQueue::on_deleted(QueueEffects& effects) {
-  close(effects);
+  partition_.reset();
+  quorum_.reset();
+  dead_lettering_.release(messages_, effects);
+  messages_.clear(effects);
+  for (const Get& get : std::exchange(pending_gets_, {})) {
+    GetReply reply;
+    reply.queue = messages_.ref();
+    reply.channel = get.channel;
+    reply.gone = true;
+    effects.events.push_back({get.session, std::move(reply)});
+  }
   if (consumers_ != nullptr) {
     consumers_->for_each([&](const QueueConsumer& consumer) {
       effects.events.push_back({consumer.session, ConsumerCancelled{messages_.ref(), consumer.channel, consumer.id}});
@@ -176,24 +179,35 @@ void ClassicQueue::discard_expired(Instant now, QueueEffects& effects) {
   }
 }
 
-void ClassicQueue::close(QueueEffects& effects) {
-  closed_ = true;
-  if (const auto waiting = std::move(held_during_delete_); waiting != nullptr)
-    for (Enqueue& enqueue : *waiting) confirms_.accept(enqueue, false);
-  has_requeued_ = false;
-  partition_.reset();
-  quorum_.reset();
-  dead_lettering_.release(messages_, effects);
-  messages_.clear(effects);
-  limits_.reset();
-  for (const Get& get : std::exchange(pending_gets_, {})) reply_to_get(get, effects);
+// ---- auto-delete and x-expires ----
+
+void ClassicQueue::track_use(const QueueSettings& settings) {
+  if (!auto_delete_ && !settings.expires_ms) return use_.reset();
+  if (use_ != nullptr) return;
+  use_ = std::make_unique<QueueUse>();
+  if (consumers_ != nullptr)
+    consumers_->for_each([this](const QueueConsumer& consumer) { use_->add_consumer(consumer.session.node); });
 }
 
-void ClassicQueue::report_unused(RemovalReason reason, QueueEffects& effects) {
-  effects.record_removal(reason, messages_.ref().id, depth().ready + depth().unacked - messages_.unconfirmed_dead());
-  await_consumers_until_ = kNever;
-  effects.unused.push_back({messages_.ref()});
-  close(effects);
+Instant ClassicQueue::deletion_due() const {
+  if (is_abandoned()) return use_->deletion_due(0);
+  return limits_ == nullptr ? kNever : use_->deletion_due(limits_->expiry());
+}
+
+// The queue decides this at the end of a batch and not when its timer is due. After a pause of the process, commands
+// that use the queue may be waiting, and they come first.
+void ClassicQueue::end_use_batch(const Now& now, QueueEffects& effects) {
+  // The mirrors of an abandoned queue keep its last nodes. They show the next owner that the queue had consumers.
+  if (!is_abandoned()) messages_.record_consumer_nodes(use_->nodes());
+  if (deletion_due() > now.instant_ms) return;
+  use_->on_deletion_requested(now.instant_ms);
+  if (effects.majority == Majority::lost) return touch(now.instant_ms);
+  effects.deletions.push_back({messages_.ref(), is_abandoned() ? DeletionCause::auto_delete : DeletionCause::expiry});
+}
+
+void ClassicQueue::await_consumers(std::span<const NodeId> nodes, const Now& now) {
+  if (use_ == nullptr) return;
+  for (const NodeId node : nodes) use_->await(node, now.instant_ms);
 }
 
 // ---- nodes and storage ----
@@ -219,28 +233,19 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
     has_requeued_ = true;
     enforce_length_limit(effects);
   }
-  const bool is_abandoned = left && !ended && auto_delete_ && consumers() == 0;
-  if (is_abandoned) {
-    touch(now.instant_ms);
-    await_consumers_until_ = now.instant_ms + kAwaitConsumersMax_ms;
-    awaited_node_ = node;
-  }
-  if (left && !closed_ && !is_abandoned) on_consumers_removed(now, effects);
-  return left || came_back;
+  const bool was_used = use_ != nullptr && use_->on_node_down(node, ended, now.instant_ms);
+  if (was_used) touch(now.instant_ms);
+  if (left) on_consumers_removed(now, effects);
+  return left || came_back || was_used;
 }
 
-bool ClassicQueue::on_node_ended(NodeId node, QueueEffects& effects) {
-  if (!is_awaiting_consumers() || awaited_node_ != node || closed_) return false;
-  report_unused(RemovalReason::queue_auto_deleted, effects);
+bool ClassicQueue::on_node_ended(NodeId node, const Now& now) {
+  if (use_ == nullptr || !use_->on_node_ended(node)) return false;
+  touch(now.instant_ms);
   return true;
 }
 
-QueueContents ClassicQueue::take_contents(std::vector<Enqueue>& waiting) {
-  if (held_during_delete_ != nullptr)
-    waiting.insert(waiting.end(), std::make_move_iterator(held_during_delete_->begin()),
-                   std::make_move_iterator(held_during_delete_->end()));
-  held_during_delete_.reset();
-  closed_ = true;
+QueueContents ClassicQueue::take_contents() {
   set_partition(nullptr, {});
   quorum_.reset();
   return messages_.take_contents();
@@ -254,7 +259,7 @@ bool ClassicQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<Chun
 
 std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
                                             const Now& now, QueueEffects& effects) {
-  if (closed_ || messages_.chunks() == nullptr) return 0;
+  if (messages_.chunks() == nullptr) return 0;
   effects.count_disk_reads(messages.size());
   const std::uint32_t lost = messages_.on_chunk_loaded(level, chunk, messages, now, [&](QueuedMessage rejected) {
     discard(std::move(rejected), DeathReason::rejected, effects);
@@ -295,7 +300,7 @@ QueueStats ClassicQueue::stats() const {
   stats.ready_body_bytes = messages_.ready().body_bytes() + (quorum_ == nullptr ? 0 : quorum_->held_back_bytes());
   stats.footprint_bytes = sizeof(ClassicQueue) + messages_.heap_bytes() + confirms_.heap_bytes() +
                           (limits_ == nullptr ? 0 : sizeof(QueueLimits)) +
-                          (quorum_ == nullptr ? 0 : sizeof(QuorumParts));
+                          (quorum_ == nullptr ? 0 : sizeof(QuorumParts)) + (use_ == nullptr ? 0 : sizeof(QueueUse));
   if (consumers_ != nullptr) stats.footprint_bytes += sizeof(Consumers) + consumers_->heap_bytes();
   return stats;
 }

@@ -19,6 +19,7 @@
 #include "broker/queue/state/consumers.hpp"
 #include "broker/queue/state/delivery_order.hpp"
 #include "broker/queue/state/queue_limits.hpp"
+#include "broker/queue/state/queue_use.hpp"
 #include "broker/queue/types/classic_dead_letters.hpp"
 #include "broker/queue/types/classic_messages.hpp"
 
@@ -39,12 +40,13 @@ class ClassicQueue final : public Queue {
   void apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) override;
   void on_deleted(QueueEffects& effects) override;
   bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) override;
-  bool on_node_ended(NodeId node, QueueEffects& effects) override;
+  bool on_node_ended(NodeId node, const Now& now) override;
+  void await_consumers(std::span<const NodeId> nodes, const Now& now) override;
 
   ClassicMessages& messages() override { return messages_; }
   const ClassicMessages& messages() const override { return messages_; }
   void set_mirrored(bool on) override { messages_.set_mirrored(on); }
-  QueueContents take_contents(std::vector<Enqueue>& waiting) override;
+  QueueContents take_contents() override;
   bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override;
   std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
                                 QueueEffects& effects) override;
@@ -66,8 +68,6 @@ class ClassicQueue final : public Queue {
   const Partition* partition() const override { return partition_.get(); }
   void check_invariants() const override;
 
-  bool closed() const { return closed_; }
-
  private:
   void on(Enqueue& enqueue, const Now& now, QueueEffects& effects);
   void on(const Consume& consume, const Now& now, QueueEffects& effects);
@@ -80,7 +80,6 @@ class ClassicQueue final : public Queue {
   void on(const Inspect& inspect, const Now& now, QueueEffects& effects);
   void on(const Purge& purge, const Now& now, QueueEffects& effects);
   void on(const Delete& del, const Now& now, QueueEffects& effects);
-  void on(const AbortDelete& stay, const Now& now, QueueEffects& effects);
   void on(const Claim& claim, const Now& now, QueueEffects& effects);
   void on(const RoutesFlushed& flushed, const Now& now, QueueEffects& effects);
 
@@ -100,7 +99,6 @@ class ClassicQueue final : public Queue {
   void reply_to_get(const Get& get, QueueEffects& effects);
   void reply_to_pending_gets(const Now& now, QueueEffects& effects);
   void on_consumers_removed(const Now& now, QueueEffects& effects);
-  bool is_awaiting_consumers() const { return await_consumers_until_ != kNever && consumers() == 0; }
   void finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
   void finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
   void enforce_length_limit(QueueEffects& effects);
@@ -108,8 +106,11 @@ class ClassicQueue final : public Queue {
   void touch(Instant now) {
     if (limits_ != nullptr) limits_->touch(now);
   }
-  void close(QueueEffects& effects);
-  void report_unused(RemovalReason reason, QueueEffects& effects);
+  void track_use(const QueueSettings& settings);
+  bool is_abandoned() const { return auto_delete_ && use_->has_had_consumers() && use_->nodes().empty(); }
+  // When the queue must ask for its deletion. Requires, like the next function: use_ is not null.
+  Instant deletion_due() const;
+  void end_use_batch(const Now& now, QueueEffects& effects);
 
   void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects) {
     dead_lettering_.discard(messages_, std::move(queued), reason, effects);
@@ -129,23 +130,20 @@ class ClassicQueue final : public Queue {
   void advance_quorum(QueueEffects& effects);
   void end_quorum_batch(const Now& now, QueueEffects& effects);
 
-  [[no_unique_address]] ClassicMessages messages_;  // the next five bytes fill its padding
+  [[no_unique_address]] ClassicMessages messages_;  // the next four bytes fill its padding
   bool auto_delete_;
   bool single_active_;
   DeadLettering dead_lettering_;
-  bool closed_ = false;
   bool has_requeued_ = false;             // in this batch; deliveries wait for its end, so that they are in order
   std::unique_ptr<Consumers> consumers_;  // null before the first consumer
   DeliveryOrder delivery_order_;
   BatchConfirms confirms_;
-  std::vector<Get> pending_gets_;           // the next message is paged out
-  std::unique_ptr<QueueLimits> limits_;     // null: no limits
-  std::unique_ptr<Partition> partition_;    // null: an ordinary or closed queue
-  std::unique_ptr<QuorumParts> quorum_;     // null: a classic or closed queue
-  Instant await_consumers_until_ = kNever;  // until then an auto-delete queue waits for consumers of awaited_node_
-  NodeId awaited_node_;
+  std::vector<Get> pending_gets_;         // the next message is paged out
+  std::unique_ptr<QueueLimits> limits_;   // null: no limits
+  std::unique_ptr<Partition> partition_;  // null: an ordinary queue
+  std::unique_ptr<QuorumParts> quorum_;   // null: a classic queue
+  std::unique_ptr<QueueUse> use_;         // null: the queue has neither auto-delete nor an expiry
   std::uint32_t first_slot_serial_;
-  std::unique_ptr<std::vector<Enqueue>> held_during_delete_;  // publishes while a deletion is pending; null: none is
 };
 
 }  // namespace warren::broker

@@ -19,7 +19,7 @@ class UnavailableQueue final : public Queue {
   void step(std::span<AddressedCommand> commands, const Now&, QueueEffects& effects) override {
     for (AddressedCommand& addressed : commands)
       if (const auto* request = std::get_if<Delete>(&addressed.command))
-        effects.events.push_back({request->session, reply_to(*request)});
+        on(*request, effects);
       else
         session::reply_unreachable(messages_.ref(), addressed.command, effects.events);
   }
@@ -29,12 +29,11 @@ class UnavailableQueue final : public Queue {
   void apply_settings(const QueueSettings&, const Now&, QueueEffects&) override {}
   void on_deleted(QueueEffects& effects) override { messages_.clear(effects); }
   bool on_node_down(NodeId, const Now&, QueueEffects&, bool) override { return false; }
-  bool on_node_ended(NodeId, QueueEffects&) override { return false; }
 
   QueueMessages& messages() override { return messages_; }
   const QueueMessages& messages() const override { return messages_; }
   void set_mirrored(bool on) override { messages_.set_mirrored(on); }
-  QueueContents take_contents(std::vector<Enqueue>&) override { return messages_.take_contents(); }
+  QueueContents take_contents() override { return messages_.take_contents(); }
   bool take_chunk_requests(std::size_t, std::vector<ChunkRequest>&, bool) override { return false; }
   std::uint32_t on_chunk_loaded(Level, Position, const std::vector<StoredMessage>&, const Now&,
                                 QueueEffects&) override {
@@ -55,11 +54,11 @@ class UnavailableQueue final : public Queue {
   const QueueConsumer* active_consumer() const override { return nullptr; }
 
  private:
-  DeleteReply reply_to(const Delete& request) const {
-    using Status = DeleteReply::DeleteStatus;
-    const bool is_refused = request.if_empty && !messages_.ready().empty();
-    return {messages_.ref(), request.channel, is_refused ? Status::not_empty : Status::accepted,
-            static_cast<std::uint32_t>(messages_.ready().size())};
+  void on(const Delete& request, QueueEffects& effects) const {
+    const auto ready = static_cast<std::uint32_t>(messages_.ready().size());
+    if (!request.if_empty || ready == 0) return effects.accept_deletion(messages_.ref(), request, ready);
+    effects.events.push_back(
+        {request.session, DeleteReply{messages_.ref(), request.channel, DeleteReply::DeleteStatus::not_empty, ready}});
   }
 
   ClassicMessages messages_;

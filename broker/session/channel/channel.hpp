@@ -79,12 +79,13 @@ struct PartitionedConsumer {
 
 // A method that asks the partitions of a queue one after the other (methods/partition_walk.hpp).
 struct PartitionWalk {
-  QueueId queue;                     // partition 0
-  std::vector<std::uint32_t> ready;  // of the partitions that have answered; for a purge, the removed messages
-  std::uint32_t consumers = 0;       // the most that one of them has
-  std::size_t asked = 0;             // the partition of the open request
-  QueueId asked_queue = {};          // its id
-  std::uint32_t withheld = 0;        // ready messages of partitions that have given none to basic.get
+  QueueId queue;                       // partition 0
+  std::vector<std::uint32_t> ready;    // of the partitions that have answered; for a purge, the removed messages
+  std::uint32_t consumers = 0;         // the most that one of them has
+  std::size_t asked = 0;               // the partition of the open request
+  QueueId asked_queue = {};            // its id
+  std::uint32_t withheld = 0;          // ready messages of partitions that have given none to basic.get
+  std::vector<Epoch> counted_in = {};  // the epochs of the partitions that have reported their counts
 };
 
 // Exists from the first use of a partitioned queue on.
@@ -127,8 +128,8 @@ struct MultipleAck {
 
 // Work before channel.close-ok: auto-delete queues must be deleted first.
 struct PendingClose {
-  std::vector<ConsumerId> consumers;    // consumers of auto-delete queues, still to be cancelled
-  std::vector<QueueId> emptied_queues;  // queues to delete
+  std::vector<ConsumerId> consumers;  // consumers of auto-delete queues, still to be cancelled
+  bool has_deleted_queue = false;     // one of the cancelled consumers was the last one of its queue
 };
 
 // The controller's reply to the method in progress.

@@ -91,17 +91,12 @@ void cancel_consumer(MethodContext& ctx, ConsumerId id) {
   ctx.mark_unflushed();
 }
 
-void delete_and_wait(MethodContext& ctx, QueueId queue) {
-  // The queue's owner proposes this too, in case the session ends first. The second proposal changes nothing.
-  ctx.step.proposals.push_back({ctx.session.self, ctx.channel.ref, DeleteQueue{queue}});
-  ctx.channel.awaiting = ChannelWait::catalog_reply;
-}
-
 bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
   Channel& channel = ctx.channel;
   if (channel.pending_close == nullptr) {
     if (channel.consumers.size() == 0) return false;
     channel.pending_close = std::make_unique<PendingClose>();
+    channel.catalog_reply = ProposalOutcome::none;
     channel.pending_close->consumers = consumers_where(channel, [&](const ChannelConsumer& consumer) {
       const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
       return queue != nullptr && queue->auto_delete && (exclusive_too || !queue->exclusive());
@@ -116,12 +111,7 @@ bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
                 Cancel{ctx.session.self, channel.ref, consumer->id, consumer->slot});
     return true;
   }
-  const std::vector<QueueId> emptied = std::exchange(channel.pending_close->emptied_queues, {});
-  if (emptied.empty()) return false;
-  // The controller applies the proposals of one node in order.
-  for (std::size_t i = 0; i + 1 < emptied.size(); ++i) ctx.step.proposals.push_back({{}, {}, DeleteQueue{emptied[i]}});
-  delete_and_wait(ctx, emptied.back());
-  return true;
+  return channel.pending_close->has_deleted_queue && ctx.awaits_other_shards();
 }
 
 bool on_consume_ok(MethodContext& ctx, const ConsumeOk& accepted) {

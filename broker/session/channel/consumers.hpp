@@ -23,12 +23,10 @@ void remove_consumer(MethodContext& ctx, ConsumerId id);
 // Removes a consumer, with basic.cancel at the end of the step.
 void cancel_consumer(MethodContext& ctx, ConsumerId id);
 
-// Cancels the consumers of auto-delete queues, with `exclusive_too` also those of exclusive ones, and deletes the
-// queues that have lost their last consumer. Returns true if the channel waits for a reply: call again when it has
-// arrived.
+// Cancels the consumers of auto-delete queues one by one, with `exclusive_too` also those of exclusive ones. A queue
+// that loses its last consumer replies when it is deleted. Returns true if the channel waits for a reply: call again
+// when it has arrived.
 bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too);
-// Makes the channel wait until the queue is deleted on all nodes. Requires: its last consumer is cancelled.
-void delete_and_wait(MethodContext& ctx, QueueId queue);
 
 // The queue has accepted the consumer. Returns false if none waits for that.
 bool on_consume_ok(MethodContext& ctx, const ConsumeOk& accepted);

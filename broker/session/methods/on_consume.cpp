@@ -159,7 +159,7 @@ MethodError on_cancel_ok(MethodContext& ctx, const CancelOk& cancelled) {
   remove_consumer(ctx, cancelled.consumer);
   if (is_subscription) return retry_method(ctx);
   if (ctx.channel.method_id == amqp::ChannelClose::id) {
-    if (cancelled.gone) ctx.channel.pending_close->emptied_queues.push_back(cancelled.queue.id);
+    ctx.channel.pending_close->has_deleted_queue |= cancelled.gone;
     return {};
   }
   amqp::BasicCancel method;
@@ -167,10 +167,7 @@ MethodError on_cancel_ok(MethodContext& ctx, const CancelOk& cancelled) {
   // The queue may have been deleted meanwhile. The client needs no basic.cancel for that.
   std::erase(ctx.channel.cancelled_tags, method.consumer_tag);
   // The next request, through any node, must not find an auto-delete queue any more.
-  if (cancelled.gone) {
-    delete_and_wait(ctx, cancelled.queue.id);
-    return {};
-  }
+  if (cancelled.gone && ctx.awaits_other_shards()) return {};
   if (!method.nowait) ctx.reply(amqp::BasicCancelOk{.consumer_tag = method.consumer_tag});
   return {};
 }

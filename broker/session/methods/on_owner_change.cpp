@@ -117,7 +117,7 @@ MethodError complete_as_deleted(MethodContext& ctx) {
   if (method == amqp::QueueDeclare::id) return on_inspect_reply(ctx, {request.queue, channel, 0, 0, true});
   if (method == amqp::QueuePurge::id) return on_purge_reply(ctx, {request.queue, channel, 0, true});
   if (method == amqp::QueueDelete::id)
-    return on_delete_reply(ctx, {request.queue, channel, DeleteReply::DeleteStatus::gone, 0});
+    return on_delete_reply(ctx, {request.queue, channel, DeleteReply::DeleteStatus::deleted, 0});
   if (method == amqp::BasicConsume::id)
     return on_consume_refused(ctx, {request.queue, channel, request.consumer, true});
   if (method == amqp::BasicCancel::id || method == amqp::ChannelClose::id)

@@ -57,7 +57,13 @@ MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& meth
   if (method.if_unused && totals->consumers != 0) return refuse_deletion(ctx, queue.name, "in use");
   if (method.if_empty && totals->ready != 0) return refuse_deletion(ctx, queue.name, "not empty");
   ctx.channel.deleted_message_count = totals->ready;
-  ctx.propose(DeleteQueue{queue.ref.id});
+  DeleteQueue deletion{queue.ref.id};
+  if (method.if_unused || method.if_empty) {
+    deletion.counted_in = ctx.channel.partitions->walk->counted_in;
+    // No partition was reached. Without epochs, the command would have no condition.
+    if (deletion.counted_in.empty()) return owner_down_error(ctx, queue);
+  }
+  ctx.propose(std::move(deletion));
   return {};
 }
 
@@ -184,8 +190,8 @@ MethodError on_inspect_reply(MethodContext& ctx, const InspectReply& counted) {
     // The queue was deleted during the request, but the client wants it to exist.
     const QueueDefinition* current = ctx.step.catalog.find_queue(ctx.session.vhost, name);
     if (current == nullptr || current->ref.id != ctx.channel.pending_request.queue.id) return retry_method(ctx);
-    // The owner has closed the queue, but its deletion is not committed yet. A declaration committed after the deletion
-    // creates the queue again. One committed before changes nothing, and the method is retried.
+    // The owner is unreachable, or does not know whether its deletion was committed. A declaration committed after the
+    // deletion creates the queue again. Otherwise it changes nothing, and the method is retried.
     return declare_new(ctx, wanted_queue(ctx, method, name));
   }
   reply_declared(ctx, method, name, counted.ready, counted.consumers);
@@ -308,7 +314,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDelete& method) {
   Result<const QueueDefinition*, ClientError> queue = find_deletable_queue(ctx, *name);
   if (!queue) return queue.error();
   if ((*queue)->is_partition()) return delete_partitioned(ctx, method, **queue);
-  ctx.request(**queue, Delete{ctx.session.self, channel.ref, method.if_unused, method.if_empty});
+  ctx.request(**queue, Delete{ctx.session.self, channel.ref, method.if_unused, method.if_empty, ctx.session.user});
   return {};
 }
 
@@ -319,14 +325,14 @@ MethodError on_delete_reply(MethodContext& ctx, const DeleteReply& answer) {
   switch (answer.status) {
     case DeleteReply::DeleteStatus::in_use: return refuse_deletion(ctx, name, "in use");
     case DeleteReply::DeleteStatus::not_empty: return refuse_deletion(ctx, name, "not empty");
-    case DeleteReply::DeleteStatus::accepted:
-      ctx.channel.deleted_message_count = answer.ready;
-      ctx.propose(DeleteQueue{answer.queue.id});
-      return {};
+    case DeleteReply::DeleteStatus::failed: return precondition_failed(answer.failure);
     case DeleteReply::DeleteStatus::gone:
-      if (!method.nowait) ctx.reply(amqp::QueueDeleteOk{});
-      return {};
+      if (const QueueDefinition* queue = ctx.step.catalog.queue(answer.queue.id)) return owner_down_error(ctx, *queue);
+      break;
+    case DeleteReply::DeleteStatus::deleted: break;
   }
+  ctx.channel.deleted_message_count = answer.ready;
+  if (!ctx.awaits_other_shards() && !method.nowait) ctx.reply(amqp::QueueDeleteOk{.message_count = answer.ready});
   return {};
 }
 

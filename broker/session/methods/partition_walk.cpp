@@ -62,6 +62,7 @@ bool add_to_walk(Channel& channel, QueueEvent& reply) {
   if (const auto* counted = std::get_if<InspectReply>(&reply)) {
     walk.ready.push_back(counted->ready);
     walk.consumers = std::max(walk.consumers, counted->consumers);
+    if (!counted->gone) walk.counted_in.push_back(counted->queue.epoch);
   } else if (const auto* purged = std::get_if<PurgeReply>(&reply)) {
     walk.ready.push_back(purged->messages);
   } else if (auto* got = std::get_if<GetReply>(&reply)) {

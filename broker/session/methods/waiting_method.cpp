@@ -92,11 +92,9 @@ MethodError retry_method(MethodContext& ctx) {
 
 MethodError on_proposal_reply(MethodContext& ctx, ProposalReply& reply) {
   Channel& channel = ctx.channel;
-  // The cluster deletes an auto-delete queue as soon as it can, so an error does not matter.
-  const bool closes = channel.method_id == amqp::ChannelClose::id;
-  if (reply.error && !closes && channel.method_id != amqp::BasicCancel::id) return std::move(reply.error);
+  if (reply.error) return std::move(reply.error);
   channel.catalog_reply = reply.changed ? ProposalOutcome::changed : ProposalOutcome::unchanged;
-  if (closes) return {};
+  if (channel.method_id == amqp::ChannelClose::id) return {};
   return retry_method(ctx);
 }
 

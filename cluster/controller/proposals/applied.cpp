@@ -31,6 +31,7 @@ void Proposals::step(CommandApplied input, const ClusterView& view, Instant now,
   if (!std::exchange(own->applied, true)) {
     own->index = input.item.log_id.index;
     own->applied_at = now;
+    last_applied_at_ = now;
     own->changed = input.changed;
     own->error = std::move(input.error);
     find_next_part(*own, view);

@@ -24,10 +24,12 @@ bool is_transient(const broker::Command& command, const broker::Catalog& catalog
   if (const auto* declare = std::get_if<broker::DeclareQueue>(&command)) return !declare->queue.survives_restart();
   if (const auto* declare = std::get_if<broker::DeclareExchange>(&command))
     return !declare->exchange.durable && !broker::is_delayed(declare->exchange);
-  if (const auto* remove = std::get_if<broker::DeleteQueue>(&command)) {
-    const broker::QueueDefinition* queue = catalog.queue(remove->queue);
+  const auto is_transient_queue = [&](QueueId id) {
+    const broker::QueueDefinition* queue = catalog.queue(id);
     return queue == nullptr || !queue->survives_restart();
-  }
+  };
+  if (const auto* remove = std::get_if<broker::DeleteQueue>(&command)) return is_transient_queue(remove->queue);
+  if (const auto* remove = std::get_if<broker::DeleteOwnedQueue>(&command)) return is_transient_queue(remove->queue.id);
   const auto is_transient_binding = [&](const broker::Bind& bind) {
     return bind.kind == broker::DestinationKind::queue && !survives(bind.vhost, bind.destination);
   };
@@ -42,6 +44,8 @@ bool is_transient(const broker::Command& command, const broker::Catalog& catalog
 // Clean-up after an event and changes of mirrors need no disc node (ARCHITECTURE.md, Definitions).
 raft::EntryType entry_type_of(const broker::Command& command) {
   using namespace broker;
+  if (const auto* deletion = std::get_if<DeleteOwnedQueue>(&command))
+    return deletion->cause == DeletionCause::request ? kDefinitions : kTopology;
   const bool topology =
       is_one_of<DeleteExclusiveQueues, SetInSync, TransferOwner, SyncMirrors, ReassignMirrors, EndHandOver>(command);
   return topology ? kTopology : kDefinitions;
@@ -49,13 +53,8 @@ raft::EntryType entry_type_of(const broker::Command& command) {
 
 bool may_have_parts(const broker::Command& command) {
   using namespace broker;
-  return is_one_of<DeleteExchange, DeleteQueue, DeleteExclusiveQueues, DeleteVhost, SetPolicy, ClearPolicy,
-                   ReassignMirrors, NodeUp, NodeDown, RemoveNode>(command);
-}
-
-QueueId deleted_queue(const broker::Command& command) {
-  const auto* remove = std::get_if<broker::DeleteQueue>(&command);
-  return remove == nullptr ? QueueId{} : remove->queue;
+  return is_one_of<DeleteExchange, DeleteQueue, DeleteOwnedQueue, DeleteExclusiveQueues, DeleteVhost, SetPolicy,
+                   ClearPolicy, ReassignMirrors, NodeUp, NodeDown, RemoveNode>(command);
 }
 
 }  // namespace warren::cluster

@@ -12,7 +12,5 @@ bool is_transient(const broker::Command& command, const broker::Catalog& catalog
 raft::EntryType entry_type_of(const broker::Command& command);
 // Whether further commands may have to complete it (Catalog::rest_of).
 bool may_have_parts(const broker::Command& command);
-// The queue that the command deletes, if any.
-QueueId deleted_queue(const broker::Command& command);
 
 }  // namespace warren::cluster

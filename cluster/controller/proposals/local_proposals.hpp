@@ -21,20 +21,31 @@ namespace warren::cluster {
 // Identifies an operator's request; chosen by the caller. Zero: none.
 using AdminRequestId = std::uint64_t;
 
+// A DeleteOwnedQueue. The queue confirms nothing until it has the final result, so the proposal cannot just be given up
+// once a leader may have it. It is *withdrawn*: a command without effect takes its number. Every node applies only the
+// first entry with that number, so after either one the result is known.
+struct PendingDeletion {
+  QueueRef queue;
+  bool is_automatic = false;
+  std::optional<broker::ClientError> withdrawn_for = {};  // none: it is not withdrawn
+  bool is_reported = false;                               // the queue has got a result that is not final
+};
+
 struct LocalProposal {
   ProposalSeq seq = 0;
   raft::EntryType type = raft::EntryType::none;
   std::string log_command;
-  SessionRef session;  // waits for a ProposalReply
+  SessionRef session;  // waits for a ProposalReply; for a deletion, the shard of the queue
   broker::ChannelRef channel;
   AdminRequestId admin_request = 0;
-  QueueId deleted_queue;  // this queue waits for its deletion
+  std::optional<PendingDeletion> deletion;
   // Until it is applied, the command if it may have parts. Then the next part, if there is one.
   std::optional<broker::Command> part;
   NodeId marks_down;  // the proposal marks this node as down
   Instant created_at = 0;
   Instant sent_at = 0;
   bool sent = false;       // to the current leader
+  bool was_sent = false;   // to any leader
   bool committed = false;  // the leader has committed it
   bool applied = false;    // on this node
   raft::Index index = 0;   // of the applied entry
@@ -42,7 +53,7 @@ struct LocalProposal {
   bool changed = false;
   std::optional<broker::ClientError> error;  // from the catalog
 
-  bool has_requester() const { return static_cast<bool>(session.id) || admin_request != 0; }
+  bool has_requester() const { return static_cast<bool>(session.id) || admin_request != 0 || deletion; }
   // The user who requested it; empty: the broker.
   std::string user() const;
   // Removing a node decides about the cluster as it is now, so it does not wait for a quorum to return.

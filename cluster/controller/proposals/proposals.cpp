@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/mutants.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
 #include "cluster/controller/disc_rule.hpp"
 #include "cluster/controller/proposals/command_kind.hpp"
@@ -21,6 +22,8 @@ constexpr Instant kResendAfter_ms = 1000;
 constexpr Instant kAppliedWithin_ms = 5000;
 // Proposals of one node that are sent and not applied. The leader applies all that it commits in one step.
 constexpr std::size_t kSentMax = 128;
+// After this node was paused or cut off, clients have this long to use its queues again before any of them expires.
+constexpr Instant kExpiryPause_ms = 5000;
 
 ClientError precondition_error(std::string text) { return {amqp::ReplyCode::precondition_failed, std::move(text)}; }
 
@@ -45,10 +48,35 @@ ForwardResult forward_result(ProposalSeq seq, const raft::ProposalResult& result
   return {seq, ForwardResult::Outcome::unknown};
 }
 
+// After a forced recovery, a node that is cut off may serve its own copy of a mirrored queue, whose consumers this side
+// never sees.
+bool may_have_second_owner(QueueId id, const broker::Catalog& catalog) {
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  if (queue == nullptr || !queue->history->contested) return false;
+  bool is_any_cut_off = false;
+  catalog.for_each_node(
+      [&](const broker::NodeDefinition& node) { is_any_cut_off |= !node.running && node.may_return; });
+  return is_any_cut_off;
+}
+
+std::string encode_entry(ProposalSeq seq, std::string user, const broker::Command& command, const ClusterView& view,
+                         ProposalSeq lowest_pending) {
+  return encode(LogCommand{view.identity.self, view.identity.incarnation, seq, is_transient(command, view.catalog),
+                           std::move(user), broker::encode(command), lowest_pending});
+}
+
 }  // namespace
 
 std::optional<ClientError> no_disc_error() {
   return precondition_error("no disc node is running: definitions cannot be changed");
+}
+
+std::optional<broker::SessionMessage> result_message(const broker::CatalogProposal& proposal,
+                                                     std::optional<ClientError> error, bool changed) {
+  if (const auto* deletion = std::get_if<broker::DeleteOwnedQueue>(&proposal.command))
+    return broker::SessionMessage{proposal.from, broker::DeletionResult{deletion->queue, std::move(error)}};
+  if (!proposal.from.id) return std::nullopt;
+  return broker::SessionMessage{proposal.from, broker::ProposalReply{proposal.channel, std::move(error), changed}};
 }
 
 // ---- this node's proposals ----
@@ -59,10 +87,7 @@ LocalProposal& Proposals::add(raft::EntryType type, std::string user, const brok
   proposal.seq = pending_.last_seq() + 1;
   proposal.type = type;
   proposal.created_at = now;
-  proposal.log_command = encode(LogCommand{view.identity.self, view.identity.incarnation, proposal.seq,
-                                           is_transient(command, view.catalog), std::move(user),
-                                           broker::encode(command), pending_.lowest_pending()});
-  proposal.deleted_queue = deleted_queue(command);
+  proposal.log_command = encode_entry(proposal.seq, std::move(user), command, view, pending_.lowest_pending());
   if (may_have_parts(command)) proposal.part = command;
   return pending_.add(std::move(proposal));
 }
@@ -75,24 +100,41 @@ void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, 
   if (auto why = check_limits(view.definition_limits, proposal.command, view.catalog))
     return effects.output.session_messages.push_back(
         {proposal.from, broker::ProposalReply{proposal.channel, *std::move(why), false}});
-  // Proposals without a session are clean-up after an event.
-  const raft::EntryType type = proposal.from.id ? entry_type_of(proposal.command) : kTopology;
+  const auto* deletion = std::get_if<broker::DeleteOwnedQueue>(&proposal.command);
+  if (std::optional<ClientError> why = deletion == nullptr ? std::nullopt : reason_to_keep(*deletion, view, now))
+    return effects.output.session_messages.push_back(*result_message(proposal, std::move(why), false));
+  // Other proposals without a session are clean-up after an event.
+  const raft::EntryType type = proposal.from.id || deletion != nullptr ? entry_type_of(proposal.command) : kTopology;
   if (type == kDefinitions)
     if (std::optional<ClientError> why = lasting_rejection_reason(type, view, now))
       return reject(proposal, *std::move(why), now, effects);
   LocalProposal& own = add(type, std::move(proposal.user), proposal.command, view, now);
   own.session = proposal.from;
   own.channel = proposal.channel;
+  if (deletion != nullptr)
+    own.deletion = PendingDeletion{deletion->queue, deletion->cause != broker::DeletionCause::request};
   if (pending_.size() <= kSentMax) return send(view, now, effects);
   effects.updates_soon = true;
 }
 
 void Proposals::reject(const broker::CatalogProposal& proposal, ClientError why, Instant now, StepEffects& effects) {
   report_rejected(why, proposal.user, now, effects);
-  if (const QueueId queue = deleted_queue(proposal.command)) effects.output.rejected_deletions.push_back(queue);
-  if (proposal.from.id)
-    effects.output.session_messages.push_back(
-        {proposal.from, broker::ProposalReply{proposal.channel, std::move(why), false}});
+  if (std::optional<broker::SessionMessage> result = result_message(proposal, std::move(why), false))
+    effects.output.session_messages.push_back(*std::move(result));
+}
+
+void Proposals::on_isolated(Instant now) { expiry_resumes_at_ = now + kExpiryPause_ms; }
+
+// The queue asks again after a while, if it is still unused then. A proposal that waited here for a majority would
+// instead be applied just when the clients of the other nodes can reach the queue again.
+std::optional<ClientError> Proposals::reason_to_keep(const broker::DeleteOwnedQueue& deletion, const ClusterView& view,
+                                                     Instant now) const {
+  if (deletion.cause == broker::DeletionCause::request || mutant("delete_as_former_owner")) return std::nullopt;
+  if (deletion.cause == broker::DeletionCause::expiry && now < expiry_resumes_at_)
+    return precondition_error("this node was out of contact a moment ago");
+  if (may_have_second_owner(deletion.queue.id, view.catalog))
+    return precondition_error("the other side of a partition may be using the queue");
+  return rejection_reason(kTopology, view);
 }
 
 void Proposals::report_rejected(const ClientError& why, std::string_view user, Instant now, StepEffects& effects) {
@@ -169,25 +211,32 @@ void Proposals::check_pending_removals(const ClusterView& view, Instant now, Ste
   }
 }
 
+std::optional<ClientError> Proposals::reason_to_fail(const LocalProposal& own, const ClusterView& view, Instant now,
+                                                     StepEffects& effects) {
+  const bool is_automatic = own.deletion && own.deletion->is_automatic;
+  // Clean-up without a requester waits for the next quorum.
+  const bool is_awaited = own.deletion               ? !own.deletion->is_reported
+                          : own.type == kDefinitions ? own.has_requester()
+                                                     : own.admin_request != 0;
+  if (!is_awaited || (is_automatic && mutant("delete_as_former_owner"))) return std::nullopt;
+  std::optional<ClientError> why = rejection_reason(own.type, view);
+  // A proposal waits only once for a lost quorum, even if the quorum is lost repeatedly.
+  const bool may_wait = now < own.created_at + Outages::kQuorumGrace_ms && !own.removes_node();
+  if (why && may_wait) why = lasting_rejection_reason(own.type, view, now);
+  const bool is_withdrawn = own.deletion && own.deletion->withdrawn_for;
+  if (why && !is_automatic && !is_withdrawn) report_rejected(*why, own.user(), now, effects);
+  // Many queues may expire at once. Their deletions are not late as long as those before them are being applied.
+  const Instant waits_since = is_automatic ? std::max(own.created_at, last_applied_at_) : own.created_at;
+  if (why || now - waits_since <= kResultWithin_ms) return why;
+  return precondition_error("the change was not committed in time; it may still be applied");
+}
+
 void Proposals::reject_unreachable(const ClusterView& view, Instant now, StepEffects& effects) {
   std::vector<std::pair<ProposalSeq, ClientError>> rejected;
-  for (const LocalProposal& own : pending_.all()) {
-    // Clean-up without a requester waits for the next quorum.
-    const bool is_awaited = own.type == kDefinitions ? own.has_requester() : own.admin_request != 0;
-    if (!is_awaited) continue;
-    std::optional<ClientError> why = rejection_reason(own.type, view);
-    // A proposal waits only once for a lost quorum, even if the quorum is lost repeatedly.
-    const bool may_wait = now < own.created_at + Outages::kQuorumGrace_ms && !own.removes_node();
-    if (why && may_wait) why = lasting_rejection_reason(own.type, view, now);
-    if (why) {
-      report_rejected(*why, own.user(), now, effects);
+  for (const LocalProposal& own : pending_.all())
+    if (std::optional<ClientError> why = reason_to_fail(own, view, now, effects))
       rejected.emplace_back(own.seq, *std::move(why));
-    } else if (now - own.created_at > kResultWithin_ms) {
-      rejected.emplace_back(own.seq,
-                            precondition_error("the change was not committed in time; it may still be applied"));
-    }
-  }
-  for (auto& [seq, reason] : rejected) complete(seq, std::move(reason), effects);
+  for (auto& [seq, reason] : rejected) fail(seq, std::move(reason), view, effects);
   const std::optional<ClientError> why = rejection_reason(kDefinitions, view);
   if (!why) return;
   for (const PendingRemoval& removal : pending_removals_.take_all()) {
@@ -210,7 +259,7 @@ void Proposals::send(const ClusterView& view, Instant now, StepEffects& effects)
     const bool lost = !is_local && !own.committed && now >= own.sent_at + kResendAfter_ms;
     if (own.sent && !lost) continue;
     if (local.proposals.size() + remote.proposals.size() >= limits::kProposalsMax) break;
-    own.sent = true;
+    own.sent = own.was_sent = true;
     own.sent_at = now;
     if (is_local)
       local.proposals.push_back(
@@ -237,6 +286,8 @@ void Proposals::step(const NodesChanged&, const ClusterView& view, Instant now, 
 }
 
 void Proposals::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
+  if (view.has_peers && view.has_registered() && (!view.self()->running || !view.is_majority_reachable()))
+    on_isolated(now);
   reject_unreachable(view, now, effects);
   check_pending_removals(view, now, effects);
   complete_applied(view, now, effects);
@@ -303,11 +354,11 @@ void Proposals::on_result(const ForwardResult& result, const ClusterView& view, 
     own->committed = true;
     complete_if_done(result.seq, view, now, effects);
   } else if (result.outcome == ForwardResult::Outcome::rejected && !is_retryable(result.reason) &&
-             own->has_requester() &&
+             own->has_requester() && !(own->deletion && own->deletion->withdrawn_for) &&
              !(result.reason == raft::ProposalError::no_required_member && view.outages.is_loss_recent(now))) {
     if (result.reason != raft::ProposalError::too_large)
       report_rejected(error_of(result.reason), own->user(), now, effects);
-    complete(result.seq, error_of(result.reason), effects);
+    fail(result.seq, error_of(result.reason), view, effects);
   } else {
     // Send it again later, or to the next leader. If it was applied meanwhile, the second entry has no effect.
     own->sent = false;
@@ -343,13 +394,36 @@ void Proposals::propose_next_part(ProposalSeq seq, const ClusterView& view, Inst
   own.session = former.session;
   own.channel = former.channel;
   own.admin_request = former.admin_request;
+  own.deletion = former.deletion;
+  effects.updates_soon = true;
+}
+
+void Proposals::fail(ProposalSeq seq, ClientError why, const ClusterView& view, StepEffects& effects) {
+  LocalProposal& own = *pending_.find(seq);
+  if (!own.deletion || !own.was_sent || own.applied) return complete(seq, std::move(why), effects);
+  if (own.deletion->withdrawn_for) {
+    // The withdrawal cannot be committed either. It stays pending, but the clients of the queue must not wait for it.
+    own.deletion->is_reported = true;
+    effects.output.session_messages.push_back(
+        {own.session, broker::DeletionResult{own.deletion->queue, own.deletion->withdrawn_for, false}});
+    return;
+  }
+  own.deletion->withdrawn_for = std::move(why);
+  own.type = kTopology;
+  // It names no queue, so it has no effect.
+  own.log_command = encode_entry(seq, {}, broker::DeleteOwnedQueue{}, view, pending_.lowest_pending());
+  own.part.reset();
+  own.sent = own.committed;
   effects.updates_soon = true;
 }
 
 void Proposals::complete(ProposalSeq seq, std::optional<ClientError> error, StepEffects& effects) {
   const LocalProposal own = pending_.take(seq);
-  if (error && own.deleted_queue) effects.output.rejected_deletions.push_back(own.deleted_queue);
-  if (own.session.id)
+  if (own.deletion && !error) error = own.deletion->withdrawn_for;
+  if (own.deletion)
+    effects.output.session_messages.push_back(
+        {own.session, broker::DeletionResult{own.deletion->queue, std::move(error)}});
+  else if (own.session.id)
     effects.output.session_messages.push_back(
         {own.session, broker::ProposalReply{own.channel, std::move(error), own.changed}});
   else if (own.admin_request != 0)

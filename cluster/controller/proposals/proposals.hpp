@@ -22,6 +22,10 @@ namespace warren::cluster {
 // The error for changes of definitions while no disc node is running.
 std::optional<broker::ClientError> no_disc_error();
 
+// The message with the final result for the sender of a proposal. None: it wants none.
+std::optional<broker::SessionMessage> result_message(const broker::CatalogProposal& proposal,
+                                                     std::optional<broker::ClientError> error, bool changed);
+
 // The shard has applied a committed command.
 struct CommandApplied {
   const CommittedCommand& item;
@@ -73,6 +77,8 @@ class Proposals {
 
   // Adds a proposal of the controller itself. SendProposals must follow.
   void add(const OwnCommand& own, const ClusterView& view, Instant now);
+  // This node was paused or cut off until now, so its queues may have missed that clients tried to use them.
+  void on_isolated(Instant now);
   // Another node reports that it serves clients.
   void on_serving(NodeId node) { pending_removals_.on_serving(node); }
   void restore(std::vector<AppliedProposals> applied) { dedup_.restore(std::move(applied)); }
@@ -95,6 +101,14 @@ class Proposals {
   // Like rejection_reason, but none while a short loss of the quorum may still end.
   std::optional<broker::ClientError> lasting_rejection_reason(raft::EntryType type, const ClusterView& view,
                                                               Instant now) const;
+  // Why a queue of this node must not be deleted as unused now; none: it may.
+  std::optional<broker::ClientError> reason_to_keep(const broker::DeleteOwnedQueue& deletion, const ClusterView& view,
+                                                    Instant now) const;
+  // Why the requester of a pending proposal must not wait any longer; none: it may.
+  std::optional<broker::ClientError> reason_to_fail(const LocalProposal& own, const ClusterView& view, Instant now,
+                                                    StepEffects& effects);
+  // Reports the error to the requester of a pending proposal. Withdraws a deletion first.
+  void fail(ProposalSeq seq, broker::ClientError why, const ClusterView& view, StepEffects& effects);
   void reject_unreachable(const ClusterView& view, Instant now, StepEffects& effects);
   void check_pending_removals(const ClusterView& view, Instant now, StepEffects& effects);
   void send(const ClusterView& view, Instant now, StepEffects& effects);
@@ -114,6 +128,8 @@ class Proposals {
   RejectionLimiter rejection_limiter_;
   std::map<raft::ProposalId, ForwardOrigin> forwarded_;  // by the id given to Raft
   raft::ProposalId last_id_ = 0;
+  Instant last_applied_at_ = 0;                    // of a proposal of this node
+  Instant expiry_resumes_at_ = 0;                  // no queue of this node expires before
   std::map<NodeId, raft::Index> applied_by_peer_;  // the last applied index that each peer has reported, in this log
   std::set<NodeId> proposers_to_notify_;           // other nodes whose commands were applied since the last notice
 };

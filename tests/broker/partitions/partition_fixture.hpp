@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "broker/session/session_messages.hpp"
+#include "broker/queue/owner_proposals.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 
 namespace warren::broker::testing {
@@ -14,7 +14,7 @@ inline constexpr SessionRef kOtherSession{SessionId(300), NodeId(1), 0};
 struct PartitionFixture : QueueFixture {
   explicit PartitionFixture(PartitionNumber partition = 0, QueueSettings limits = {})
       : QueueFixture(limits), number(partition), settings(std::move(limits)) {
-    effects.proposals = &proposals;
+    effects.proposals = &owner_proposals;
     set_slots(SlotMap::even(2));
   }
 
@@ -42,6 +42,7 @@ struct PartitionFixture : QueueFixture {
   QueueSettings settings;
   std::shared_ptr<const SlotMap> slots;
   std::vector<CatalogProposal> proposals;
+  OwnerProposals owner_proposals{proposals};
 };
 
 }  // namespace warren::broker::testing

@@ -150,11 +150,11 @@ struct QueueFixture {
 
   std::vector<AddressedEvent> events;
   std::vector<DeadLetter> dead_letters;
-  std::vector<QueueUnused> unused;
+  std::vector<DeletionRequest> deletions;
   WalRecordWriter wal;
   std::vector<AddressedEvent> events_when_durable;
   std::vector<ChunkKey> erased_chunks;
-  QueueEffects effects{events, dead_letters, unused, wal, events_when_durable, erased_chunks};
+  QueueEffects effects{events, dead_letters, deletions, wal, events_when_durable, erased_chunks};
   Now now{1000, 50};
   ClassicQueue queue;
 };

@@ -38,7 +38,6 @@ struct CommandPrinter {
   }
   std::string operator()(const Inspect& c) { return "inspect" + optional_word(c.declared, "declared"); }
   std::string operator()(const Purge&) { return "purge"; }
-  std::string operator()(const AbortDelete&) { return "stay"; }
   std::string operator()(const Claim& c) { return fmt::format("claim for consumer {}", c.consumer.value); }
   std::string operator()(const Reclaim& c) { return fmt::format("reclaim {} range(s)", c.ranges.size()); }
   std::string operator()(const RoutesFlushed& c) { return fmt::format("routes flushed {}", c.version); }
@@ -103,7 +102,7 @@ struct EventText {
 
 using DeleteStatus = DeleteReply::DeleteStatus;
 const std::map<std::string, DeleteStatus>& delete_statuses() {
-  static const std::map<std::string, DeleteStatus> all = {{"may go with", DeleteStatus::accepted},
+  static const std::map<std::string, DeleteStatus> all = {{"deleted with", DeleteStatus::deleted},
                                                           {"in use", DeleteStatus::in_use},
                                                           {"not empty", DeleteStatus::not_empty},
                                                           {"gone", DeleteStatus::gone}};
@@ -133,6 +132,7 @@ std::optional<QueueEvent> parse_event(QueueRef queue, ChannelRef channel, std::s
     return GetReply{message(p.body), queue, p.number(0), channel, p.number32(1), false, false, false};
   if (p.words == "has messages and consumers") return InspectReply{queue, channel, p.number32(0), p.number32(1), false};
   if (p.words == "is no more") return InspectReply{queue, channel, 0, 0, true};
+  if (p.words == "not deleted") return DeleteReply{queue, channel, DeleteStatus::failed, 0, p.body};
   if (p.words == "purged") return PurgeReply{queue, channel, p.number32(0), false};
   if (const auto verdict = delete_statuses().find(p.words); verdict != delete_statuses().end())
     return DeleteReply{queue, channel, verdict->second, p.number32(0)};

@@ -17,9 +17,7 @@ constexpr ChannelRef kChannel{4, 1};
 
 std::vector<AddressedCommand> undeliverable_event(QueueEvent event) {
   std::vector<AddressedCommand> messages;
-  std::vector<CatalogProposal> proposals;
-  session::reply_undeliverable(event, kSession, messages, proposals);
-  CHECK(proposals.empty());
+  session::reply_undeliverable(event, kSession, messages);
   return messages;
 }
 
@@ -123,19 +121,6 @@ TEST_CASE("the queue of an event shows that it belongs to an older epoch") {
   // Confirms have no epoch, and a deleted queue has no newer epoch.
   CHECK_FALSE(is_former(PublishConfirmed{kChannel, 1, 1}));
   CHECK_FALSE(is_former(ConsumerCancelled{{QueueId(99), Epoch(1)}, kChannel, ConsumerId(1)}));
-}
-
-TEST_CASE("a queue that accepted its deletion is deleted although the requesting channel is closed") {
-  std::vector<AddressedCommand> messages;
-  std::vector<CatalogProposal> proposals;
-  QueueEvent agreed = DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::accepted, 0};
-  session::reply_undeliverable(agreed, kSession, messages, proposals);
-  REQUIRE(proposals.size() == 1);
-  CHECK(std::get<DeleteQueue>(proposals[0].command).queue == kQueue.id);
-  QueueEvent refused = DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::in_use, 0};
-  session::reply_undeliverable(refused, kSession, messages, proposals);
-  CHECK(proposals.size() == 1);
-  CHECK(messages.empty());
 }
 
 TEST_CASE("a publish to a queue whose owner cannot be reached is rejected, if its publisher wants to know") {

@@ -52,7 +52,7 @@ struct QueueHostFixture : broker::session::testing::SessionFixture {
 
   Timers timers;
   StorageSettings storage;
-  QueueHost host{catalog, router, timers, storage};
+  QueueHost host{catalog, router, timers, storage, 0, broker::session::testing::kNode};
   broker::WalRecordWriter wal;
   std::vector<broker::AddressedEvent> events_when_durable;
   std::vector<broker::ChunkKey> erased_chunks;

@@ -162,7 +162,7 @@ TEST_CASE("an auto-delete queue proposes its deletion when its last consumer lea
   CHECK(world.proposals.empty());
   world.run(queue, broker::Cancel{kConsumerSession, kChannel, broker::ConsumerId(1), slot});
   REQUIRE(world.proposals.size() == 1);
-  CHECK(std::get<broker::DeleteQueue>(world.proposals[0].command).queue == queue.id);
+  CHECK(std::get<broker::DeleteOwnedQueue>(world.proposals[0].command).queue == queue);
 }
 
 TEST_CASE("when a node is lost, its sessions leave all queues") {
@@ -183,7 +183,7 @@ TEST_CASE("when a node is lost, its sessions leave all queues") {
   CHECK(world.session_events.empty());
   CHECK(world.ready(one) == 1);
   REQUIRE(world.proposals.size() == 1);
-  CHECK(std::get<broker::DeleteQueue>(world.proposals.front().command).queue == two.id);
+  CHECK(std::get<broker::DeleteOwnedQueue>(world.proposals.front().command).queue == two);
   world.host.on_peer_reset(NodeId(2), world.now, world.effects);
   CHECK_FALSE(world.host.has_work());
 }

@@ -127,12 +127,12 @@ struct RestartedQueue {
   Now now;
   std::vector<AddressedEvent> events;
   std::vector<DeadLetter> dead_letters;
-  std::vector<QueueUnused> unused;
+  std::vector<DeletionRequest> deletions;
   WalRecordWriter wal;
   std::vector<AddressedEvent> events_when_durable;
   std::vector<ChunkKey> erased_chunks;
   std::vector<ChunkRequest> loads;
-  QueueEffects effects{events, dead_letters, unused, wal, events_when_durable, erased_chunks};
+  QueueEffects effects{events, dead_letters, deletions, wal, events_when_durable, erased_chunks};
   ClassicQueue queue;
 };
 
@@ -147,13 +147,13 @@ class RandomRestarts {
   explicit RandomRestarts(std::uint64_t seed) : run_(seed, QueueStorageMode::durable), rng_(seed + 1000) {}
 
   void run() {
-    for (int step = 0; step < 150 && !run_.queue().closed(); ++step) {
+    for (int step = 0; step < 150; ++step) {
       REQUIRE(run_.step() == "");
       for (const auto& [position, held] : run_.model().unacked()) {
         Position& mark = delivered_[run_.model().ready_key(position, *held.message.message).first];
         mark = std::max(mark, position);
       }
-      if (!run_.batch_ended() || run_.queue().closed()) continue;
+      if (!run_.batch_ended()) continue;
       points_.push_back({run_.disk().wal().size(), expected_messages(run_.model())});
       if (rng_.one_in(4)) restart();
     }

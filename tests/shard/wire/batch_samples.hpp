@@ -73,6 +73,7 @@ class BatchPrinter {
   }
 
   void content(const broker::ProposalReply&) {}
+  void content(const broker::DeletionResult&) {}
   void content(const auto& content) {
     text_ += fmt::format("{}:", static_cast<int>(tag_of(content)));
     message_fields(content, *this);
@@ -127,8 +128,7 @@ inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId cons
           Pause{slot, true, 300},
           Inspect{kSession, kChannel, true},
           Purge{kSession, kChannel},
-          AbortDelete{},
-          Delete{kSession, kChannel, true, true},
+          Delete{kSession, kChannel, true, true, "guest"},
           Claim{kSession, kChannel, consumer, ~0ull, 3},
           RoutesFlushed{NodeId(7), 3, 4, 1ull << 40}};
 }
@@ -155,7 +155,7 @@ inline ShardBatch sample_batch() {
       GetReply{{}, kQueue, 0, kChannel, 0, false, false, false},
       InspectReply{kQueue, kChannel, 5, 6, true},
       PurgeReply{kQueue, kChannel, 7, true},
-      DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8},
+      DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8, "why"},
       PauseOk{kQueue, kChannel, consumer},
       ConsumerCancelled{kQueue, kChannel, consumer},
       ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3}};

@@ -72,6 +72,19 @@ TEST_CASE("SetInSync adds a mirror to the in-sync set and removes it") {
   CHECK(mirrored.queue().ref.epoch == kEpoch);
 }
 
+TEST_CASE("only the present epoch and process of its owner delete a queue") {
+  MirroredQueueFixture mirrored({kFirstMirror});
+  const DeleteOwnedQueue of_former_owner{{kQueue, kEpoch}, 7, DeletionCause::expiry};
+  mirrored.apply(TransferOwner{kQueue, kEpoch, kFirstMirror});
+  const QueueRef present = mirrored.queue().ref;
+  for (const DeleteOwnedQueue& outdated : {of_former_owner, DeleteOwnedQueue{present, 6}, DeleteOwnedQueue{}}) {
+    CHECK(mirrored.apply(outdated).empty());
+    CHECK_FALSE(mirrored.catalog.rest_of(outdated));
+  }
+  mirrored.apply(DeleteOwnedQueue{present, 7});
+  CHECK(mirrored.catalog.queue(kQueue) == nullptr);
+}
+
 TEST_CASE("SetInSync has no effect for another epoch, an older mirrors_version, or a node that is not a mirror") {
   MirroredQueueFixture mirrored({kFirstMirror});
   CHECK(mirrored.apply(SetInSync{QueueId(9), kEpoch, 0, kSecondMirror, true}).empty());

@@ -34,6 +34,16 @@ TEST_CASE("partitions are spread over the nodes, and deleted with their queue") 
   CHECK(count_changes<QueueDeleted>(f.delete_queue("q")) == 6);
 }
 
+TEST_CASE("a deletion with a condition fails unless every partition was counted in its present epoch") {
+  PartitionedCatalog f(2);
+  const QueueId id = f.queue_id("q");
+  std::vector<Epoch> epochs;
+  for_each_partition(f.catalog(), f.first(), [&](const QueueDefinition& one) { epochs.push_back(one.ref.epoch); });
+  for (const DeleteQueue& outdated : {DeleteQueue{id, {epochs[0]}}, DeleteQueue{id, {epochs[0], Epoch(999)}}})
+    CHECK(f.expect_error(outdated).code == amqp::ReplyCode::precondition_failed);
+  CHECK(count_changes<QueueDeleted>(f.apply(DeleteQueue{id, epochs})) == 2);
+}
+
 TEST_CASE("a move to a retired partition or of slots that do not exist is refused") {
   PartitionedCatalog f(3);
   const QueueId id = f.queue_id("q");

@@ -24,7 +24,7 @@ void QueueDisk::write_batch(WalRecordWriter& journal, std::vector<ChunkKey>& era
 }
 
 void QueueDisk::start_job(const Now& now) {
-  if (job_ || queue_.closed()) return;
+  if (job_) return;
   Job job;
   job.wal_start = store_.wal_start;
   const std::size_t chunk_bytes = 1 + rng_.below(rng_.one_in(3) ? 200'000 : 1000);

@@ -32,6 +32,7 @@ std::string QueueModel::check_end_of_batch(Instant now, const std::vector<Addres
   expire();
   reply_to_pending_gets();
   send_dead_letters();
+  request_deletion_if_due();
   if (take_confirms(events) != std::exchange(confirms_, {})) set_error("other confirms");
   return finish_check();
 }
@@ -62,8 +63,7 @@ std::string QueueModel::check_loaded(Instant now, const std::vector<AddressedEve
 std::string QueueModel::check_tick(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters) {
   start_check(now, events, dead_letters);
   expire();
-  const bool expired = settings_.expires_ms && consumers_.empty() && last_used_at_ + *settings_.expires_ms <= now;
-  if (!closed_ && expired) ++unused_count_, close();
+  request_deletion_if_due();
   return finish_check();
 }
 
@@ -73,7 +73,6 @@ void QueueModel::on(const Enqueue& enqueue) {
     (durable ? durable_confirms_ : confirms_)[{enqueue.publisher, enqueue.channel}].push_back(
         {enqueue.sequence, confirmed});
   };
-  if (closed_) return answer(true);
   const bool limited =
       settings_.message_ttl_ms || settings_.expires_ms || settings_.max_length || settings_.max_length_bytes;
   if (limited) expire();
@@ -102,26 +101,29 @@ void QueueModel::on(const Consume& consume) {
   bool exclusive = false;
   for (const auto& [id, consumer] : consumers_) exclusive |= consumer.consume.exclusive;
   const bool in_use = exclusive || (consume.exclusive && (!consumers_.empty() || settings_.single_active_consumer));
-  if (closed_ || in_use) {
-    if (take_event<ConsumeRefused>("refusal of a consumer").gone != closed_)
-      set_error("other reason to refuse a consumer");
+  if (in_use) {
+    if (take_event<ConsumeRefused>("refusal of a consumer").gone) set_error("other reason to refuse a consumer");
     return;
   }
   const ConsumeOk& attached = take_event<ConsumeOk>("acceptance of a consumer");
   consumers_[consume.consumer.value] = {consume, attached.slot, limits::kConsumerWindowBytes};
+  has_had_consumers_ = true;
+  asks_again_at_ = 0;
   if (active_consumer_ == 0) active_consumer_ = consume.consumer.value;
   deliver_ready();
 }
 
 void QueueModel::on(const Cancel& cancel) {
-  take_event<CancelOk>("end of a consumer");
-  if (consumers_.erase(cancel.consumer.value) == 0 || closed_) return;
+  const bool has_left = consumers_.erase(cancel.consumer.value) != 0;
+  // The reply to the last consumer of an auto-delete queue is part of the request for its deletion.
+  if (has_left && consumers_.empty() && settings_.auto_delete)
+    request_deletion_if_due();
+  else
+    take_event<CancelOk>("end of a consumer");
+  if (!has_left) return;
   if (active_consumer_ == cancel.consumer.value) elect_active();
   if (!consumers_.empty()) return deliver_ready();
   last_used_at_ = now_;
-  if (!settings_.auto_delete) return;
-  ++unused_count_;
-  close();
 }
 
 void QueueModel::on(const Get& get) {
@@ -135,7 +137,7 @@ void QueueModel::on(const Get& get) {
 
 void QueueModel::reply_to_get(const Get& get) {
   const GetReply& answer = take_event<GetReply>("reply to get");
-  if (answer.gone != closed_) set_error("get disagrees on whether the queue is gone");
+  if (answer.gone) set_error("get says that the queue is gone");
   if (answer.channel != get.channel) set_error("another get was answered");
   if (ready_.empty()) {
     if (answer.message) set_error("get found a message that is not there");
@@ -214,7 +216,7 @@ void QueueModel::on(const Inspect& inspect) {
   if (inspect.declared) last_used_at_ = now_;
   expire();
   const InspectReply& counted = take_event<InspectReply>("count");
-  if (counted.ready != ready_.size() || counted.consumers != consumers_.size() || counted.gone != closed_)
+  if (counted.ready != ready_.size() || counted.consumers != consumers_.size() || counted.gone)
     set_error("inspect counted something else");
 }
 
@@ -227,10 +229,12 @@ void QueueModel::on(const Purge&) {
 void QueueModel::on(const Delete& del) {
   using Status = DeleteReply::DeleteStatus;
   expire();
-  const Status verdict = closed_                                ? Status::gone
-                         : del.if_unused && !consumers_.empty() ? Status::in_use
-                         : del.if_empty && !ready_.empty()      ? Status::not_empty
-                                                                : Status::accepted;
+  const bool is_in_use = del.if_unused && !consumers_.empty();
+  if (!is_in_use && !(del.if_empty && !ready_.empty())) {
+    ++deletion_requests_;
+    return;
+  }
+  const Status verdict = is_in_use ? Status::in_use : Status::not_empty;
   const DeleteReply& answer = take_event<DeleteReply>("reply to delete");
   if (answer.status != verdict || answer.ready != ready_.size()) set_error("delete got another reply");
 }
@@ -372,26 +376,10 @@ void QueueModel::enforce_length_limit() {
   }
 }
 
-void QueueModel::close() {
-  closed_ = true;
-  has_requeued_ = false;
-  ready_.clear();
-  rejected_.clear();
-  for (const Position position : std::exchange(awaiting_dead_letter_, {})) {
-    const ModelUnacked& held = unacked_[position];
-    const auto reason = static_cast<DeathReason>(held.channel.number);
-    // The queue drops messages that are not in memory then.
-    const bool comes = std::ranges::any_of(*dead_letters_, [&](const DeadLetter& letter) {
-      return same_messages(*letter.message, *held.message.message);
-    });
-    if (allows_delays_ && !comes) continue;
-    if (reason == DeathReason::rejected)
-      rejected_.emplace_back(ready_key(position, *held.message.message), held.message);
-    else
-      death_reasons_.emplace_back(held.message.message->routing_key(), reason);
-  }
-  unacked_.clear();
-  reply_to_pending_gets();
+void QueueModel::request_deletion_if_due() {
+  if (deletion_due() > now_) return;
+  ++deletion_requests_;
+  asks_again_at_ = now_ + QueueUse::kRecheck_ms;
 }
 
 }  // namespace warren::broker::testing

@@ -61,8 +61,8 @@ class QueueModel {
   // Checks the state between commands.
   std::string compare(const ClassicQueue& queue) const;
 
-  bool closed() const { return closed_; }
-  std::size_t unused_count() const { return unused_count_; }
+  // Every one is refused, so the queue continues.
+  std::size_t deletion_requests() const { return deletion_requests_; }
   const std::map<std::uint32_t, ModelConsumer>& consumers() const { return consumers_; }
   const std::map<Position, ModelUnacked>& unacked() const { return unacked_; }
   using ReadyKey = std::pair<int, Position>;  // the negative priority, then the position
@@ -89,7 +89,6 @@ class QueueModel {
   void on(const Purge& purge);
   void on(const Delete& del);
   // These change nothing in an ordinary queue.
-  void on(const AbortDelete&) {}
   void on(const Claim&) {}
   void on(const RoutesFlushed&) {}
   void on(const Reclaim&) {}
@@ -149,7 +148,8 @@ class QueueModel {
     }
     return late;
   }
-  void close();
+  Instant deletion_due() const;
+  void request_deletion_if_due();
 
   QueueSettings settings_;
   std::map<ReadyKey, ModelMessage> ready_;
@@ -165,9 +165,10 @@ class QueueModel {
   std::uint32_t active_consumer_ = 0;
   Instant last_used_at_;
   bool has_requeued_ = false;
-  bool closed_ = false;
+  bool has_had_consumers_ = false;
   bool allows_delays_ = false;
-  std::size_t unused_count_ = 0;
+  std::size_t deletion_requests_ = 0;
+  Instant asks_again_at_ = 0;
 
   Instant now_ = 0;
   const std::vector<AddressedEvent>* events_ = nullptr;

@@ -12,9 +12,8 @@ std::string QueueModel::compare(const ClassicQueue& queue) const {
   if (stats.consumers != consumers_.size()) return "other count of consumers";
   if (stats.ready_body_bytes != ready_bytes()) return "other bytes";
   if (queue.next_deadline() != next_deadline()) return "other deadline";
-  if (queue.closed() != closed_) return "one is closed";
   if (!allows_delays_ && !pending_gets_.empty()) return "a get waits without need";
-  if (!allows_delays_ && !closed_ && !has_requeued_ && !ready_.empty() && has_ready_consumer())
+  if (!allows_delays_ && !has_requeued_ && !ready_.empty() && has_ready_consumer())
     return "a message and a consumer wait side by side";
   return "";
 }
@@ -24,9 +23,13 @@ Instant QueueModel::next_deadline() const {
   std::set<int> seen;
   for (const auto& [place, message] : ready_)
     if (seen.insert(place.first).second) first = std::min(first, message.deadline);
-  if (!closed_ && settings_.expires_ms && consumers_.empty())
-    first = std::min(first, last_used_at_ + *settings_.expires_ms);
-  return first;
+  return std::min(first, deletion_due());
+}
+
+Instant QueueModel::deletion_due() const {
+  if (!consumers_.empty()) return kNever;
+  if (settings_.auto_delete && has_had_consumers_) return asks_again_at_;
+  return settings_.expires_ms ? std::max(asks_again_at_, last_used_at_ + *settings_.expires_ms) : kNever;
 }
 
 QueueModel::ReadyKey QueueModel::ready_key(Position position, const Message& message) const {

@@ -56,8 +56,8 @@ std::string RandomQueueRun::step() {
   if (wrong.empty() && storage_mode_ != QueueStorageMode::in_memory)
     wrong = rng_.one_in(10) ? finish_disk_work() : step_disk();
   if (wrong.empty()) wrong = model_.compare(queue_);
-  if (wrong.empty() && unused_.size() != model_.unused_count())
-    wrong = "the queue and the model differ in QueueUnused effects";
+  if (wrong.empty() && deletions_.size() != model_.deletion_requests())
+    wrong = "the queue and the model differ in DeletionRequest effects";
   return wrong;
 }
 
@@ -65,10 +65,7 @@ std::string RandomQueueRun::run_command() {
   QueueCommand command = random_command();
   const QueueCommand copy = command;
   events_.clear();
-  const bool deletes = std::holds_alternative<Delete>(command);
   step_one(queue_, std::move(command), now_, effects_);
-  // The controller rejects the deletion at once.
-  if (deletes) step_one(queue_, AbortDelete{}, now_, effects_);
   return model_.check_command(copy, now_.instant_ms, events_, dead_letters_);
 }
 

@@ -58,11 +58,11 @@ class RandomQueueRun {
   QueueSettings settings_;
   std::vector<AddressedEvent> events_;
   std::vector<DeadLetter> dead_letters_;
-  std::vector<QueueUnused> unused_;
+  std::vector<DeletionRequest> deletions_;
   WalRecordWriter wal_;
   std::vector<AddressedEvent> events_when_durable_;
   std::vector<ChunkKey> erased_chunks_;
-  QueueEffects effects_{events_, dead_letters_, unused_, wal_, events_when_durable_, erased_chunks_};
+  QueueEffects effects_{events_, dead_letters_, deletions_, wal_, events_when_durable_, erased_chunks_};
   Now now_{0, 1000, 0};
   ClassicQueue queue_;
   QueueModel model_;

@@ -19,8 +19,7 @@ struct NewOwner : QuorumFixture {
     former.publish_all({"a", "b", "c", "d", "e"});
     if (is_paged) former.page_out_unacked();
     store = former.store;
-    std::vector<Enqueue> waiting;
-    queue.messages().load(former.queue.take_contents(waiting));
+    queue.messages().load(former.queue.take_contents());
     queue.set_mirrored(true);
   }
   void reclaim(Position first, Position last) {

@@ -26,10 +26,7 @@ struct Stream {
     queue.emplace(QueueRef{QueueId(7), Epoch(++epoch)}, settings, now).messages().load(std::move(contents));
     end_batch();
   }
-  QueueContents stop() {
-    std::vector<Enqueue> none;
-    return queue->take_contents(none);
-  }
+  QueueContents stop() { return queue->take_contents(); }
   void end_batch() { queue->end_batch(now, effects); }
   void run(QueueCommand command) {
     step_one(*queue, std::move(command), now, effects);
@@ -82,10 +79,10 @@ struct Stream {
   StreamContext context{{kCommitSession, NodeId(1), 0}};
   std::vector<AddressedEvent> events, waiting;
   std::vector<DeadLetter> dead;
-  std::vector<QueueUnused> unused;
+  std::vector<DeletionRequest> deletions;
   std::vector<ChunkKey> erased;
   WalRecordWriter wal;
-  QueueEffects effects{events, dead, unused, wal, waiting, erased};
+  QueueEffects effects{events, dead, deletions, wal, waiting, erased};
   std::optional<StreamQueue> queue;
   std::map<Position, std::vector<StoredMessage>> store;
   std::size_t cache_bytes = SIZE_MAX;

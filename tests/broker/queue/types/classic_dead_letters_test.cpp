@@ -88,8 +88,7 @@ TEST_CASE("a queue sends unconfirmed dead letters again after recovery, marked a
   f.advance(5);
   f.end_batch();
   CHECK(sent(f) == "a:expired");
-  std::vector<Enqueue> waiting;
-  QueueContents contents = f.queue.take_contents(waiting);
+  QueueContents contents = f.queue.take_contents();
   QueueFixture heir(dead_lettering_settings());
   heir.now = f.now;
   heir.queue.messages().load(std::move(contents));
@@ -152,7 +151,8 @@ TEST_CASE("dead letters that wait when their queue is deleted are published once
   const ConsumerSlot slot = f.consume(1);
   f.step(Ack{kConsumerSession, kChannel, 1, 1, AckOutcome::rejected});
   f.step(Cancel{kConsumerSession, kChannel, ConsumerId(1), slot});
-  CHECK(f.unused.size() == 1);
+  CHECK(f.deletions.size() == 1);
+  f.queue.on_deleted(f.effects);
   CHECK(f.take_dead_letters() == "a:rejected");
 }
 

@@ -68,9 +68,8 @@ TEST_CASE("publishes to a mirrored queue are confirmed only after the mirrors ha
 TEST_CASE("each epoch numbers its messages from its own first position") {
   QueueFixture first;
   first.publish("a");
-  std::vector<Enqueue> waiting;
   QueueFixture third({}, Epoch(3));
-  third.queue.messages().load(first.queue.take_contents(waiting));
+  third.queue.messages().load(first.queue.take_contents());
   third.publish("b");
   const GetReply reply = third.get();
   CHECK(reply.queue.epoch == Epoch(3));
@@ -82,10 +81,8 @@ TEST_CASE("a new owner takes over all messages, unacked ones included") {
   MirroredQueue f;
   f.publish_all({"a", "b", "c"});
   f.get(false);
-  std::vector<Enqueue> waiting;
-  QueueContents contents = f.queue.take_contents(waiting);
+  QueueContents contents = f.queue.take_contents();
   CHECK(contents.next_position == 4);
-  CHECK(f.queue.closed());
   QueueFixture next;
   next.queue.messages().load(std::move(contents));
   CHECK(next.get_all() == "a* b c");
@@ -101,22 +98,11 @@ TEST_CASE("an unacked message in a chunk is marked as delivered when the content
   REQUIRE(writes.size() == 1);
   plain.get(false);
   plain.queue.messages().on_chunk_written(0, 1);
-  std::vector<Enqueue> waiting;
-  const QueueContents contents = plain.queue.take_contents(waiting);
+  const QueueContents contents = plain.queue.take_contents();
   REQUIRE(contents.messages.size() == 1);
   REQUIRE(contents.storage != nullptr);
   CHECK(contents.storage->was_delivered(0, 1));
   CHECK_FALSE(contents.storage->was_delivered(0, 2));
-}
-
-TEST_CASE("publishes that wait for a deletion are returned when the contents are taken") {
-  MirroredQueue f;
-  f.run(Delete{kConsumerSession, kChannel, false, false});
-  f.publish("late");
-  std::vector<Enqueue> waiting;
-  f.queue.take_contents(waiting);
-  REQUIRE(waiting.size() == 1);
-  CHECK(waiting.front().message->routing_key() == "late");
 }
 
 }  // namespace warren::broker::testing

@@ -312,8 +312,6 @@ TEST_CASE("a deleted queue erases its chunks and replies to waiting gets") {
   REQUIRE(answers.size() == 1);
   CHECK(answers[0].gone);
   CHECK(fixture.erased_chunks.size() == 1);
-  CHECK(cold.load_chunk(loads[0]) == 0);
-  CHECK(fixture.events.empty());
 }
 
 TEST_CASE("recovery restores the order of messages in chunks, between them and after them") {

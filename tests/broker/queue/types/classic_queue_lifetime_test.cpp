@@ -14,7 +14,8 @@ using Status = DeleteReply::DeleteStatus;
 
 DeleteReply try_delete(QueueFixture& f, bool if_unused, bool if_empty) {
   f.run(Delete{kConsumerSession, kChannel, if_unused, if_empty});
-  return f.take_events<DeleteReply>().at(0);
+  if (f.deletions.empty()) return f.take_events<DeleteReply>().at(0);
+  return std::get<DeleteReply>(std::exchange(f.deletions, {}).at(0).reply->event);
 }
 
 InspectReply inspect(QueueFixture& f, bool declared) {
@@ -53,49 +54,19 @@ TEST_CASE("8.3/163 a deletion reports in use before not empty") {
   CHECK(try_delete(f, true, true).status == Status::in_use);
   f.cancel(1, slot);
   CHECK(try_delete(f, true, true).status == Status::not_empty);
-  CHECK(try_delete(f, true, false).status == Status::accepted);
+  CHECK(try_delete(f, true, false).status == Status::deleted);
 }
 
-TEST_CASE(
-    "8.3/164 a deletion returns the number of ready messages, 8.6/255 dead-letters none, and holds publishes "
-    "meanwhile") {
+TEST_CASE("8.3/164 a deletion returns the number of ready messages, and 8.6/255 dead-letters none") {
   QueueFixture f({.dead_letter = DeadLetterTarget{"dlx", {}}});
   f.publish_all({"a", "b", "c"});
   f.get(false);
   const DeleteReply answer = try_delete(f, false, false);
-  CHECK(answer.status == Status::accepted);
+  CHECK(answer.status == Status::deleted);
   CHECK(answer.ready == 2);
-  CHECK(f.take_dead_letters() == "");
-  CHECK(try_delete(f, false, false).status == Status::gone);
-  f.publish(message("d"), 1);
-  CHECK(f.take_events<PublishConfirmed>().empty());
   CHECK(f.queue.stats().ready == 2);
   f.queue.on_deleted(f.effects);
-  CHECK(f.take_events<PublishConfirmed>().size() == 1);
   CHECK(f.take_dead_letters() == "");
-  CHECK(f.get().gone);
-  CHECK(inspect(f, true).gone);
-  f.run(Purge{kConsumerSession, kChannel});
-  CHECK(f.take_events<PurgeReply>().at(0).gone);
-  f.run(Consume{kConsumerSession, kChannel, ConsumerId(1), "", {}, 0, 0, false, false, false});
-  CHECK(f.take_events<ConsumeRefused>().at(0).gone);
-  f.ack(1, 1, AckOutcome::requeued);
-  f.publish(message("e"), 2);
-  CHECK(f.take_events<PublishConfirmed>().size() == 1);
-  CHECK(f.queue.stats().ready == 0);
-  CHECK(f.queue.next_deadline() == kNever);
-}
-
-TEST_CASE("a queue whose deletion is aborted has lost nothing") {
-  QueueFixture f;
-  f.publish_all({"a", "b"});
-  CHECK(try_delete(f, false, false).status == Status::accepted);
-  f.publish(message("c"), 1);
-  CHECK(f.take_events<PublishConfirmed>().empty());
-  f.run(AbortDelete{});
-  CHECK(f.take_events<PublishConfirmed>().size() == 1);
-  CHECK(f.queue.stats().ready == 3);
-  CHECK(try_delete(f, false, true).status == Status::not_empty);
 }
 
 TEST_CASE("a consumer can be cancelled during a deletion, and gets no ConsumerCancelled then") {
@@ -112,15 +83,17 @@ TEST_CASE("8.3/173 an auto-delete queue is deleted with its last consumer, but n
   QueueFixture f({.auto_delete = true});
   f.publish("a");
   f.get();
-  CHECK(f.unused.empty());
+  CHECK(f.deletions.empty());
   const ConsumerSlot one = f.consume(1);
   const ConsumerSlot two = f.consume(2);
   f.cancel(1, one);
-  CHECK(f.unused.empty());
+  CHECK(f.deletions.empty());
   f.cancel(2, two);
-  REQUIRE(f.unused.size() == 1);
-  CHECK(f.unused[0].queue == f.queue.messages().ref());
-  CHECK(f.queue.closed());
+  REQUIRE(f.deletions.size() == 1);
+  CHECK(f.deletions[0].queue == f.queue.messages().ref());
+  CHECK(f.deletions[0].cause == DeletionCause::auto_delete);
+  CHECK(std::get<CancelOk>(f.deletions[0].reply->event).consumer == ConsumerId(2));
+  CHECK(f.take_events<CancelOk>().size() == 1);
 }
 
 TEST_CASE(
@@ -143,10 +116,32 @@ TEST_CASE(
   f.cancel(1, slot);
   CHECK(f.queue.next_deadline() == f.now.instant_ms + 100);
   f.advance(99);
-  CHECK(f.unused.empty());
+  f.end_batch();
+  CHECK(f.deletions.empty());
   f.advance(1);
-  CHECK(f.unused.size() == 1);
-  CHECK(f.queue.closed());
+  f.end_batch();
+  REQUIRE(f.deletions.size() == 1);
+  CHECK(f.deletions[0].cause == DeletionCause::expiry);
+}
+
+TEST_CASE("a queue does not expire if a command that has waited for the same batch uses it") {
+  QueueFixture f({.expires_ms = 100});
+  f.advance(5000);
+  inspect(f, true);
+  CHECK(f.deletions.empty());
+}
+
+TEST_CASE("an unused queue keeps its messages, and asks for its deletion again until it is used") {
+  QueueFixture f({.auto_delete = true});
+  f.cancel(1, f.consume(1));
+  f.publish("a");
+  CHECK(f.deletions.size() == 1);
+  f.advance(QueueUse::kRecheck_ms);
+  f.end_batch();
+  CHECK(f.deletions.size() == 2);
+  f.consume(2);
+  CHECK(f.take_deliveries() == "a");
+  CHECK(f.queue.next_deadline() == kNever);
 }
 
 TEST_CASE("consecutive publishes are confirmed as one run at the end of the batch") {

@@ -238,12 +238,4 @@ TEST_CASE("a new expiry counts from now, and a changed one from the last use") {
   CHECK(f.queue.next_deadline() == kNever);
 }
 
-TEST_CASE("a closed queue ignores new settings") {
-  QueueFixture f({.expires_ms = 10});
-  f.advance(10);
-  REQUIRE(f.queue.closed());
-  f.apply_settings({.expires_ms = 5});
-  CHECK(f.queue.next_deadline() == kNever);
-}
-
 }  // namespace warren::queue_limits_test

@@ -48,32 +48,41 @@ TEST_CASE(
   CHECK(f.get_all() == "a* b* c*");
 }
 
-TEST_CASE("an auto-delete queue waits for consumers of a node that may return") {
-  QueueSettings settings;
-  settings.auto_delete = true;
-  QueueFixture f(settings);
-  const auto lose_contact = [&] {
+TEST_CASE("a queue is not unused while consumers of an unreachable node may return") {
+  for (const QueueSettings& settings : {QueueSettings{.auto_delete = true}, QueueSettings{.expires_ms = 100}}) {
+    QueueFixture f(settings);
+    const auto pass = [&f](Instant ms) {
+      for (Instant passed = 0; passed < ms; passed += 100) {
+        f.advance(100);
+        f.end_batch();
+      }
+    };
+    const auto lose_contact = [&] {
+      consume_remotely(f, 1);
+      f.queue.on_node_down(kPeerNode, f.now, f.effects, false);
+      f.effects.away_nodes = {&kPeerNode, 1};
+      // The last consumer that the queue has is not the last one that clients have.
+      f.cancel(2, f.consume(2));
+      pass(100'000);
+      CHECK(f.deletions.empty());
+      f.effects.away_nodes = {};
+    };
+    lose_contact();
+    // The consumer returns.
+    pass(QueueUse::kRecheck_ms);
     consume_remotely(f, 1);
-    f.queue.on_node_down(kPeerNode, f.now, f.effects, false);
-    f.end_batch();
-    CHECK(f.unused.empty());
-  };
-  lose_contact();
-  SUBCASE("the consumers return") {
-    const Instant due = f.queue.next_deadline();
-    consume_remotely(f, 1);
-    CHECK(f.queue.next_deadline() > due);
-  }
-  SUBCASE("the node's process has ended") {
-    CHECK_FALSE(f.queue.on_node_ended(NodeId(9), f.effects));
-    CHECK(f.queue.on_node_ended(kPeerNode, f.effects));
-    CHECK(f.unused.size() == 1);
-  }
-  SUBCASE("no consumer returns") {
-    f.now.instant_ms = f.queue.next_deadline();
-    f.queue.tick(f.now, f.effects);
-    CHECK(f.unused.size() == 1);
+    CHECK(f.deletions.empty());
     CHECK(f.queue.next_deadline() == kNever);
+    // The node returns without it.
+    lose_contact();
+    pass(2 * QueueUse::kRecheck_ms + 100);
+    CHECK(std::exchange(f.deletions, {}).size() == 1);
+    // The node's process ends.
+    lose_contact();
+    CHECK_FALSE(f.queue.on_node_ended(NodeId(9), f.now));
+    CHECK(f.queue.on_node_ended(kPeerNode, f.now));
+    pass(100);
+    CHECK(f.deletions.size() == 1);
   }
 }
 
@@ -102,13 +111,12 @@ TEST_CASE("an auto-delete queue is deleted when the node of its last consumer is
   consume_remotely(f, 1);
   f.consume(2);
   mark_node_down(f);
-  CHECK(f.unused.empty());
+  CHECK(f.deletions.empty());
   QueueFixture alone({.auto_delete = true});
   consume_remotely(alone, 1);
   alone.publish("a");
   mark_node_down(alone);
-  CHECK(alone.unused.size() == 1);
-  CHECK(alone.queue.closed());
+  CHECK(alone.deletions.size() == 1);
 }
 
 TEST_CASE("confirms that wait for the end of the batch are not sent to a node that is down") {

@@ -30,12 +30,13 @@ TEST_CASE("clean-up and changes of mirrors are topology, which needs no disc nod
   CHECK(entry_type_of(broker::DeleteExclusiveQueues{}) == kTopology);
   CHECK(entry_type_of(broker::SetInSync{}) == kTopology);
   CHECK(entry_type_of(broker::DeleteQueue{}) == kDefinitions);
+  CHECK(entry_type_of(broker::DeleteOwnedQueue{{}, 0, broker::DeletionCause::expiry}) == kTopology);
+  CHECK(entry_type_of(broker::DeleteOwnedQueue{{}, 0, broker::DeletionCause::request}) == kDefinitions);
 }
 
-TEST_CASE("a deletion names its queue") {
-  CHECK(deleted_queue(broker::DeleteQueue{QueueId(5)}) == QueueId(5));
+TEST_CASE("a deletion may have parts") {
+  CHECK(may_have_parts(broker::DeleteOwnedQueue{}));
   CHECK(may_have_parts(broker::DeleteQueue{QueueId(5)}));
-  CHECK_FALSE(deleted_queue(broker::AddVhost{"v"}));
   CHECK_FALSE(may_have_parts(broker::AddVhost{"v"}));
 }
 

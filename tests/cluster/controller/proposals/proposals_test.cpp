@@ -204,17 +204,86 @@ TEST_CASE("a node that does not confirm delays the result only briefly") {
   CHECK(cluster.add_vhost(1, "v", 400) == "");
 }
 
-TEST_CASE("a queue gets an AbortDelete when its deletion is rejected") {
-  ControllerCluster cluster;
-  cluster.start({Kinds::ram});
-  cluster.node(1).controller->propose({{SessionId(1), NodeId(1), 0}, {}, broker::DeleteQueue{QueueId(5)}, "guest"},
-                                      cluster.now);
-  constexpr Instant kAfterTheWait_ms = 3000;
-  cluster.node(1).controller->tick(cluster.now + kAfterTheWait_ms);
-  const ControllerEffects effects = cluster.node(1).controller->take_effects();
-  REQUIRE(effects.rejected_deletions.size() == 1);
-  CHECK(effects.rejected_deletions.front() == QueueId(5));
-  CHECK(effects.session_messages.size() == 1);
+namespace {
+
+// Three nodes, of which a follower owns a queue.
+struct OwnedQueueCluster : ControllerCluster {
+  explicit OwnedQueueCluster(Kinds others = Kinds::disc) {
+    start({Kinds::disc, others, others});
+    owner = leader() == NodeId(2) ? 3 : 2;
+    REQUIRE(add_vhost(1, "v") == "");
+    broker::QueueDefinition definition;
+    definition.vhost = node(1).catalog->find_vhost("v")->id;
+    definition.name = "q";
+    definition.durable = true;
+    definition.owner = NodeId(owner);
+    node(1).controller->on_admin_request(90, {}, broker::DeclareQueue{definition}, now);
+    advance(200);
+    queue = node(owner).catalog->find_queue(definition.vhost, "q")->ref;
+  }
+  void propose(broker::DeletionCause cause) {
+    const broker::DeleteOwnedQueue deletion{queue, node(owner).identity.incarnation, cause};
+    node(owner).controller->propose({{{}, NodeId(owner), 0}, {}, deletion}, now);
+    run_until_idle();
+  }
+  // The results since the last call.
+  std::string take_results() {
+    std::string text;
+    for (const broker::SessionMessage& message : std::exchange(node(owner).session_messages, {})) {
+      const auto& result = std::get<broker::DeletionResult>(message.content);
+      text += !result.is_final ? "unknown;" : result.error ? "refused;" : "done;";
+    }
+    return text;
+  }
+  bool has_queue() { return node(owner).catalog->queue(queue.id) != nullptr; }
+
+  std::uint32_t owner = 0;
+  QueueRef queue;
+};
+
+}  // namespace
+
+TEST_CASE("a node lets no queue expire while it is cut off, nor in the first seconds after that") {
+  OwnedQueueCluster cluster;
+  cluster.node(cluster.owner).disconnected = true;
+  cluster.advance(1500);
+  cluster.propose(broker::DeletionCause::expiry);
+  cluster.propose(broker::DeletionCause::auto_delete);
+  cluster.node(cluster.owner).disconnected = false;
+  cluster.advance(3000);
+  cluster.propose(broker::DeletionCause::expiry);
+  CHECK(cluster.take_results() == "refused;refused;refused;");
+  cluster.advance(5000);
+  CHECK(cluster.has_queue());
+  cluster.propose(broker::DeletionCause::expiry);
+  cluster.advance(200);
+  CHECK(cluster.take_results() == "done;");
+  CHECK_FALSE(cluster.has_queue());
+}
+
+TEST_CASE("a deletion that loses its majority is withdrawn, and its result is final when that is committed") {
+  for (const auto cause : {broker::DeletionCause::request, broker::DeletionCause::expiry}) {
+    OwnedQueueCluster cluster;
+    cluster.node(cluster.owner).disconnected = true;
+    cluster.propose(cause);
+    cluster.advance(4000);
+    CHECK(cluster.take_results() == "unknown;");
+    cluster.node(cluster.owner).disconnected = false;
+    cluster.advance(3000);
+    CHECK(cluster.take_results() == "refused;");
+    CHECK(cluster.has_queue());
+  }
+}
+
+TEST_CASE("a deletion that needs a disc node is refused for good without one") {
+  OwnedQueueCluster cluster(Kinds::ram);
+  cluster.node(1).disconnected = true;
+  cluster.propose(broker::DeletionCause::request);
+  cluster.advance(5000);
+  CHECK(cluster.take_results() == "refused;");
+  cluster.node(1).disconnected = false;
+  cluster.advance(3000);
+  CHECK(cluster.has_queue());
 }
 
 }  // namespace warren::proposals_test

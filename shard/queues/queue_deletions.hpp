@@ -1,0 +1,91 @@
+// Deletes queues of this shard: at a client's request, or because they are unused (decision 71).
+//
+// The owner decides, proposes the deletion in its epoch, and gets the result. A queue is in one of three states:
+//
+//   serving    it has no entry here
+//   deleting   the deletion is proposed. The queue keeps its messages and consumers, but publishes and requests wait
+//              here, so that nothing is confirmed that the deletion would take with it. If the controller refuses, they
+//              go to the queue, which is serving again
+//   deleted    the catalog has dropped the queue. The client's reply waits until the other nodes have done so too
+//
+// Nothing waits without a bound. When too many publishes are held, or the controller does not know whether the deletion
+// will be applied, a queue that is deleting answers like one whose owner is unreachable.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/flat_map.hpp"
+#include "base/ids.hpp"
+#include "base/log_line.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/effects.hpp"
+#include "broker/queue/owner_proposals.hpp"
+#include "broker/session/session_messages.hpp"
+
+namespace warren::shard {
+
+// Requires: the referenced objects outlive the call.
+struct DeletionEffects {
+  std::vector<broker::AddressedCommand>& requeued_commands;  // were held; older than all others
+  std::vector<broker::AddressedEvent>& events;
+  broker::OwnerProposals proposals;
+};
+
+class QueueDeletions {
+ public:
+  // Publishes that one queue may hold at the end of a batch, in delivery_window_bytes().
+  static constexpr std::int64_t kHeldBytesMax = 16 << 20;
+
+  // Requires: the catalog outlives this.
+  QueueDeletions(const broker::Catalog& catalog, NodeId self, ShardIndex shard)
+      : catalog_(catalog), self_{{}, self, shard} {}
+
+  bool empty() const { return running_.empty(); }
+  // Whether the queue is deleting or deleted.
+  bool contains(QueueId queue) const { return running_.contains(queue); }
+
+  // Proposes the deletion, unless one is running. In both cases the request's reply waits for the result.
+  void start(broker::DeletionRequest request, DeletionEffects effects);
+  // Holds or answers the commands that a queue must not get while it is deleting. Returns the rest. Requires:
+  // contains(queue).
+  std::span<broker::AddressedCommand> admit(QueueId queue, std::span<broker::AddressedCommand> commands,
+                                            DeletionEffects effects);
+  // Stops holding if the queue has too many publishes waiting.
+  void end_batch(QueueId queue, DeletionEffects effects);
+  void on_result(const broker::DeletionResult& result, DeletionEffects effects);
+
+  // The catalog has dropped the queue, which had this many messages. The held commands are answered as for any deleted
+  // queue. Returns the cause of this shard's own proposal; without one, another node has made a request.
+  broker::DeletionCause on_deleted(QueueId queue, std::uint64_t messages, DeletionEffects effects);
+  // The catalog has this epoch for the queue. A deletion of another one cannot be applied any more, and sessions repeat
+  // their requests.
+  void on_epoch(QueueRef queue, DeletionEffects effects);
+  // The node's sessions count their requests and publishes to this queue as lost.
+  void on_peer_reset(QueueId queue, NodeId node);
+
+  LogLines take_log() { return std::exchange(log_, {}); }
+
+ private:
+  struct Deletion {
+    QueueRef queue;
+    broker::DeletionCause cause = broker::DeletionCause::request;
+    std::string log_text = {};                         // empty: a client has requested it, or the queue is transient
+    std::vector<broker::AddressedEvent> replies = {};  // DeleteReply and CancelOk
+    std::vector<broker::AddressedCommand> held = {};   // empty unless is_holding
+    std::int64_t held_bytes = 0;                       // of the publishes that were held
+    bool is_holding = true;                            // otherwise commands are refused
+  };
+
+  static void stop_holding(Deletion& deletion, DeletionEffects effects);
+
+  const broker::Catalog& catalog_;
+  SessionRef self_;  // this node and shard
+  FlatMap<QueueId, Deletion> running_;
+  LogLines log_;
+};
+
+}  // namespace warren::shard
