@@ -114,7 +114,7 @@ void Shard::on(Tick&) {
   apply_peer_status();
   if (now_.instant_ms >= reconciler_.change_deadline()) reconciler_.end_generation_change(host_effects());
   if (!order_barriers_.idle()) {
-    order_barriers_.expire(now_.instant_ms);
+    for (const OrderBarriers::Probe& probe : order_barriers_.expire(now_.instant_ms)) send_probe(probe);
     release_barriers();
   }
   for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) execute(RestartPeer{owner});

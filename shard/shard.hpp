@@ -117,6 +117,7 @@ class Shard {
   void store_history();
   void forward_proposals();
   void replay_divergent(bool may_publish);
+  void send_probe(const OrderBarriers::Probe& probe);
   void release_barriers();
   void share_connections();
   void collect_effects(ShardEffects& effects);

@@ -184,11 +184,10 @@ void Shard::execute(const ChangeOwners& action) {
     sessions_.notify(broker::MovesMissed{moves});
     dead_letters.on_owner_changes(moves, true, now_.instant_ms);
   }
-  const SessionRef self{OrderBarriers::kRequester, settings_.identity.self, settings_.shard};
   for (const broker::OwnerChanged& move : moves)
     if (const auto route = order_barriers_.start(move, catalog(), shard_sender_, now_.instant_ms))
-      shard_sender_.send(*route,
-                         broker::AddressedCommand{catalog().queue(move.queue)->ref, broker::Inspect{self, {}, false}});
+      send_probe({catalog().queue(move.queue)->ref, *route});
+  release_barriers();
   dead_letters.on_owner_changes(moves, false, now_.instant_ms);
   for (const broker::OwnerChanged& move : moves) resender_.on_owner_changed(move.queue, now_.instant_ms);
   sessions_.notify(broker::OwnersMoved{moves});

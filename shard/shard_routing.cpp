@@ -175,7 +175,8 @@ bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
   } else if (to == DivergentReplay::kPublisher) {
     reconciler_.replay().on_reply(event, now_.instant_ms);
   } else if (to == OrderBarriers::kRequester) {
-    order_barriers_.on_reply(event);
+    if (const auto* reply = std::get_if<broker::InspectReply>(&event))
+      order_barriers_.on_reply(*reply, catalog().queue(reply->queue.id) != nullptr);
     release_barriers();
   } else if (to == MessageInspector::kPublisher) {
     queries_.messages().on_reply(event);
@@ -219,7 +220,14 @@ void Shard::replay_divergent(bool may_publish) {
   for (std::string& key : results.obsolete_keys) shard_sender_.report_replayed(kControllerShard, std::move(key));
 }
 
+void Shard::send_probe(const OrderBarriers::Probe& probe) {
+  if (!catalog().node_running(probe.route.node)) return;
+  const SessionRef self{OrderBarriers::kRequester, settings_.identity.self, settings_.shard};
+  shard_sender_.send(probe.route, broker::AddressedCommand{probe.queue, broker::Inspect{self, {}, false}});
+}
+
 void Shard::release_barriers() {
+  for (const broker::RouteAbandoned& route : order_barriers_.take_abandoned()) sessions_.notify(route);
   std::vector<broker::AddressedCommand> released = order_barriers_.take_released();
   sessions_.on_commands_inserted(released.size());
   pending_.outgoing_commands.insert(pending_.outgoing_commands.begin(), std::make_move_iterator(released.begin()),

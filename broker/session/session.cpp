@@ -47,7 +47,15 @@ bool must_retry_after(MethodContext& ctx, const NodeStalled& change) {
   return false;
 }
 bool must_retry_after(MethodContext& ctx, const NodeRestarted& change) {
-  handle_node_restart(ctx, change.node);
+  reject_forwarded_to(ctx, change.node);
+  return false;
+}
+bool must_retry_after(MethodContext& ctx, const RouteAbandoned& route) {
+  // A channel notes the new owner for its open publishes only if that is another node.
+  if (route.owner == ctx.session.self.node)
+    reject_unconfirmed(ctx, route.former_owner);
+  else
+    reject_forwarded_to(ctx, route.owner);
   return false;
 }
 bool must_retry_after(MethodContext& ctx, const MovesMissed& change) {

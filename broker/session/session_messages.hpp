@@ -91,6 +91,12 @@ struct NodeStalled {
 struct NodeRestarted {
   NodeId node;
 };
+// The former owner of a queue may still be forwarding publishes to `owner`, and later ones will not wait for them any
+// more. They are rejected, so that no confirmed message is out of order.
+struct RouteAbandoned {
+  NodeId former_owner;
+  NodeId owner;
+};
 // Queues have new epochs, and earlier changes of their owners may have been missed. OwnersMoved follows.
 struct MovesMissed {
   std::span<const OwnerChanged> moves;
@@ -101,8 +107,8 @@ struct OwnersMoved {
 };
 // Queues may have more partitions, or fewer in use.
 struct PartitionsUpdated {};
-using PeerChange =
-    std::variant<NodeLoss, NodeResolved, NodeStalled, NodeRestarted, MovesMissed, OwnersMoved, PartitionsUpdated>;
+using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, NodeRestarted, RouteAbandoned, MovesMissed,
+                                OwnersMoved, PartitionsUpdated>;
 
 struct SessionMessage {
   SessionRef to;  // for a DeletionResult, only the node and the shard

@@ -12,6 +12,17 @@ namespace {
 constexpr Instant kBarrierTimeout_ms = 2000;
 // Longer than an owner waits for a slow mirror.
 constexpr Instant kForwardedTimeout_ms = 6000;
+// So a route is not abandoned before its publishes would be nacked anyway.
+constexpr int kBarrierTimeoutsMax = kForwardedTimeout_ms / kBarrierTimeout_ms;
+
+// Whether the command is a publish, or must find the earlier publishes in the queue. The others concern consumers.
+bool follows_publishes(const broker::AddressedCommand& addressed) {
+  using namespace broker;
+  const QueueCommand& command = addressed.command;
+  return std::holds_alternative<Enqueue>(command) || std::holds_alternative<RoutesFlushed>(command) ||
+         std::holds_alternative<Get>(command) || std::holds_alternative<Inspect>(command) ||
+         std::holds_alternative<Purge>(command) || std::holds_alternative<Delete>(command);
+}
 
 std::size_t bytes_of(const broker::AddressedCommand& addressed) {
   const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
@@ -20,16 +31,20 @@ std::size_t bytes_of(const broker::AddressedCommand& addressed) {
 
 }  // namespace
 
-std::optional<ShardAddress> OrderBarriers::start(const QueueRef& queue, std::optional<ShardAddress> route,
+std::optional<ShardAddress> OrderBarriers::start(const QueueRef& queue, NodeId owner, std::optional<ShardAddress> route,
                                                  Instant now) {
   const auto existing = barriers_.find(queue.id);
   // Earlier commands are where the first Inspect is, so the new one takes the same route.
   if (existing != barriers_.end()) {
+    // The former owner sends it straight to the newest one, past the publishes that are on their way to the one
+    // between.
+    if (existing->second.owner != owner) abandon(existing->second);
     existing->second.queue = queue;
+    existing->second.owner = owner;
     return existing->second.old_route;
   }
   if (barriers_.empty()) first_deadline_ms_ = now + kBarrierTimeout_ms;
-  if (route) barriers_.emplace(queue.id, Barrier{queue, *route, now + kBarrierTimeout_ms});
+  if (route) barriers_.emplace(queue.id, Barrier{queue, *route, owner, now + kBarrierTimeout_ms});
   return route;
 }
 
@@ -39,25 +54,25 @@ std::optional<ShardAddress> OrderBarriers::start(const broker::OwnerChanged& mov
   if (queue == nullptr) return std::nullopt;
   if (move.from != move.to) on_owner_change(move.to, now);
   const ShardAddress former = sender.address_of(*queue, move.from);
-  const bool by_former = move.from != move.to && catalog.node_running(move.from) && !sender.is_local(former);
-  const std::optional<ShardAddress> route = start(queue->ref, by_former ? std::optional(former) : std::nullopt, now);
-  return route && catalog.node_running(route->node) ? route : std::nullopt;
+  const bool by_former = move.from != move.to && catalog.node_reachable(move.from) && !sender.is_local(former);
+  return start(queue->ref, move.to, by_former ? std::optional(former) : std::nullopt, now);
 }
 
 bool OrderBarriers::hold(broker::AddressedCommand& addressed) {
   const auto barrier = barriers_.find(addressed.to.id);
-  if (barrier == barriers_.end()) return false;
+  if (barrier == barriers_.end() || (barrier->second.timeouts != 0 && !follows_publishes(addressed))) return false;
   held_bytes_ += bytes_of(addressed);
   barrier->second.held.push_back(std::move(addressed));
   return true;
 }
 
-void OrderBarriers::on_reply(const broker::QueueEvent& event) {
-  const auto* counted = std::get_if<broker::InspectReply>(&event);
-  if (counted == nullptr) return;
+void OrderBarriers::on_reply(const broker::InspectReply& reply, bool exists) {
   // The reply to an Inspect of a former epoch is not the last one: that Inspect may have taken another route.
-  const auto barrier = barriers_.find(counted->queue.id);
-  if (barrier != barriers_.end() && (counted->gone || barrier->second.queue == counted->queue)) finish(barrier);
+  const auto barrier = barriers_.find(reply.queue.id);
+  if (barrier == barriers_.end() || (!reply.gone && barrier->second.queue != reply.queue)) return;
+  // The former owner has answered, because it cannot reach the new one. Its earlier publishes may still arrive.
+  if (reply.gone && exists) abandon(barrier->second);
+  finish(barrier);
 }
 
 void OrderBarriers::on_peer_reset(NodeId node) {
@@ -67,16 +82,32 @@ void OrderBarriers::on_peer_reset(NodeId node) {
   }
 }
 
-void OrderBarriers::expire(Instant now) {
-  if (now < first_deadline_ms_) return;
+std::vector<OrderBarriers::Probe> OrderBarriers::expire(Instant now) {
+  std::vector<Probe> probes;
+  if (now < first_deadline_ms_) return probes;
   first_deadline_ms_ = kNever;
-  for (auto barrier = barriers_.begin(); barrier != barriers_.end();) {
-    const auto one = barrier++;
-    if (one->second.deadline_ms <= now)
-      finish(one);
-    else
-      first_deadline_ms_ = std::min(first_deadline_ms_, one->second.deadline_ms);
+  for (auto next = barriers_.begin(); next != barriers_.end();) {
+    const auto one = next++;
+    Barrier& barrier = one->second;
+    if (barrier.deadline_ms <= now) {
+      if (++barrier.timeouts == kBarrierTimeoutsMax) {
+        abandon(barrier);
+        finish(one);
+        continue;
+      }
+      release_consumers(barrier);
+      probes.push_back({barrier.queue, barrier.old_route});
+      barrier.deadline_ms += kBarrierTimeout_ms;
+    }
+    first_deadline_ms_ = std::min(first_deadline_ms_, barrier.deadline_ms);
   }
+  return probes;
+}
+
+// Consumers must not wait long: the new owner would take them for gone.
+void OrderBarriers::release_consumers(Barrier& barrier) {
+  for (broker::AddressedCommand& addressed : std::exchange(barrier.held, {}))
+    (follows_publishes(addressed) ? barrier.held : released_).push_back(std::move(addressed));
 }
 
 void OrderBarriers::on_owner_change(NodeId owner, Instant now) {

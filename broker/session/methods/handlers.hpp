@@ -87,9 +87,9 @@ bool handle_node_down(MethodContext& ctx, const NodeLoss& lost);
 void reject_unconfirmed(MethodContext& ctx, NodeId node);
 // Resubscribes or cancels the consumers that wait for the node, or lets them wait longer.
 void resume_consumers(MethodContext& ctx, const NodeLoss& found);
-// The node has a new process. Rejects the publishes that a previous owner forwarded to the old process.
-// handle_node_down() covers those that this node sent to it.
-void handle_node_restart(MethodContext& ctx, NodeId node);
+// Rejects the open publishes that a previous owner may have forwarded to the node. handle_node_down() covers those that
+// this node sent to it.
+void reject_forwarded_to(MethodContext& ctx, NodeId node);
 // Rejects publishes to the previous owners: they may have forwarded them to owners that are unknown here and gone.
 void reject_from_former_owners(MethodContext& ctx, std::span<const OwnerChanged> moves);
 // The queues have new epochs. Resubscribes their consumers, and lets either owner confirm after a transfer. Returns

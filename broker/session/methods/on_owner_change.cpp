@@ -150,7 +150,7 @@ void resume_consumers(MethodContext& ctx, const NodeLoss& found) {
   });
 }
 
-void handle_node_restart(MethodContext& ctx, NodeId node) {
+void reject_forwarded_to(MethodContext& ctx, NodeId node) {
   Channel& channel = ctx.channel;
   channel.unconfirmed.reject_moved_to(node);
   if (channel.transaction) channel.transaction->unconfirmed.reject_moved_to(node);

@@ -15,6 +15,7 @@ using broker::testing::message;
 namespace {
 
 constexpr NodeId kFormerOwner{1};
+constexpr NodeId kOwner{3};
 constexpr QueueRef kOldEpoch{QueueId(7), Epoch(2)};
 constexpr QueueRef kNewEpoch{QueueId(7), Epoch(3)};
 constexpr ShardAddress kRoute{kFormerOwner, 1};
@@ -25,8 +26,8 @@ struct BarriersFixture {
     broker::AddressedCommand addressed{{queue, Epoch(2)}, broker::Enqueue{message(body), {}, {}, 1}};
     return barriers.hold(addressed);
   }
-  void reply(const QueueRef& queue, bool gone = false) {
-    barriers.on_reply(broker::InspectReply{queue, {}, 0, 0, gone});
+  void reply(const QueueRef& queue, bool gone = false, bool exists = true) {
+    barriers.on_reply(broker::InspectReply{queue, {}, 0, 0, gone}, exists);
   }
   std::vector<std::string> take_released() {
     std::vector<std::string> keys;
@@ -44,7 +45,7 @@ using Keys = std::vector<std::string>;
 
 TEST_CASE_FIXTURE(BarriersFixture, "commands for a queue that has moved wait for earlier ones") {
   CHECK_FALSE(send("early"));
-  CHECK(barriers.start(kOldEpoch, kRoute, 0) == kRoute);
+  CHECK(barriers.start(kOldEpoch, kOwner, kRoute, 0) == kRoute);
   CHECK(send("one"));
   CHECK(send("two"));
   CHECK_FALSE(send("other", QueueId(8)));
@@ -68,16 +69,16 @@ TEST_CASE_FIXTURE(BarriersFixture, "the wait for confirms of forwarded publishes
 }
 
 TEST_CASE_FIXTURE(BarriersFixture, "commands do not wait if no earlier ones are on another route") {
-  CHECK_FALSE(barriers.start(kOldEpoch, std::nullopt, 0));
+  CHECK_FALSE(barriers.start(kOldEpoch, kOwner, std::nullopt, 0));
   CHECK(barriers.idle());
   CHECK_FALSE(send("one"));
 }
 
 TEST_CASE_FIXTURE(BarriersFixture,
-                  "if the queue moves again while commands wait, the next Inspect takes the same route") {
-  barriers.start(kOldEpoch, kRoute, 0);
+                  "if the epoch changes again while commands wait, the next Inspect takes the same route") {
+  barriers.start(kOldEpoch, kOwner, kRoute, 0);
   CHECK(send("one"));
-  CHECK(barriers.start(kNewEpoch, std::nullopt, 1) == kRoute);
+  CHECK(barriers.start(kNewEpoch, kOwner, std::nullopt, 1) == kRoute);
   reply(kOldEpoch);
   CHECK(take_released().empty());
   reply(kNewEpoch);
@@ -85,14 +86,25 @@ TEST_CASE_FIXTURE(BarriersFixture,
 }
 
 TEST_CASE_FIXTURE(BarriersFixture, "commands for a deleted queue do not wait") {
-  barriers.start(kOldEpoch, kRoute, 0);
+  barriers.start(kOldEpoch, kOwner, kRoute, 0);
   CHECK(send("one"));
-  reply({kOldEpoch.id, Epoch(1)}, true);
+  reply({kOldEpoch.id, Epoch(1)}, true, false);
   CHECK(take_released() == Keys{"one"});
+  CHECK(barriers.take_abandoned().empty());
+}
+
+TEST_CASE_FIXTURE(BarriersFixture, "a route is abandoned if a reply cannot prove that it is empty") {
+  barriers.start(kOldEpoch, kOwner, kRoute, 0);
+  SUBCASE("the former owner cannot reach the new one") { reply(kOldEpoch, true); }
+  SUBCASE("the queue moves on") { barriers.start(kNewEpoch, NodeId(4), std::nullopt, 1); }
+  const std::vector<broker::RouteAbandoned> abandoned = barriers.take_abandoned();
+  REQUIRE(abandoned.size() == 1);
+  CHECK(abandoned[0].former_owner == kFormerOwner);
+  CHECK(abandoned[0].owner == kOwner);
 }
 
 TEST_CASE_FIXTURE(BarriersFixture, "commands do not wait for a lost node") {
-  barriers.start(kOldEpoch, kRoute, 0);
+  barriers.start(kOldEpoch, kOwner, kRoute, 0);
   CHECK(send("one"));
   barriers.on_peer_reset(NodeId(2));
   CHECK(take_released().empty());
@@ -100,14 +112,23 @@ TEST_CASE_FIXTURE(BarriersFixture, "commands do not wait for a lost node") {
   CHECK(take_released() == Keys{"one"});
 }
 
-TEST_CASE_FIXTURE(BarriersFixture, "commands wait two seconds at most for a reply") {
-  barriers.start(kOldEpoch, kRoute, 100);
+TEST_CASE_FIXTURE(BarriersFixture, "without a reply, publishes wait until the route is abandoned, and consumers less") {
+  barriers.start(kOldEpoch, kOwner, kRoute, 100);
   CHECK(send("one"));
-  CHECK(barriers.deadline() == 2100);
-  barriers.expire(2099);
+  broker::AddressedCommand request{kOldEpoch, broker::Consume{}};
+  CHECK(barriers.hold(request));
+  CHECK(barriers.expire(2099).empty());
+  CHECK(barriers.expire(2100).at(0).route == kRoute);
+  CHECK(std::holds_alternative<broker::Consume>(barriers.take_released().at(0).command));
+  CHECK_FALSE(barriers.hold(request));
+  CHECK(send("two"));
+  CHECK(barriers.expire(4100).size() == 1);
   CHECK(take_released().empty());
-  barriers.expire(2100);
-  CHECK(take_released() == Keys{"one"});
+  CHECK(barriers.take_abandoned().empty());
+  CHECK(barriers.deadline() == 6100);
+  CHECK(barriers.expire(6100).empty());
+  CHECK(barriers.take_abandoned().size() == 1);
+  CHECK(take_released() == Keys{"one", "two"});
   CHECK(barriers.deadline() == kNever);
 }
 

@@ -305,6 +305,7 @@ TEST_CASE("the ready and unacked messages of a deleted queue count once, with th
     const QueueRef queue = world.filled({{{"x-expires", 10}}});
     world.now.instant_ms += 10;
     world.host.tick(queue.id, world.now, world.effects);
+    world.host.end_batch(world.now, world.rng, world.effects);
     world.remove(queue);
     CHECK(world.removed() == "queue_expired=3");
   }
@@ -316,6 +317,7 @@ TEST_CASE("the ready and unacked messages of a deleted queue count once, with th
     consume.consumer = broker::ConsumerId(1);
     world.run(queue, consume);
     world.host.on_peer_reset(NodeId(2), world.now, world.effects);
+    world.host.end_batch(world.now, world.rng, world.effects);
     world.remove(queue);
     CHECK(world.removed() == "queue_auto_deleted=3");
   }

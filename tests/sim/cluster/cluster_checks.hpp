@@ -40,10 +40,8 @@ struct Entity {
   std::uint64_t deleted_in = 0;
   std::uint64_t requested_in = 0;  // of a client's queue: catalog_generation() of its node when it was declared
   Epoch epoch = {};                // of a queue: the present one
-  Micros moved_at = 0;             // of a queue: when the last transfer was seen
 
-  void set_owner(const broker::QueueDefinition& queue, Micros now) {
-    if (owner != queue.owner) moved_at = now;
+  void set_owner(const broker::QueueDefinition& queue) {
     owner = queue.owner;
     epoch = queue.ref.epoch;
   }

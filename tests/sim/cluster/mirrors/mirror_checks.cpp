@@ -8,9 +8,6 @@
 namespace warren::sim::multi_node {
 namespace {
 
-// After a transfer, later publishes wait this long for those on the old route (decision 26).
-constexpr Micros kOrderPause = 2 * kSecond;
-
 std::string to_text(const broker::PositionSet& ranges) {
   std::string text;
   for (const broker::PositionRange& range : ranges.ranges())
@@ -183,7 +180,7 @@ void MirrorChecks::on_queue_changed(std::size_t number, const broker::QueueDefin
   watched.epoch = definition.ref.epoch;
   watched.mirrors_version = definition.mirrors_version;
   watched.nodes = std::move(nodes);
-  checks_.entities()[number].set_owner(definition, sim_.now);
+  checks_.entities()[number].set_owner(definition);
 }
 
 void MirrorChecks::on_crash(const Member& member, bool power) {
@@ -218,7 +215,6 @@ void MirrorChecks::published(std::size_t number, const Member& server) {
   if (queue != nullptr) publish.epoch = queue->ref.epoch;
   if (queue != nullptr && forbids_nacks_ && !queue->in_sync.empty()) protected_[number] = false;
   published_in_[number] = server.seen_generation;
-  published_at_[number] = sim_.now;
   triggers_.push_back({Trigger::Kind::published, publish.queue, {}, number});
 }
 
@@ -227,9 +223,6 @@ void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   // The step that forces a recovery confirms under the new one.
   const cluster::Controller& controller = *server.controller();
   confirmed_[publish] = controller.is_only_member() ? controller.generation().id : server.seen_generation;
-  const Publish& sent = checks_.publishes()[publish];
-  const Entity& queue = checks_.entities()[sent.queue];
-  if (queue.epoch != sent.epoch && sim_.now >= published_at_[publish] + kOrderPause) out_of_order_.insert(publish);
   triggers_.push_back({Trigger::Kind::confirmed, checks_.publishes()[publish].queue, {}, publish});
 }
 

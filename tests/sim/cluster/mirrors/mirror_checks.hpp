@@ -135,11 +135,10 @@ class MirrorChecks {
   std::set<Process> power_lost_;                    // processes that lost power
   std::map<std::size_t, std::uint64_t> confirmed_;  // by publish: the generation that confirmed it
   std::map<std::size_t, std::uint64_t> published_in_;
-  std::map<std::size_t, Micros> published_at_;
-  std::set<std::string, std::less<>> replayed_late_;  // queues that got divergent messages after note_contents()
-  std::set<std::string, std::less<>> republished_;    // queues of which a node has found divergent messages
-  std::set<std::size_t> replayed_;                    // publishes that may come from an abandoned generation
-  std::set<std::size_t> out_of_order_;  // publishes that were republished, or outlasted the pause after a transfer
+  std::set<std::string, std::less<>> replayed_late_;     // queues that got divergent messages after note_contents()
+  std::set<std::string, std::less<>> republished_;       // queues of which a node has found divergent messages
+  std::set<std::size_t> replayed_;                       // publishes that may come from an abandoned generation
+  std::set<std::size_t> out_of_order_;                   // publishes that were republished
   std::map<std::size_t, broker::PositionSet> contents_;  // by entity
   std::map<std::pair<MemberIndex, std::size_t>, StaleMirror> stale_mirrors_;
   std::set<std::size_t> expected_redelivered_;

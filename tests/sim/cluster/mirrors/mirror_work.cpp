@@ -13,7 +13,6 @@ constexpr Micros kAnswerMax = 10 * kSecond;
 constexpr Micros kWaitEach = 200 * kMilli;
 constexpr int kMovesAtEnd = 12;
 constexpr Micros kMoveEach = 60 * kMilli;
-constexpr Micros kSettled = 3 * kSecond;
 constexpr int kBursts = 10;
 constexpr int kBurstMessages = 6;
 // Client queues with the first prefix are mirrored from their first message on. The policy for the second one changes.
@@ -72,11 +71,8 @@ void World::transfer_queue(Member& at) {
   sim_.log("{} is asked to move {} to node {}", at.identity.name, entity.name, to.value);
   ++checks_.counts["owner transfers requested"];
   publish_while_moving(number);
-  // Without its owner's help a queue moves at once, which keeps messages in order only some time after the last move.
-  const bool settled = sim_.now >= entity.moved_at + kSettled;
-  if (Member* owner = running(queue->owner); owner != nullptr && (!settled || mirror_rng_.one_in(2)))
+  if (Member* owner = running(queue->owner); owner != nullptr && mirror_rng_.one_in(2))
     return transfer_by_owner(*owner, queue->ref.id, to);
-  if (!settled) return;
   feed(at, shard::AdminProposal{++requests_, "operator", broker::TransferOwner{queue->ref.id, queue->ref.epoch, to}});
 }
 
