@@ -89,6 +89,7 @@ struct ResourceUsage {
   std::uint64_t memory_used_bytes = 0;  // resident memory of the process
   std::uint64_t disk_free_bytes = 0;
   std::optional<ResourceLimits> limits = {};  // if set, these replace the current limits
+  std::uint64_t connections = 0;              // clients connected to this node
   bool descriptors_short = false;             // no file descriptors are left, so new clients are refused
   std::uint64_t message_bytes = 0;            // memory of all messages of this node
 };

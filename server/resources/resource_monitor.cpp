@@ -86,6 +86,7 @@ std::uint64_t ResourceMonitor::report() {
   const shard::ResourceUsage resources{.memory_used_bytes = heap_.trim(message_bytes, memory_limit_bytes_),
                                        .disk_free_bytes = available_disk_bytes(),
                                        .limits = limits(),
+                                       .connections = client_count(),
                                        .descriptors_short = listeners_.lacks_descriptors(),
                                        .message_bytes = message_bytes};
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(resources);

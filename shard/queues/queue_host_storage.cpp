@@ -24,7 +24,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
 void QueueHost::keep_as_copy(const broker::QueueDefinition& definition, HostEffects effects) {
   LocalQueue* hosted = find(definition.ref.id);
   if (hosted == nullptr) return;
-  broker::QueueContents contents = take_contents(*hosted, definition, effects);
+  broker::QueueContents contents = take_contents(*hosted, effects);
   mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, nullptr), std::move(contents));
 }
 

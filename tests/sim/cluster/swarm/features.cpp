@@ -192,9 +192,10 @@ void Features::complete_arguments(broker::QueueDefinition& queue, std::size_t nu
 }
 
 broker::PolicyDefinition Features::make_policy(std::size_t queues, const std::vector<std::string>& nodes) {
-  using enum broker::ApplyTo;
-  constexpr broker::ApplyTo kTargets[] = {all,           all,    broker::ApplyTo::queues, exchanges, classic_queues,
-                                          quorum_queues, streams};
+  using broker::ApplyTo;
+  constexpr ApplyTo kTargets[] = {
+      ApplyTo::all,           ApplyTo::all,    ApplyTo::queues, ApplyTo::exchanges, ApplyTo::classic_queues,
+      ApplyTo::quorum_queues, ApplyTo::streams};
   broker::PolicyDefinition policy;
   policy.kind = has("operator policies") && rng_.one_in(3) ? broker::PolicyKind::operators : broker::PolicyKind::user;
   policy.name = fmt::format("p{}", rng_.below(3));

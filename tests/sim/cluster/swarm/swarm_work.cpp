@@ -221,6 +221,7 @@ const SwarmWork::Choice SwarmWork::kFaults[] = {
        const Member& other = work.world_.any();
        if (member.up() && other.up()) work.world_.reset_stream(member, other.identity.self);
      }},
+    {"refused connections", [](SwarmWork& work, Member& member) { work.world_.reset_and_refuse_connections(member); }},
     {"new nodes",
      [](SwarmWork& work, Member&) {
        if (Member* at = work.world_.any_up()) work.world_.add_node(*at);
