@@ -177,9 +177,11 @@ void World::declare_awaited_queues() {
         const broker::QueueDefinition* first = checks_.first_definition(held.queue.definition.name);
         if (first == nullptr || !held.queue.definition.lacks_arguments) return;
         if (held.obstacle != manage::ReplayObstacle::no_queue) return;
-        awaited.push_back({.vhost = vhost->id,
+        awaited.push_back({.ref = {},
+                           .vhost = vhost->id,
                            .name = first->name,
                            .durable = true,
+                           .exclusive_owner = {},
                            .arguments = first->arguments,
                            .owner = member->identity.self,
                            .type = first->type});
