@@ -371,7 +371,11 @@ void QueueHost::check_invariants(const LocalQueue& hosted) const {
   WARREN_CHECK(!hosted.is_pending || std::ranges::count(pending_, id) != 0, "a queue that waits for the WAL is listed");
   // The rest is established by end_batch().
   if (hosted.dirty || hosted.lacks_settings) return;
-  WARREN_CHECK(hosted.scheduled_ms <= deadline_of(hosted), "a queue has a timer for its next deadline");
+  // When memory is short, paging evicts delayed messages outside a batch. It keeps the first ones, whose timer then
+  // sets the one for reading the others.
+  const broker::QueueDefinition* definition = catalog_.queue(id);
+  WARREN_CHECK(hosted.scheduled_ms <= deadline_of(hosted) || definition == nullptr || definition->is_delayed(),
+               "a queue has a timer for its next deadline");
   if (replicator == nullptr) return;
   WARREN_CHECK(!replicator->has_open_batch(), "the changes of a queue are sent to its mirrors");
   WARREN_CHECK(!replicator->has_pending() || hosted.is_pending, "waiting confirms learn of the next WAL sync");

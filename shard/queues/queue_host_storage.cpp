@@ -85,8 +85,11 @@ void QueueHost::on_job_committed(const StoreJob& job) {
       paged.messages.on_chunk_written(write.key.level, write.key.first);
       paging_.lists().update(paged);
     });
-    if (LocalQueue* hosted = find(id); hosted != nullptr && hosted->queue->stats().consumers != 0)
-      may_need_chunks_.push_back(id);
+    LocalQueue* hosted = find(id);
+    if (hosted == nullptr) continue;
+    if (hosted->queue->stats().consumers != 0) may_need_chunks_.push_back(id);
+    // Delayed messages that have left memory must be read again before they are due.
+    schedule(*hosted);
   }
 }
 

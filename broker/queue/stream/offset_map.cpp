@@ -39,6 +39,8 @@ Position OffsetMap::take_over(const PositionSet& present, Position next) {
   }
   next = std::max(next, tail);
   append({next, offset});
+  // If retention has removed everything, the new run has the first offset, and the one before it has no message.
+  set_first(first_);
   return next;
 }
 
