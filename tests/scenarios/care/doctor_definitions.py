@@ -8,6 +8,7 @@ from clients import confirming
 from inspecting import dead_letters, depth
 from mirrored import await_mirrors, drained, fill, numbered
 from nodes import same, wait_for
+from operated import operated
 
 AWKWARD = "-it's $(reboot) \\ \u202e.*"
 AUTOMATIC = {"ha-sync-mode": "automatic"}
@@ -32,7 +33,7 @@ def await_removed(node, reason, count):
 
 def dead_letter_cycle(cluster):
     """the metric, the log and doctor report a dead letter that a cycle has dropped, also after its queue is deleted"""
-    (a,) = healthy(cluster)
+    (a,) = operated(cluster, ("rabbit",))
     a.declare(queue="q", durable=True, arguments={"x-message-ttl": 0, "x-dead-letter-exchange": ""})
     fill(a, [b"x"], "q")
     await_removed(a, "dead_letter_cycle", 1)
@@ -43,9 +44,22 @@ def dead_letter_cycle(cluster):
     wait_for(lambda: f"dead_letter_cycle: {text}" in a.log(), what="the log line")
 
 
+def dead_letters_kept(cluster):
+    """a node that has lost its only peer keeps the dead letters for a missing queue until that is declared"""
+    a, b = healthy(cluster, "disc", "disc")
+    a.declare(queue="q", durable=True, arguments={"x-message-ttl": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})
+    b.kill()
+    wait_for(lambda: find(a, "node_down"))
+    wait_for(lambda: a.ctl_code("declare_queue", "other") == 0, what="the node continues alone")
+    fill(a, [b"x"], "q")
+    wait_for(lambda: find(a, "dead_letters_kept"))
+    a.declare(queue="dead", durable=True)
+    wait_for(lambda: depth(a, "dead") == 1, what="the dead letter")
+
+
 def unsynced_promotion(cluster):
     """a mirror that is promoted without the older messages reports their number"""
-    a, b, _ = healthy(cluster, "disc", "disc", "disc")
+    a, b, _ = operated(cluster)
     a.declare(queue="q", durable=True)
     fill(a, [b"x", b"y", b"z"], "q")
     set_policy(a, {"ha-mode": "nodes", "ha-params": [a.name, b.name], "ha-promote-on-failure": "always"})
@@ -57,12 +71,14 @@ def unsynced_promotion(cluster):
 
 def removals_that_users_ask_for(cluster):
     """retention, a purge by filter and the end of an exclusive queue count with their reasons"""
-    (a,) = healthy(cluster)
+    (a,) = operated(cluster, ("rabbit",))
     a.declare(queue="q", durable=True, arguments={"x-queue-type": "stream", "x-max-length-bytes": 1})
     fill(a, [b"x", b"y", b"z"], "q")
     await_removed(a, "retention", 2)
-    a.ctl("purge_messages", "kept", "--count", "5")
-    await_removed(a, "purged", 5)
+    a.declare(queue="classic", durable=True)
+    fill(a, [b"x", b"y", b"z"], "classic")
+    a.ctl("purge_messages", "classic", "--count", "2")
+    await_removed(a, "purged", 2)
     connection = a.connect()
     channel = confirming(connection.channel())
     channel.call("queue.declare", queue="own", exclusive=True)
