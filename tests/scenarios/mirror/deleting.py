@@ -48,6 +48,9 @@ def former_owner_deletes_nothing(cluster):
             fill(c, MESSAGES, queue)
         wait_for(lambda: usage(a, "plain") == (0, 0), SOON, "a has lost the consumers of b")
         last_at_a.connection.close()
+        # This message shows when more time than x-expires has passed at a.
+        confirming(at_a).publish_confirmed("plain", b"timer", expiration="1500")
+        wait_for(lambda: usage(a, "plain") == (0, 0), SOON, "the message expires")
         fill(a, MESSAGES, "plain")
     cluster.await_running(a, b, c)
     await_expiry(a)
