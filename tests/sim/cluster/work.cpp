@@ -168,6 +168,7 @@ void World::reset_abandoned_nodes() {
 // messages until the application declares that queue again (decision 24).
 void World::declare_awaited_queues() {
   if (!faults_off_) return;
+  if (swarm_) return swarm_->declare_awaited();
   for (const auto& member : members_) {
     const broker::VhostDefinition* vhost = member->up() ? member->shard->catalog().find_vhost("/") : nullptr;
     if (vhost == nullptr || member->frozen(sim_.now)) continue;

@@ -1,6 +1,7 @@
 // The end of a swarm, without faults and without a restart: everything has its answer, every queue works through every
 // node, and the messages balance.
 #include <algorithm>
+#include <set>
 
 #include "tests/sim/cluster/swarm/balance.hpp"
 #include "tests/sim/cluster/world.hpp"
@@ -14,6 +15,36 @@ constexpr Micros kSwarmAnswerMax = 25 * kSecond;
 constexpr Micros kSwarmSettleMax = 320 * kSecond;
 
 }  // namespace
+
+void SwarmWork::declare_awaited() {
+  for (const auto& member : world_.members_) {
+    const broker::VhostDefinition* vhost = member->up() ? member->shard->catalog().find_vhost("/") : nullptr;
+    if (vhost == nullptr || member->frozen(world_.sim_.now)) continue;
+    std::set<std::string> awaited;
+    for (const ShardThread& thread : member->threads)
+      thread.shard->queues().divergent().for_each([&](const shard::HeldMessages& held) {
+        const broker::QueueDefinition& former = held.queue.definition;
+        if (held.obstacle == manage::ReplayObstacle::no_queue && (former.lacks_arguments || former.is_delayed()))
+          awaited.insert(former.name);
+      });
+    const VhostId vhost_id = vhost->id;
+    for (const swarm::QueueHistory& queue : history_.queues) {
+      if (!awaited.contains(queue.declaration.name)) continue;
+      broker::DeclareQueue declare{queue.declaration};
+      declare.queue.vhost = vhost_id;
+      declare.queue.owner = member->identity.self;
+      propose(*member, std::move(declare));
+    }
+    for (const swarm::ExchangeHistory& exchange : history_.exchanges)
+      if (awaited.contains(exchange.name))
+        propose(*member, broker::DeclareExchange{{.id = {},
+                                                  .vhost = vhost_id,
+                                                  .name = exchange.name,
+                                                  .type = std::string(exchange.kind.type),
+                                                  .durable = true,
+                                                  .arguments = exchange.kind.arguments}});
+  }
+}
 
 void SwarmWork::check_end() {
   if (!wait_for_answers()) return;

@@ -88,11 +88,13 @@ void SwarmChannel::declare_passively(const Member& server) {
 
 void SwarmChannel::delete_queue(const Member& server) {
   QueueHistory& queue = choose_queue(server);
-  request_.is_if_unused = shared_.features.has("if-unused") && shared_.rng.one_in(2);
+  const bool if_unused = shared_.features.has("if-unused") && shared_.rng.one_in(2);
+  // A stream ignores the condition, as in RabbitMQ.
+  request_.is_if_unused = if_unused && !queue.is_stream();
   ++(request_.is_if_unused ? queue.open_deletes_if_unused : queue.open_deletes);
   queue.was_delete_requested = true;
   request("queue.delete", amqp::QueueDelete{.queue = queue.declaration.name,
-                                            .if_unused = request_.is_if_unused,
+                                            .if_unused = if_unused,
                                             .if_empty = shared_.features.has("if-empty") && shared_.rng.one_in(2)});
 }
 

@@ -33,6 +33,8 @@ class SwarmWork {
   void excuse() { is_excused_ = true; }
   // Ends the faults that only this mix has, and the requests of its clients.
   void heal();
+  // Declares the queues and delayed exchanges again for which divergent messages wait, as their application would.
+  void declare_awaited();
   // Requires: the cluster has converged.
   void check_end();
 
