@@ -25,9 +25,9 @@ bool other_voters_ended(const ClusterView& view) {
 bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, Instant now) {
   const DetectorSettings& settings = view.detector.settings();
   if (now < isolated_since + settings.give_up_after_ms() - settings.down_after_ms) return false;
-  return std::ranges::none_of(view.raft.configuration.members(), [&](const raft::Member& member) {
-    return member.voter && view.outages.refused_since(member.id) != kNever &&
-           !view.detector.is_silent_since(member.id, now - settings.give_up_after_ms());
+  return std::ranges::all_of(view.raft.configuration.members(), [&](const raft::Member& member) {
+    return member.id == view.identity.self || !member.voter ||
+           view.detector.is_silent_since(member.id, now - settings.give_up_after_ms());
   });
 }
 

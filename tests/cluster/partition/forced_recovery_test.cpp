@@ -48,7 +48,10 @@ TEST_CASE("two nodes that refuse each other's connections continue alone no soon
   for (const std::uint32_t at : {1u, 2u})
     cluster.node(at).controller->on_port_refused(NodeId(3 - at), cluster.node(3 - at).identity.incarnation,
                                                  cluster.now);
-  cluster.advance(800);
+  cluster.advance(600);
+  // A new connection ends the guess before the first message arrives on it.
+  cluster.node(1).controller->on_process_connected(NodeId(2), cluster.node(2).identity.incarnation, cluster.now);
+  cluster.advance(200);
   for (const std::uint32_t at : {1u, 2u}) CHECK(cluster.node(at).controller->generation().id == generation);
   cluster.advance(400);
   CHECK(cluster.node(1).controller->generation().id != generation);
