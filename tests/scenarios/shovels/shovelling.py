@@ -32,6 +32,21 @@ def another_node_takes_over(cluster):
     wait_for(lambda: other.rows("list_queues", "consumers") == [{"consumers": 0}])
 
 
+def a_source_exchange_is_copied_through_a_failover(cluster):
+    """the queue behind src-exchange keeps what is published while the shovel moves to another node, and is deleted with the shovel"""
+    members, far = cluster.form("disc", "disc", "disc"), cluster.node("far").start()
+    shovel(members[0], "s", src_exchange="amq.fanout", dest_uri=uri(far), dest_queue="out")
+    name = await_state(members[1], "s", "running")["node"]
+    runner, other, _ = sorted(members, key=lambda node: node.name != name)
+    channel = other.channel()
+    channel.call("confirm.select")
+    runner.kill()
+    channel.publish_confirmed("", b"meanwhile", exchange="amq.fanout", delivery_mode=2)
+    same(receive(far, "out", 1), [b"meanwhile"])
+    other.ctl("delete_shovel", "s")
+    wait_for(lambda: other.queues() == [], what="the shovel's queue is deleted")
+
+
 def the_count_survives_a_restart(cluster):
     """a shovel with delete-after continues its count in the next process"""
     node = cluster.node("a").start()

@@ -72,7 +72,7 @@ class Migration {
 
   bool read_brokers() {
     present_ = brokers_.warren_definitions();
-    if (is_outbound_) remove_federation_objects(present_);
+    if (is_outbound_) remove_link_objects(present_);
     survey_ = brokers_.survey();
     if (!brokers_.ok()) return false;
     name_ = "rabbitmq";

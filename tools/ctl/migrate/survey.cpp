@@ -165,14 +165,15 @@ std::size_t remove_links(JsonMap& definitions) {
   });
 }
 
-void remove_federation_objects(JsonMap& definitions) {
+void remove_link_objects(JsonMap& definitions) {
   std::set<std::string> removed;
   const auto key_of = [](std::string_view kind, const JsonMap& one, std::string_view field) {
     return fmt::format("{}{}{}{}{}", kind, '\0', text_of(one, "vhost"), '\0', text_of(one, field));
   };
   for (const std::string_view kind : {"queue", "exchange"})
     remove_from(definitions, std::string(kind) + 's', [&](const JsonMap& one, std::size_t) {
-      const bool is_internal = text_of(map_of(one, "arguments"), "x-internal-purpose") == "federation";
+      const std::string purpose(text_of(map_of(one, "arguments"), "x-internal-purpose"));
+      const bool is_internal = purpose == "federation" || purpose == "shovel";
       if (is_internal) removed.insert(key_of(kind, one, "name"));
       return is_internal;
     });

@@ -32,8 +32,8 @@ bool is_skipped_queue(const manage::JsonMap& queue);
 manage::JsonMap missing_definitions(const manage::JsonMap& wanted, const manage::JsonMap& present);
 // Removes shovels and upstreams, which must not run on both brokers. Returns their number.
 std::size_t remove_links(manage::JsonMap& definitions);
-// Removes the queues and exchanges that federation links have declared for themselves, and their bindings.
-void remove_federation_objects(manage::JsonMap& definitions);
+// Removes the queues and exchanges that shovels and federation links have declared for themselves, and their bindings.
+void remove_link_objects(manage::JsonMap& definitions);
 // `refused`: the rows of check_definitions for these definitions.
 void remove_refused(manage::JsonMap& definitions, const manage::JsonList& refused);
 // RabbitMQ 3.8 takes the tags of a user only as one text.

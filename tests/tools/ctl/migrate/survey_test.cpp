@@ -63,14 +63,15 @@ TEST_CASE("the user of a migration needs more than the permission to read") {
   CHECK(findings[0].text == "User 'u' does not have all permissions in vhost 'some'");
 }
 
-TEST_CASE("the objects of federation links are removed with their bindings") {
+TEST_CASE("the objects of shovels and federation links are removed with their bindings") {
   auto definitions = surveyed(R"({
-      "queues":[{"name":"f","arguments":{"x-internal-purpose":"federation"}},{"name":"f A"}],
+      "queues":[{"name":"f","arguments":{"x-internal-purpose":"federation"}},{"name":"f A"},
+                {"name":"s","arguments":{"x-internal-purpose":"shovel"}}],
       "exchanges":[{"name":"f A","arguments":{"x-internal-purpose":"federation"}},{"name":"x"}],
       "bindings":[{"source":"x","destination":"f A","destination_type":"exchange"},
                   {"source":"f A","destination":"f","destination_type":"queue"},
                   {"source":"x","destination":"f A","destination_type":"queue"}]})");
-  remove_federation_objects(definitions);
+  remove_link_objects(definitions);
   CHECK(manage::to_json(definitions.at("queues")) == R"([{"name":"f A"}])");
   CHECK(manage::to_json(definitions.at("exchanges")) == R"([{"name":"x"}])");
   CHECK(manage::to_json(definitions.at("bindings")) ==
