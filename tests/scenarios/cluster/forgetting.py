@@ -131,3 +131,42 @@ def row_17_forget_the_other_of_two(cluster):
     same(b.members("disk_nodes"), "b", "the members")
     b.restart()
     cluster.await_running(b)
+
+
+def check_removal_is_undone(cluster, restarts):
+    """c applies its own removal, which a has missed. Then b is lost, and a continues by force."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    bodies = [b"%d" % number for number in range(5)]
+    channel = confirming(c.channel())
+    channel.call("queue.declare", queue="q", durable=True)
+    for body in bodies:
+        channel.publish_confirmed("q", body, delivery_mode=2)
+    wait_for(lambda: a.queues() == ["q"], what="a has the queue")
+    a.kill()
+    c.ctl("stop_app")
+    wait_for(lambda: b.running() == "b", what="a and c are listed as down")
+    b.ctl("forget_cluster_node", "--accept-loss", c.name)
+    wait_for(lambda: c.members("disk_nodes") == "ab", what="c has applied its removal")
+    b.kill()
+    if restarts:
+        c.stop()
+    a.launch().await_operators()
+    a.ctl("force_boot")
+    a.await_serving()
+    if restarts:
+        c.start()
+    else:
+        wait_for(lambda: c.members("disk_nodes") == "abc", what="c follows a")
+        c.ctl("start_app")
+    cluster.await_running(a, c)
+    same(a.channel().drain("q"), bodies, "the messages")
+
+
+def removed_node_keeps_its_messages(cluster):
+    """if force_boot loses the removal of a node, that node is a member again, and its queues have their messages"""
+    check_removal_is_undone(cluster, restarts=False)
+
+
+def removed_node_keeps_its_messages_through_a_restart(cluster):
+    """a removed node keeps its messages through a restart, until an operator resets it"""
+    check_removal_is_undone(cluster, restarts=True)

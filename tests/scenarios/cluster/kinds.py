@@ -2,6 +2,7 @@
 
 import json
 
+import nodes
 from clients import accepted, await_definition_change, confirming
 from nodes import same, wait_for
 
@@ -182,3 +183,24 @@ def witness_votes_and_hosts_no_queue(cluster):
     b.kill()
     wait_for(lambda: a.running() == "aw", what="the second disc node is marked down")
     wait_for(lambda: accepted(a.channel(), "queue.declare", queue="more", durable=True), what="definitions can be changed")
+
+
+def ram_node_declares_no_queue_without_its_arguments(cluster):
+    """if force_boot loses a queue of a restarted ram node, the messages wait until the application declares it with its arguments"""
+    a, b, c = cluster.form("disc", "disc", "ram")
+    a.kill()
+    cluster.await_running(b, c)
+    declaration = {"queue": "q", "durable": True, "arguments": {"x-max-length": 100}}
+    channel = confirming(c.channel())
+    channel.call("queue.declare", **declaration)
+    channel.publish_confirmed("q", b"kept", delivery_mode=2)
+    b.kill()
+    c.stop()
+    a.launch().await_operators()
+    a.ctl("force_boot")
+    a.await_serving()
+    cluster.await_running(a, c.start())
+    wait_for(lambda: "Let the application declare" in c.run_ctl(nodes.programs, ["doctor"], None).stdout, what="doctor advises")
+    same(a.queues(), [], "the queues")
+    a.declare(**declaration)
+    wait_for(lambda: a.channel().ready("q") == 1, what="the message is republished")

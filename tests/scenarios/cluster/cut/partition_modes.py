@@ -43,9 +43,9 @@ def check_minority_yields(cluster, mode):
         channel = confirming(b.channel())
         for body in bodies:
             channel.publish_confirmed("q", body, **PERSISTENT)
-        client.channel().expect_refusal("queue.declare", 406, re.compile("no majority"), queue="of a", durable=True)
+        client.channel().expect_refusal("queue.declare", 406, re.compile("no majority .*"), queue="of a", durable=True)
     await_healed(a, b, c)
-    same(client.channel().drain("q"), bodies, "the messages")
+    same(client.channel(2).drain("q"), bodies, "the messages")
     assert not any("forced recovery" in node.log() for node in (a, b, c))
 
 
