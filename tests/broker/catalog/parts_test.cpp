@@ -126,7 +126,7 @@ TEST_CASE("many mirrored queues fail over in parts, of which the last marks the 
   world.declare_on_second(kQueues, true);
   Command first = NodeDown{kSecond, 1};
   SUBCASE("the node fails") {}
-  SUBCASE("the node is cut off") { first = NodeDown{kSecond, 1, false, true, true}; }
+  SUBCASE("the node is cut off") { first = NodeDown{kSecond, 1, false, true}; }
   SUBCASE("another process starts") { first = world.start(kSecond, 2); }
   world.apply(first);
   CHECK(world.catalog().node_running(kSecond));
