@@ -218,12 +218,15 @@ TEST_CASE("messages of a corrupt chunk are reported as lost, and all other messa
   for (const char byte : node.get_all(client, "q")) count += byte == ' ';
   int lost = 0;
   for (const std::string& line : node.log) {
+    // The summary of removals repeats what the store has reported for each chunk.
+    if (line.starts_with("damaged: queue 'q'")) continue;
     CHECK(line.find(" messages of queue 'q' lost: ") != std::string::npos);
     lost += std::stoi(line.substr(line.find_first_of("0123456789")));
   }
   CHECK(lost > 0);
   CHECK(count > 0);
   CHECK(count + lost == 60);
+  CHECK(node.shard(0).queues().removals().counts()[broker::RemovalReason::damaged] == static_cast<std::uint64_t>(lost));
 }
 
 TEST_CASE("a single node declares, binds and deletes transient queues without log entries and syncs") {

@@ -133,7 +133,7 @@ TEST_CASE("a dead message is published to the dead-letter exchange") {
   CHECK(world.queue_commands[0].to == grave);
   const auto& enqueue = std::get<broker::Enqueue>(world.queue_commands[0].command);
   CHECK(enqueue.message->routing_key() == "grave");
-  CHECK(enqueue.sequence == 0);
+  CHECK(enqueue.channel == broker::kAtMostOnceChannel);
   CHECK(world.ready(small) == 1);
 }
 

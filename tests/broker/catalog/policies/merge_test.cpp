@@ -7,7 +7,7 @@ namespace warren::broker {
 namespace {
 
 std::string merged(std::vector<std::pair<std::string, amqp::Value>> user,
-                   std::vector<std::pair<std::string, amqp::Value>> operators) {
+                   std::vector<std::pair<std::string, amqp::Value>> operators, QueueType type = QueueType::classic) {
   PolicyList list;
   list.set({.vhost = {}, .kind = PolicyKind::user, .name = "u", .pattern = "q", .definition = table(std::move(user))});
   list.set({.vhost = {},
@@ -15,7 +15,7 @@ std::string merged(std::vector<std::pair<std::string, amqp::Value>> user,
             .name = "o",
             .pattern = "q",
             .definition = table(std::move(operators))});
-  return amqp::print(policy_for(list, "q")->settings);
+  return amqp::print(policy_for(list, "q", type)->settings);
 }
 
 amqp::Value value_of(std::int64_t value) { return value; }
@@ -38,8 +38,10 @@ TEST_CASE("the operator policy wins for values without an order") {
 }
 
 TEST_CASE("a finite delivery limit wins over an unlimited one") {
-  CHECK(merged({{"delivery-limit", value_of(-1)}}, {{"delivery-limit", value_of(5)}}) == "{delivery-limit=5}");
-  CHECK(merged({{"delivery-limit", value_of(9)}}, {{"delivery-limit", value_of(5)}}) == "{delivery-limit=5}");
+  CHECK(merged({{"delivery-limit", value_of(-1)}}, {{"delivery-limit", value_of(5)}}, QueueType::quorum) ==
+        "{delivery-limit=5}");
+  CHECK(merged({{"delivery-limit", value_of(9)}}, {{"delivery-limit", value_of(5)}}, QueueType::quorum) ==
+        "{delivery-limit=5}");
 }
 
 TEST_CASE("the larger number of mirrors wins") {
