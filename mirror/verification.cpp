@@ -24,7 +24,6 @@ std::uint64_t mix(const MessageDigest& one) {
 
 void Verification::run(const broker::QueueMessages& queue, const Replicator* replicator, Instant now,
                        std::vector<OutboundReplication>& outbound, std::vector<broker::ChunkRequest>& loads) {
-  if (finished_) return;
   can_continue_ = false;
   if (!started_) start(queue, replicator, outbound);
   exclude_restarted(replicator);
@@ -65,8 +64,7 @@ void Verification::exclude_restarted(const Replicator* replicator) {
   for (MirrorCheck& check : checks_) {
     if (!check.is_pending() || check.positions_compared) continue;
     const auto is_same_stream = [&](const MirrorProgress& one) {
-      return one.node == check.node && one.current_replication_id == check.replication_id &&
-             one.state == MirrorProgress::State::caught_up;
+      return one.current_replication_id == check.replication_id && one.state == MirrorProgress::State::caught_up;
     };
     if (replicator == nullptr || std::ranges::none_of(replicator->mirrors(), is_same_stream))
       check.state = MirrorState::not_in_sync;
@@ -158,7 +156,7 @@ void Verification::on_chunk_loaded(const broker::ChunkRequest& load, const std::
 
 void Verification::on(NodeId from, DigestResponse& response) {
   MirrorCheck* check = find(from);
-  if (check == nullptr || !check->is_pending() || response.verification_id != id_) return;
+  if (check == nullptr || response.verification_id != id_) return;
   if (!block_ || response.first != block_->first()) return;
   check->has_digests = true;
   check->digests = std::move(response.digests);
