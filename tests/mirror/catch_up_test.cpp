@@ -74,4 +74,14 @@ TEST_CASE("catch-up is rate-limited while clients use the queue") {
   CHECK_FALSE(caught_up_at_once(true));
 }
 
+TEST_CASE("a message that is delivered and not acked is still missing on a new mirror") {
+  MirroredQueue pair(false, false);
+  pair.publish("old", 1);
+  pair.drop_messages();
+  pair.deliver_all();
+  pair.get(false);
+  pair.deliver_all();
+  CHECK(pair.replicator.mirrors().front().missing.count() == 1);
+}
+
 }  // namespace warren::mirror::testing

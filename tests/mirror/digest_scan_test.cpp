@@ -176,4 +176,16 @@ TEST_CASE("a step ends early after large messages") {
   CHECK_FALSE(scan.add(2, *large));
 }
 
+TEST_CASE("a large chunk adds digests only up to the limit of a response") {
+  FilledMirror table{1};
+  std::string all;
+  for (Position position = 2; position <= kDigestsMax + 9; ++position) all += MirrorFixture::records(position, "m");
+  table.mirror.on(MirrorFixture::make_batch(2, all), table.now, table.effects);
+  const std::vector<broker::StoredMessage> stored = table.page_out(true);
+  DigestScan scan = start_digest(DigestRequest{9, 1, ~Position{0}}, table.mirror);
+  REQUIRE_FALSE(continue_digest(scan, table.mirror, table.loads, table.replies));
+  CHECK(scan.on_chunk_loaded(table.loads.front(), stored, table.mirror.chunks()));
+  CHECK(scan.take().size() == kDigestsMax);
+}
+
 }  // namespace warren::mirror::testing

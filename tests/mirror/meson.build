@@ -8,5 +8,6 @@ mirror_tests = files(
   'owner_transfers_test.cpp',
   'pair_test.cpp',
   'replicator_test.cpp',
+  'two_mirrors_test.cpp',
   'verification_test.cpp',
 )

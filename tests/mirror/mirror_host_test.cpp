@@ -7,6 +7,7 @@
 
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
+#include "tests/mirror/mirror_fixture.hpp"
 
 namespace warren::mirror_host_test {
 
@@ -74,6 +75,43 @@ TEST_CASE("a dropped mirror is gone") {
   f.mirrors.drop(f.queue, f.effects);
   f.mirrors.drop(f.queue, f.effects);
   CHECK(f.mirrors.find(f.queue) == nullptr);
+}
+
+TEST_CASE("only the first mirror of a stream on a disk leaves its first messages out of the WAL") {
+  MirrorHostFixture f;
+  f.wal.set_direct_after(0);
+  broker::QueueSettings settings;
+  settings.durable = true;
+  for (const bool is_first : {true, false}) {
+    f.wal.begin({});
+    broker::QueueContents contents{std::make_unique<broker::QueueStorage>()};
+    contents.storage->track_offsets();
+    f.mirrors.add(f.definition, settings, std::move(contents));
+    broker::WalRecordWriter writer;
+    writer.begin({});
+    writer.enqueue(f.queue, 1, broker::testing::message("a", 1, {.persistent = true}), kNever);
+    f.receive(StartReplication{7}, f.definition.ref.epoch);
+    f.receive(mirror::testing::MirrorFixture::make_batch(1, writer.view(), 7), f.definition.ref.epoch);
+    CHECK(f.wal.direct_runs().size() == (is_first ? 1 : 0));
+    f.mirrors.drop(f.queue, f.effects);
+  }
+}
+
+TEST_CASE("a mirror answers a request for digests when it has read their chunk") {
+  MirrorHostFixture f;
+  broker::QueueContents contents;
+  contents.next_position = 2;
+  contents.messages.push_back({broker::testing::message("a", 100), 1});
+  f.mirrors.add(f.definition, {}, std::move(contents));
+  std::vector<broker::ChunkWrite> writes;
+  f.mirrors.find(f.queue)->page_out(1 << 20, 1 << 20, f.now, writes);
+  f.mirrors.find(f.queue)->on_chunk_written(0, 1);
+  f.receive(DigestRequest{9, 1, 1}, f.definition.ref.epoch);
+  CHECK(f.outbound_replication.empty());
+  REQUIRE(f.loads.size() == 1);
+  f.mirrors.on_chunk_loaded(f.loads.front(), writes.front().messages, f.effects);
+  REQUIRE(f.outbound_replication.size() == 1);
+  CHECK(std::get<DigestResponse>(f.outbound_replication.front().message.content).digests.size() == 1);
 }
 
 }  // namespace warren::mirror_host_test

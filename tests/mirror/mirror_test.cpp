@@ -146,4 +146,131 @@ TEST_CASE("a mirror with a table of senders applies a catch-up as a whole") {
   CHECK(table.mirror.senders() != nullptr);
 }
 
+namespace {
+
+// A mirror that has caught up once, so that it has a table of senders, and has begun stream 6. Its stored chunk has the
+// messages 1 and 3.
+struct ReturningMirror : MirrorFixture {
+  ReturningMirror() {
+    writer.begin({});
+    writer.senders(QueueId(7), broker::SenderTable(Epoch(1)));
+    senders = std::make_shared<const ByteBuffer>(writer.take());
+    writer.begin({});
+    mirror.on(StartReplication{5}, effects);
+    mirror.on(make_batch(1, records(1, "a") + records(3, "c")), now, effects);
+    mirror.on(ReplicationBatch{5, 2, senders, true}, now, effects);
+    std::vector<broker::ChunkWrite> writes;
+    mirror.page_out(1 << 20, 1 << 20, now, writes);
+    mirror.on_chunk_written(0, 1);
+    restart(6);
+  }
+  void restart(ReplicationId id) {
+    stream = id;
+    batches = 0;
+    mirror.on(StartReplication{stream}, effects);
+  }
+  void receive(std::string_view bytes) {
+    mirror.on(make_batch(++batches, bytes, stream), now, effects);
+    mirror.check_invariants();
+  }
+  void complete() { mirror.on(ReplicationBatch{stream, ++batches, senders, true}, now, effects); }
+
+  broker::WalRecordWriter writer;
+  std::shared_ptr<const ByteBuffer> senders;
+  ReplicationId stream = 0;
+  std::uint64_t batches = 0;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ReturningMirror, "a message that a mirror has already changes nothing") {
+  receive(records(1, "a") + records(4, "d"));
+  complete();
+  const std::size_t bytes = mirror.memory().ready_bytes;
+  receive(records(3, "c") + records(4, "d"));
+  CHECK_FALSE(take_gap());
+  CHECK(mirror.memory().ready_bytes == bytes);
+}
+
+TEST_CASE_FIXTURE(ReturningMirror, "a conflict with a chunk is found before a catch-up is applied") {
+  const broker::MessageRef message = broker::testing::message("twice", 1000);
+  SUBCASE("in a record with the message") {}
+  SUBCASE("in a record that repeats the message before it") {
+    // Only a message with several references is written once.
+    writer.enqueue(QueueId(7), 4, broker::MessageRef(message), kNever);
+  }
+  writer.enqueue(QueueId(7), 2, message, kNever);
+  receive(writer.view());
+  complete();
+  CHECK(take_gap());
+  CHECK(mirror.is_stale_chunk(0, 1));
+  CHECK(mirror.senders() != nullptr);
+}
+
+TEST_CASE_FIXTURE(ReturningMirror, "a stale chunk stays until its last message is removed or catch-up ends") {
+  receive(records(2, "b"));
+  complete();
+  REQUIRE(mirror.is_stale_chunk(0, 1));
+  restart(7);
+  mirror.discard(broker::PositionSet::from_ranges({{1, 1}}), now, effects);
+  CHECK(mirror.is_stale_chunk(0, 1));
+  CHECK(erased_chunks.empty());
+  mirror.discard(broker::PositionSet::from_ranges({{3, 3}}), now, effects);
+  CHECK_FALSE(mirror.is_stale_chunk(0, 1));
+  CHECK(erased_chunks.size() == 1);
+}
+
+TEST_CASE_FIXTURE(ReturningMirror, "a deferred batch with records of another queue restarts replication") {
+  writer.removed(QueueId(8), 1, 3);
+  receive(writer.view());
+  complete();
+  CHECK(take_gap());
+  CHECK(mirror.positions().count() == 2);
+}
+
+TEST_CASE_FIXTURE(ReturningMirror, "a mirror gives up its table of senders rather than defer more than 16 MiB") {
+  writer.enqueue(QueueId(7), 4, broker::testing::message("large", 16 << 20), kNever);
+  receive(writer.view());
+  CHECK(mirror.senders() == nullptr);
+  CHECK(mirror.positions().contains(4));
+}
+
+TEST_CASE_FIXTURE(ReturningMirror, "a mirror ignores deliveries of a priority level that the queue does not have") {
+  complete();
+  writer.delivered(QueueId(7), 1, 3);
+  receive(writer.view());
+  CHECK(mirror.meta().delivered.empty());
+}
+
+TEST_CASE_FIXTURE(ReturningMirror, "a mirror repeats no ack") {
+  complete();
+  mirror.ack(4, replies);
+  replies.clear();
+  mirror.ack(5, replies);
+  CHECK(replies.empty());
+}
+
+TEST_CASE_FIXTURE(ReturningMirror, "a mirror with a backlog leaves messages out of the WAL, but not during catch-up") {
+  wal.set_direct_after(0);
+  complete();
+  Position position = 4;
+  for (; mirror.chunks()->size() < 16; ++position) {
+    receive(records(position, "m"));
+    std::vector<broker::ChunkWrite> writes;
+    mirror.page_out(1 << 20, 1 << 20, now, writes);
+  }
+  CHECK(wal.direct_runs().empty());
+  SUBCASE("a new message") {
+    receive(records(position, "m"));
+    CHECK(wal.direct_runs().size() == 1);
+  }
+  SUBCASE("a message of a catch-up, which an older record may remove") {
+    restart(7);
+    receive(records(position, "m"));
+    complete();
+    CHECK(mirror.positions().contains(position));
+    CHECK(wal.direct_runs().empty());
+  }
+}
+
 }  // namespace warren::mirror::testing

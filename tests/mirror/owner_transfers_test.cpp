@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
 
 namespace warren::owner_transfers_test {
@@ -85,6 +86,40 @@ TEST_CASE("a transfer that takes too long ends") {
   f.step();
   CHECK(f.transfers.empty());
   CHECK(f.transfers.deadline(f.queue) == kNever);
+}
+
+TEST_CASE("a classic queue moves to an in-sync mirror, also without a majority of its mirrors") {
+  OwnerTransfersFixture f;
+  const std::vector<NodeId> others{f.add_node("n3"), f.add_node("n4")};
+  REQUIRE(f.definition().mirrored_by(others.front()));
+  CHECK_FALSE(f.transfers.is_possible(f.definition(), others.front()));
+  f.catalog.set_unreachable(others);
+  CHECK(f.transfers.is_possible(f.definition(), kPeerNode));
+}
+
+TEST_CASE("a transfer is proposed once, and ends as soon as it has become impossible") {
+  OwnerTransfersFixture f;
+  const QueueRef ref = f.definition().ref;
+  const broker::testing::QueueFixture empty;
+  ReplicationId id = 0;
+  Replicator replicator(ref, id);
+  replicator.set_mirrors(f.definition(), true);
+  std::vector<OutboundReplication> outbound;
+  std::vector<broker::AddressedEvent> events;
+  std::vector<broker::ChunkRequest> loads;
+  const ReplicatorEffects effects{outbound, f.proposals, events, loads};
+  replicator.end_batch(empty.queue.messages(), 0, 0, f.now, effects);
+  MirrorPositions none{id};
+  REQUIRE(replicator.on(kPeerNode, none, empty.queue.messages()));
+  replicator.end_batch(empty.queue.messages(), 0, 0, f.now, effects);
+  REQUIRE(replicator.on(kPeerNode, ReplicationAck{id, 1, 1}));
+  f.transfers.start(f.queue, kPeerNode, 0, f.now);
+  for (int time = 0; time < 2; ++time) f.transfers.step(ref, &replicator, f.now, f.effects);
+  CHECK(f.proposals.size() == 1);
+  SUBCASE("the node drains") { f.apply(broker::SetDraining{kPeerNode, true}); }
+  SUBCASE("the queue is deleted") { f.apply(broker::DeleteVhost{"/"}); }
+  f.transfers.step(ref, &replicator, f.now, f.effects);
+  CHECK(f.transfers.empty());
 }
 
 }  // namespace warren::owner_transfers_test

@@ -6,6 +6,8 @@
 #include <variant>
 #include <vector>
 
+#include "tests/broker/queue/queue_fixture.hpp"
+
 namespace warren::confirms_test {
 
 using namespace warren::broker;
@@ -114,6 +116,22 @@ TEST_CASE("confirms for sessions of a node that is down are dropped") {
   confirms.accept({{}, {SessionId(1), NodeId(2), 0}, {1, 1}, 7}, false);
   confirms.drop_node(NodeId(2));
   CHECK(flush(confirms) == "1/1:+1-1");
+}
+
+TEST_CASE("a repeated publish to a durable queue waits for a WAL write, which its first copy may still need") {
+  for (const bool is_durable : {false, true}) {
+    broker::testing::QueueFixture fixture;
+    fixture.wal.begin({});
+    const QueueRef queue = fixture.queue.messages().ref();
+    SenderTable senders(queue.epoch);
+    Enqueue numbered = publish(kResenderSession.value, 1, 1);
+    numbered.starts = true;
+    BatchConfirms confirms;
+    REQUIRE(confirms.admit(numbered, senders, queue, is_durable, fixture.effects));
+    CHECK_FALSE(confirms.admit(numbered, senders, queue, is_durable, fixture.effects));
+    CHECK(fixture.wal.empty() == !is_durable);
+    CHECK(flush_all(confirms).when_durable.empty() == !is_durable);
+  }
 }
 
 namespace {

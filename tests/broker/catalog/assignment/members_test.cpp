@@ -1,5 +1,7 @@
 #include "broker/catalog/assignment/members.hpp"
 
+#include "base/limits.hpp"
+#include "broker/catalog/assignment/invariants.hpp"
 #include "tests/broker/catalog/assignment/mirrored_world.hpp"
 
 namespace warren::broker {
@@ -21,10 +23,26 @@ struct MembersFixture {
     apply(DeclareQueue{wanted});
   }
 
-  void apply(const Command& command) { REQUIRE(catalog.apply(command).ok()); }
+  void apply(const Command& command) {
+    REQUIRE(catalog.apply(command).ok());
+    check_assignments(catalog);
+  }
   void add_node(char node) {
     apply(AddNode{std::string(1, node), NodeKind::disc, "h", 1, 0, kFeatureLevel});
     start(node);
+  }
+  // Declares a queue like "q", which change(QueueDefinition&) may alter first.
+  template <class Change>
+  const QueueDefinition& declare(const std::string& name, const Change& change) {
+    QueueDefinition wanted;
+    wanted.vhost = queue().vhost;
+    wanted.name = name;
+    wanted.durable = true;
+    wanted.owner = node_id('a');
+    wanted.type = queue().type;
+    change(wanted);
+    apply(DeclareQueue{wanted});
+    return *catalog.find_queue(wanted.vhost, name);
   }
   void start(char node) { apply(NodeUp{node_id(node), ++last_incarnation, "h", 1, {}, kFeatureLevel}); }
   void kill(char node) { apply(NodeDown{node_id(node), catalog.node(node_id(node))->incarnation}); }
@@ -173,6 +191,131 @@ TEST_CASE("a queue is not converted while that would take its dead-letter exchan
   world.apply(SetPolicy{"/", {.vhost = {}, .name = "plain", .pattern = "q", .definition = keys}});
   world.apply(convert);
   CHECK(world.catalog.policy_of(convert.queue)->user == "plain");
+}
+
+TEST_CASE("a classic queue has no members, and becomes neither a stream nor an auto-delete quorum queue") {
+  MembersFixture world(QueueType::classic);
+  CHECK_FALSE(world.catalog.apply(world.member('b', true)).ok());
+  CHECK_FALSE(world.catalog.apply(ConvertQueue{world.queue().ref.id, QueueType::stream}).ok());
+  const QueueId temporary = world.declare("t", [](QueueDefinition& queue) { queue.auto_delete = true; }).ref.id;
+  CHECK_FALSE(world.catalog.apply(ConvertQueue{temporary, QueueType::quorum}).ok());
+}
+
+TEST_CASE("an argument sets the initial number of members") {
+  const MembersFixture world(QueueType::quorum, 0, table({{"x-quorum-initial-group-size", std::int64_t{2}}}));
+  CHECK(world.queue().mirrors.size() == 1);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a witness never becomes a member, nor does a node that is down on request") {
+  SUBCASE("a witness") {
+    apply(AddNode{"d", NodeKind::witness, "h", 1, 0, kFeatureLevel});
+    start('d');
+    CHECK(declare("large", [](QueueDefinition& queue) { queue.group.edit().initial_size = 4; }).mirrors.size() == 2);
+  }
+  SUBCASE("a node that is down") {
+    add_node('d');
+    kill('d');
+  }
+  CHECK_FALSE(catalog.apply(member('d', true)).ok());
+}
+
+TEST_CASE("a node without a copy neither leaves nor joins again") {
+  MembersFixture world(QueueType::quorum, 1);
+  const Revision before = world.catalog.revision();
+  world.apply(world.member('b', false));
+  world.apply(SetMember{world.queue().ref.id, node_id('b'), true, true});
+  CHECK(world.catalog.revision() == before);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "an owner that stays a member is not asked to transfer its queue") {
+  CHECK_FALSE(catalog.preferred_owner(queue().ref.id));
+}
+
+TEST_CASE("a queue whose only member has lost its disk gets no owner from a node that joins it") {
+  MembersFixture world(QueueType::quorum, 1);
+  world.kill('a');
+  world.apply(AddNode{"a", NodeKind::disc, "h", 1, world.catalog.node(node_id('a'))->incarnation, kFeatureLevel});
+  world.apply(world.member('b', true));
+  CHECK(world.roles() == "a:b+");
+  CHECK_FALSE(world.serves());
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a member that must wait before it leaves is a change of the catalog") {
+  set_in_sync('c', false);
+  const Revision before = catalog.revision();
+  apply(member('b', false));
+  CHECK(catalog.revision() > before);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a draining member becomes the owner only if no other one can") {
+  const NodeId first = queue().in_sync.front();
+  const NodeId second = queue().in_sync.back();
+  apply(SetDraining{first, true});
+  kill('a');
+  CHECK(queue().owner == second);
+  kill(node_letter(second));
+  CHECK(queue().owner == first);
+}
+
+TEST_CASE("a node with a new disk returns only to the queues of which it was a member") {
+  MembersFixture world(QueueType::quorum, 1);
+  world.kill('c');
+  world.apply(AddNode{"c", NodeKind::disc, "h", 1, world.catalog.node(node_id('c'))->incarnation, kFeatureLevel});
+  CHECK(world.roles() == "a:");
+}
+
+TEST_CASE("a partition that moves to a node without a copy leaves its former owner") {
+  MembersFixture world(QueueType::quorum, 1, table({{"x-partitions", std::int64_t{2}}}));
+  const QueueId id = world.queue().ref.id;
+  world.apply(MovePartitions{{id}, {node_id('c')}});
+  world.set_in_sync('c');
+  world.apply(TransferOwner{id, world.queue().ref.epoch, node_id('c')});
+  CHECK(world.roles() == "c:");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a node that is down leaves many queues with members in several commands") {
+  for (std::size_t number = 0; number < limits::kReassignedPerCommandMax; ++number) {
+    QueueDefinition wanted;
+    wanted.vhost = queue().vhost;
+    wanted.name = std::to_string(number);
+    wanted.durable = true;
+    wanted.owner = node_id('a');
+    wanted.type = QueueType::quorum;
+    REQUIRE(catalog.apply(DeclareQueue{wanted}).ok());
+  }
+  char node = 'a';
+  SUBCASE("their owner") {}
+  SUBCASE("an in-sync mirror") { node = 'b'; }
+  kill(node);
+  CHECK(catalog.node_running(node_id(node)));
+  kill(node);
+  CHECK_FALSE(catalog.node_running(node_id(node)));
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "force_boot leaves a queue its members if a majority of them runs") {
+  const Epoch before = queue().ref.epoch;
+  catalog.start_generation(
+      {.founder = node_id('c'), .id = 7, .excluded_nodes = {node_id('b')}, .is_by_operator = true});
+  CHECK(roles() == "a:bC");
+  CHECK(queue().ref.epoch > before);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a queue that resumes under the same owner begins a new epoch") {
+  catalog.start_generation({.founder = node_id('a'), .id = 7, .excluded_nodes = {node_id('b'), node_id('c')}});
+  const Epoch suspended = queue().ref.epoch;
+  start('b');
+  CHECK(queue().owner == node_id('a'));
+  CHECK(queue().ref.epoch > suspended);
+}
+
+TEST_CASE("the last copy of a queue does not leave when the other members are removed") {
+  MembersFixture world(QueueType::quorum, 2);
+  const NodeId other = world.queue().mirrors.front();
+  world.apply(world.member('a', false));
+  world.kill(node_letter(other));
+  world.apply(RemoveNode{other});
+  CHECK(world.roles() == "a:");
+  CHECK(world.queue().group->leaving.empty());
 }
 
 }  // namespace warren::broker
