@@ -372,7 +372,7 @@ void QueueHost::check_invariants(const LocalQueue& hosted) const {
   // The rest is established by end_batch().
   if (hosted.dirty || hosted.lacks_settings) return;
   // When memory is short, paging evicts delayed messages outside a batch. It keeps the first ones, whose timer then
-  // sets the one for reading the others.
+  // sets the one for reading the later ones.
   const broker::QueueDefinition* definition = catalog_.queue(id);
   WARREN_CHECK(hosted.scheduled_ms <= deadline_of(hosted) || definition == nullptr || definition->is_delayed(),
                "a queue has a timer for its next deadline");
