@@ -139,7 +139,7 @@ class Balance {
     for (const QueueLife& life : queue.lives) {
       const bool was_known = std::ranges::find(message.known_queues, life.id) != message.known_queues.end();
       if (life.deleted_at == kNotYet || (life.deleted_at < message.published_at && !was_known)) continue;
-      // Nobody counts the messages of a queue that is deleted while its owner does not run.
+      // No process counts the messages of a queue that is deleted while its owner does not run.
       fates |= counted_reasons(life.causes) |
                when(life.causes.node_ended || history_.last_process_end >= message.published_at, kUncounted);
     }

@@ -1,4 +1,4 @@
-// What the clients and operators of a swarm have asked for and received, and what became of their queues. The checks
+// The record of a swarm: the requests of its clients and operators, their results, and the lives of queues. The checks
 // decide from this record alone which rule may have removed a message or a queue.
 #pragma once
 
@@ -80,7 +80,7 @@ struct BindingHistory {
   bool may_be_removed = false;
 };
 
-// What clients have done with a message that they got from one queue.
+// The answers of clients to the deliveries of a message from one queue.
 struct Receipt {
   bool is_acked = false;     // or delivered without acks
   bool is_rejected = false;  // without requeue

@@ -1,4 +1,4 @@
-// What a channel of a swarm receives.
+// The replies and deliveries that a channel of a swarm receives.
 #include "tests/sim/cluster/swarm/swarm_channel.hpp"
 
 #include <algorithm>

@@ -14,7 +14,7 @@
 
 namespace warren::sim::multi_node::swarm {
 
-// What all clients of a swarm share.
+// The state that all clients of a swarm share.
 struct Shared {
   SimContext& sim;
   Features& features;

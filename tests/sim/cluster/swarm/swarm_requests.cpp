@@ -1,4 +1,4 @@
-// What a channel of a swarm sends.
+// The requests and publishes that a channel of a swarm sends.
 #include <algorithm>
 
 #include "tests/sim/cluster/swarm/queue_watch.hpp"
