@@ -78,8 +78,8 @@ void report_unused(Settings& settings) {
   const cluster::PartitionHandling& partition = settings.cluster.partition;
   if (!settings.cluster.partition_alias.empty())
     settings.notices.push_back("cluster_partition_handling = " + settings.cluster.partition_alias +
-                               " means auto: a minority of three or more nodes does not continue as a cluster of its "
-                               "own, and rejoins by itself");
+                               " means auto: in a cluster of three or more nodes, a minority does not continue as a "
+                               "cluster of its own, and rejoins by itself");
   if (!partition.preferred.empty() && partition.mode != cluster::PartitionMode::pause_if_all_down)
     settings.notices.emplace_back(
         "cluster_partition_handling.pause_if_all_down.* has no effect: cluster_partition_handling has another mode");
