@@ -261,6 +261,10 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
     actions.push_back(std::move(own));
   }
   lists_former_process_ = self == nullptr || self->incarnation != incarnation_;
+  // The queues rest until the cluster has committed that this process is up. Another partition may delay that for any
+  // time, and clients that stayed would get no replies.
+  if (lists_former_process_ && queues_run_)
+    actions.push_back(CloseSessions{self == nullptr ? kNodeRemovedReason : kShutdownReason});
   for (const QueueOwnership& queue : former.queues)
     if (same_queue(queue, catalog_) == nullptr) actions.push_back(ReviewMissingQueue{queue});
   for (const broker::VhostDefinition& vhost : former.vhosts)

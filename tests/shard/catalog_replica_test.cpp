@@ -141,9 +141,11 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a node that is removed keeps its queues until
 
 TEST_CASE_FIXTURE(ReplicaFixture, "the queues rest while a snapshot lists a former process of this node") {
   go_up();
-  replace_after({});
+  CatalogActions actions = replace_after({});
+  CHECK(find<CloseSessions>(actions) == nullptr);
   CHECK_FALSE(replica.lists_former_process());
-  replace_after({broker::NodeUp{kSelf, kFormerProcess, "h", 1}});
+  actions = replace_after({broker::NodeUp{kSelf, kFormerProcess, "h", 1}});
+  CHECK(find<CloseSessions>(actions) != nullptr);
   CHECK(replica.lists_former_process());
   go_up();
   CHECK_FALSE(replica.lists_former_process());
