@@ -196,8 +196,15 @@ class ParameterReader {
                             reason_against(translated.name + ".1").empty();
       return add_notice(path, value, is_known ? kUnknownForm : reason_against(translated.name));
     }
-    for (const auto& [name, text] : translated.lines)
-      if (const std::string_view reason = reason_against(name); !reason.empty()) return add_notice(path, value, reason);
+    // A part without effect, such as the way in which pause_if_all_down recovers, does not cancel the parts before it.
+    const auto useless =
+        std::ranges::find_if(translated.lines, [](const auto& line) { return !reason_against(line.first).empty(); });
+    if (useless != translated.lines.end()) {
+      const bool is_first = useless == translated.lines.begin();
+      add_notice(is_first ? path : useless->first, value, reason_against(useless->first));
+      if (is_first) return;
+      translated.lines.erase(useless, translated.lines.end());
+    }
     // A list or a limit replaces an earlier one as a whole.
     if (special != nullptr || is_list || find_setting(translated.name + ".1")) out_.erase(translated.name);
     for (auto& [name, text] : translated.lines) out_.set({std::move(name), std::move(text), place_of(value)});
