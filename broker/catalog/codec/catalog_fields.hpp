@@ -1,9 +1,10 @@
-// Numbered fields (base/numbered_fields) for AMQP tables.
+// Numbered fields (base/numbered_fields) for AMQP tables and feature levels.
 #pragma once
 
 #include <utility>
 
 #include "amqp/table.hpp"
+#include "base/features.hpp"
 #include "base/numbered_fields.hpp"
 
 namespace warren::broker {
@@ -19,6 +20,10 @@ class CatalogFieldWriter : public warren::NumberedWriter {
     store_big(to, field);
     amqp::write_table(value, to + sizeof field);
   }
+  // Writes the distance from the first level, so that a missing field means that level.
+  void level(FieldNumber field, FeatureLevel value) {
+    number(field, static_cast<FeatureLevel>(value - kFirstFeatureLevel));
+  }
 };
 
 class CatalogFieldReader : public warren::NumberedReader {
@@ -32,6 +37,11 @@ class CatalogFieldReader : public warren::NumberedReader {
     if (!table) return fail();
     value = std::move(*table);
     advance_past(field);
+  }
+  void level(FieldNumber field, FeatureLevel& value) {
+    FeatureLevel distance = 0;
+    number(field, distance);
+    value = static_cast<FeatureLevel>(kFirstFeatureLevel + distance);
   }
 };
 

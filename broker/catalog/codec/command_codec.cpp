@@ -156,7 +156,7 @@ void fields(IsCommand<AddNode> auto& command, auto& visit) {
   visit.name(3, command.host);
   visit.number(4, command.cluster_port);
   visit.number(5, command.replaces);
-  visit.number(6, command.feature_level);
+  visit.level(6, command.feature_level);
 }
 
 void fields(IsCommand<NodeUp> auto& command, auto& visit) {
@@ -165,7 +165,7 @@ void fields(IsCommand<NodeUp> auto& command, auto& visit) {
   visit.name(3, command.host);
   visit.number(4, command.cluster_port);
   visit.number(5, command.last_epoch.value);
-  visit.number(6, command.feature_level);
+  visit.level(6, command.feature_level);
   visit.flag(7, command.has_damaged_data);
 }
 

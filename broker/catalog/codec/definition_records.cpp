@@ -26,7 +26,7 @@ void fields(IsOne<NodeDefinition> auto& node, Visitor& visit) {
   visit.flag(7, node.draining);
   visit.number(8, node.down_count);
   visit.flag(9, node.may_return);
-  visit.number(10, node.feature_level);
+  visit.level(10, node.feature_level);
   visit.choice(11, node.leaving, NodeExit::shutdown);
 }
 

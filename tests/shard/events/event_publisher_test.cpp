@@ -335,6 +335,7 @@ TEST_CASE("changes of a queue's mirrors cause events with the affected node") {
   set.policy.pattern = "^q";
   set.policy.definition = table({{"ha-mode", "all"}});
   fixture.apply(set);
+  fixture.apply(fixture.catalog.catalog().rest_of(set).value());
   const amqp::Table added = fixture.take_headers();
   CHECK(*added.find("name")->text() == "q");
   CHECK(*added.find("node")->text() == "b");
@@ -344,7 +345,9 @@ TEST_CASE("changes of a queue's mirrors cause events with the affected node") {
   fixture.apply(broker::SetInSync{q.ref.id, q.ref.epoch, q.mirrors_version, NodeId(2), true});
   CHECK(fixture.take_keys() == Names{"queue.sync.started", "queue.sync.cancelled", "queue.mirror.synchronised"});
   fixture.apply(broker::TransferOwner{q.ref.id, q.ref.epoch, NodeId(2)});
-  fixture.apply(broker::ClearPolicy{"/", broker::PolicyKind::user, "ha"});
+  const broker::ClearPolicy clear{"/", broker::PolicyKind::user, "ha"};
+  fixture.apply(clear);
+  fixture.apply(fixture.catalog.catalog().rest_of(clear).value());
   CHECK(fixture.take_keys() ==
         Names{"queue.owner.changed", "queue.mirror.added", "queue.mirror.synchronised", "queue.mirror.removed"});
 }

@@ -270,7 +270,7 @@ TEST_CASE("a policy for other queues changes no mirrors") {
   other.name = "other";
   other.pattern = "^p";
   other.definition = table({{"ha-mode", "all"}});
-  CHECK(trio.apply(SetPolicy{"/", other}).size() == 1);
+  CHECK(count_changes<MirrorsChanged>(trio.apply_all_parts(SetPolicy{"/", other})) == 0);
   CHECK(trio.assignment_text("q") == "a:Bc");
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cctype>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,14 @@ class MirroredCatalogFixture : public CatalogFixture {
     return apply(NodeDown{node_id(node), incarnation(node), orderly});
   }
 
+  // A change of policies leaves the mirrors to further commands, which the controller would propose.
+  std::vector<Change> apply_all_parts(const Command& first) {
+    std::vector<Change> changes;
+    for (std::optional<Command> part = first; part; part = catalog().rest_of(*part))
+      for (Change& change : apply(*part)) changes.push_back(std::move(change));
+    return changes;
+  }
+
   std::vector<Change> mirror_to_all(amqp::Table more = {}) { return set_policy("all", {}, std::move(more)); }
   std::vector<Change> mirror_to_count(std::int64_t copies, amqp::Table more = {}) {
     return set_policy("exactly", amqp::Value(copies), std::move(more));
@@ -39,7 +48,7 @@ class MirroredCatalogFixture : public CatalogFixture {
     for (const char letter : letters) names.emplace_back(std::string_view(&letter, 1));
     return set_policy("nodes", amqp::Value(std::move(names)), std::move(more));
   }
-  std::vector<Change> clear_policy() { return apply(ClearPolicy{"/", PolicyKind::user, "ha"}); }
+  std::vector<Change> clear_policy() { return apply_all_parts(ClearPolicy{"/", PolicyKind::user, "ha"}); }
 
   std::vector<Change> declare(std::string name, char owner, bool durable = true, SessionRef session = {}) {
     QueueDefinition wanted = queue_definition(std::move(name), session);
@@ -83,7 +92,7 @@ class MirroredCatalogFixture : public CatalogFixture {
     definition.definition = std::move(more);
     definition.definition.set("ha-mode", mode);
     if (params) definition.definition.set("ha-params", *std::move(params));
-    return apply(SetPolicy{"/", std::move(definition)});
+    return apply_all_parts(SetPolicy{"/", std::move(definition)});
   }
 
   std::uint64_t last_incarnation_ = 0;
