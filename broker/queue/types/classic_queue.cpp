@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "base/mutants.hpp"
+
 #include "base/check.hpp"
 
 namespace warren::broker {
@@ -233,7 +235,8 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
     has_requeued_ = true;
     enforce_length_limit(effects);
   }
-  const bool was_used = use_ != nullptr && use_->on_node_down(node, ended, now.instant_ms);
+  const bool are_consumers_gone = ended || mutant("delete_as_former_owner");
+  const bool was_used = use_ != nullptr && use_->on_node_down(node, are_consumers_gone, now.instant_ms);
   if (was_used) touch(now.instant_ms);
   if (left) on_consumers_removed(now, effects);
   return left || came_back || was_used;
