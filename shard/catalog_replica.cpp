@@ -290,8 +290,11 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
 
 // Nodes went down or ended while the catalog was behind: does the same as the commands that this shard has not seen.
 void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions) const {
-  // Revisions of two generations cannot be compared, so a batch that waits for one might wait for ever.
-  const bool is_other_generation = former.generations != catalog_.counters().generations.ids;
+  // Revisions of two generations cannot be compared, so a batch that waits for one might wait for ever. Two nodes
+  // need no reset, which could arrive after this one is listed as running: each has marked the other down before it
+  // committed anything alone, so their batches name only revisions that both generations have.
+  const bool is_pair = former.nodes.size() == 2 && catalog_.node_count() == 2;
+  const bool has_foreign_revisions = !is_pair && former.generations != catalog_.counters().generations.ids;
   for (const broker::NodeDefinition& was : former.nodes) {
     if (was.id == self_) continue;
     const broker::NodeDefinition* now = catalog_.node(was.id);
@@ -302,7 +305,7 @@ void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions
     if (was.running && is_down) {
       actions.push_back(DropPeer{{was.id, ended}, true});
     } else {
-      if (is_back || is_other_generation) actions.push_back(DropPeer{{was.id, false}, true});
+      if (is_back || has_foreign_revisions) actions.push_back(DropPeer{{was.id, false}, true});
       if (now != nullptr && was.incarnation != 0 && was.incarnation != now->incarnation)
         actions.push_back(RestartPeer{was.id});
     }
