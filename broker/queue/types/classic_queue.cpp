@@ -235,7 +235,9 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
     has_requeued_ = true;
     enforce_length_limit(effects);
   }
-  const bool are_consumers_gone = ended || mutant("delete_as_former_owner");
+  // That a process has ended may be a guess from refused connections (decision 33). A wrong one would cost a durable
+  // queue its confirmed messages, so such a queue awaits the consumers for some seconds in any case.
+  const bool are_consumers_gone = (ended && !messages_.is_durable()) || mutant("delete_as_former_owner");
   const bool was_used = use_ != nullptr && use_->on_node_down(node, are_consumers_gone, now.instant_ms);
   if (was_used) touch(now.instant_ms);
   if (left) on_consumers_removed(now, effects);
@@ -243,7 +245,7 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
 }
 
 bool ClassicQueue::on_node_ended(NodeId node, const Now& now) {
-  if (use_ == nullptr || !use_->on_node_ended(node)) return false;
+  if (use_ == nullptr || messages_.is_durable() || !use_->on_node_ended(node)) return false;
   touch(now.instant_ms);
   return true;
 }

@@ -119,6 +119,28 @@ TEST_CASE("an auto-delete queue is deleted when the node of its last consumer is
   CHECK(alone.deletions.size() == 1);
 }
 
+TEST_CASE("a durable auto-delete queue awaits its consumer for some seconds after the node counts as ended") {
+  QueueFixture f({.auto_delete = true, .durable = true});
+  const auto wait_for_check = [&f] {
+    f.advance(QueueUse::kRecheck_ms);
+    f.end_batch();
+  };
+  consume_remotely(f, 1);
+  mark_node_down(f);
+  CHECK_FALSE(f.queue.on_node_ended(kPeerNode, f.now));
+  wait_for_check();
+  CHECK(f.deletions.empty());
+  SUBCASE("the guess was wrong") {
+    consume_remotely(f, 1);
+    wait_for_check();
+    CHECK(f.deletions.empty());
+  }
+  SUBCASE("the guess was right") {
+    wait_for_check();
+    CHECK(f.deletions.size() == 1);
+  }
+}
+
 TEST_CASE("confirms that wait for the end of the batch are not sent to a node that is down") {
   QueueFixture f;
   f.step(Enqueue{message("a"), kRemoteConsumer, kChannel, 1});
