@@ -97,10 +97,24 @@ bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
     if (channel.consumers.size() == 0) return false;
     channel.pending_close = std::make_unique<PendingClose>();
     channel.catalog_reply = ProposalOutcome::none;
-    channel.pending_close->consumers = consumers_where(channel, [&](const ChannelConsumer& consumer) {
+    const std::vector<ConsumerId> all = consumers_where(channel, [&](const ChannelConsumer& consumer) {
       const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
       return queue != nullptr && queue->auto_delete && (exclusive_too || !queue->exclusive());
     });
+    // The reply to a cancellation waits for the commit of the deletion. So the channel awaits only the last one for
+    // each owner, whose deletions then share their commits. A request for a queue that is still being deleted waits
+    // there.
+    std::vector<NodeId> owners;
+    for (const ConsumerId id : all) {
+      const ChannelConsumer& consumer = *channel.consumers.find(id);
+      if (contains(owners, consumer.owner_node)) {
+        ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.slot});
+        remove_consumer(ctx, id);
+      } else {
+        owners.push_back(consumer.owner_node);
+        channel.pending_close->consumers.push_back(id);
+      }
+    }
   }
   std::vector<ConsumerId>& consumers = channel.pending_close->consumers;
   while (!consumers.empty()) {
