@@ -51,6 +51,12 @@ bool share_a_source(const LinkSettings& one, const LinkSettings& other) {
   return std::ranges::find_first_of(one.sources, other.sources, {}, &Uri::shown, &Uri::shown) != one.sources.end();
 }
 
+// Requires: the first source of the plan is this cluster.
+bool has_local_queue(const broker::Catalog& catalog, const Plan& plan) {
+  const broker::VhostDefinition* vhost = catalog.find_vhost(plan.settings()->sources.front().vhost);
+  return vhost != nullptr && catalog.find_queue(vhost->id, plan.own_queue) != nullptr;
+}
+
 }  // namespace
 
 Conditions conditions_of(const cluster::Controller& controller, bool is_serving, Instant now) {
@@ -222,14 +228,19 @@ void Supervisor::track_queue(Entry& entry, const Plan& next) {
   entry.with_queue = next.own_queue.empty() ? std::nullopt : std::optional(next);
 }
 
-// Every node sees the change, and the one that had the link acts on it. One that does not serve may be applying old
+// Every node sees the change, and the one that had the link acts on it. That node may be about to fail, so the other
+// ones look later whether a queue in this cluster is still there. A node that does not serve may be applying old
 // entries.
 void Supervisor::release_queue(Entry& entry) {
   std::optional<Plan> former = std::exchange(entry.with_queue, std::nullopt);
-  if (!former || entry.plan.node != self_ || !conditions_.is_serving) return;
+  if (!former || !conditions_.is_serving) return;
   if (const auto* upstream = std::get_if<Upstream>(&former->definition); upstream != nullptr && upstream->keeps_queue)
     return;
-  cleanups_.emplace(environment_.now.instant_ms, Cleanup{*std::move(former)});
+  former->node = entry.plan.node;
+  const bool is_responsible = former->node == self_;
+  if (!is_responsible && !former->settings()->sources.front().is_local()) return;
+  cleanups_.emplace(environment_.now.instant_ms + (is_responsible ? 0 : kFirstCleanupPause_ms),
+                    Cleanup{*std::move(former)});
 }
 
 Instant Supervisor::next_cleanup_at() const {
@@ -241,6 +252,7 @@ void Supervisor::start_cleanups() {
   while (next_cleanup_at() <= environment_.now.instant_ms) {
     Cleanup cleanup = std::move(cleanups_.extract(cleanups_.begin()).mapped());
     if (!must_clean_up(cleanup.plan)) continue;
+    if (cleanup.plan.node != self_ && !has_local_queue(environment_.catalog, cleanup.plan)) continue;
     Running& running = running_[++last_number_];
     running.link = make_cleanup_link(cleanup.plan, last_number_, environment_);
     running.cleanup = std::move(cleanup);

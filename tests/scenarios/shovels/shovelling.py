@@ -172,3 +172,15 @@ def a_migration_starts_and_ends_only_when_that_is_safe(cluster):
     same(len(node.rows("list_migrations")), 1)
     node.ctl("migrate", "--cancel")
     same(node.rows("list_migrations"), [])
+
+
+def a_source_queue_is_deleted_without_the_node_of_its_shovel(cluster):
+    """the queue behind src-exchange is deleted with a shovel whose node freezes before the deletion, and never learns of it"""
+    members, far = cluster.form("disc", "disc", "disc"), cluster.node("far").start()
+    shovel(members[0], "s", src_exchange="amq.fanout", dest_uri=uri(far), dest_queue="out")
+    name = await_state(members[1], "s", "running")["node"]
+    runner, other, _ = sorted(members, key=lambda node: node.name != name)
+    runner.freeze()
+    other.ctl("clear_parameter", "shovel", "s")
+    runner.kill()
+    wait_for(lambda: other.queues() == [], 30, "the shovel's queue is deleted")
