@@ -151,6 +151,8 @@ def a_node_catches_up_from_a_snapshot(cluster):
     Http(b).publish("removed", "x")
     # The survivor of two disc nodes begins a new generation, whose log has no entries for the other node.
     b.kill()
+    # A write that is refused before then may be committed nevertheless, and its repetition would be in the history.
+    cluster.await_running(a)
     fill(a)
     Http(a).remove("removed")
     provider = Grpc(a).register("s", 1)
