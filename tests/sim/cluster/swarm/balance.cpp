@@ -161,7 +161,8 @@ class Balance {
     // A node that has the source in its catalog also has every queue that was declared earlier and not deleted.
     const bool had_target = found->lives.size() == 1 && found->lives.front().deleted_at == kNotYet &&
                             !queue.lives.empty() && found->lives.front().created_at < queue.lives.front().created_at;
-    const bool is_published_once = rules.has_at_most_once || !is_stored(message, queue);
+    const bool is_published_once =
+        rules.has_at_most_once || !is_stored(message, queue) || !found->declaration.survives_restart();
     const bool may_end_in_flight = is_published_once && history_.last_process_end >= message.published_at;
     return fates_in(message, static_cast<std::size_t>(found - history_.queues.begin())) |
            when(!had_target, fate(dead_letter_unroutable) | fate(queue_gone) | kHeld) |
