@@ -86,15 +86,19 @@ class Balance {
       if (history_.has_forked)
         fates |= when(rules.least_expires_ms < kUnreached, fate(queue_expired)) |
                  when(queue.declaration.auto_delete || !queue.declaration.survives_restart(), fate(queue_auto_deleted));
-      for (const QueueLife& life : queue.lives) fates |= counted_reasons(life.causes);
+      for (const QueueLife& life : queue.lives) fates |= counted_reasons(queue, life.causes);
     }
     return fates;
   }
 
  private:
-  static Fates counted_reasons(const DeletionCauses& causes) {
-    return when(causes.any(), fate(queue_gone)) | when(causes.request, fate(queue_deleted)) |
-           when(causes.expiry, fate(queue_expired)) | when(causes.last_client, fate(queue_auto_deleted)) |
+  Fates counted_reasons(const QueueHistory& queue, const DeletionCauses& causes) const {
+    // Only the process that proposes a deletion knows its cause. A former owner, or a later process, counts a plain
+    // one.
+    const bool may_lack_cause = queue.last_owner_change != kNotYet || history_.last_process_end != kNotYet;
+    return when(causes.any() && may_lack_cause, fate(queue_deleted)) | when(causes.any(), fate(queue_gone)) |
+           when(causes.request, fate(queue_deleted)) | when(causes.expiry, fate(queue_expired)) |
+           when(causes.last_client, fate(queue_auto_deleted)) |
            when(causes.node_ended, fate(queue_deleted) | fate(queue_auto_deleted));
   }
 
@@ -140,7 +144,7 @@ class Balance {
       const bool was_known = std::ranges::find(message.known_queues, life.id) != message.known_queues.end();
       if (life.deleted_at == kNotYet || (life.deleted_at < message.published_at && !was_known)) continue;
       // No process counts the messages of a queue that is deleted while its owner does not run.
-      fates |= counted_reasons(life.causes) |
+      fates |= counted_reasons(queue, life.causes) |
                when(life.causes.node_ended || history_.last_process_end >= message.published_at, kUncounted);
     }
     return fates;
