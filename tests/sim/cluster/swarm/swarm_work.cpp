@@ -206,6 +206,8 @@ const SwarmWork::Choice SwarmWork::kFaults[] = {
        work.world_.cut_random_links();
        work.world_.schedule(work.world_.random_duration(2 * kSwarmFaultMax), 0, HealNetwork{});
      }},
+    {"frozen owners", [](SwarmWork& work, Member& member) { work.take_owner_away(member, true); }},
+    {"isolated owners", [](SwarmWork& work, Member& member) { work.take_owner_away(member, false); }},
     {"slow links",
      [](SwarmWork& work, Member& member) {
        work.world_.network_.slow_down(member.index, work.world_.any().index, work.world_.random(300 * kMilli));
@@ -244,6 +246,22 @@ const SwarmWork::Choice SwarmWork::kFaults[] = {
 
 void SwarmWork::inject_fault(Member& member) {
   if (has_faults_) run_one_of(kFaults, member);
+}
+
+// The owner of a queue with copies is away for longer than a failover and most timers of the queue take. It then
+// returns with whatever it has decided meanwhile. Random freezes and cuts are rarely that long at that node.
+void SwarmWork::take_owner_away(const Member& at, bool is_frozen) {
+  const broker::QueueDefinition* queue = at.up() ? any_queue(at, true) : nullptr;
+  Member* owner = queue == nullptr || queue->in_sync.empty() ? nullptr : world_.running(queue->owner);
+  if (owner == nullptr) return;
+  const Micros duration = world_.timeouts_.detection_delay() + kSecond + world_.random(kSwarmFaultMax);
+  // Further faults would often take the majority that the failover needs.
+  world_.quiet_until_ = world_.sim_.now + duration;
+  if (is_frozen) return world_.freeze(*owner, duration);
+  world_.sim_.log("{} is isolated for {} ms", owner->identity.name, duration / kMilli);
+  for (const auto& other : world_.members_)
+    if (other.get() != owner) world_.network_.cut_both(owner->index, other->index);
+  world_.schedule(duration, 0, HealNetwork{});
 }
 
 // A request takes a few messages between nodes. Its node ends between two of them.

@@ -58,6 +58,7 @@ class SwarmWork {
   void change_partitions(Member& at);
   void transfer(Member& at);
   void sync(Member& at);
+  void take_owner_away(const Member& at, bool is_frozen);
   void fail_after_request(Member& server);
   void set_memory_alarm(Member& member, bool is_on);
 
