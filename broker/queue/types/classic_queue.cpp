@@ -235,7 +235,7 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
     has_requeued_ = true;
     enforce_length_limit(effects);
   }
-  // That a process has ended may be a guess from refused connections (decision 33). A wrong one would cost a durable
+  // The end of a process may be a guess from refused connections (decision 33). A wrong one would cost a durable
   // queue its confirmed messages, so such a queue awaits the consumers for some seconds in any case.
   const bool are_consumers_gone = (ended && !messages_.is_durable()) || mutant("delete_as_former_owner");
   const bool was_used = use_ != nullptr && use_->on_node_down(node, are_consumers_gone, now.instant_ms);

@@ -42,15 +42,16 @@ Rules History::rules_of(const QueueHistory& queue) const {
   if (queue.may_be_converted) types = {QueueType::classic, QueueType::quorum};
   Rules rules;
   const amqp::Value* overflow = declared.arguments.find("x-overflow");
-  bool may_drop_head = overflow == nullptr || is_word(overflow, "drop-head");
+  // With reject-publish-dlx a quorum queue drops its head. A classic one accepts dead letters and delayed messages, and
+  // dead-letters those that do not fit (decision 40).
+  bool may_drop_head = !is_word(overflow, "reject-publish");
   for (const QueueType type : types) {
     for (const auto& [name, value] : declared.arguments.entries) add_rule(name.substr(2), value, type, rules);
-    // A quorum queue treats reject-publish-dlx as drop-head, and its policy overrides the argument.
-    may_drop_head |= type == QueueType::quorum && is_word(overflow, "reject-publish-dlx");
     for (const broker::PolicyDefinition& policy : policies) {
       if (!may_apply(policy, declared.name, type)) continue;
       for (const auto& [key, value] : policy.definition.entries) add_rule(key, value, type, rules);
       rules.has_dead_letter_policy |= policy.definition.find("dead-letter-exchange") != nullptr;
+      // The policy of a quorum queue overrides the argument.
       may_drop_head |= type == QueueType::quorum && policy.definition.find("overflow") != nullptr;
     }
   }

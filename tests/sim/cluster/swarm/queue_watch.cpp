@@ -78,7 +78,7 @@ void QueueWatch::update(std::size_t number, const broker::QueueDefinition& defin
   present.definition = definition;
   present.owners = std::move(owners);
   const broker::NodeDefinition* owner = catalog.node(definition.owner);
-  present.owner_incarnation = owner == nullptr ? 0 : owner->incarnation;
+  present.owner = owner == nullptr ? broker::NodeDefinition() : *owner;
 }
 
 // `last`: the queue in the catalog before. `catalog`: the first one without it.
@@ -91,8 +91,10 @@ DeletionCauses QueueWatch::causes_of_deletion(QueueHistory& queue, const Present
   const Micros used_at = life.used_in == definition.ref.epoch ? life.used_at : kNotYet;
   const Micros expires = history_.rules_of(queue).least_expires_ms * kMilli;
   const broker::NodeDefinition* owner = catalog.node(definition.owner);
+  // One step may apply both that a node is down and that it is up again.
   const bool has_owner_ended = owner == nullptr || !owner->running || owner->leaving != broker::NodeExit::none ||
-                               owner->incarnation != last.owner_incarnation;
+                               owner->incarnation != last.owner.incarnation || !last.owner.running ||
+                               owner->down_count != last.owner.down_count;
   // The partitions are counted before the deletion is proposed, so a consumer may come in between
   // (docs/known-issues.md).
   const bool meets_if_unused = is_unused || definition.is_partition();

@@ -31,9 +31,9 @@ class QueueWatch {
   // A queue as the newest catalog has it.
   struct Present {
     broker::QueueDefinition definition;
-    std::vector<NodeId> owners = {};      // of all partitions
-    std::uint64_t owner_incarnation = 0;  // in the catalog
-    std::uint64_t consumers = 0;          // after the last step of the owner of this epoch
+    std::vector<NodeId> owners = {};  // of all partitions
+    broker::NodeDefinition owner = {};
+    std::uint64_t consumers = 0;  // after the last step of the owner of this epoch
   };
 
   void advance(const broker::Catalog& catalog);

@@ -134,7 +134,10 @@ void SwarmChannel::on_deleted() {
   QueueHistory& queue = shared_.history.queues[request_.queue];
   --(request_.is_if_unused ? queue.open_deletes_if_unused : queue.open_deletes);
   const QueueLife* life = queue.present_life();
-  if (!shared_.history.has_forked && life != nullptr && life->id == request_.known.id)
+  if (shared_.history.has_forked || life == nullptr || life->id != request_.known.id) return;
+  // A transient queue that has ended with its process stays in the catalog until the next process has registered.
+  const bool may_have_ended = !queue.declaration.survives_restart() && shared_.history.last_process_end != kNotYet;
+  if (!may_have_ended)
     shared_.sim.fail("delete-ok means that the queue is deleted", "{} still exists", queue.declaration.name);
 }
 
