@@ -94,6 +94,7 @@ TEST_CASE("only the first mirror of a stream on a disk leaves its first messages
     f.receive(mirror::testing::MirrorFixture::make_batch(1, writer.view(), 7), f.definition.ref.epoch);
     CHECK(f.wal.direct_runs().size() == (is_first ? 1 : 0));
     f.mirrors.drop(f.queue, f.effects);
+    (void)f.wal.take();
   }
 }
 
