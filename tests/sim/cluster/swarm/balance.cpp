@@ -66,9 +66,10 @@ class Balance {
   // Returns the reasons that were true for any message.
   Fates true_reasons() const {
     const bool has_delays = std::ranges::any_of(history_.exchanges, &ExchangeHistory::is_delayed);
-    Fates fates = when(has_delays, fate(delayed_unroutable) | fate(queue_deleted) | fate(queue_gone)) |
-                  when(history_.has_forked, fate(divergent_discarded) | fate(queue_deleted) | fate(queue_gone)) |
-                  when(history_.last_node_removal != kNotYet, fate(queue_deleted) | fate(queue_gone));
+    Fates fates =
+        when(has_delays, fate(delayed_unroutable) | fate(queue_deleted) | fate(queue_gone)) |
+        when(history_.has_forked, fate(divergent_discarded) | fate(queue_deleted) | fate(queue_gone)) |
+        when(history_.last_node_removal != kNotYet, fate(queue_deleted) | fate(queue_gone) | fate(unsynced_promotion));
     for (const MessageHistory& message : history_.messages) {
       fates |= when(message.has_ttl, fate(expired));
       for (const auto& [queue, receipt] : message.receipts) fates |= when(receipt.is_rejected, fate(rejected));
@@ -117,8 +118,13 @@ class Balance {
         follow_bindings(message, binding.destination, queues);
         continue;
       }
+      // A node that has not applied a deletion yet confirms a binding to the deleted queue, if it has that one already.
+      const std::vector<QueueLife>& lives = history_.queues[binding.destination].lives;
       const auto ends_binding = [&](const QueueLife& life) { return life.deleted_at >= binding.requested_at; };
-      if (std::ranges::none_of(history_.queues[binding.destination].lives, ends_binding))
+      const auto has_binding = [&](const QueueLife& life) {
+        return life.deleted_at == kNotYet && life.created_at <= *binding.revision;
+      };
+      if (std::ranges::none_of(lives, ends_binding) && std::ranges::any_of(lives, has_binding))
         queues.insert(binding.destination);
     }
   }
