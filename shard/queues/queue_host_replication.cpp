@@ -108,6 +108,12 @@ broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, HostEffects e
     hosted.replicator->release_all(effects.session_events);
   if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
   broker::QueueContents contents = hosted.queue->take_contents();
+  // The queue's batch may be open. Its removals must reach the WAL now: a mirror that gets the same messages again
+  // would write them after the new enqueue records, and lose the messages in a restart.
+  if (contents.storage != nullptr) {
+    contents.storage->flush(hosted.ref.id, effects.wal);
+    contents.storage->chunks().take_erased(hosted.ref.id, effects.erased_chunks);
+  }
   if (catalog_.queue(hosted.ref.id) == nullptr)
     on_deleted(hosted.ref.id, effects);
   else

@@ -83,6 +83,22 @@ TEST_CASE("an owner that is replaced keeps a mirror, and rejects unconfirmed pub
   CHECK(std::holds_alternative<broker::PublishRejected>(world.session_events.front().event));
 }
 
+TEST_CASE("an owner that is replaced within a batch writes the removals of that batch") {
+  ReplicationFixture world;
+  world.storage.enabled = world.definition.durable = true;
+  world.assign(kSelf, {kOther}, 1);
+  broker::MessageTraits traits;
+  traits.persistent = true;
+  REQUIRE(world.run(world.definition.ref, broker::Enqueue{message("a", 1, traits), kPublisherSession, kChannel}));
+  REQUIRE(shard::testing::step_one(world.host, world.definition.ref, broker::Purge{kConsumerSession, kChannel},
+                                   world.now, world.effects));
+  world.assign(kOther, {kSelf}, 2);
+  std::size_t removals = 0;
+  broker::WalRecordReader reader(world.wal.view());
+  while (const broker::WalRecord* record = reader.next()) removals += record->tag == broker::RecordTag::removed ? 1 : 0;
+  CHECK(removals == 1);
+}
+
 TEST_CASE("a mirror becomes the queue with all its messages, and is dropped when it is not needed") {
   ReplicationFixture world;
   world.assign(kSelf, {}, 1);
