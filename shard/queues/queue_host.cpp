@@ -42,9 +42,9 @@ bool may_request_deletion(const broker::AddressedCommand& addressed) {
          std::holds_alternative<broker::Cancel>(addressed.command);
 }
 
-broker::RemovalReason reason_of_deletion(broker::DeletionCause cause, bool is_exclusive) {
+broker::RemovalReason reason_of_deletion(broker::DeletionCause cause) {
   if (cause == broker::DeletionCause::expiry) return broker::RemovalReason::queue_expired;
-  if (cause == broker::DeletionCause::auto_delete || is_exclusive) return broker::RemovalReason::queue_auto_deleted;
+  if (cause == broker::DeletionCause::auto_delete) return broker::RemovalReason::queue_auto_deleted;
   return broker::RemovalReason::queue_deleted;
 }
 
@@ -129,11 +129,13 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   if (hosted != nullptr && !sweep_.idle()) apply_peer_changes(*hosted, effects);
   const broker::QueueStats stats = hosted == nullptr ? broker::QueueStats() : hosted->queue->stats();
   const std::uint64_t messages = stats.ready + stats.unacked;
+  const bool is_proposed_here = deletions_.contains(id);
   const broker::DeletionCause cause = deletions_.on_deleted(id, messages, effects.of_deletions());
   if (hosted == nullptr) return;
   ++statistics_.host_counts().deleted;
   transfers_.end(id, effects.of_transfers());
-  removals_.record(reason_of_deletion(cause, hosted->is_exclusive), id, messages);
+  const bool ends_with_connection = hosted->is_exclusive && !is_proposed_here;
+  removals_.record(reason_of_deletion(ends_with_connection ? broker::DeletionCause::auto_delete : cause), id, messages);
   broker::QueueEffects out = queue_effects(*hosted, effects);
   // The dead messages that the queue gives up now are part of that count.
   const std::size_t dead_letters = at_most_once_dead_letters_.size();

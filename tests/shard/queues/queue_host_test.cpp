@@ -293,6 +293,29 @@ TEST_CASE("a message that leaves a queue without an ack counts once, with its re
   }
 }
 
+TEST_CASE("the messages of an exclusive queue count as auto-deleted, unless its client deletes it") {
+  RemovalFixture world;
+  broker::QueueDefinition definition;
+  definition.vhost = world.catalog.find_vhost("/")->id;
+  definition.name = "q";
+  definition.owner = kConsumerSession.node;
+  definition.exclusive_owner = kConsumerSession;
+  world.apply(broker::DeclareQueue{definition});
+  const broker::QueueDefinition& declared = *world.catalog.find_queue(definition.vhost, "q");
+  const QueueRef queue = declared.ref;
+  world.host.create(declared, world.now);
+  world.publish(queue, "a");
+  SUBCASE("the connection ends") {
+    world.remove(queue);
+    CHECK(world.removed() == "queue_auto_deleted=1");
+  }
+  SUBCASE("queue.delete") {
+    world.run(queue, broker::Delete{kConsumerSession, kChannel});
+    world.remove(queue);
+    CHECK(world.removed() == "queue_deleted=1");
+  }
+}
+
 TEST_CASE("the ready and unacked messages of a deleted queue count once, with the cause of the deletion") {
   RemovalFixture world;
   SUBCASE("a user") {
