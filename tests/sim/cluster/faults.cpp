@@ -21,6 +21,18 @@ std::vector<broker::Command> definitions() {
   return broker::default_definitions(hash);
 }
 
+// A process that is killed while it is frozen has no thaw. The events that wait for one would block the batch streams
+// to the next process.
+void release_postponed(std::multimap<Micros, ScheduledEvent>& schedule, MemberIndex process, Micros now) {
+  for (auto next = schedule.upper_bound(now); next != schedule.end();) {
+    const auto one = next++;
+    if (one->second.index != process || !waits_for_process(one->second.event)) continue;
+    auto entry = schedule.extract(one);
+    entry.key() = now;
+    schedule.insert(std::move(entry));
+  }
+}
+
 }  // namespace
 
 World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
@@ -213,6 +225,7 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
   mirrors_.on_crash(member, power);
   restarts_.crashes(member, kind);
   network_.end_process(member.index);
+  if (member.frozen(sim_.now)) release_postponed(schedule_, member.index, sim_.now);
   // The host of a killed process closes its connections. A host without power sends nothing.
   for (const auto& other : members_)
     if (!power && other->index != member.index && network_.linked(member.index, other->index))

@@ -53,8 +53,7 @@ bool World::run_next_event(Micros end) {
   auto first = schedule_.extract(schedule_.begin());
   ScheduledEvent& next_event = first.mapped();
   Member& member = *members_[next_event.index];
-  const bool of_process = !std::holds_alternative<Restart>(next_event.event) && next_event.event.index() < 8;
-  if (of_process && member.up() && member.frozen(sim_.now)) {
+  if (waits_for_process(next_event.event) && member.up() && member.frozen(sim_.now)) {
     schedule_.emplace(member.frozen_until, std::move(next_event));
     return true;
   }

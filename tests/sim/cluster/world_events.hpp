@@ -64,6 +64,12 @@ struct Deferred {  // an action of a process, unless it has ended by then; 0: of
 using WorldEvent =
     std::variant<Control, BatchDue, PostDue, Wake, Restart, CheckShutdown, StreamReset, RefusalSeen, Fault,
                  OperatorTurn, ClientTurn, ProcessCrash, HealNetwork, CheckTimeouts, NodeCrash, Burst, Deferred>;
+// Whether the event is an input of a process, which a frozen one gets only after its thaw.
+inline bool waits_for_process(const WorldEvent& event) {
+  const auto is_any_of = [&]<class... Events>() { return (std::holds_alternative<Events>(event) || ...); };
+  return is_any_of.operator()<Control, BatchDue, PostDue, Wake, CheckShutdown, StreamReset, RefusalSeen>();
+}
+
 struct ScheduledEvent {
   MemberIndex index = 0;
   WorldEvent event;
