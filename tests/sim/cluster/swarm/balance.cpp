@@ -27,6 +27,14 @@ std::string describe(Fates fates) {
   return text;
 }
 
+std::string describe(const broker::RemovalCounts& removed) {
+  std::string text;
+  for (std::size_t index = 0; index < broker::kRemovalReasons; ++index)
+    if (const auto reason = static_cast<RemovalReason>(index); removed[reason] != 0)
+      text += fmt::format(" {}={}", name_of(reason), removed[reason]);
+  return text;
+}
+
 const std::string* text_argument(const QueueHistory& queue, std::string_view name) {
   const amqp::Value* value = queue.declaration.arguments.find(name);
   return value == nullptr ? nullptr : value->text();
@@ -54,6 +62,7 @@ class Balance {
     const Receipt receipt = found == message.receipts.end() ? Receipt{} : found->second;
     // A delivery without acks is lost with its connection.
     if (receipt.is_acked || queue.allows_no_ack || may_end_with_node(message, queue, rules)) return kUncounted;
+    if (message.exchange && queue.may_stay_full && history_.has_waiting_delayed) return kUncounted;
     const Fates deaths = when(rules.has_ttl || (message.has_ttl && !queue.is_stream()), fate(expired)) |
                          when(rules.drops_head, fate(length_limit)) |
                          when(rules.has_delivery_limit, fate(delivery_limit)) |
@@ -97,8 +106,12 @@ class Balance {
     // Only the process that proposes a deletion knows its cause. A former owner, or a later process, counts a plain
     // one.
     const bool may_lack_cause = queue.last_owner_change != kNotYet || history_.last_process_end != kNotYet;
+    // The controller deletes an exclusive queue without asking it. The queue may expire before its shard learns of
+    // that.
+    const bool may_expire_first =
+        queue.declaration.exclusive() && causes.last_client && history_.rules_of(queue).least_expires_ms < kUnreached;
     return when(causes.any() && may_lack_cause, fate(queue_deleted)) | when(causes.any(), fate(queue_gone)) |
-           when(causes.request, fate(queue_deleted)) | when(causes.expiry, fate(queue_expired)) |
+           when(causes.request, fate(queue_deleted)) | when(causes.expiry || may_expire_first, fate(queue_expired)) |
            when(causes.last_client, fate(queue_auto_deleted)) |
            when(causes.node_ended, fate(queue_deleted) | fate(queue_auto_deleted));
   }
@@ -176,7 +189,8 @@ class Balance {
     const bool may_end_in_flight = is_published_once && history_.last_process_end >= message.published_at;
     return fates_in(message, static_cast<std::size_t>(found - history_.queues.begin())) |
            when(!had_target, fate(dead_letter_unroutable) | fate(queue_gone) | kHeld) |
-           when(is_published_once, fate(dead_letter_unconfirmed)) | when(may_end_in_flight, kUncounted);
+           when(found->may_stay_full, kHeld) | when(is_published_once, fate(dead_letter_unconfirmed)) |
+           when(may_end_in_flight, kUncounted);
   }
 
   const History& history_;
@@ -194,8 +208,9 @@ std::optional<Violation> check_counted(const std::map<Fates, std::vector<std::si
     for (std::size_t reason = 0; reason < broker::kRemovalReasons; ++reason)
       if ((fates >> reason & 1) != 0) counted += removed[static_cast<RemovalReason>(reason)];
     if (messages > counted)
-      return Violation{"every removal is counted", fmt::format("{} messages are gone, such as m{}, but {} count as{}",
-                                                               messages, examples.back(), counted, describe(fates))};
+      return Violation{"every removal is counted",
+                       fmt::format("{} messages are gone, such as m{}, but {} count as{}; all counts:{}", messages,
+                                   examples.back(), counted, describe(fates), describe(removed))};
   }
   return std::nullopt;
 }

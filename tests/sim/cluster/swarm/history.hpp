@@ -56,6 +56,8 @@ struct QueueHistory {
 
   Micros last_owner_change = kNotYet;   // of any partition
   Micros last_owner_removal = kNotYet;  // an operator has removed the node of any partition from the cluster
+  // Set at the end of the run. The dead letters that it keeps count towards a limit, so it may accept nothing more.
+  bool may_stay_full = false;
   std::map<std::int64_t, std::size_t> messages_by_offset = {};  // of a stream, as its consumers have seen them
 
   bool is_stream() const { return declaration.type == broker::QueueType::stream; }
@@ -132,6 +134,8 @@ struct History {
   // The Raft log had more than one generation, or only one member. There is then no single order of catalogs, and a
   // definition may be lost with its generation, so the lives of the queues are not known.
   bool has_forked = false;
+  // Set at the end of the run: a delayed exchange still has messages for a queue that stays full.
+  bool has_waiting_delayed = false;
 
   // Follows RabbitMQ's documentation, not the product's code.
   Rules rules_of(const QueueHistory& queue) const;

@@ -131,6 +131,8 @@ std::optional<Violation> SwarmWork::unsettled() {
   const VhostId vhost = catalog.find_vhost("/")->id;
   std::optional<Violation> violation;
   std::uint64_t held = 0;
+  std::uint64_t delayed = 0;
+  for (swarm::QueueHistory& queue : history_.queues) queue.may_stay_full = false;
   catalog.for_each_queue_and_partition(vhost, [&](const broker::QueueDefinition& queue) {
     const Member* owner = world_.running(queue.owner);
     if (owner == nullptr || !owner->host_of(queue).has(queue.ref.id)) {
@@ -139,11 +141,19 @@ std::optional<Violation> SwarmWork::unsettled() {
     }
     const broker::QueueStats stats = owner->host_of(queue).queue(queue.ref.id).stats();
     held += stats.unconfirmed_dead;
-    if (queue.type != broker::QueueType::stream && stats.ready + stats.unacked != stats.unconfirmed_dead)
+    for (swarm::QueueHistory& one : history_.queues)
+      one.may_stay_full |=
+          one.declaration.name == queue.name && stats.unconfirmed_dead != 0 && history_.rules_of(one).has_length_limit;
+    if (queue.is_delayed())
+      delayed += stats.ready;
+    else if (queue.type != broker::QueueType::stream && stats.ready + stats.unacked != stats.unconfirmed_dead)
       violation =
           Violation{std::string(kEmpties), fmt::format("{} (id {}) has {} ready and {} unacked messages", queue.name,
                                                        queue.ref.id.value, stats.ready, stats.unacked)};
   });
+  history_.has_waiting_delayed = delayed != 0;
+  if (delayed != 0 && std::ranges::none_of(history_.queues, &swarm::QueueHistory::may_stay_full))
+    return Violation{std::string(kEmpties), fmt::format("delayed exchanges keep {} messages", delayed)};
   if (violation || is_excused_) return violation;
   for (swarm::ExchangeHistory& exchange : history_.exchanges)
     exchange.is_gone = catalog.find_exchange(vhost, exchange.name) == nullptr;
