@@ -7,12 +7,7 @@
 namespace warren::persist {
 
 // Continues the checksum `seed` with `bytes`; seed 0 starts a new one. Checksums with a secret seed cannot be predicted
-// without it. Runs at memory speed on processors with a CRC instruction.
+// without it. ISA-L computes it, with the CRC instructions of x86-64 and arm64 if the processor has them.
 std::uint32_t crc32c(std::uint32_t seed, std::string_view bytes);
-
-// Both give the same result. crc32c_by_instruction() requires has_crc32c_instruction().
-std::uint32_t crc32c_by_table(std::uint32_t seed, std::string_view bytes);
-std::uint32_t crc32c_by_instruction(std::uint32_t seed, std::string_view bytes);
-bool has_crc32c_instruction();
 
 }  // namespace warren::persist

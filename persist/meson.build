@@ -9,8 +9,8 @@ persist_sources = files(
   'wal/segment_scan.cpp',
   'wal/writer.cpp',
 )
-persist_lib = static_library('persist', persist_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: base_dep)
-persist_dep = declare_dependency(link_with: persist_lib, dependencies: base_dep)
+persist_lib = static_library('persist', persist_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [base_dep, isal])
+persist_dep = declare_dependency(link_with: persist_lib, dependencies: [base_dep, isal])
 
 subdir('disk')
 subdir('store')

@@ -25,20 +25,30 @@ TEST_CASE("the checksums of RFC 3720, B.4") {
   CHECK(crc32c(0, "") == 0);
 }
 
-TEST_CASE("table and instruction agree at every length and alignment") {
-  if (!has_crc32c_instruction()) return;
+// The definition of the checksum.
+std::uint32_t crc32c_bit_by_bit(std::uint32_t seed, std::string_view bytes) {
+  constexpr std::uint32_t kReversedPolynomial = 0x82f63b78;
+  std::uint32_t state = ~seed;
+  for (const char byte : bytes) {
+    state ^= static_cast<unsigned char>(byte);
+    for (int bit = 0; bit < 8; ++bit) state = (state >> 1) ^ ((state & 1) != 0 ? kReversedPolynomial : 0);
+  }
+  return ~state;
+}
+
+TEST_CASE("the checksum agrees with its definition at every length and alignment") {
   Rng rng(1);
   std::string bytes(40'000, '\0');
   for (char& byte : bytes) byte = static_cast<char>(rng.next());
   for (std::size_t length = 0; length < 2000; ++length) {
     const std::string_view part(bytes.data() + length % 13, length);
     const auto seed = static_cast<std::uint32_t>(rng.next());
-    REQUIRE(crc32c_by_table(seed, part) == crc32c_by_instruction(seed, part));
+    REQUIRE(crc32c(seed, part) == crc32c_bit_by_bit(seed, part));
   }
   for (int i = 0; i < 200; ++i) {
     const std::size_t from = rng.below(bytes.size());
     const std::string_view part(bytes.data() + from, rng.below(bytes.size() - from));
-    REQUIRE(crc32c_by_table(7, part) == crc32c_by_instruction(7, part));
+    REQUIRE(crc32c(7, part) == crc32c_bit_by_bit(7, part));
   }
 }
 
