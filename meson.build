@@ -1,19 +1,44 @@
 project('warren', 'cpp', version: '0.3.0', meson_version: '>=1.0',
-  default_options: ['cpp_std=c++20', 'warning_level=2', 'werror=true', 'buildtype=release', 'b_lto=false', 'b_staticpic=false'])
+  default_options: [
+    'cpp_std=c++20',
+    'warning_level=2',
+    'buildtype=release',
+    'b_staticpic=false',
+    # Sources are compiled in groups (decision 22).
+    'unity=on',
+    'unity_size=32',
+    'b_pch=false',
+  ])
 
 fs = import('fs')
 cpp = meson.get_compiler('cpp')
 root_include = include_directories('.')
-fmt = dependency('fmt')
-crypto = dependency('libcrypto')
-ssl = dependency('libssl')
+
+fmt = dependency('fmt', version: '>=9')
+crypto = dependency('libcrypto', version: '>=3')
+ssl = dependency('libssl', version: '>=3')
 pcre2 = dependency('libpcre2-8')
-lmdb = dependency('lmdb')
+isal = dependency('libisal')
 nghttp2 = dependency('libnghttp2')
 zlib = dependency('zlib')
 threads = dependency('threads')
 boost = dependency('boost', version: '>=1.81')
-boost_json = dependency('boost', version: '>=1.81', modules: ['json'], static: true)
+# Linked statically where that is possible, which shortens the start.
+boost_json = dependency('boost', version: '>=1.81', modules: ['json'], static: true, required: false)
+if not boost_json.found()
+  boost_json = dependency('boost', version: '>=1.81', modules: ['json'])
+endif
+
+# Not every system has a file for pkg-config for these libraries.
+lmdb = dependency('lmdb', required: false)
+if not lmdb.found()
+  lmdb = cpp.find_library('lmdb', has_headers: 'lmdb.h')
+endif
+cli11 = dependency('CLI11', required: false)
+cpp.has_header('CLI/CLI.hpp', dependencies: cli11, required: true)
+cpp.has_header('protozero/pbf_reader.hpp', required: true)
+doctest = dependency('doctest', required: false)
+has_tests = cpp.has_header('doctest/doctest.h', dependencies: doctest, required: get_option('tests'))
 
 # GCC 12 falsely reports uninitialised members, frees of objects that are not on the heap, overlapping copies and impossible sizes.
 add_project_arguments(cpp.get_supported_arguments('-Wno-maybe-uninitialized', '-Wno-free-nonheap-object', '-Wno-restrict',
@@ -56,17 +81,22 @@ subdir('registry/nacos')
 subdir('shard')
 subdir('server')
 subdir('tools')
-subdir('tests')
 
-# Defined here, so that the programs are built into the top of the build folder.
+# The programs are defined here, so that they are built into the top of the build folder.
 # The linker keeps the first copy of an inline function, so the fully optimised libraries come first.
-executable('warren', server_main, dependencies: server_dep, install: true,
+warren = executable('warren', server_main, dependencies: server_dep, install: true,
   link_whole: [amqp_lib, broker_lib, shard_lib, mirror_lib, server_lib, persist_lib, base_lib, catalog_lib])
-executable('warren-perf', perf_main, override_options: lightly_optimised, dependencies: perf_dep, install: true)
-executable('logdump', logdump_main, override_options: lightly_optimised, dependencies: logdump_dep, install: true)
-executable('warrenctl', ctl_main, override_options: lightly_optimised, dependencies: ctl_dep, install: true)
-foreach name : ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-queues', 'rabbitmq-streams', 'rabbitmq-upgrade']
-  install_symlink(name, pointing_to: 'warrenctl', install_dir: get_option('bindir'))
-endforeach
-executable('cluster-sim', cluster_sim_main, override_options: lightly_optimised, dependencies: sim_dep)
-executable('warren-sim', sim_main, override_options: lightly_optimised, dependencies: sim_dep, install: true)
+warrenctl = executable('warrenctl', ctl_main, override_options: lightly_optimised, dependencies: ctl_dep, install: true)
+warren_perf = executable('warren-perf', perf_main, override_options: lightly_optimised, dependencies: perf_dep, install: true)
+warren_logdump = executable('warren-logdump', logdump_main, override_options: lightly_optimised, dependencies: logdump_dep,
+  install: true)
+subdir('etc')
+
+if has_tests
+  subdir('tests')
+  foreach name, main : {'warren-sim': sim_main, 'cluster-sim': cluster_sim_main}
+    executable(name, main, override_options: lightly_optimised, dependencies: sim_dep, build_by_default: false)
+  endforeach
+endif
+
+summary({'web interface': has_web, 'tests': has_tests}, bool_yn: true)

@@ -1,5 +1,3 @@
-doctest = dependency('doctest')
-
 foreach folder : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'manage', 'mirror', 'persist', 'registry', 'server', 'shard', 'shovel', 'sim', 'tools']
   subdir(folder)
 endforeach
@@ -18,10 +16,20 @@ test_support_sources = files(
   'mirror/pair.cpp',
 )
 test_support = [
-  static_library('test-main', 'main_test.cpp', dependencies: doctest, override_options: test_options),
+  static_library('test-main', 'main_test.cpp', dependencies: doctest, override_options: test_options, build_by_default: false),
   static_library('test-support', test_support_sources, dependencies: [broker_dep, doctest], cpp_args: test_args,
-    override_options: test_options),
+    override_options: test_options, build_by_default: false),
 ]
+
+# Before version 1.7, Meson adds the programs of all tests to the default target. So a test names its targets only as text, and
+# this script builds them. One test runs at a time, and uses all cores.
+build_and_run = find_program('build_and_run.sh')
+each_test = {
+  'workdir': meson.project_source_root(),
+  'env': {'WARREN_BUILD': meson.project_build_root()},
+  'is_parallel': false,
+  'timeout': 3600,
+}
 
 # One program per row: its name, sources and the code that it tests.
 foreach row : [
@@ -32,9 +40,25 @@ foreach row : [
   ['shard', shard_tests + shovel_tests + persist_tests + sim_test_sources, [sim_dep, persist_store_dep]],
   ['server', server_tests + tools_tests, [server_dep, perf_dep, logdump_dep, ctl_dep]],
 ]
-  test(row[0], executable(row[0] + '-tests', row[1], include_directories: root_include, link_with: test_support,
-    dependencies: [row[2], doctest], cpp_args: test_args, cpp_pch: 'pch/tests.hpp', override_options: test_options), timeout: 300)
+  program = executable(row[0] + '-tests', row[1], include_directories: root_include, link_with: test_support,
+    dependencies: [row[2], doctest], cpp_args: test_args, cpp_pch: 'pch/tests.hpp', override_options: test_options,
+    build_by_default: false)
+  test(row[0], build_and_run, suite: 'unit', kwargs: each_test,
+    args: ['tests' / program.name(), 'tests/run_units.sh', program.full_path()])
 endforeach
 
 subdir('fuzz')
 subdir('bench')
+
+test('corpus', build_and_run, suite: 'unit', kwargs: each_test,
+  args: ['fuzz-replays', 'tests/fuzz/replay.sh', meson.project_build_root()])
+
+test('seeds', build_and_run, suite: 'sim', kwargs: each_test,
+  args: ['warren-sim cluster-sim tests/cluster/raft/sim/raft-sim', 'tests/sim/seeds.py', 'run', meson.project_build_root()])
+
+# A test that lacks a Python module is reported as skipped.
+python = find_program('/usr/bin/python3', 'python3')
+foreach folder : ['conformance', 'scenarios/cluster', 'scenarios/mirror']
+  test(fs.name(folder), build_and_run, suite: 'live', kwargs: each_test,
+    args: ['warren warrenctl', python.full_path(), '-m', 'pytest', '-n', '4', 'tests' / folder])
+endforeach

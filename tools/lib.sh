@@ -8,29 +8,125 @@ die() {
   exit "${2:-1}"
 }
 
-installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+# ---- packages ----
+#
+# A requirement is the name of a Debian package. If releases have different names, it is a list such as 'a|b': any of these
+# that is installed will do, and otherwise the first one that apt offers is installed.
 
-# Installs the given Debian packages that are missing.
-ensure_packages() {
-  local package missing=() as_root=() log
-  command -v dpkg-query >/dev/null || die "this is not Debian: install the contents of these packages by hand: $*" 69
-  for package in "$@"; do installed "$package" || missing+=("$package"); done
-  [ ${#missing[@]} -gt 0 ] || return 0
+BUILD_PACKAGES=(g++ meson ninja-build pkg-config python3 'libboost-json-dev|libboost-json1.81-dev' libfmt-dev doctest-dev
+  libssl-dev liblmdb-dev libisal-dev libpcre2-dev zlib1g-dev libcli11-dev libnghttp2-dev libprotozero-dev
+  ccache esbuild node-mithril libjs-chart.js)
+# Debian 12, Debian 13, Ubuntu 24.04. Clang 14 and 15 cannot compile the sources.
+CLANG_RUNTIME='libclang-rt-16-dev|libclang-rt-19-dev|libclang-rt-18-dev'
+
+has_apt() { command -v apt-get >/dev/null && command -v dpkg-query >/dev/null; }
+is_installed() { [[ $(dpkg-query -W -f='${db:Status-Status} ' "$1" 2>/dev/null) =~ (^| )installed ]]; }
+is_offered() { [[ $(LC_ALL=C apt-cache policy "$1") =~ Candidate:\ [0-9] ]]; }
+
+# first_that TEST REQUIREMENT: prints the first package of the requirement that passes the test; fails if none does.
+first_that() {
+  local package
+  for package in ${2//|/ }; do
+    "$1" "$package" && echo "$package" && return
+  done
+  return 1
+}
+
+has_program() { command -v "$1" >/dev/null; }
+has_header() { "${CXX:-c++}" ${CPPFLAGS:-} -std=c++20 -E -x c++ - <<<"#include <$1>" &>/dev/null; }
+
+# Whether a system without apt has what the scripts use of this Debian package.
+has_contents_of() {
+  case $1 in
+    g++) has_program "${CXX:-c++}" ;;
+    ninja-build) has_program ninja ;;
+    libboost-json-dev) has_header boost/json/src.hpp ;;
+    libfmt-dev) has_header fmt/format.h ;;
+    doctest-dev) has_header doctest/doctest.h ;;
+    libssl-dev) has_header openssl/ssl.h ;;
+    liblmdb-dev) has_header lmdb.h ;;
+    libisal-dev) has_header isa-l/crc.h ;;
+    libpcre2-dev) pkg-config --exists libpcre2-8 2>/dev/null ;;
+    zlib1g-dev) has_header zlib.h ;;
+    libcli11-dev) has_header CLI/Version.hpp ;;
+    libnghttp2-dev) has_header nghttp2/nghttp2.h ;;
+    libprotozero-dev) has_header protozero/version.hpp ;;
+    # The build works without these: more slowly, or without the web interface.
+    ccache | esbuild | node-mithril | libjs-chart.js) ;;
+    libclang-rt-*) has_program clang++ ;;
+    node-typescript) has_program tsc ;;
+    iproute2) has_program ip ;;
+    procps) has_program ps ;;
+    amqp-tools) has_program amqp-publish ;;
+    python3-pytest-xdist) python3 -c 'import xdist' 2>/dev/null ;;
+    python3-*) python3 -c "import $(tr - _ <<<"${1#python3-}")" 2>/dev/null ;;
+    *) has_program "$1" ;;
+  esac
+}
+
+# Runs a command as root. sudo may ask for a password only if somebody can type it.
+as_root() {
+  if [ "$(id -u)" = 0 ]; then
+    "$@" </dev/null
+  elif [ -t 0 ]; then
+    sudo "$@" </dev/null
+  else
+    sudo -n "$@"
+  fi
+}
+
+# Installs these requirements with apt.
+install_packages() {
+  local requirement package packages=() log
   if [ "$(id -u)" != 0 ]; then
-    as_root=(sudo -n)
-    sudo -n true 2>/dev/null ||
-      die "missing packages: ${missing[*]}; install them as root with: apt-get install ${missing[*]}" 69
+    echo "installing packages needs root: $*" >&2
+    has_program sudo && as_root true ||
+      die "cannot become root with sudo; run this as root, and then try again: $ROOT/tools/install ${*@Q}" 69
   fi
-  echo "installing ${missing[*]}" >&2
   log=$(mktemp)
-  if ! { "${as_root[@]}" apt-get -qq update &&
-    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=600 --no-install-recommends install "${missing[@]}"; } \
-    </dev/null >"$log" 2>&1; then
+  # A source of packages that is broken need not be the one that has ours.
+  as_root apt-get -qq update >"$log" 2>&1 || true
+  for requirement; do
+    package=$(first_that is_offered "$requirement") || {
+      tail -n 5 "$log" >&2
+      die "apt offers no package ${requirement//|/ or }" 69
+    }
+    packages+=("$package")
+  done
+  echo "installing ${packages[*]}" >&2
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=600 --no-install-recommends \
+    install "${packages[@]}" >"$log" 2>&1 || {
     tail -n 5 "$log" >&2
-    die "apt-get cannot install ${missing[*]}; see its last lines above, or $log" 69
-  fi
+    die "apt-get cannot install ${packages[*]}; see its last lines above, or $log" 69
+  }
   rm -f "$log"
 }
+
+# Installs those of the given requirements that are missing. Without apt it can only name them.
+ensure_packages() {
+  local requirement missing=()
+  if has_apt; then
+    for requirement; do first_that is_installed "$requirement" >/dev/null || missing+=("$requirement"); done
+    [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
+  else
+    for requirement; do has_contents_of "${requirement%%|*}" || missing+=("${requirement%%|*}"); done
+    [ ${#missing[@]} = 0 ] ||
+      die "this system has no apt; install its counterparts of these Debian packages, and try again: ${missing[*]}" 69
+  fi
+}
+
+# Installs a Clang with its sanitizers and the linker mold, and sets CLANG to the compiler's name.
+ensure_clang() {
+  local runtime
+  ensure_packages "$CLANG_RUNTIME" mold
+  CLANG=clang++
+  has_apt || return 0
+  runtime=$(first_that is_installed "$CLANG_RUNTIME")
+  ensure_packages "clang-${runtime//[^0-9]/}"
+  CLANG=clang++-${runtime//[^0-9]/}
+}
+
+# ---- building ----
 
 # Prints how many compilers may run at a time: one per core, if each has 2 GB of memory.
 parallel_compilers() {
@@ -39,17 +135,9 @@ parallel_compilers() {
   echo $((by_memory < 1 ? 1 : by_memory < cores ? by_memory : cores))
 }
 
-# Builds warren and warrenctl, and says how long that takes if it is the first time.
+# Builds warren and warrenctl.
 build_programs() {
   ensure_packages "${BUILD_PACKAGES[@]}"
-  if [ ! -x "$ROOT/build/release/warren" ]; then
-    local minutes=$((FIRST_BUILD_CPU_MINUTES / $(parallel_compilers)))
-    echo "building warren and warrenctl; the first time this takes about $((minutes > 2 ? minutes : 2)) minutes" >&2
-  fi
+  [ -x "$ROOT/build/release/warren" ] || echo "building warren and warrenctl; the first time this takes some minutes" >&2
   "$ROOT/tools/build" release warren warrenctl
 }
-
-FIRST_BUILD_CPU_MINUTES=8
-BUILD_PACKAGES=(g++ meson ninja-build pkg-config libboost1.81-dev libboost-json1.81-dev libfmt-dev
-  doctest-dev libssl-dev liblmdb-dev libpcre2-dev zlib1g-dev libcli11-dev libnghttp2-dev libprotozero-dev
-  ccache esbuild node-mithril libjs-chart.js)

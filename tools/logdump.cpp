@@ -1,4 +1,4 @@
-// logdump: prints the contents of WALs and stores. Changes nothing.
+// warren-logdump: prints the contents of WALs and stores. Changes nothing.
 #include <fmt/core.h>
 
 #include <charconv>
@@ -22,7 +22,7 @@ namespace {
 constexpr int kUsage = 64;
 constexpr int kNoInput = 66;
 constexpr std::string_view kHelp =
-    "usage: logdump [--quote BYTES] PATH...\nPrints a WAL segment, a directory of WALs, the directory "
+    "usage: warren-logdump [--quote BYTES] PATH...\nPrints a WAL segment, a directory of WALs, the directory "
     "store or a whole data directory. Changes nothing.\n  --quote BYTES  how much of each body is printed; default: "
     "40\nExits with 1 if "
     "anything is corrupt; errors are printed where they were found. Files of a running node may look\ncorrupt while "
@@ -85,7 +85,7 @@ int main(int count, char** words) {
   for (const std::string& path : options->paths) {
     std::error_code error;
     if (fs::exists(path, error)) continue;
-    fmt::print(stderr, "logdump: there is no {}\n", path);
+    fmt::print(stderr, "warren-logdump: there is no {}\n", path);
     return kNoInput;
   }
   bool is_intact = true;

@@ -15,7 +15,7 @@ perf_sources = files(
   'perf/plan.cpp',
   'perf/process.cpp',
 )
-perf_lib = static_library('perf', perf_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [amqp_dep, manage_protocol_dep, threads, ssl])
+perf_lib = static_library('perf', perf_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [amqp_dep, manage_protocol_dep, cli11, threads, ssl])
 perf_dep = declare_dependency(link_with: perf_lib, dependencies: [amqp_dep, manage_protocol_dep, threads, ssl])
 perf_main = files('warren_perf.cpp')
 

@@ -37,9 +37,21 @@ web_files = files(
   'pages/services.js',
   'pages/users.js',
 )
-# From Debian's packages node-mithril and libjs-chart.js.
-web_libraries = files('/usr/lib/nodejs/mithril/mithril.js', '/usr/share/javascript/chart.js/chart.min.js')
-web_table = custom_target('web-assets', output: 'assets.cpp', depend_files: web_files,
-  command: [find_program('python3'), files('embed.py'), '@OUTPUT@', find_program('esbuild'), web_libraries])
+
+web = get_option('web')
+esbuild = find_program('esbuild', required: web)
+web_libraries = []
+foreach name : ['mithril_js', 'chart_js']
+  web_libraries += get_option(name)
+  web = web.require(fs.is_file(get_option(name)), error_message: get_option(name) + ' is missing; name the file with -D' + name)
+endforeach
+has_web = web.allowed() and esbuild.found()
+
+if has_web
+  web_table = custom_target('web-assets', output: 'assets.cpp', depend_files: web_files,
+    command: [find_program('python3'), files('embed.py'), '@OUTPUT@', esbuild, files(web_libraries)])
+else
+  web_table = files('no_assets.cpp')
+endif
 web_dep = declare_dependency(link_with: static_library('web', web_table, include_directories: root_include,
   override_options: ['unity=off']))

@@ -55,7 +55,7 @@ def main():
         with mounted("ext4", DISK_MB) as point:
             with watched(tally, "backlog", lambda: Node(options.bin, "backlog", settings, options.shards, point / "data")) as broker:
                 disk = Backlog(tally, "backlog", point, broker, DISK_MB * MIB, SIZE)
-                logdump = pathlib.Path(options.bin).with_name("logdump")
+                logdump = pathlib.Path(options.bin).with_name("warren-logdump")
                 disk.check("all confirmed messages survive kill -9", disk.kill_while_publishing, logdump, random.Random(options.seed))
                 disk.check("the publisher is blocked when the disk fills up", disk.fill_while_publishing)
                 disk.check("the publisher continues when space is freed", disk.free_space_and_resume, RESUMED)

@@ -15,9 +15,6 @@ SCENARIO_JOBS = 4
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
-# Seeds per simulator and mix, of which each step runs a multiple. These take half a minute of CPU time.
-SEEDS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30, "registry": 30}
-SEEDS |= {"quorum": 60, "shovels": 40, "swarm": 400}
 
 
 def build(name, kind, targets):
@@ -30,8 +27,7 @@ def units(name, kind, needs, programs=UNIT_PROGRAMS, only=""):
 
 
 def seeds(name, kind, needs, share=1, first=1, options=""):
-    counts = " ".join(f"{simulator}={max(1, int(count * share))}" for simulator, count in SEEDS.items())
-    return Step(name, f"tests/sim/seeds.py run build/{kind} --first {first} {options} {counts}", "compute", (needs,), limit_s=1800)
+    return Step(name, f"tests/sim/seeds.py run build/{kind} --first {first} --share {share} {options}", "compute", (needs,), limit_s=1800)
 
 
 def live(name, command, *needs):
@@ -73,7 +69,7 @@ def continuous():
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
         Step("install-care", "tests/scenarios/care/install.sh", "install"),
         Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
-        build("build-tools", "release", "warren-perf logdump tests/bench/bench-stages"),
+        build("build-tools", "release", "warren-perf warren-logdump tests/bench/bench-stages"),
         Step("build-asan", f"tools/build asan fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
         live("clients", "tests/clients/run.py --no-install --only '^(?!pika$)'", clients),
         scenarios("partitions", clients, operators),

@@ -29,6 +29,9 @@ SIMULATORS = {
     "shovels": "cluster-sim --mix shovels",
     "swarm": "cluster-sim --mix swarm",
 }
+# Seeds per simulator when the command line names none. They take one to two minutes of CPU time.
+USUAL_COUNTS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30}
+USUAL_COUNTS |= {"registry": 30, "quorum": 60, "shovels": 40, "swarm": 400}
 # The simulator for each group of mutants, and how many seeds it may need.
 SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
 SEARCHES |= {"partitions": "partitions", "registry": "registry", "quorum": "quorum", "shovels": "shovels", "swarm": "swarm"}
@@ -64,9 +67,8 @@ def chosen_seeds():
 
 
 def run(options, pool):
-    ranges = {}
-    for simulator, _, count in (word.partition("=") for word in options.counts):
-        ranges[simulator] = range(options.first, options.first + int(count))
+    counts = dict(word.split("=") for word in options.counts) or USUAL_COUNTS
+    ranges = {name: range(options.first, options.first + max(1, int(int(count) * options.share))) for name, count in counts.items()}
     parts = [(name, seed, min(SEEDS_PER_PROCESS, seeds.stop - seed)) for name, seeds in ranges.items() for seed in seeds[::SEEDS_PER_PROCESS]]
     if options.chosen:
         parts += [(name, seed, 1) for name, seed in sorted(set(chosen_seeds().values())) if seed not in ranges.get(name, ())]
@@ -118,7 +120,8 @@ def main():
     for action, function in (of_run, run), (of_mutants, mutants):
         action.set_defaults(function=function)
         action.add_argument("folder", type=pathlib.Path, help="of the build")
-    of_run.add_argument("counts", nargs="+", metavar="SIMULATOR=SEEDS", help=f"simulators: {', '.join(SIMULATORS)}")
+    of_run.add_argument("counts", nargs="*", metavar="SIMULATOR=SEEDS", help=f"simulators: {', '.join(SIMULATORS)}; default: some of each")
+    of_run.add_argument("--share", type=float, default=1, help="multiplies the numbers of seeds (1)")
     of_run.add_argument("--first", type=int, default=1, help="the first seed (1)")
     of_run.add_argument("--chosen", action="store_true", help="add the seeds that find the mutants")
     of_mutants.add_argument("--only", default="", metavar="PATTERN", help="mutants whose name matches")

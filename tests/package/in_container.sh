@@ -2,13 +2,15 @@
 set -eux
 [ "$(id -u)" = 999 ]
 [ ! -w /etc/rabbitmq ]
+test -s /etc/ssl/certs/ca-certificates.crt
 for library in boost fmt cli11 mithril chart.js; do grep -q "^======== .*$library" /usr/share/doc/warren/copyright; done
 export RABBITMQ_DEFAULT_USER=app RABBITMQ_DEFAULT_PASS=secret RABBITMQ_DEFAULT_VHOST=shop RABBITMQ_ERLANG_COOKIE=cookie
 for command in declare_queue purge_queue; do
   docker-entrypoint.sh rabbitmq-server &
   rabbitmqctl wait --pid $!
-  rabbitmq-diagnostics -q check_running
+  warren-ready
   warrenctl --url http://app:secret@127.0.0.1:15672 "$command" -p shop q
+  warrenctl backup "/var/backups/warren/after_$command"
   kill $!
   wait $!
 done

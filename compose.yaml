@@ -1,0 +1,48 @@
+# Three nodes on one machine. It needs Docker Compose 2.23.1 or later.
+#
+#   docker compose up --wait
+#
+# AMQP is on the ports 5672 to 5674 of localhost, the web interface on 15672 to 15674. User and password are guest. Before the
+# first start of a cluster that other machines may reach, set the four WARREN_ variables, for example in a file .env.
+name: warren
+
+x-node: &node
+  image: warren:0.3.0
+  pull_policy: never
+  restart: unless-stopped
+  stop_grace_period: 1m
+  environment:
+    RABBITMQ_ERLANG_COOKIE: ${WARREN_COOKIE:-not-a-secret-only-for-one-machine}
+    RABBITMQ_DEFAULT_USER: ${WARREN_USER:-guest}
+    RABBITMQ_DEFAULT_PASS: ${WARREN_PASSWORD:-guest}
+  configs: [{source: settings, target: /etc/rabbitmq/rabbitmq.conf}]
+
+services:
+  warren1:
+    <<: *node
+    build: .
+    hostname: warren1
+    ports: ["${WARREN_ADDRESS:-127.0.0.1}:5672:5672", "${WARREN_ADDRESS:-127.0.0.1}:15672:15672"]
+    volumes: ["data1:/var/lib/rabbitmq", "backups:/var/backups/warren"]
+  warren2:
+    <<: *node
+    hostname: warren2
+    ports: ["${WARREN_ADDRESS:-127.0.0.1}:5673:5672", "${WARREN_ADDRESS:-127.0.0.1}:15673:15672"]
+    volumes: ["data2:/var/lib/rabbitmq", "backups:/var/backups/warren"]
+  warren3:
+    <<: *node
+    hostname: warren3
+    ports: ["${WARREN_ADDRESS:-127.0.0.1}:5674:5672", "${WARREN_ADDRESS:-127.0.0.1}:15674:15672"]
+    volumes: ["data3:/var/lib/rabbitmq", "backups:/var/backups/warren"]
+
+configs:
+  settings:
+    content: |
+      cluster_formation.classic_config.nodes.1 = rabbit@warren1
+      cluster_formation.classic_config.nodes.2 = rabbit@warren2
+      cluster_formation.classic_config.nodes.3 = rabbit@warren3
+      cluster_formation.target_cluster_size_hint = 3
+      # A durable queue has a copy on each node, unless its client names another type.
+      default_queue_type = quorum
+
+volumes: {data1: {}, data2: {}, data3: {}, backups: {}}

@@ -1,0 +1,55 @@
+# What `meson install` installs beside the programs.
+prefix = get_option('prefix')
+bindir = prefix / get_option('bindir')
+datadir = prefix / get_option('datadir')
+sysconfdir = prefix / get_option('sysconfdir')
+
+configure_file(input: 'warren.service.in', output: 'warren.service', install_dir: prefix / 'lib/systemd/system',
+  configuration: {'BINDIR': bindir, 'DATADIR': datadir, 'SYSCONFDIR': sysconfdir})
+install_data('warren.sysusers', rename: 'warren.conf', install_dir: prefix / 'lib/sysusers.d')
+meson.add_install_script('install_settings.sh', files('warren.conf'), sysconfdir / 'warren')
+
+install_data('../README.md', '../CHANGELOG.md', '../compose.yaml', 'kubernetes.yaml', install_dir: datadir / 'doc/warren')
+install_subdir('../docs', install_dir: datadir / 'doc/warren', exclude_directories: ['decisions', 'screenshots'])
+
+rabbitmq_names = []
+if get_option('rabbitmq_names')
+  rabbitmq_names = ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-queues', 'rabbitmq-streams', 'rabbitmq-upgrade']
+endif
+foreach name : rabbitmq_names
+  install_symlink(name, pointing_to: 'warrenctl', install_dir: bindir)
+endforeach
+
+# The programs write their own manual pages and completions.
+if meson.is_cross_build()
+  subdir_done()
+endif
+
+bash_completions = datadir / 'bash-completion/completions'
+fish_completions = datadir / 'fish/vendor_completions.d'
+foreach shell, place : {
+  'bash': [bash_completions, 'warrenctl'],
+  'zsh': [datadir / 'zsh/site-functions', '_warrenctl'],
+  'fish': [fish_completions, 'warrenctl.fish'],
+}
+  custom_target(shell + '-completion', command: [warrenctl, 'completion', shell], capture: true, output: place[1],
+    install: true, install_dir: place[0])
+endforeach
+foreach name : rabbitmq_names
+  install_symlink(name, pointing_to: 'warrenctl', install_dir: bash_completions)
+  install_symlink(name + '.fish', pointing_to: 'warrenctl.fish', install_dir: fish_completions)
+endforeach
+
+manual_page = find_program('manual_page.sh')
+pages = {
+  'warren': [warren, meson.project_version(), 'a node of the AMQP broker'],
+  'warren-perf': [warren_perf, meson.project_version(), 'a load generator for AMQP brokers'],
+  'warren-logdump': [warren_logdump, meson.project_version(), 'prints the files of a data directory'],
+}
+foreach name : ['warrenctl'] + rabbitmq_names
+  pages += {name: [warrenctl]}
+endforeach
+foreach name, arguments : pages
+  custom_target(name + '.8', command: [manual_page, name, arguments], capture: true, output: name + '.8',
+    install: true, install_dir: prefix / get_option('mandir') / 'man8')
+endforeach

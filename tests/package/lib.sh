@@ -1,0 +1,34 @@
+# Shared by the tests here; sourced, not run. Sets `work`, a folder that is removed at the end.
+source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib.sh"
+cd "$ROOT"
+CACHE=${WARREN_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/warren-tests}
+
+if [ "$(id -u)" != 0 ]; then
+  printf 'SKIP %s -- it needs root\n0 passed, 0 failed, 1 skipped\n' "$0"
+  exit
+fi
+ensure_packages debootstrap systemd-container
+work=$(mktemp -d)
+trap 'rm -rf --one-file-system "$work"' EXIT
+
+# clean_root RELEASE: prints the folder of a minimal Debian, such as trixie. It is kept for later runs, so it must not be changed.
+clean_root() {
+  local root=$CACHE/debian-$1
+  if [ ! -d "$root" ]; then
+    debootstrap --variant=minbase "$1" "$work/new" >"$work/debootstrap.log" || die "debootstrap: $(tail -n 3 "$work/debootstrap.log")"
+    rm "$work"/new/var/cache/apt/archives/*.deb
+    mkdir -p "$CACHE" && mv "$work/new" "$root"
+  fi
+  echo "$root"
+}
+
+# compiler_cache RELEASE: prints a folder for the ccache of that release. It is all that one run leaves to the next.
+compiler_cache() {
+  mkdir -p "$CACHE/ccache-$1"
+  echo "$CACHE/ccache-$1"
+}
+
+# Clones the last commit into this folder.
+fresh_clone() { git clone --quiet --no-hardlinks "$ROOT" "$1"; }
+
+spawn() { systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --console=pipe "$@"; }
