@@ -36,6 +36,9 @@ void RestartCheck::crashes(const Member& member, CrashKind kind) {
   for (const ShardThread& thread : member.threads) {
     const shard::QueueHost& host = thread.shard->queues();
     host.for_each([&](QueueId id) {
+      // While a node may have been replaced, its queues expire messages but do not end their batch. Neither the disk
+      // nor any client knows of these removals yet.
+      if (host.has(id) && host.has_work()) return;
       positions_[{member.index, id}] =
           host.has(id) ? host.queue(id).messages().positions() : positions_of(*host.mirrors().find(id));
     });
