@@ -11,7 +11,8 @@ LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::
       queue(broker::queue_type_info(definition.type).make(definition.ref, settings, now)),
       paged(queue->messages()),
       has_members(settings.has_members),
-      is_exclusive(definition.exclusive()) {
+      is_exclusive(definition.exclusive()),
+      is_durable(settings.durable) {
   set_dead_letter_target(settings.dead_letter);
 }
 

@@ -44,7 +44,9 @@ struct LocalQueue {
   bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
   bool is_pending = false;      // is in QueueHost::pending_; set by end_batch if its replicator holds confirms
   bool has_members;
-  bool is_exclusive;  // the catalog no longer says so when the queue is deleted
+  // When the queue is deleted, the catalog no longer says these.
+  bool is_exclusive;
+  bool is_durable;  // it writes to the WAL
 };
 
 }  // namespace warren::shard

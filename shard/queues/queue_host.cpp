@@ -48,6 +48,12 @@ broker::RemovalReason reason_of_deletion(broker::DeletionCause cause) {
   return broker::RemovalReason::queue_deleted;
 }
 
+bool has_messages(const broker::QueueMessages& contents) {
+  const broker::MemoryUse memory = contents.memory();
+  return memory.ready_bytes + memory.unacked_bytes != 0 ||
+         (contents.chunks() != nullptr && !contents.chunks()->empty());
+}
+
 // Returns whether end_batch has work. `replicator`: null if the queue has no mirrors.
 bool apply_peer_change(const PeerChange& change, broker::Queue& queue, mirror::Replicator* replicator,
                        broker::QueueEffects& out) {
@@ -136,6 +142,10 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   transfers_.end(id, effects.of_transfers());
   const bool ends_with_connection = hosted->is_exclusive && !is_proposed_here;
   removals_.record(reason_of_deletion(ends_with_connection ? broker::DeletionCause::auto_delete : cause), id, messages);
+  // If the deletion is discarded with its generation, the queue returns with the same id. A restart must not find these
+  // messages then.
+  if (const broker::QueueMessages& contents = hosted->paged.messages; hosted->is_durable && has_messages(contents))
+    effects.wal.removed_below(id, contents.meta().next_position, divergent_.reserved(id));
   broker::QueueEffects out = queue_effects(*hosted, effects);
   // The dead messages that the queue gives up now are part of that count.
   const std::size_t dead_letters = at_most_once_dead_letters_.size();

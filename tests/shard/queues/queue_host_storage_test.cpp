@@ -45,6 +45,20 @@ struct StorageFixture : shard::testing::QueueHostFixture {
 
 }  // namespace
 
+TEST_CASE("the deletion of a durable queue removes its messages from the WAL") {
+  StorageFixture world;
+  const QueueRef queue = world.create_queue("q");
+  world.publish(queue, 3);
+  world.host.on_deleted(queue.id, world.effects);
+  std::vector<broker::PositionRange> removed;
+  broker::WalRecordReader reader(world.wal.view());
+  while (const broker::WalRecord* record = reader.next())
+    if (record->tag == broker::RecordTag::removed) removed.push_back({record->first, record->last});
+  REQUIRE(removed.size() == 1);
+  CHECK(removed[0].first == 1);
+  CHECK(removed[0].last == 3);
+}
+
 TEST_CASE("the host counts the messages in memory, and pages out the largest queues first") {
   StorageFixture world;
   const QueueRef small = world.create_queue("small"), large = world.create_queue("large");
