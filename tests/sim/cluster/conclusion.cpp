@@ -20,6 +20,13 @@ bool is_node(const Member& member, const broker::NodeDefinition& node) {
   return member.identity.self == node.id && member.identity.name == node.name;
 }
 
+bool replays_to_full_queue(const shard::Shard& shard) {
+  bool is_rejected = false;
+  shard.queues().divergent().for_each(
+      [&](const shard::HeldMessages& held) { is_rejected |= held.obstacle == manage::ReplayObstacle::rejected; });
+  return is_rejected;
+}
+
 }  // namespace
 
 void World::check_end() {
@@ -173,7 +180,9 @@ bool World::has_converged(std::string* why) const {
     if (!node.running || node.incarnation != member.identity.incarnation) return missing("does not count as running");
     for (const ShardThread& thread : member.threads) {
       if (broker::catalog_snapshot(thread.shard->catalog()) != bytes) return missing("has another catalog");
-      if (thread.shard->is_replaying()) return missing("has divergent messages to replay");
+      // A full queue needs consumers, which a swarm adds only later.
+      const bool is_excused = swarm_ && replays_to_full_queue(*thread.shard);
+      if (thread.shard->is_replaying() && !is_excused) return missing("has divergent messages to replay");
     }
     if (!member.shard->serving()) return missing("does not serve");
     if (member.controller()->rejection_reason()) return missing("rejects definitions");

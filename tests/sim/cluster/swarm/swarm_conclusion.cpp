@@ -152,7 +152,12 @@ std::optional<Violation> SwarmWork::unsettled() {
                                                        queue.ref.id.value, stats.ready, stats.unacked)};
   });
   history_.has_waiting_delayed = delayed != 0;
-  if (delayed != 0 && std::ranges::none_of(history_.queues, &swarm::QueueHistory::may_stay_full))
+  const bool may_stay_full = std::ranges::any_of(history_.queues, &swarm::QueueHistory::may_stay_full);
+  for (const auto& member : world_.members_)
+    for (const ShardThread& thread : member->threads)
+      if (thread.shard->is_replaying() && !may_stay_full && world_.is_in_catalog(*member))
+        return Violation{"divergent messages are republished", member->identity.name + " still has some"};
+  if (delayed != 0 && !may_stay_full)
     return Violation{std::string(kEmpties), fmt::format("delayed exchanges keep {} messages", delayed)};
   if (violation || is_excused_) return violation;
   for (swarm::ExchangeHistory& exchange : history_.exchanges)
