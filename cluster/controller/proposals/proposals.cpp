@@ -59,6 +59,14 @@ bool may_have_second_owner(QueueId id, const broker::Catalog& catalog) {
   return is_any_cut_off;
 }
 
+// A proposal that is lost on its way is sent again, and then applied after later ones. If that happened to the
+// declaration of an exclusive queue, the clean-up after its connection would miss the queue. `unapplied`: the sessions
+// of the earlier proposals that are not applied yet.
+bool awaits_declaration(const LocalProposal& own, const std::vector<SessionRef>& unapplied) {
+  const auto* clean_up = own.part ? std::get_if<broker::DeleteExclusiveQueues>(&*own.part) : nullptr;
+  return clean_up != nullptr && std::ranges::find(unapplied, clean_up->owner) != unapplied.end();
+}
+
 std::string encode_entry(ProposalSeq seq, std::string user, const broker::Command& command, const ClusterView& view,
                          ProposalSeq lowest_pending) {
   return encode(LogCommand{view.identity.self, view.identity.incarnation, seq, is_transient(command, view.catalog),
@@ -251,9 +259,12 @@ void Proposals::send(const ClusterView& view, Instant now, StepEffects& effects)
   const bool is_local = leader == view.identity.self;
   raft::Propose local;
   ForwardProposals remote{{}, view.identity.incarnation};
-  std::size_t unapplied = 0;
+  std::vector<SessionRef> unapplied;
   for (LocalProposal& own : pending_.all()) {
-    if (!own.applied && ++unapplied > kSentMax) break;
+    if (!own.applied && unapplied.size() == kSentMax) break;
+    const bool must_wait = awaits_declaration(own, unapplied);
+    if (!own.applied) unapplied.push_back(own.session);
+    if (must_wait) continue;
     // The result may have come from a leader that has begun another generation since.
     if (own.committed && !own.applied && now >= own.sent_at + kAppliedWithin_ms) own.committed = own.sent = false;
     const bool lost = !is_local && !own.committed && now >= own.sent_at + kResendAfter_ms;

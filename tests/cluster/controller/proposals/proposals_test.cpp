@@ -32,6 +32,27 @@ TEST_CASE("a proposal that is lost on its way to the leader is sent again, after
   CHECK(found->changed);
 }
 
+TEST_CASE("the end of a connection does not overtake its lost declaration of an exclusive queue") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  const std::uint32_t other = cluster.leader().value == 1 ? 2 : 1;
+  REQUIRE(cluster.add_vhost(other, "v") == "");
+  const SessionRef session{SessionId(9), NodeId(other), 0};
+  broker::QueueDefinition queue;
+  queue.vhost = cluster.node(other).catalog->find_vhost("v")->id;
+  queue.name = "q";
+  queue.owner = session.node;
+  queue.exclusive_owner = session;
+  cluster.node(other).disconnected = true;
+  cluster.node(other).controller->propose({session, {}, broker::DeclareQueue{queue}}, cluster.now);
+  cluster.run_until_idle();
+  cluster.node(other).disconnected = false;
+  cluster.node(other).controller->propose({{}, {}, broker::DeleteExclusiveQueues{session}}, cluster.now);
+  cluster.advance(3000);
+  CHECK(cluster.node(other).catalog->counters().queue != QueueId());
+  CHECK(cluster.node(other).catalog->find_queue(queue.vhost, "q") == nullptr);
+}
+
 TEST_CASE("a change of definitions waits while a lost quorum may return") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc});
