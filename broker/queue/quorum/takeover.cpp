@@ -38,8 +38,14 @@ std::size_t Takeover::assign(std::span<const PositionRange> ranges, const Consum
   return taken.size();
 }
 
+bool Takeover::defer(const QueueCommand& command) {
+  if (!is_reading_ && early_.empty()) return false;
+  early_.push_back({messages_.ref(), command});
+  return true;
+}
+
 void Takeover::on(const Reclaim& reclaim, Consumers* consumers) {
-  if (is_reading_ || !early_.empty()) return early_.push_back({messages_.ref(), reclaim});
+  if (defer(reclaim)) return;
   const QueueConsumer* consumer =
       consumers == nullptr ? nullptr : consumers->find(reclaim.session, reclaim.channel, reclaim.consumer);
   const ConsumerSlot slot = consumer == nullptr ? ConsumerSlot() : consumer->slot;
@@ -48,7 +54,7 @@ void Takeover::on(const Reclaim& reclaim, Consumers* consumers) {
 }
 
 void Takeover::prepare(const Ack& ack) {
-  if (is_reading_ || !early_.empty()) return early_.push_back({messages_.ref(), ack});
+  if (defer(ack)) return;
   const PositionRange range{ack.first, ack.last};
   if (ack.cause != RequeueCause::channel_end) (void)assign({&range, 1}, {ack.session, ack.channel}, {});
 }

@@ -31,6 +31,8 @@ class Takeover {
   bool is_reading() const { return is_reading_; }
   HeldBack& unclaimed() { return unclaimed_; }
 
+  // Keeps a command that depends on the delivered messages while these are being read. Returns whether it has.
+  bool defer(const QueueCommand& command);
   // `consumers`: null if the queue has never had one.
   void on(const Reclaim& reclaim, Consumers* consumers);
   // Gives the channel the unclaimed messages of an ack, which the queue applies next.
@@ -50,7 +52,7 @@ class Takeover {
 
   ClassicMessages& messages_;
   HeldBack unclaimed_;                   // only messages of former epochs
-  std::vector<AddressedCommand> early_;  // Reclaim and Ack; reading ends when there are kMessagesMax
+  std::vector<AddressedCommand> early_;  // see defer(); reading ends when there are kMessagesMax
   std::size_t collected_ = 0;            // at least unclaimed_.size(), at most kMessagesMax
   Instant began_ = kNever;
   bool is_reading_ = false;    // never with is_collected_

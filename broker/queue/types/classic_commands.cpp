@@ -269,6 +269,8 @@ void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) 
 }
 
 void ClassicQueue::on(const Claim& claim, const Now& now, QueueEffects& effects) {
+  // Whether the claimant has all unacked messages is known only when they have been read and reclaimed.
+  if (claim.confirmed != 0 && takeover() != nullptr && takeover()->defer(claim)) return;
   if (partition_ != nullptr) partition_->on(claim, consumers_.get(), now, effects);
 }
 
