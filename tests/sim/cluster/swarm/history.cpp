@@ -27,6 +27,7 @@ void add_rule(std::string_view key, const amqp::Value& value, QueueType type, Ru
     return;
   }
   if (key == "expires") rules.least_expires_ms = std::min(rules.least_expires_ms, number);
+  if (key == "max-length-bytes") rules.least_limit_bytes = std::min(rules.least_limit_bytes, number);
   rules.has_ttl |= key == "message-ttl" && is_reached;
   rules.has_length_limit |= key.starts_with("max-length") && is_reached;
   rules.has_delivery_limit |= key == "delivery-limit" && is_reached && type == QueueType::quorum;

@@ -56,7 +56,8 @@ struct QueueHistory {
 
   Micros last_owner_change = kNotYet;   // of any partition
   Micros last_owner_removal = kNotYet;  // an operator has removed the node of any partition from the cluster
-  // Set at the end of the run. The dead letters that it keeps count towards a limit, so it may accept nothing more.
+  // Set at the end of the run. The dead letters that it keeps count towards a limit, or a partition's share of a limit
+  // is smaller than a message.
   bool may_stay_full = false;
   std::map<std::int64_t, std::size_t> messages_by_offset = {};  // of a stream, as its consumers have seen them
 
@@ -112,6 +113,7 @@ struct MessageHistory {
 // The rules that may have been in effect for a queue at any time.
 struct Rules {
   std::int64_t least_expires_ms = kUnreached;
+  std::int64_t least_limit_bytes = kUnreached;
   bool has_ttl = false;
   bool has_length_limit = false;
   bool drops_head = false;  // implies has_length_limit

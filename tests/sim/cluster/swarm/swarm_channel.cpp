@@ -144,7 +144,7 @@ void SwarmChannel::on_deleted() {
 void SwarmChannel::note_use() {
   QueueLife* life = shared_.history.queues[request_.queue].present_life();
   if (life == nullptr || life->id != request_.known.id || request_.known.epoch < life->used_in) return;
-  life->used_at = std::max(life->used_at, request_.sent_at);
+  life->used_at = request_.known.epoch == life->used_in ? std::max(life->used_at, request_.sent_at) : request_.sent_at;
   life->used_in = request_.known.epoch;
 }
 

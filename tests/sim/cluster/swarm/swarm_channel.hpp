@@ -125,10 +125,11 @@ class SwarmChannel {
   State state_ = State::waiting;
   Request request_;
   std::uint64_t publishes_ = 0;
-  std::map<std::uint64_t, std::size_t> unconfirmed_;        // messages by delivery tag
-  std::vector<std::size_t> in_transaction_;                 // messages
-  std::map<std::string, Consumer, std::less<>> consumers_;  // by tag; cancelled ones too, for their last deliveries
-  std::map<std::uint64_t, Unacked> unacked_;                // by delivery tag
+  std::map<std::uint64_t, std::size_t> unconfirmed_;         // messages by delivery tag
+  std::vector<std::size_t> in_transaction_;                  // messages
+  std::map<std::string, Consumer, std::less<>> consumers_;   // by tag; cancelled ones too, for their last deliveries
+  std::map<std::uint64_t, Unacked> unacked_;                 // by delivery tag
+  std::map<std::uint64_t, Unacked> settled_in_transaction_;  // a rollback makes them unacked again
   std::string probe_failure_;
 };
 

@@ -2,6 +2,7 @@
 // node, and the messages balance.
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "tests/sim/cluster/swarm/balance.hpp"
 #include "tests/sim/cluster/world.hpp"
@@ -13,6 +14,11 @@ namespace {
 constexpr Micros kSwarmAnswerMax = 25 * kSecond;
 // A delayed message that has met a full queue several times waits for up to five minutes.
 constexpr Micros kSwarmSettleMax = 320 * kSecond;
+
+bool may_stay_full(const broker::QueueDefinition& queue, const broker::QueueStats& stats, const swarm::Rules& rules) {
+  const std::int64_t share_bytes = rules.least_limit_bytes / std::max<std::int64_t>(queue.partitioning->count, 1);
+  return (stats.unconfirmed_dead != 0 && rules.has_length_limit) || std::cmp_less(share_bytes, swarm::kBodyBytesMax);
+}
 
 }  // namespace
 
@@ -142,8 +148,7 @@ std::optional<Violation> SwarmWork::unsettled() {
     const broker::QueueStats stats = owner->host_of(queue).queue(queue.ref.id).stats();
     held += stats.unconfirmed_dead;
     for (swarm::QueueHistory& one : history_.queues)
-      one.may_stay_full |=
-          one.declaration.name == queue.name && stats.unconfirmed_dead != 0 && history_.rules_of(one).has_length_limit;
+      one.may_stay_full |= one.declaration.name == queue.name && may_stay_full(queue, stats, history_.rules_of(one));
     if (queue.is_delayed())
       delayed += stats.ready;
     else if (queue.type != broker::QueueType::stream && stats.ready + stats.unacked != stats.unconfirmed_dead)
@@ -152,12 +157,12 @@ std::optional<Violation> SwarmWork::unsettled() {
                                                        queue.ref.id.value, stats.ready, stats.unacked)};
   });
   history_.has_waiting_delayed = delayed != 0;
-  const bool may_stay_full = std::ranges::any_of(history_.queues, &swarm::QueueHistory::may_stay_full);
+  const bool is_any_full = std::ranges::any_of(history_.queues, &swarm::QueueHistory::may_stay_full);
   for (const auto& member : world_.members_)
     for (const ShardThread& thread : member->threads)
-      if (thread.shard->is_replaying() && !may_stay_full && world_.is_in_catalog(*member))
+      if (thread.shard->is_replaying() && !is_any_full && world_.is_in_catalog(*member))
         return Violation{"divergent messages are republished", member->identity.name + " still has some"};
-  if (delayed != 0 && !may_stay_full)
+  if (delayed != 0 && !is_any_full)
     return Violation{std::string(kEmpties), fmt::format("delayed exchanges keep {} messages", delayed)};
   if (violation || is_excused_) return violation;
   for (swarm::ExchangeHistory& exchange : history_.exchanges)

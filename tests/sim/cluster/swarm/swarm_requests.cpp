@@ -245,9 +245,11 @@ void SwarmChannel::end_transaction(const Member&) {
   if (!is_transactional_) return;
   if (shared_.features.has("tx.rollback") && shared_.rng.one_in(5)) {
     in_transaction_.clear();
+    unacked_.merge(settled_in_transaction_);
     return request("tx.rollback", amqp::TxRollback{});
   }
   for (const std::size_t message : in_transaction_) shared_.history.messages[message].state = PublishState::sent;
+  settled_in_transaction_.clear();
   request("tx.commit", amqp::TxCommit{});
 }
 
@@ -306,6 +308,7 @@ std::uint64_t SwarmChannel::take_unacked(bool multiple, bool Receipt::*outcome) 
     const std::string_view verb = outcome == nullptr ? "requeues" : outcome == &Receipt::is_acked ? "acks" : "rejects";
     shared_.sim.log("{} {} m{} of {}", name_, verb, message, queue_name(queue));
     if (outcome != nullptr) shared_.history.messages[message].receipts[queue].*outcome = true;
+    if (is_transactional_) settled_in_transaction_.insert(*one);
     one = unacked_.erase(one);
   }
   return tag;
