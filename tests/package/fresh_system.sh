@@ -29,6 +29,6 @@ in_terminal() {
 }
 
 release=$1
-in_terminal tools/run 'started AMQP listener'
+in_terminal tools/run 'listens for AMQP on port 5672'
 in_terminal tools/test ''
 echo "2 passed, 0 failed, 0 skipped"
