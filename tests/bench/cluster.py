@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""Measures how long three nodes of one machine take to form a cluster, and to commit one declare or many concurrent ones.
+"""Measures how long three nodes of one machine take to form a cluster, and to commit one declare or many concurrent
+ones.
 
 Also measures a sync of the same disk, because a durable definition waits for one.
 """
@@ -7,15 +7,12 @@ Also measures a sync of the same disk, because a durable definition waits for on
 import argparse
 import asyncio
 import os
-import pathlib
 import struct
-import sys
 import tempfile
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "scenarios/cluster"))
-
-import nodes
+from tests.support.cluster import Cluster
+from tests.support.waiting import wait_for
 
 DURABLE = 2
 DECLARE, DECLARE_OK = (50, 10), (50, 11)
@@ -39,7 +36,9 @@ class Client:
         start_ok = struct.pack(">I", 0) + short("PLAIN") + struct.pack(">I", len(response)) + response + short("en_US")
         await self.call(b"AMQP\0\0\x09\x01")
         await self.call(frame(0, (10, 11), start_ok))
-        await self.call(frame(0, (10, 31), struct.pack(">HIH", 100, 131072, 0)) + frame(0, (10, 40), short("/") + b"\0\0"))
+        await self.call(
+            frame(0, (10, 31), struct.pack(">HIH", 100, 131072, 0)) + frame(0, (10, 40), short("/") + b"\0\0")
+        )
         await self.call(frame(1, (20, 10), b"\0"))
         return self
 
@@ -91,12 +90,15 @@ def syncs(folder, count):
 
 
 def form_cluster(cluster, names):
-    """Starts three new nodes that find each other by cluster name. Returns them and the seconds until each sees all running."""
+    """Starts three new nodes that find each other by cluster name.
+
+    Returns them and the seconds until each sees all running.
+    """
     members = [cluster.node(name, "--cluster-name", "bench") for name in names]
     began = time.monotonic()
     for node in members:
         node.launch()
-    nodes.wait_for(lambda: all(len(node.running()) == len(members) for node in members), what="one cluster")
+    wait_for(lambda: all(len(node.running()) == len(members) for node in members), what="one cluster")
     took = time.monotonic() - began
     for node in members:
         node.await_serving()
@@ -105,16 +107,14 @@ def form_cluster(cluster, names):
 
 def main():
     options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--bin", type=pathlib.Path, default=nodes.programs, help="folder of warren and warrenctl")
     options.add_argument("--reps", type=int, default=5, help="clusters that are formed")
     options.add_argument("--declares", type=int, default=300, help="declares through each node, in sequence")
     options.add_argument("--clients", type=int, default=50)
     options.add_argument("--seconds", type=float, default=4)
     options = options.parse_args()
-    nodes.programs = options.bin
     took = []
     for _ in range(options.reps):
-        with nodes.Cluster() as cluster:
+        with Cluster() as cluster:
             members, seconds = form_cluster(cluster, ("a", "b", "c"))
             took.append(seconds)
             if len(took) < options.reps:
@@ -122,7 +122,9 @@ def main():
             print(f"three new nodes to one cluster: {', '.join(f'{one:.2f}' for one in took)} s")
             print(f"one sync of 4 KiB: {spread(syncs(cluster.folder, options.declares))}")
             for node in members:
-                print(f"durable declare through {node.short}: {spread(asyncio.run(declare_in_sequence(node, options.declares)))}")
+                print(
+                    f"durable declare through {node.short}: {spread(asyncio.run(declare_in_sequence(node, options.declares)))}"
+                )
             times_ms = asyncio.run(declare_concurrently(members, options.clients, options.seconds))
             print(f"{options.clients} clients: {len(times_ms) / options.seconds:.0f} declares/s, {spread(times_ms)}")
 

@@ -1,21 +1,17 @@
-#!/usr/bin/python3
 """Measures lists of many queues over HTTP, and how long an AMQP client waits meanwhile."""
 
 import argparse
 import base64
 import http.client
 import json
-import pathlib
 import socket
 import statistics
 import subprocess
 import sys
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "conformance"))
-
-from harness.broker import Warren, free_port
+from tests.support.broker import Warren
+from tests.support.ports import free_port
 
 LOGIN = {"Authorization": "Basic " + base64.b64encode(b"guest:guest").decode()}
 QUEUES_PER_FILE = 50_000
@@ -54,14 +50,20 @@ def read_all(port, path):
     return size
 
 
-def measure(queues, binary, shards):
+def measure(queues, shards):
     port, metrics_port = free_port(), free_port()
-    settings = {"management.tcp.port": port, "management.tcp.max_keepalive": 1_000_000, "prometheus.tcp.port": metrics_port}
-    broker = Warren(binary, "http", settings, shards)
+    settings = {
+        "management.tcp.port": port,
+        "management.tcp.max_keepalive": 1_000_000,
+        "prometheus.tcp.port": metrics_port,
+    }
+    broker = Warren("http", settings, shards)
     bystander = subprocess.Popen(
-        [sys.executable, str(HERE / "worst_case/bystander.py"), str(broker.port)],
-        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
-    )  # fmt: skip
+        [sys.executable, "-m", "tests.bench.worst_case.bystander", str(broker.port)],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        text=True,
+    )
 
     def longest_wait():
         bystander.stdin.write("\n")
@@ -79,7 +81,10 @@ def measure(queues, binary, shards):
                 begin = time.perf_counter()
                 size = request(connection, "GET", path)
                 times.append((time.perf_counter() - begin) * 1000)
-            print(f"| {queues:,} | {path} | {size:,} | {statistics.median(times):.1f} | {longest_wait():.1f} |", flush=True)
+            print(
+                f"| {queues:,} | {path} | {size:,} | {statistics.median(times):.1f} | {longest_wait():.1f} |",
+                flush=True,
+            )
         for path in LISTS:
             begin = time.perf_counter()
             size = read_all(metrics_port if path.startswith("/metrics") else port, path)
@@ -94,14 +99,13 @@ def measure(queues, binary, shards):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--binary", default=str(HERE.parents[1] / "build/release/warren"))
     parser.add_argument("--shards", type=int, default=1)
     parser.add_argument("--queues", type=int, nargs="*", default=[10_000, 100_000])
     options = parser.parse_args()
     print("| queues | request | bytes | ms | longest wait of an AMQP client, ms |")
     print("| ---: | --- | ---: | ---: | ---: |", flush=True)
     for queues in options.queues:
-        measure(queues, options.binary, options.shards)
+        measure(queues, options.shards)
 
 
 if __name__ == "__main__":

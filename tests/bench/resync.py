@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""Measures how long a mirror takes to get in sync: after a network partition, and from nothing while the queue is in use.
+"""Measures how long a mirror takes to get in sync: after a network partition, and from nothing while the queue is in
+use.
 
 The nodes are in network namespaces, so that connections can be cut and their traffic counted.
 """
@@ -9,16 +9,13 @@ import datetime
 import json
 import pathlib
 import subprocess
-import sys
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "scenarios/mirror"))
-
-import places  # noqa: F401  first
-import nodes
-from mirrored import await_mirrors, fill, numbered, policy
-from nodes import wait_for
-from partitions import cut, three_nodes
+from tests.support.cluster import Cluster
+from tests.support.mirrored import await_mirrors, fill, numbered, policy
+from tests.support.network import cut, three_nodes
+from tests.support.paths import BUILD
+from tests.support.waiting import wait_for
 
 BODY = 1024
 QUEUE = "m.0"  # as warren-perf names it
@@ -26,8 +23,30 @@ LONG = 300.0  # seconds
 
 
 def perf(node, *words):
-    command = [nodes.programs / "warren-perf", "--host", node.address, "--port", node.port, "--prefix", "m", "--keep", "--no-declare"]
-    command += ["--body", BODY, "--persistent", "--durable", "--consumers", 0, "--confirms", 1000, "--no-check", "--quiet", *words]
+    command = [
+        BUILD / "warren-perf",
+        "--host",
+        node.address,
+        "--port",
+        node.port,
+        "--prefix",
+        "m",
+        "--keep",
+        "--no-declare",
+    ]
+    command += [
+        "--body",
+        BODY,
+        "--persistent",
+        "--durable",
+        "--consumers",
+        0,
+        "--confirms",
+        1000,
+        "--no-check",
+        "--quiet",
+        *words,
+    ]
     return subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, text=True)
 
 
@@ -53,7 +72,7 @@ def bytes_to(node):
 
 def measure_resync(messages, missed):
     """Measures the resync of a mirror that has missed some of many messages."""
-    with nodes.Cluster() as cluster:
+    with Cluster() as cluster:
         a, b, c = three_nodes(cluster)
         policy(a, "all", ha_sync_mode="automatic")
         a.declare(queue=QUEUE, durable=True)
@@ -65,7 +84,11 @@ def measure_resync(messages, missed):
             fill(a, numbered(missed, "x" * (BODY - 8)), QUEUE)
             healed = time.time()
             before = bytes_to(c)
-        wait_for(lambda: logged_at(a, f"mirror on node {c.name} joined the in-sync set", healed), LONG, "c joined the in-sync set")
+        wait_for(
+            lambda: logged_at(a, f"mirror on node {c.name} joined the in-sync set", healed),
+            LONG,
+            "c joined the in-sync set",
+        )
         synced = logged_at(a, f"mirror on node {c.name} joined the in-sync set", healed)
         connected = logged_at(a, f"connected to node {c.name}", healed) or healed
         sent = bytes_to(c) - before
@@ -78,7 +101,7 @@ def measure_resync(messages, missed):
 
 def measure_first_sync(messages, seconds):
     """Measures the first catch-up of a mirror while publishers continue."""
-    with nodes.Cluster() as cluster:
+    with Cluster() as cluster:
         a, b, c = three_nodes(cluster)
         policy(a, "nodes", [a.name, b.name], ha_sync_mode="automatic")
         a.declare(queue=QUEUE, durable=True)
@@ -89,8 +112,14 @@ def measure_first_sync(messages, seconds):
         policy(a, "all", ha_sync_mode="automatic")
         meanwhile = result(perf(a, "--duration", seconds))["confirmed_per_s"]
         loaded = time.time()
-        synced = wait_for(lambda: logged_at(a, f"mirror on node {c.name} joined the in-sync set", began), LONG, "c joined the in-sync set")
-        assert synced > loaded, f"the mirror was in sync before the load ended: more than {messages} messages are needed"
+        synced = wait_for(
+            lambda: logged_at(a, f"mirror on node {c.name} joined the in-sync set", began),
+            LONG,
+            "c joined the in-sync set",
+        )
+        assert synced > loaded, (
+            f"the mirror was in sync before the load ended: more than {messages} messages are needed"
+        )
         # The cost of one more in-sync mirror is not part of the cost of catch-up.
         after = result(perf(a, "--duration", seconds))["confirmed_per_s"]
         print(
@@ -103,12 +132,10 @@ def measure_first_sync(messages, seconds):
 
 def main():
     options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--bin", type=pathlib.Path, default=nodes.programs, help="folder of warren, warrenctl and warren-perf")
     options.add_argument("--messages", type=int, default=1_000_000)
     options.add_argument("--missed", type=int, default=1000)
     options.add_argument("--seconds", type=float, default=5)
     options = options.parse_args()
-    nodes.programs = options.bin
     measure_resync(options.messages, options.missed)
     measure_first_sync(options.messages, options.seconds)
 

@@ -1,16 +1,13 @@
-"""Tasks of the Celery checks, and the settings of worker and client."""
+"""Tasks of the Celery tests, and the settings of worker and client."""
 
-import os
 import time
 
 from celery import Celery
 from kombu import Exchange, Queue
 
-from checks import HOST, PORT
+NAME = "celery-tests"
 
-NAME = os.environ["CELERY_QUEUE"]
-
-app = Celery("celery_tasks", broker=f"amqp://guest:guest@{HOST}:{PORT}//", backend="rpc://")
+app = Celery(__name__, backend="rpc://")
 app.conf.update(
     task_default_queue=NAME,
     task_queues=[

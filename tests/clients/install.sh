@@ -1,8 +1,8 @@
 #!/bin/bash
-# Installs the missing clients and runtimes on Debian 12. Does nothing if all are installed.
+# Installs the missing clients and runtimes. Does nothing if all are installed.
 # Clients without a Debian package are installed into a cache directory outside the tree.
-set -eu
-cd "$(dirname "$0")"
+source "$(dirname "$0")/../../tools/lib.sh"
+cd "$ROOT/tests/clients"
 CACHE=${WARREN_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/warren-tests}
 missing=()
 
@@ -21,11 +21,7 @@ need php-cli command -v php
 need php-amqplib test -e /usr/share/php/PhpAmqpLib/autoload.php
 need default-jdk-headless command -v javac
 need maven command -v mvn
-if [ ${#missing[@]} -gt 0 ]; then
-  as_root=$([ "$(id -u)" = 0 ] || echo sudo)
-  $as_root apt-get -qq update
-  $as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends install "${missing[@]}" >/dev/null
-fi
+ensure_packages "${missing[@]}"
 
 mkdir -p "$CACHE"
 # Versions before 0.10.6 request frames of 4096 bytes.

@@ -6,10 +6,10 @@ import json
 import re
 import urllib.parse
 
-import fixture
-import wire
-from harness.frames import plain_response
-from nodes import same, wait_for
+from tests.differential import fixture
+from tests.support.amqp.connection import Connection
+from tests.support.amqp.frames import plain_response
+from tests.support.waiting import wait_for
 
 UNIQUE = re.compile(r"127\.0\.0\.1:\d+|rabbitmq-cluster-id-[\w-]{22}")
 # The lists of a definitions file with the path of one of their objects, in the order in which objects can be deleted.
@@ -65,7 +65,7 @@ class Broker:
         return json.loads(text) if text else None
 
     def connect(self, user, **properties):
-        connection = wire.Connection(("127.0.0.1", self.amqp_port))
+        connection = Connection(("127.0.0.1", self.amqp_port))
         return connection.open("v", response=plain_response(user, user), properties=properties)
 
     def name_of(self, connection):
@@ -78,15 +78,27 @@ class Broker:
         self.baseline = self.definitions()
         connection = fixture.start_traffic(self)
         self.names |= {"CONNECTION": self.name_of(connection), "CHANNEL": f"{self.name_of(connection)} (1)"}
-        in_handshake = wire.Connection(("127.0.0.1", self.amqp_port))
+        in_handshake = Connection(("127.0.0.1", self.amqp_port))
         self.open_connections += [connection, in_handshake]
-        idle = ("queues/v/busy", "queues/v/dead", "queues/v/private", "queues/v/q", f"channels/{quote(self.names['CHANNEL'])}")
-        wait_for(lambda: all(b"idle_since" in self.send("GET", f"/api/{path}")[2] for path in idle), 60, "idle_since is shown")
+        idle = (
+            "queues/v/busy",
+            "queues/v/dead",
+            "queues/v/private",
+            "queues/v/q",
+            f"channels/{quote(self.names['CHANNEL'])}",
+        )
+        wait_for(
+            lambda: all(b"idle_since" in self.send("GET", f"/api/{path}")[2] for path in idle),
+            60,
+            "idle_since is shown",
+        )
 
     def definitions(self):
         exported = self.call("GET", "definitions")
         # RabbitMQ keeps an empty parameter after the last limit of a vhost is removed.
-        exported["parameters"] = [one for one in exported["parameters"] if one["component"] != "vhost-limits" or one["value"]]
+        exported["parameters"] = [
+            one for one in exported["parameters"] if one["component"] != "vhost-limits" or one["value"]
+        ]
         return {kind: exported[kind] for kind in PATHS}
 
     def delete(self, kind, one):
@@ -122,7 +134,9 @@ class Broker:
             self.call("POST", "definitions", missing)
             now = self.definitions()
         for kind in PATHS:
-            same(without(now[kind], self.baseline[kind]) + without(self.baseline[kind], now[kind]), [], f"{kind} that were not restored")
+            assert without(now[kind], self.baseline[kind]) + without(self.baseline[kind], now[kind]) == [], (
+                f"{kind} that were not restored"
+            )
 
     # One case
 
@@ -130,7 +144,10 @@ class Broker:
         target = re.sub("|".join(self.names), lambda word: quote(self.names[word[0]]), case.target)
         login = case.user and f"{case.user}:{case.user}"
         status, headers, text = self.send(case.method, target, case.body, login, case.headers)
-        seen = {"status": status, **{name: headers[name] for name in ("location", "www-authenticate") if name in headers}}
+        seen = {
+            "status": status,
+            **{name: headers[name] for name in ("location", "www-authenticate") if name in headers},
+        }
         if "allow" in headers:
             seen["allow"] = " ".join(sorted(headers["allow"].split(", ")))
         if text and "json" in headers.get("content-type", ""):
@@ -148,14 +165,20 @@ class Broker:
             channel.publish_confirmed("q", body, content_type="text/plain", headers={"a": 1})
         seen = self.response(case)
         if self.send("GET", "/api/queues/v/q?columns=name")[0] == 200:
-            seen["messages"] = {name: [described(one) for one in iter(lambda name=name: channel.get(name), None)] for name in ("q", "dead")}
+            seen["messages"] = {
+                name: [described(one) for one in iter(lambda name=name: channel.get(name), None)]
+                for name in ("q", "dead")
+            }
         connection.close()
         return seen
 
     def with_connection(self, case):
         connection = self.connect("manager")
         self.names["NEW_CONNECTION"] = self.name_of(connection)
-        wait_for(lambda: self.send("GET", f"/api/connections/{quote(self.name_of(connection))}")[0] == 200, what="it is listed")
+        wait_for(
+            lambda: self.send("GET", f"/api/connections/{quote(self.name_of(connection))}")[0] == 200,
+            what="it is listed",
+        )
         seen = self.response(case)
         if seen["status"] == 204 and "absent" not in case.request:
             closing = connection.expect("connection.close")
@@ -168,7 +191,13 @@ class Broker:
 
     def observe(self, case):
         """Returns the response and the effects, as one JSON object."""
-        seen = (self.with_messages if case.uses_messages else self.with_connection if case.uses_connection else self.response)(case)
+        seen = (
+            self.with_messages
+            if case.uses_messages
+            else self.with_connection
+            if case.uses_connection
+            else self.response
+        )(case)
         if case.login_afterwards and seen["status"] < 300:
             seen["login"] = self.send("GET", "/api/whoami", login=case.login_afterwards)[0]
         return seen | self.undo_changes() if case.may_change else seen
@@ -177,4 +206,9 @@ class Broker:
 def described(message):
     properties = {name: repr(value) for name, value in message.properties.items() if name != "headers"}
     headers = {name: repr(value) for name, value in message.properties.get("headers", {}).items() if name != "x-death"}
-    return {"payload": message.body.hex(), "redelivered": message.redelivered, "properties": properties, "headers": headers}
+    return {
+        "payload": message.body.hex(),
+        "redelivered": message.redelivered,
+        "properties": properties,
+        "headers": headers,
+    }

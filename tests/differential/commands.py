@@ -32,7 +32,8 @@ def rabbitmqctl(node, words):
 
 
 def observe(node, words):
-    """Leaves out white space, the address of a function, and the parts of the status that follow those of RabbitMQ 3.7."""
+    """Leaves out white space, the address of a function, and the parts of the status that follow those of RabbitMQ
+    3.7."""
     done = rabbitmqctl(node, words)
     output = re.sub(r"#Fun<[^>]*>", "none", re.sub(r"\s", "", done.stdout))
     return {"status": done.returncode, "output": re.sub(r",\{listeners,.*", "]", output)}

@@ -5,7 +5,8 @@ import fnmatch
 import json
 import re
 
-# Fields whose values, and all values within them, depend on the machine, the moment or the product. Only their types count.
+# Fields whose values, and all values within them, depend on the machine, the moment or the product. Only their types
+# count.
 MEASURED = re.compile(
     r""".*_details$(?<!consumer_details)(?<!channel_details)(?<!connection_details)(?<!owner_pid_details)
     | (mem|disk_free|fd|sockets|proc|recv|send|auth_attempts|erlang|product|management)(_.*)?$
@@ -18,7 +19,17 @@ MEASURED = re.compile(
     re.VERBOSE,
 )
 # Lists whose order means nothing: the elements are compared if they agree in these fields.
-IDENTITY = ("vhost", "component", "name", "user", "exchange", "source", "destination", "destination_type", "routing_key")
+IDENTITY = (
+    "vhost",
+    "component",
+    "name",
+    "user",
+    "exchange",
+    "source",
+    "destination",
+    "destination_type",
+    "routing_key",
+)
 
 
 def type_of(value):
@@ -57,7 +68,9 @@ def differences(path, theirs, ours, is_measured=False):
             if name in theirs and name in ours:
                 # Beside samples RabbitMQ reports the last one of them, which may be seconds old.
                 is_sampled = "samples" in (theirs.get(f"{name}_details") or {})
-                yield from differences(inner, theirs[name], ours[name], is_measured or is_sampled or bool(MEASURED.match(name)))
+                yield from differences(
+                    inner, theirs[name], ours[name], is_measured or is_sampled or bool(MEASURED.match(name))
+                )
             else:
                 yield f"{inner} is {'missing' if name in theirs else 'extra'}"
     elif isinstance(theirs, list):
@@ -89,7 +102,11 @@ class Deliberate:
 
     def covers(self, case, difference):
         matching = [
-            [pattern for pattern in patterns if fnmatch.fnmatchcase(text, pattern.replace("[", "[[]").replace("?", "[?]"))]
+            [
+                pattern
+                for pattern in patterns
+                if fnmatch.fnmatchcase(text, pattern.replace("[", "[[]").replace("?", "[?]"))
+            ]
             for text, patterns in ((case, self.cases), (difference, self.differences))
         ]
         if all(matching):
@@ -102,7 +119,11 @@ class Deliberate:
 
 def read_deliberate(markdown):
     """Reads the rows `| reason | requests | differences |`, whose last two cells have patterns as code."""
-    rows = [[re.findall(r"`([^`]+)`", cell) for cell in line.split("|")[2:-1]] for line in markdown.splitlines() if line.startswith("|")]
+    rows = [
+        [re.findall(r"`([^`]+)`", cell) for cell in line.split("|")[2:-1]]
+        for line in markdown.splitlines()
+        if line.startswith("|")
+    ]
     return [Deliberate(*row) for row in rows if any(row)]
 
 

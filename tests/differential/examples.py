@@ -1,7 +1,7 @@
 """One right request for each route. `variants` derives loose and wrong ones from them."""
 
-from case import Case
-from fixture import ARGUMENTS, EVERYTHING, NODE, UPSTREAM, queue
+from tests.differential.case import Case
+from tests.differential.fixture import ARGUMENTS, EVERYTHING, NODE, UPSTREAM, queue
 
 # CONNECTION, CHANNEL and AMQP_PORT in a path stand for those of each broker.
 READS = f"""
@@ -39,15 +39,22 @@ MESSAGE = {"properties": {"delivery_mode": 2}, "routing_key": "k", "payload": "t
 FILE = {"queues": [queue("new")]}
 
 PUT_USER = Case("PUT users/new", {"password": "1", "tags": "management"}, login_afterwards="new:1")
-PUT_VHOST = Case("PUT vhosts/new", {"description": "text", "tags": "a,b", "default_queue_type": "classic", "tracing": False})
-PUT_QUEUE = Case("PUT queues/v/new", {"durable": True, "auto_delete": True, "arguments": {"x-max-length": 5}, "node": NODE})
+PUT_VHOST = Case(
+    "PUT vhosts/new", {"description": "text", "tags": "a,b", "default_queue_type": "classic", "tracing": False}
+)
+PUT_QUEUE = Case(
+    "PUT queues/v/new", {"durable": True, "auto_delete": True, "arguments": {"x-max-length": 5}, "node": NODE}
+)
 PUT_EXCHANGE = Case(
-    "PUT exchanges/v/new", {"type": "topic", "durable": True, "auto_delete": True, "internal": True, "arguments": {"a": 1}}
+    "PUT exchanges/v/new",
+    {"type": "topic", "durable": True, "auto_delete": True, "internal": True, "arguments": {"a": 1}},
 )
 PUT_POLICY = Case("PUT policies/v/new", POLICY)
 PUBLISH = Case("POST exchanges/v/x/publish", MESSAGE, uses_messages=True)
 GET_MESSAGES = Case(
-    "POST queues/v/q/get", {"count": 1, "ackmode": "ack_requeue_false", "encoding": "auto", "truncate": 3}, uses_messages=True
+    "POST queues/v/q/get",
+    {"count": 1, "ackmode": "ack_requeue_false", "encoding": "auto", "truncate": 3},
+    uses_messages=True,
 )
 IMPORT = Case("POST definitions", FILE)
 
@@ -102,7 +109,9 @@ PLAIN_EXAMPLES = [
     Case("GET queues/quorum/v/q/status"),
     Case("POST queues/quorum/v/q/replicas/add", {"node": NODE}),
     Case("DELETE queues/quorum/v/q/replicas/delete", {"node": NODE}),
-    Case(f"POST queues/quorum/replicas/on/{NODE}/grow", {"vhost_pattern": "v", "queue_pattern": "q", "strategy": "all"}),
+    Case(
+        f"POST queues/quorum/replicas/on/{NODE}/grow", {"vhost_pattern": "v", "queue_pattern": "q", "strategy": "all"}
+    ),
     Case(f"DELETE queues/quorum/replicas/on/{NODE}/shrink"),
     Case("GET queues/stream/v/q/status"),
     Case("POST queues/stream/v/q/replicas/add", {"node": NODE}),
@@ -116,7 +125,10 @@ PLAIN_EXAMPLES = [
     *(Case(f"DELETE {path}") for path in ("shovels/vhost/v/none", "shovels/vhost/v/none/restart")),
     Case(f"DELETE federation-links/vhost/v/none/{NODE}/restart"),
     Case("PUT queues/v/q/partitions", {}),
-    *(Case(f"GET registry/configs{rest}") for rest in ("", "/v", "/v/g", "/v/g/n", "/v/g/n/history", "/v/g/n/history/1")),
+    *(
+        Case(f"GET registry/configs{rest}")
+        for rest in ("", "/v", "/v/g", "/v/g/n", "/v/g/n/history", "/v/g/n/history/1")
+    ),
     *(Case(f"GET registry/services{rest}") for rest in ("", "/v", "/v/g", "/v/g/s/instances")),
     *(Case(f"PUT registry/{path}", {}) for path in ("configs/v/g/n", "services/v/g/s/instances/c/10.0.0.1/80")),
     Case("DELETE registry/configs/v/g/n"),

@@ -28,7 +28,13 @@ def exchange(name, kind):
 
 
 def binding(source, destination, key, kind="queue", **arguments):
-    return {"source": source, "destination": destination, "destination_type": kind, "routing_key": key, "arguments": arguments}
+    return {
+        "source": source,
+        "destination": destination,
+        "destination_type": kind,
+        "routing_key": key,
+        "arguments": arguments,
+    }
 
 
 def policy(**definition):
@@ -39,7 +45,9 @@ DEFINITIONS = {
     "users": [{"name": name, "password": name, "tags": tags} for name, tags in ROLES.items()]
     + [{"name": "u", "password": "u", "tags": ["management"], "limits": {"max-channels": 50}}],
     "vhosts": [{"name": name, "metadata": {"description": "about", "tags": ["t"]}} for name in ("v", "spare")],
-    "permissions": in_v(*({"user": user, **EVERYTHING} for user in ("guest", "u", "untagged", "manager", "policymaker", "monitor"))),
+    "permissions": in_v(
+        *({"user": user, **EVERYTHING} for user in ("guest", "u", "untagged", "manager", "policymaker", "monitor"))
+    ),
     "topic_permissions": in_v({"user": "u", "exchange": "x", "write": ".*", "read": ".*"}),
     "global_parameters": [{"name": "g", "value": {"a": 1}}, {"name": "cluster_name", "value": "both"}],
     "parameters": in_v(
@@ -49,7 +57,11 @@ DEFINITIONS = {
     ),
     "policies": in_v({"name": "p", **policy(**{"max-length-bytes": 100_000})}),
     "exchanges": in_v(exchange("x", "topic"), exchange("y", "fanout")),
-    "queues": [queue("q", **{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}), queue("dead"), queue("busy")],
+    "queues": [
+        queue("q", **{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}),
+        queue("dead"),
+        queue("busy"),
+    ],
     "bindings": in_v(
         binding("x", "q", "k"),
         binding("x", "q", ""),

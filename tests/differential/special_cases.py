@@ -3,9 +3,18 @@
 import base64
 import hashlib
 
-from case import Case
-from examples import GET_MESSAGES, IMPORT, PUBLISH, PUT_EXCHANGE, PUT_POLICY, PUT_QUEUE, PUT_USER, PUT_VHOST
-from fixture import EVERYTHING, NODE, binding, exchange, in_v, queue
+from tests.differential.case import Case
+from tests.differential.examples import (
+    GET_MESSAGES,
+    IMPORT,
+    PUBLISH,
+    PUT_EXCHANGE,
+    PUT_POLICY,
+    PUT_QUEUE,
+    PUT_USER,
+    PUT_VHOST,
+)
+from tests.differential.fixture import EVERYTHING, NODE, binding, exchange, in_v, queue
 
 QUERIES = """
     queues/v?columns=name,messages_details queues/v/busy?columns=name,messages_ready_details.rate
@@ -36,7 +45,9 @@ QUERIES = """
 """.split()
 
 PROPERTIES = {
-    **dict.fromkeys(("content_type", "content_encoding", "correlation_id", "reply_to", "message_id", "type", "app_id"), "text"),
+    **dict.fromkeys(
+        ("content_type", "content_encoding", "correlation_id", "reply_to", "message_id", "type", "app_id"), "text"
+    ),
     "expiration": "600000",
     "user_id": "guest",
     "priority": 1,
@@ -53,7 +64,10 @@ def transport():
     yield from (Case(f"GET {query}") for query in QUERIES)
     yield Case(f"GET nodes/{NODE}?memory=true&columns=memory")
     yield from (Case(f"GET {path}") for path in ("/api", "/api/", "/cli", "/cli/rabbitmqadmin"))
-    yield from (Case(request) for request in ("HEAD whoami", "HEAD queues/v/absent", "OPTIONS vhosts/v", "POST vhosts", "PATCH users/u"))
+    yield from (
+        Case(request)
+        for request in ("HEAD whoami", "HEAD queues/v/absent", "OPTIONS vhosts/v", "POST vhosts", "PATCH users/u")
+    )
     yield Case("GET whoami", note="accepts only HTML", headers={"accept": "text/html"})
     yield Case("GET queues?columns=name", note="selects a vhost", headers={"x-vhost": "spare"})
     yield Case("GET whoami", note="unknown user", user="absent")
@@ -62,11 +76,22 @@ def transport():
 def users():
     digest = b"salt" + hashlib.sha256(b"salt1").digest()
     long_digest = b"salt" + hashlib.sha512(b"salt1").digest()
-    for tags in ("management, administrator", " management ", "management,,monitoring", "management monitoring", ["management", "a b"]):
+    for tags in (
+        "management, administrator",
+        " management ",
+        "management,,monitoring",
+        "management monitoring",
+        ["management", "a b"],
+    ):
         yield changed(PUT_USER, f"tags {tags!r}", tags=tags)
     yield PUT_USER.but("a hash", body={"password_hash": base64.b64encode(digest).decode(), "tags": "management"})
-    yield PUT_USER.but("a hash with a line break", body={"password_hash": base64.encodebytes(digest).decode(), "tags": "management"})
-    sha512 = {"password_hash": base64.b64encode(long_digest).decode(), "hashing_algorithm": "rabbit_password_hashing_sha512"}
+    yield PUT_USER.but(
+        "a hash with a line break", body={"password_hash": base64.encodebytes(digest).decode(), "tags": "management"}
+    )
+    sha512 = {
+        "password_hash": base64.b64encode(long_digest).decode(),
+        "hashing_algorithm": "rabbit_password_hashing_sha512",
+    }
     yield PUT_USER.but("a hash of SHA-512", body={**sha512, "tags": "management"})
     yield PUT_USER.but("an empty hash", body={"password_hash": "", "tags": "management"})
     yield PUT_USER.but("an invalid hash", body={"password_hash": "!", "tags": "management"})
@@ -116,12 +141,25 @@ def parameters():
     yield Case("PUT policies/v/p", PUT_POLICY.body, "replaces")
     yield changed(PUT_POLICY, "an invalid pattern", pattern="(")
     yield changed(PUT_POLICY, "a negative priority", priority=-1)
-    for definition in ({}, {"unknown": 1}, {"max-length": "5"}, {"max-length": -1}, {"ha-mode": "all"}, {"queue-mode": "lazy"}):
+    for definition in (
+        {},
+        {"unknown": 1},
+        {"max-length": "5"},
+        {"max-length": -1},
+        {"ha-mode": "all"},
+        {"queue-mode": "lazy"},
+    ):
         yield changed(PUT_POLICY, f"the definition {definition}", definition=definition)
 
 
 def topology():
-    for arguments in ({"x-max-length": "5"}, {"x-queue-type": "classic"}, {"x-message-ttl": 1.0}, {"a": None}, {"a": {"b": [1]}}):
+    for arguments in (
+        {"x-max-length": "5"},
+        {"x-queue-type": "classic"},
+        {"x-message-ttl": 1.0},
+        {"a": None},
+        {"a": {"b": [1]}},
+    ):
         yield changed(PUT_QUEUE, f"the arguments {arguments}", arguments=arguments)
     yield changed(PUT_QUEUE, "a quorum queue", arguments={"x-queue-type": "quorum"}, auto_delete=False)
     yield changed(PUT_QUEUE, "an unknown node", node="absent@localhost")
@@ -136,11 +174,27 @@ def topology():
     yield Case("PUT exchanges/v/x", {"type": "topic"}, "exists, and durable is missing")
     yield Case("PUT exchanges/v/x", {"type": "direct", "durable": True}, "differs")
     yield Case("PUT exchanges/v/amq.direct", {"type": "direct", "durable": True})
-    for path in ("queues/v/amq.new", "exchanges/v/amq.new", "exchanges/v/amq.default", "queues/v/a+b%20c%2F%25%C3%A9", "queues/spare/new"):
+    for path in (
+        "queues/v/amq.new",
+        "exchanges/v/amq.new",
+        "exchanges/v/amq.default",
+        "queues/v/a+b%20c%2F%25%C3%A9",
+        "queues/spare/new",
+    ):
         yield Case(f"PUT {path}", {"type": "direct", "durable": True})
-    for path in ("queues/v/q?if-empty=true", "queues/v/q?if-empty=false", "queues/v/q?if-empty=1", "queues/v/q?if-unused=true"):
+    for path in (
+        "queues/v/q?if-empty=true",
+        "queues/v/q?if-empty=false",
+        "queues/v/q?if-empty=1",
+        "queues/v/q?if-unused=true",
+    ):
         yield Case(f"DELETE {path}", uses_messages=True)
-    for path in ("queues/v/busy?if-unused=true", "exchanges/v/x?if-unused=true", "exchanges/v/amq.direct", "exchanges/v/amq.default"):
+    for path in (
+        "queues/v/busy?if-unused=true",
+        "exchanges/v/x?if-unused=true",
+        "exchanges/v/amq.direct",
+        "exchanges/v/amq.default",
+    ):
         yield Case(f"DELETE {path}")
     yield Case("DELETE queues/v/private/contents")
     yield Case("POST queues/v/q/actions", {"action": "cancel_sync"}, "cancels")
@@ -158,7 +212,12 @@ def bindings():
 
 def messages():
     wrapped = base64.encodebytes(bytes(range(200))).decode()
-    for note, payload in (("wrapped", wrapped), ("with CR LF", wrapped.replace("\n", "\r\n")), ("unpadded", "YQ"), ("invalid", "!")):
+    for note, payload in (
+        ("wrapped", wrapped),
+        ("with CR LF", wrapped.replace("\n", "\r\n")),
+        ("unpadded", "YQ"),
+        ("invalid", "!"),
+    ):
         yield changed(PUBLISH, f"base64 {note}", payload=payload, payload_encoding="base64")
     yield changed(PUBLISH, "unroutable", routing_key="nowhere")
     yield changed(PUBLISH, "all properties", properties=PROPERTIES)
@@ -180,9 +239,18 @@ def messages():
     for count in (0, 10, 100_000):
         yield changed(GET_MESSAGES, f"{count} messages", count=count)
     yield changed(GET_MESSAGES, "as base64", encoding="base64")
-    yield Case("POST queues/v/q/get", {"count": 1, "requeue": True, "encoding": "auto"}, "as in RabbitMQ 3.6", uses_messages=True)
-    yield Case("POST queues/v/dead/get", {**GET_MESSAGES.body, "ackmode": "reject_requeue_false"}, "empty", uses_messages=True)
-    yield Case("DELETE connections/NEW_CONNECTION", note="with a reason", headers={"x-reason": "why"}, uses_connection=True)
+    yield Case(
+        "POST queues/v/q/get",
+        {"count": 1, "requeue": True, "encoding": "auto"},
+        "as in RabbitMQ 3.6",
+        uses_messages=True,
+    )
+    yield Case(
+        "POST queues/v/dead/get", {**GET_MESSAGES.body, "ackmode": "reject_requeue_false"}, "empty", uses_messages=True
+    )
+    yield Case(
+        "DELETE connections/NEW_CONNECTION", note="with a reason", headers={"x-reason": "why"}, uses_connection=True
+    )
 
 
 def files():
@@ -190,7 +258,10 @@ def files():
     for note, file in {
         "a queue with only a name": {"queues": in_v({"name": "new"})},
         "an exchange with only a type": {"exchanges": in_v({"name": "new", "type": "direct"})},
-        "arguments as lists": {"queues": [{**queue("new"), "arguments": []}], "exchanges": in_v({**exchange("new", "topic"), "arguments": []})},
+        "arguments as lists": {
+            "queues": [{**queue("new"), "arguments": []}],
+            "exchanges": in_v({**exchange("new", "topic"), "arguments": []}),
+        },
         "booleans in quotes": {"queues": [{**queue("new"), "durable": "true", "auto_delete": "false"}]},
         "a queue that differs": {"queues": [{**queue("dead"), "durable": False}]},
         "an unknown vhost": {"queues": [queue("new", "absent")]},
@@ -198,12 +269,18 @@ def files():
         "tags with spaces": {"users": [{**user, "tags": "management, monitoring"}]},
         "a user without tags": {"users": [user]},
         "a password as a number": {"users": [{**user, "password": 1, "tags": ""}]},
-        "a topic permission for the default exchange": {"topic_permissions": in_v({"user": "u", "exchange": "", "write": "", "read": ""})},
+        "a topic permission for the default exchange": {
+            "topic_permissions": in_v({"user": "u", "exchange": "", "write": "", "read": ""})
+        },
         "a parameter as a text": {"global_parameters": [{"name": "new", "value": "123"}]},
-        "a policy without options": {"policies": in_v({"name": "new", "pattern": "^none$", "definition": {"max-length": 1}})},
+        "a policy without options": {
+            "policies": in_v({"name": "new", "pattern": "^none$", "definition": {"max-length": 1}})
+        },
         "a vhost with outer metadata": {"vhosts": [{"name": "new", "description": "text", "tags": ["a"]}]},
     }.items():
         yield IMPORT.but(note, body=file)
 
 
-SPECIAL_CASES = [case for group in (transport, users, vhosts, parameters, topology, bindings, messages, files) for case in group()]
+SPECIAL_CASES = [
+    case for group in (transport, users, vhosts, parameters, topology, bindings, messages, files) for case in group()
+]

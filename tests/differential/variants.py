@@ -2,8 +2,8 @@
 
 import json
 
-from case import NO_BODY, Case
-from fixture import ROLES
+from tests.differential.case import NO_BODY, Case
+from tests.differential.fixture import ROLES
 
 BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 

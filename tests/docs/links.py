@@ -20,7 +20,10 @@ def exists(folder, path):
 
 
 def broken(root, page):
-    """Yields what `page` names but the tree lacks. A path counts if its first part is a folder of the tree or beside the page."""
+    """Yields what `page` names but the tree lacks.
+
+    A path counts if its first part is a folder of the tree or beside the page.
+    """
     text = CODE_BLOCK.sub("", page.read_text())
     for path, anchor in LINK.findall(text):
         target = page.parent / path if path else page

@@ -47,6 +47,7 @@ def transcript(code):
 
 
 def shows(shown, output):
-    """Whether the output is what the page shows. '...' stands for any text; the amount of white space does not count."""
+    """Whether the output is what the page shows. '...' stands for any text; the amount of white space does not
+    count."""
     parts = (re.escape(" ".join(part.split())) for part in shown.split("..."))
     return re.fullmatch(".*".join(parts), " ".join(output.split())) is not None

@@ -1,7 +1,7 @@
-#!/usr/bin/python3
-"""reader.py PAGE BIN FOLDER: does what a reader of the page does, and prints a line 'ok ...' or 'FAIL ...' per block.
+"""reader.py PAGE FOLDER: does what a reader of the page does. Prints 'ok ...' for each block, until one fails.
 
-run.py starts it as the first process of new namespaces: the default ports are free, and its end kills all that the page started.
+test_pages.py starts it as the first process of new namespaces: the default ports are free, and its end kills all that
+the page started.
 """
 
 import os
@@ -12,11 +12,12 @@ import subprocess
 import sys
 import time
 
-import pages
+from tests.docs import pages
+from tests.support.paths import BUILD, ROOT
+from tests.support.waiting import PATIENCE
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 HOSTS = ("host1", "host2", "host3")
-PATIENCE_S = 10 * float(os.environ.get("CLUSTER_PATIENCE", "1"))
+PATIENCE_S = 10 * PATIENCE
 
 
 class Failure(Exception):
@@ -27,19 +28,21 @@ def shell(script):
     subprocess.run(["bash", "-ec", script], check=True)
 
 
-def make_machine(folder, programs):
+def make_machine(folder):
     """Makes `folder` look like a clone in which everything is installed and built."""
     for name in ("home", "clone/build", "clone/tools", "clone/var"):
         (folder / name).mkdir(parents=True)
     os.chdir(folder / "clone")
     os.symlink(ROOT / "etc", "etc")
-    os.symlink(programs, "build/release")
+    os.symlink(BUILD, "build/release")
     for tool in (ROOT / "tools").iterdir():
         os.symlink("/bin/true" if tool.name in ("install", "build") else tool, f"tools/{tool.name}")
     hosts = "".join(f"10.0.0.{number} {host}\n" for number, host in enumerate(HOSTS, 1))
     (folder / "hosts").write_text("127.0.0.1 localhost laptop\n" + hosts)
     os.environ.clear()
-    os.environ.update(PATH="/usr/sbin:/usr/bin:/sbin:/bin", HOME=str(folder / "home"), LC_ALL="C.UTF-8", WARREN_RUN_DIR="/run/laptop")
+    os.environ.update(
+        PATH="/usr/sbin:/usr/bin:/sbin:/bin", HOME=str(folder / "home"), LC_ALL="C.UTF-8", WARREN_RUN_DIR="/run/laptop"
+    )
     socket.sethostname("laptop")
     shell(f"ip link set lo up; mount --bind {shlex.quote(str(folder))}/hosts /etc/hosts; mount -t tmpfs none /run")
 
@@ -77,7 +80,9 @@ class Terminal:
 
     def __init__(self, folder):
         self.folder, self.count = folder, 0
-        self.bash = subprocess.Popen(["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        self.bash = subprocess.Popen(
+            ["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
+        )
         self.bash.stdin.write("trap 'any_failed=1' ERR\n")
 
     def file(self, text):
@@ -102,7 +107,9 @@ class Terminal:
         """A command may fail only if the page shows its error."""
         succeeded, output = self.type(command)
         if not pages.shows(shown, output) or not (succeeded or "error" in shown.lower()):
-            raise Failure(f"$ {command}\n-- the page shows:\n{shown}-- it {'printed' if succeeded else 'failed with'}:\n{output}")
+            raise Failure(
+                f"$ {command}\n-- the page shows:\n{shown}-- it {'printed' if succeeded else 'failed with'}:\n{output}"
+            )
 
 
 class Reader:
@@ -149,8 +156,8 @@ class Reader:
             wait_until(lambda: self.terminal.run(f": </dev/tcp/localhost/{port}"))
 
 
-def main(page, programs, folder):
-    make_machine(pathlib.Path(folder), programs)
+def main(page, folder):
+    make_machine(pathlib.Path(folder))
     reader = Reader(pathlib.Path(folder))
     for block in pages.blocks((ROOT / page).read_text()):
         if "not run" in block.marks or block.language in pages.NOT_COMMANDS:

@@ -6,15 +6,21 @@ import re
 import signal
 import sys
 
-import steps
-from schedule import Schedule, with_prerequisites
+from tests.runner import steps
+from tests.runner.schedule import Schedule, with_prerequisites
 
 
 def main():
     parser = argparse.ArgumentParser(prog="tools/test", description=__doc__)
-    parser.add_argument("--ci", action="store_true", help="add ASan, UBSan, all clients, crashes and the browser; a skip fails")
-    parser.add_argument("--all", action="store_true", help="add to --ci: fresh seeds, TSan, mutants, package and upgrade")
-    parser.add_argument("--only", metavar="PATTERN", help="run the steps whose whole name matches, of any level, and what they need")
+    parser.add_argument(
+        "--ci", action="store_true", help="add ASan, UBSan, all clients, crashes and the browser; a skip fails"
+    )
+    parser.add_argument(
+        "--all", action="store_true", help="add to --ci: fresh seeds, TSan, mutants, package and upgrade"
+    )
+    parser.add_argument(
+        "--only", metavar="PATTERN", help="run the steps whose whole name matches, of any level, and what they need"
+    )
     parser.add_argument("--list", action="store_true", help="print the steps with their commands, and exit")
     options = parser.parse_args()
     is_complete = options.ci or options.all

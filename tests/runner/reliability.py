@@ -8,23 +8,28 @@ import re
 import subprocess
 import sys
 
-from schedule import COUNTS, EXIT_CODE, Result
+from tests.runner.schedule import COUNTS, EXIT_CODE, Result
+from tests.runner.steps import PYTEST
+from tests.support.paths import ROOT
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/reliability.md"
 ROW = re.compile(r"^(\|[^|\n]*\|[^|\n]*\| (`[^|\n]*) \|)[^|\n]*\|$", re.MULTILINE)  # promise, conditions, tests, result
-TEST = re.compile(r"`([\w-]+)(?:: ([^`]+))?`")  # a step, and the beginning of the names of some of its tests
+TEST = re.compile(r"`([\w-]+)(?:: ([^`]+))?`")  # a step, and the beginning of some of its files or tests
 SECTION = r"(<!-- Generated: {0} -->\n).*?(<!-- End of {0} -->)"
-LEVEL = re.compile(r"^(PASS|FAIL) (\w+) of (\w+) -- (?:it still grows: )?(.*)$", re.MULTILINE)
+LEVEL = re.compile(r"^(PASS|FAIL) \S*::test_use_levels_off\[(\w+)-(\w+)\] -- (.*?)(?: -- .*)?$", re.MULTILINE)
+SUMMARY = re.compile(r"^(?:PASS|FAIL) \S*::test_no_message_is_lost_in_total -- (With .*?)(?: -- .*)?$", re.MULTILINE)
 
 
 def result_in(log, prefix):
-    """A log without counts is that of a step that broke off. So is one with an exit code that no failed test explains."""
+    """A log without counts is that of a step that broke off.
+
+    So is one with an exit code that no failed test explains.
+    """
     counts, codes = COUNTS.findall(log), EXIT_CODE.findall(log)
     total = Result(*map(int, counts[-1])) if counts else Result()
     has_broken_off = not counts or (codes and codes[-1] != "0" and not total.failed)
     if prefix:
-        outcomes = re.findall(rf"^(PASS|FAIL|SKIP) {re.escape(prefix)}", log, re.MULTILINE)
+        outcomes = re.findall(rf"^(PASS|FAIL|SKIP) (?:\S*(?:/|::))?{re.escape(prefix)}", log, re.MULTILINE)
         total = Result(*map(outcomes.count, ("PASS", "FAIL", "SKIP")))
     if has_broken_off or total == Result():
         total.failed += 1
@@ -38,18 +43,25 @@ def verdict(tests, logs):
     missing = sorted({step for step, _ in tests} - logs.keys())
     if not results:
         return "**not run**"
-    flaws = [f"{failed} failed"] * bool(failed) + [f"{skipped} skipped"] * bool(skipped) + [f"{step} not run" for step in missing]
+    flaws = (
+        [f"{failed} failed"] * bool(failed)
+        + [f"{skipped} skipped"] * bool(skipped)
+        + [f"{step} not run" for step in missing]
+    )
     return ", ".join([f"{passed:,} passed", *(f"**{flaw}**" for flaw in flaws)])
 
 
 def soak_text(log):
-    summary, program = (re.search(rf"^{key}: (.*)$", log, re.MULTILINE) for key in ("soak", "program"))
-    if not summary or not program:
+    summary = SUMMARY.search(log)
+    if not summary:
         return "There is no log of a complete soak."
-    lines = [f"With {program[1]}: {summary[1]}."]
+    lines = [summary[1]]
     if levels := LEVEL.findall(log):
         lines += ["", "| node | measure | first, second and last third | levels off |", "| --- | --- | --- | --- |"]
-        lines += [f"| {node} | {measure} | {values} | {'yes' if outcome == 'PASS' else '**no**'} |" for outcome, measure, node, values in levels]
+        lines += [
+            f"| {node} | {measure} | {values} | {'yes' if outcome == 'PASS' else '**no**'} |"
+            for outcome, node, measure, values in levels
+        ]
     return "\n".join(lines)
 
 
@@ -65,7 +77,9 @@ def filled(page, paths):
     logs = {step: path.read_text(errors="replace") for step, path in paths.items()}
     page = ROW.sub(lambda row: f"{row[1]} {verdict(TEST.findall(row[2]), logs)} |", page)
     for name, text in (("dates", dates_text(paths.values())), ("soak", soak_text(logs.get("soak", "")))):
-        page = re.sub(SECTION.format(name), lambda found, text=text: f"{found[1]}{text}\n{found[2]}", page, flags=re.DOTALL)
+        page = re.sub(
+            SECTION.format(name), lambda found, text=text: f"{found[1]}{text}\n{found[2]}", page, flags=re.DOTALL
+        )
     return page
 
 
@@ -75,20 +89,28 @@ def run_all():
     subprocess.run([ROOT / "tools/test", "--all"], check=False)
     print(f"The soak takes an hour; its output is in {logs}/soak.log", flush=True)
     with open(logs / "soak.log", "wb") as log:
-        subprocess.run([ROOT / "tests/scenarios/soak/run.py"], stdout=log, stderr=log, check=False)
+        subprocess.run(
+            f"{PYTEST} -s tests/scenarios/soak/test_soak.py", shell=True, cwd=ROOT, stdout=log, stderr=log, check=False
+        )
     return logs
 
 
 def main():
     parser = argparse.ArgumentParser(prog="tools/reliability", description=__doc__)
-    parser.add_argument("--logs", type=pathlib.Path, metavar="FOLDER", help="run nothing, and read these logs, such as build/test-logs")
-    parser.add_argument("--soak", type=pathlib.Path, metavar="LOG", help="with --logs: the output of the soak (FOLDER/soak.log)")
+    parser.add_argument(
+        "--logs", type=pathlib.Path, metavar="FOLDER", help="run nothing, and read these logs, such as build/test-logs"
+    )
+    parser.add_argument(
+        "--soak", type=pathlib.Path, metavar="LOG", help="with --logs: the output of the soak (FOLDER/soak.log)"
+    )
     options = parser.parse_args()
     if options.soak and not (options.logs and options.soak.is_file()):
         parser.error("--soak needs --logs, and a file that exists")
     if options.logs and not options.logs.is_dir():
         parser.error(f"{options.logs} is not a folder")
-    paths = {path.stem: path for path in (options.logs or run_all()).glob("*.log")} | ({"soak": options.soak} if options.soak else {})
+    paths = {path.stem: path for path in (options.logs or run_all()).glob("*.log")} | (
+        {"soak": options.soak} if options.soak else {}
+    )
     PAGE.write_text(page := filled(PAGE.read_text(), paths))
     rows = [row[0].split(" | ") for row in ROW.finditer(page)]
     flawed = [f"FAIL {cells[0][2:]} -- {cells[-1][:-2]}" for cells in rows if "**" in cells[-1]]

@@ -100,8 +100,11 @@ class Schedule:
         with open(self.logs / f"{step.name}.log", "wb") as log:
             process = subprocess.Popen(
                 [*limits, "bash", "-o", "pipefail", "-c", step.command],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0,
-            )  # fmt: skip
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                process_group=0,
+            )
         self.running[process.pid] = step, process, time.monotonic()
 
     def finish(self, pid, status, usage):
@@ -115,7 +118,9 @@ class Schedule:
             print(f"\nexit code {code}", file=file)
         result = self.results[step.name] = result_of(step, code, output, self.allows_skips)
         now = time.monotonic()
-        counts = [f"{count:6}" if any(dataclasses.astuple(result)) else " " * 6 for count in dataclasses.astuple(result)]
+        counts = [
+            f"{count:6}" if any(dataclasses.astuple(result)) else " " * 6 for count in dataclasses.astuple(result)
+        ]
         times = f"{now - start:9.0f} {usage.ru_utime + usage.ru_stime:6.0f} {now - self.began:9.0f}"
         print(f"{step.name:22} {' '.join(counts)} {times}", flush=True)
         lines = output.splitlines()

@@ -3,15 +3,19 @@
 import os
 import subprocess
 
-from schedule import Lane, Step
+from tests.runner.schedule import Lane, Step
 
 LANES = {
     "install": Lane(width=1, niceness=0),
     "build": Lane(width=1, niceness=19),
     "compute": Lane(width=os.cpu_count(), niceness=19),
-    "nodes": Lane(width=2, niceness=0),  # of SCENARIO_JOBS scenarios each
+    "nodes": Lane(width=2, niceness=0),  # each runs several tests at a time
 }
 SCENARIO_JOBS = 4
+CONFORMANCE_JOBS = 6
+# If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
+PYTEST = "env -u CI /usr/bin/python3 -m pytest -p tests.runner.outcomes -q -rN"
+SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13, which only --all installs
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
@@ -34,8 +38,12 @@ def live(name, command, *needs):
     return Step(name, command, "nodes", ("build", "install", *needs), limit_s=1200)
 
 
-def scenarios(folder, *needs):
-    return live(folder, f"CLUSTER_PATIENCE=5 tests/scenarios/{folder}/run.py --jobs {SCENARIO_JOBS}", *needs)
+def scenarios(folder, *needs, jobs=SCENARIO_JOBS, options=""):
+    return live(folder, f"{PYTEST} -n {jobs} tests/scenarios/{folder} {options}", *needs)
+
+
+def conformance(name, options, *needs, environment=""):
+    return live(name, f"{environment}{PYTEST} -n {CONFORMANCE_JOBS} tests/conformance {options}", *needs)
 
 
 def first_fresh_seed():
@@ -48,13 +56,13 @@ def basic(has_units):
     """One build without sanitizers, which tools/run shares. Without `has_units`, continuous() is left to run the unit tests."""
     unit_steps = [build("build-units", "release", " ".join(UNIT_PROGRAMS)), units("units", "release", "build-units")]
     return [
-        Step("install", "tools/install clang-format-14 node-typescript python3-pika procps iproute2 openssl", "install"),
+        Step("install", "tests/install.sh", "install"),
         build("build", "release", "warren warrenctl"),
         build("build-simulators", "release", SIMULATORS),
-        scenarios("mirror"),
-        scenarios("cluster"),
-        live("conformance", "tests/conformance/run.py --shards 3"),
-        live("pika", "tests/clients/run.py --no-install --only '^pika$'"),
+        scenarios("mirror", jobs=5),
+        scenarios("cluster", jobs=5),
+        conformance("conformance", "--shards 3"),
+        live("pika", f"{PYTEST} tests/clients/test_pika.py"),
         seeds("seeds", "release", "build-simulators", options="--chosen"),
         Step("check", "tools/check", "compute", ("install",)),
         *(unit_steps if has_units else []),
@@ -67,25 +75,27 @@ def continuous():
         Step(clients, "tools/install e2fsprogs && tests/clients/install.sh", "install"),
         Step(operators, "tests/scenarios/operators/install.sh", "install"),
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
-        Step("install-care", "tests/scenarios/care/install.sh", "install"),
+        Step("install-web", "tools/install lmdb-utils && tests/scenarios/web/install.sh", "install"),
         Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
         build("build-tools", "release", "warren-perf warren-logdump tests/bench/bench-stages"),
         Step("build-asan", f"tools/build asan fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
-        live("clients", "tests/clients/run.py --no-install --only '^(?!pika$)'", clients),
+        live("clients", f"{PYTEST} tests/clients --ignore tests/clients/test_pika.py", clients),
         scenarios("partitions", clients, operators),
         scenarios("registry", "install-registry"),
         scenarios("operators", operators),
-        scenarios("shovels", operators),
+        scenarios("shovels", operators, options=f"--ignore {SHOVELS_REFERENCE}"),
         scenarios("management", clients, operators),
-        live("conformance-1-shard", "tests/conformance/run.py --shards 1"),
-        live("conformance-no-affinity", "tests/conformance/run.py --shards 2 --no-affinity"),
-        live("crash-kills", "tests/crash/kill_cycles.py --cycles 10", clients),
-        live("crash-restarts", "tests/crash/restart_clients.py", clients),
-        live("crash-full-disk", "tests/crash/full_disk.py", clients),
-        live("crash-backlog", "tests/crash/backlog.py", clients, "build-tools"),
-        live("crash-damage", "tests/crash/damage.py --sample 60", clients),
-        live("documents", "tests/docs/run.py", clients, operators),
-        scenarios("care", "install-care", "build-tools"),
+        conformance("conformance-1-shard", "--shards 1"),
+        conformance("conformance-no-affinity", "--shards 2 --no-affinity"),
+        live("crash-kills", f"{PYTEST} tests/crash/test_kill_cycles.py", clients),
+        live("crash-restarts", f"{PYTEST} -n 6 tests/crash/test_restart_*.py", clients),
+        live("crash-full-disk", f"{PYTEST} tests/crash/test_full_disk.py", clients),
+        live("crash-backlog", f"{PYTEST} tests/crash/test_backlog.py", clients, "build-tools"),
+        live("crash-damage", f"{PYTEST} tests/crash/test_damage.py", clients),
+        live("documents", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs", clients, operators),
+        scenarios("doctor"),
+        scenarios("administration", "install-web"),
+        scenarios("web", "install-web", "build-tools"),
         Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-tools",), tests=1),
         # A few long random runs would take most of the time.
         units("units-asan", "asan", "build-asan", only="--test-suite-exclude=long"),
@@ -101,7 +111,7 @@ def remaining():
         Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", ("install",), 3600),
-        Step("build-next-version", "tests/scenarios/care/upgrade/run.sh --list", "build", limit_s=3600),
+        Step("build-next-version", "tests/scenarios/upgrade/run.sh --build-only", "build", limit_s=3600),
         # Not in CI: a bug that a new seed finds is older than the commit, and must be no reason to keep that back.
         seeds("fresh-seeds", "release", "build-simulators", share=4, first=first_fresh_seed()),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
@@ -109,9 +119,9 @@ def remaining():
         units("long-units-asan", "asan", "build-asan", only="--test-suite=long"),
         units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),
         # The sanitizer never frees its own memory, so a memory alarm would not end.
-        live("conformance-tsan", "tests/conformance/run.py --bin build/tsan/warren --shards 3 --jobs 8 --without little_memory", "build-tsan"),
-        live("differential", "CLUSTER_PATIENCE=5 tests/differential/run.py", "install-rabbitmq"),
-        live("shovels-reference", "CLUSTER_PATIENCE=5 tests/scenarios/shovels/reference/run.py", "install-rabbitmq"),
+        conformance("conformance-tsan", "--shards 3 -m 'not frees_memory'", "build-tsan", environment="WARREN_BUILD=build/tsan "),
+        live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
+        live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
         live("package", "tests/package/run.sh", "build-package"),
-        live("upgrade", "CLUSTER_PATIENCE=5 tests/scenarios/care/upgrade/run.sh", "build-next-version"),
+        live("upgrade", "tests/scenarios/upgrade/run.sh -p tests.runner.outcomes -q -rN", "build-next-version"),
     ]

@@ -4,9 +4,8 @@ import contextlib
 import io
 import pathlib
 import tempfile
-import unittest
 
-from schedule import Lane, Result, Schedule, Step
+from tests.runner.schedule import Lane, Result, Schedule, Step
 
 
 def run(*steps, allows_skips=True):
@@ -14,20 +13,18 @@ def run(*steps, allows_skips=True):
         return Schedule(steps, {"any": Lane(2, 0)}, pathlib.Path(logs), allows_skips).run()
 
 
-class Results(unittest.TestCase):
-    def test_counts_are_added_and_a_build_is_no_test(self):
-        counted = Step("b", "echo 3 passed, 0 failed, 1 skipped", "any", ("a",))
-        self.assertEqual(run(Step("a", "true", "any"), counted, Step("c", "true", "any", tests=1)), Result(4, 0, 1))
-
-    def test_a_step_that_crashes_after_its_counts_has_failed(self):
-        self.assertEqual(run(Step("a", "echo 3 passed, 0 failed, 0 skipped; kill -9 $$", "any")), Result(3, 1, 0))
-
-    def test_a_skip_can_be_a_failure(self):
-        self.assertEqual(run(Step("a", "echo 0 passed, 0 failed, 2 skipped", "any"), allows_skips=False), Result(0, 2, 0))
-
-    def test_a_step_whose_prerequisite_has_failed_fails_without_running(self):
-        self.assertEqual(run(Step("b", "true", "any", ("a",), tests=1), Step("a", "false", "any")), Result(0, 2, 0))
+def test_counts_are_added_and_a_build_is_no_test():
+    counted = Step("b", "echo 3 passed, 0 failed, 1 skipped", "any", ("a",))
+    assert run(Step("a", "true", "any"), counted, Step("c", "true", "any", tests=1)) == Result(4, 0, 1)
 
 
-if __name__ == "__main__":
-    unittest.main()
+def test_a_step_that_crashes_after_its_counts_has_failed():
+    assert run(Step("a", "echo 3 passed, 0 failed, 0 skipped; kill -9 $$", "any")) == Result(3, 1, 0)
+
+
+def test_a_skip_can_be_a_failure():
+    assert run(Step("a", "echo 0 passed, 0 failed, 2 skipped", "any"), allows_skips=False) == Result(0, 2, 0)
+
+
+def test_a_step_whose_prerequisite_has_failed_fails_without_running():
+    assert run(Step("b", "true", "any", ("a",), tests=1), Step("a", "false", "any")) == Result(0, 2, 0)

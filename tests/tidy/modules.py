@@ -9,16 +9,47 @@ MAY_INCLUDE = {
     "manage/links": {"manage/links", "manage/doctor", "manage/service", "shovel", "broker", "base"},
     "manage/service": {"manage/service", "manage/listings", "manage/definitions", "manage/client", "manage/protocol"}
     | {"broker", "cluster", "registry", "amqp", "base"},
-    "manage/registry": {"manage/registry", "manage/listings", "manage/definitions", "manage/protocol", "broker", "registry", "base"},
-    "manage/definitions": {"manage/service", "manage/listings", "manage/definitions", "manage/registry", "manage/protocol"}
+    "manage/registry": {
+        "manage/registry",
+        "manage/listings",
+        "manage/definitions",
+        "manage/protocol",
+        "broker",
+        "registry",
+        "base",
+    },
+    "manage/definitions": {
+        "manage/service",
+        "manage/listings",
+        "manage/definitions",
+        "manage/registry",
+        "manage/protocol",
+    }
     | {"broker", "registry", "amqp", "base"},
     "manage/members": {"manage/members", "manage/service", "manage/listings", "manage/protocol", "broker", "base"},
     "manage/listings": {"manage/service", "manage/listings", "manage/members", "manage/client", "manage/protocol"}
     | {"broker", "cluster", "amqp", "base"},
-    "manage/metrics": {"manage/metrics", "manage/members", "manage/listings", "manage/protocol", "broker", "cluster", "amqp", "base"},
+    "manage/metrics": {
+        "manage/metrics",
+        "manage/members",
+        "manage/listings",
+        "manage/protocol",
+        "broker",
+        "cluster",
+        "amqp",
+        "base",
+    },
     "manage/doctor": {"manage/doctor", "manage/members", "manage/service", "manage/listings", "manage/protocol"}
     | {"broker", "registry", "amqp", "base"},
-    "manage/messages": {"manage/messages", "manage/service", "manage/listings", "manage/protocol", "broker", "amqp", "base"},
+    "manage/messages": {
+        "manage/messages",
+        "manage/service",
+        "manage/listings",
+        "manage/protocol",
+        "broker",
+        "amqp",
+        "base",
+    },
     "manage/local": {"manage/local", "base"},
     "manage/http": {"manage", "broker", "base"},
     "manage/operations": {"manage", "broker", "cluster", "registry", "amqp", "base"},
@@ -33,7 +64,15 @@ MAY_INCLUDE = {
     "cluster": {"cluster", "broker", "amqp", "base"},
     "persist": {"persist", "base"},
     "broker": {"broker", "amqp", "base"},
-    "shard": {"shard", "manage/protocol", "manage/client", "manage/service", "manage/listings", "manage/metrics", "manage/doctor"}
+    "shard": {
+        "shard",
+        "manage/protocol",
+        "manage/client",
+        "manage/service",
+        "manage/listings",
+        "manage/metrics",
+        "manage/doctor",
+    }
     | {"manage/members", "broker", "mirror", "registry", "cluster", "persist", "amqp", "base"},
     "server": {"server", "registry", "shard", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"},
     "tools/logdump": {"tools/logdump", "shard/storage", "broker", "persist", "amqp", "base"},
@@ -42,7 +81,20 @@ MAY_INCLUDE = {
 for user in ("manage/definitions", "manage/listings", "manage/metrics", "manage/doctor", "manage/operations", "server"):
     MAY_INCLUDE[user].add("shovel")
 IO_MODULES = {"persist/disk", "persist/store", "manage/http", "manage/local", "server", "tools", "tools/logdump"}
-FOLDERS = ["amqp", "base", "broker", "cluster", "manage", "mirror", "persist", "registry", "server", "shard", "shovel", "tools"]
+FOLDERS = [
+    "amqp",
+    "base",
+    "broker",
+    "cluster",
+    "manage",
+    "mirror",
+    "persist",
+    "registry",
+    "server",
+    "shard",
+    "shovel",
+    "tools",
+]
 
 # Headers of the standard library that do I/O, read a clock or block.
 IO_HEADERS = set(
@@ -50,8 +102,14 @@ IO_HEADERS = set(
     "chrono ctime random filesystem fstream iostream csignal csetjmp clocale locale".split()
 )
 # Libraries that a module without I/O may use beside the standard library, fmt and Boost.Intrusive.
-PURE_LIBRARIES = {"base/base64": "openssl/", "base/password": "openssl/", "base/regex": "pcre2.h", "manage/protocol/json": "boost/json/"}
+PURE_LIBRARIES = {
+    "base/base64": "openssl/",
+    "base/password": "openssl/",
+    "base/regex": "pcre2.h",
+    "manage/protocol/json": "boost/json/",
+}
 PURE_LIBRARIES["broker/partitions/slots"] = "boost/crc.hpp"
+PURE_LIBRARIES["persist/crc32c"] = "isa-l/"
 PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/session/checks/login_token": "openssl/"}
 PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}
 

@@ -2,7 +2,7 @@
 
 import re
 
-import modules
+from tests.tidy import modules
 
 # In comment blocks, log lines, error texts and names of tests.
 PROSE = {
@@ -62,7 +62,10 @@ def check_tree(sources):
 
 
 def check_citations(sources):
-    """Reports pages that code cites but a clone does not have. Generated references may name each other without their folder."""
+    """Reports pages that code cites but a clone does not have.
+
+    Generated references may name each other without their folder.
+    """
     paths = {source.path for source in sources}
     for source in sources:
         if source.path.endswith(".md") or source.path == "tests/tidy/test_tidy.py":

@@ -1,69 +1,13 @@
-"""The length of functions; a README per module; tests per component."""
+"""The shape of the tree: a README per module, tests per component, numbers of decisions, and mutants in use."""
 
-import ast
 import pathlib
 import re
 
-import modules
-from source import Violation
+from tests.tidy import modules
+from tests.tidy.source import Violation
 
-FUNCTION_LINES = 60
 # Transcripts in tests/scenarios test these folders.
 TRANSCRIBED = ("broker/session/", "cluster/raft/")
-DIRECTIVE = re.compile(r"^[ \t]*#(?:[^\n\\]|\\.|\\\n)*", re.MULTILINE)
-
-
-def check(source):
-    for line, length in functions(source):
-        if length > FUNCTION_LINES:
-            yield source.violation("function-length", line, f"{length} lines, at most {FUNCTION_LINES}")
-
-
-def functions(source):
-    if source.is_cpp:
-        return cpp_functions(source.code)
-    if source.path.endswith(".py"):
-        return python_functions(source.text)
-    return []
-
-
-def python_functions(text):
-    for node in ast.walk(ast.parse(text)):
-        if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
-            yield node.lineno, node.end_lineno - node.lineno + 1
-
-
-def cpp_functions(code):
-    """(line, length) of every outermost block that is neither a namespace, a type nor a list of values."""
-    code = DIRECTIVE.sub(lambda match: "\n" * match[0].count("\n"), code)
-    head, kinds, line = "", [], 1
-    begin = 1  # first line of the current head
-    for character in code:
-        if character == "{":
-            inside = "function" in (kind for kind, _ in kinds)
-            kinds.append(("inner" if inside else kind_of(head), begin))
-            head = ""
-        elif character == "}":
-            kind, first = kinds.pop() if kinds else ("inner", line)
-            if kind == "function":
-                yield first, line - first + 1
-            head = ""
-        elif character == ";":
-            head = ""
-        else:
-            if not head.strip():
-                begin = line
-            head += character
-        line += character == "\n"
-
-
-def kind_of(head):
-    head = " ".join(head.split())
-    if re.match(r"(inline )?namespace\b|extern \"", head):
-        return "namespace"
-    if re.search(r"\b(class|struct|union|enum)\b", head) and not head.endswith(")"):
-        return "type"
-    return "function" if "(" in head and not head.endswith("(") else "values"
 
 
 def check_tree(sources):

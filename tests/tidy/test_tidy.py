@@ -1,13 +1,9 @@
 """Each rule reports its violations and nothing else."""
 
-import unittest
+import pytest
 
-import modules
-import prose
-import shape
-import tidy
-import words
-from source import Source
+from tests.tidy import modules, prose, shape, tidy, words
+from tests.tidy.source import Source
 
 GOOD_FOLDER = [Source(path, "") for path in ("base/README.md", "tests/README.md")]
 
@@ -16,9 +12,9 @@ def rules_of(check, path, text):
     return [violation.rule for violation in check(Source(path, text))]
 
 
-class Includes(unittest.TestCase):
+class TestIncludes:
     def check(self, path, line, *expected):
-        self.assertEqual(rules_of(modules.check, path, line + "\n"), list(expected))
+        assert rules_of(modules.check, path, line + "\n") == list(expected)
 
     def test_a_lower_module_may_be_included_and_a_higher_one_not(self):
         self.check("broker/message.hpp", '#include "amqp/table.hpp"')
@@ -39,59 +35,64 @@ class Includes(unittest.TestCase):
         self.check("manage/http/routes.cpp", '#include "manage/service/queues.hpp"')
 
     def test_only_modules_with_io_include_headers_that_do_io(self):
-        for header in ("thread", "mutex", "chrono", "random", "filesystem", "fstream", "boost/asio.hpp", "lmdb.h", "unistd.h"):
+        for header in (
+            "thread",
+            "mutex",
+            "chrono",
+            "random",
+            "filesystem",
+            "fstream",
+            "boost/asio.hpp",
+            "lmdb.h",
+            "unistd.h",
+        ):
             self.check("broker/message.cpp", f"#include <{header}>", "io")
             self.check("server/server.cpp", f"#include <{header}>")
 
     def test_the_standard_library_fmt_intrusive_lists_json_and_openssl_for_passwords_do_no_io(self):
-        self.check("broker/message.cpp", "#include <vector>\n#include <fmt/core.h>\n#include <boost/intrusive/list.hpp>")
+        self.check(
+            "broker/message.cpp", "#include <vector>\n#include <fmt/core.h>\n#include <boost/intrusive/list.hpp>"
+        )
         self.check("base/password.cpp", "#include <openssl/evp.h>")
         self.check("base/pool.cpp", "#include <openssl/evp.h>", "io")
         self.check("manage/protocol/json.hpp", "#include <boost/json/value.hpp>")
 
     def test_a_violation_has_the_line_of_the_include(self):
         found = list(modules.check(Source("base/a.cpp", '// one\n\n#include "shard/shard.hpp"\n')))
-        self.assertEqual([violation.line for violation in found], [3])
+        assert [violation.line for violation in found] == [3]
 
 
-class Words(unittest.TestCase):
+class TestWords:
     def check(self, path, text, *expected):
-        self.assertEqual(rules_of(words.check, path, text), list(expected))
+        assert rules_of(words.check, path, text) == list(expected)
 
     def test_leftovers_are_found_in_any_file(self):
-        self.check("docs/README.md", "TO" "DO: write it", "leftover")
-        self.check("base/a.cpp", "// FIX" "ME", "leftover")
+        self.check("docs/README.md", "TO" + "DO: write it", "leftover")
+        self.check("base/a.cpp", "// FIX" + "ME", "leftover")
         self.check("base/a.cpp", "// a to-do list is no leftover")
-        self.check("docs/README.md", "<" * 7 + " HEAD\none\n=======\ntwo\n" + ">" * 7 + " main\n", "leftover", "leftover")
-
-    def test_only_the_server_may_wait(self):
-        for text in ("std::mutex lock;", "std::this_thread::sleep_for(1s);", "std::chrono::system_clock::now();", "time(nullptr);"):
-            self.check("shard/shard.cpp", text, "waiting")
-            self.check("tests/shard/shard_test.cpp", text, "waiting")
-            self.check("server/shard_thread.cpp", text)
-
-    def test_comments_and_strings_are_ignored(self):
-        self.check("shard/shard.cpp", '// no std::mutex, we throw nothing\nauto text = "try std::mutex";')
-
-    def test_only_main_may_use_exceptions(self):
-        self.check("broker/queue/queue.cpp", "throw 1;", "throw")
-        self.check("server/main.cpp", "try {} catch (...) {}")
+        self.check(
+            "docs/README.md", "<" * 7 + " HEAD\none\n=======\ntwo\n" + ">" * 7 + " main\n", "leftover", "leftover"
+        )
 
     def test_published_and_documented_events_are_the_same(self):
         def found(published, listed):
-            code = Source("shard/events/event_publisher.cpp", f'#include "a/b.hpp"\nreturn one("{published}", "name");\n')
+            code = Source(
+                "shard/events/event_publisher.cpp", f'#include "a/b.hpp"\nreturn one("{published}", "name");\n'
+            )
             text = Source("docs/events.md", f"# Events\n\n`some.text`\n\n| keys | headers |\n| --- | --- |\n{listed}\n")
             return [(violation.path, violation.text) for violation in words.check_tree([code, text])]
 
-        self.assertEqual(found("queue.made", "| `queue.made` | `name`, `a.b` |"), [])
-        self.assertEqual(found("queue.made", ""), [("shard/events/event_publisher.cpp", "'queue.made' is not in docs/events.md")])
+        assert found("queue.made", "| `queue.made` | `name`, `a.b` |") == []
+        assert found("queue.made", "") == [
+            ("shard/events/event_publisher.cpp", "'queue.made' is not in docs/events.md")
+        ]
         other = [("docs/events.md", "nothing publishes 'queue.lost'")]
-        self.assertEqual(found("queue.made", "| `queue.made`, `queue.lost` | `name` |"), other)
+        assert found("queue.made", "| `queue.made`, `queue.lost` | `name` |") == other
 
 
-class Prose(unittest.TestCase):
+class TestProse:
     def check(self, text, *expected):
-        self.assertEqual(rules_of(prose.check, "shard/shard.cpp", text), list(expected))
+        assert rules_of(prose.check, "shard/shard.cpp", text) == list(expected)
 
     def test_a_comment_block_is_read_as_one_text(self):
         self.check("// The owner sends changes to\n// its mirrors.\nint a;\n")
@@ -105,9 +106,11 @@ class Prose(unittest.TestCase):
 
     def test_comments_name_only_what_exists(self):
         def check(comment, *expected):
-            sources = [Source("base/a.hpp", "int size_; int size();\n"),
-                       Source("base/a.cpp", f'#include "base/a.hpp"\n// {comment}\nint b;\n')]
-            self.assertEqual([violation.rule for violation in prose.check_tree(sources)], list(expected))
+            sources = [
+                Source("base/a.hpp", "int size_; int size();\n"),
+                Source("base/a.cpp", f'#include "base/a.hpp"\n// {comment}\nint b;\n'),
+            ]
+            assert [violation.rule for violation in prose.check_tree(sources)] == list(expected)
 
         check("Counts size_ and size(), like std::size.")
         check("Counts bytes_.", "reference")
@@ -120,34 +123,10 @@ class Prose(unittest.TestCase):
         self.check("int foreign_key, weight;\n")
 
 
-class Shape(unittest.TestCase):
-    def check(self, path, text, *expected):
-        self.assertEqual(rules_of(shape.check, path, text), list(expected))
-
-    def test_a_function_may_have_60_lines(self):
-        def function(lines):
-            return "int f(int a) {\n" + "  if (a) { a = 1; }\n" * (lines - 2) + "}\n"
-
-        self.check("base/a.cpp", "namespace warren {\n" + function(60) * 3 + "}\n")
-        self.check("base/a.cpp", "namespace warren {\n" + function(61) + "}\n", "function-length")
-        self.check("base/a.hpp", "class A {\n" + function(61) + "};\n", "function-length")
-
-    def test_types_namespaces_and_lists_are_not_functions(self):
-        self.check("base/a.hpp", "struct A {\n" + "  int a;\n" * 100 + "};\n")
-        self.check("base/a.cpp", "const int all[] = {\n" + "  1,\n" * 100 + "};\n")
-        self.check("base/a.cpp", "constexpr auto all = std::to_array<int>({\n" + "  1,\n" * 100 + "});\n")
-
-    def test_braces_in_literals_and_macros_do_not_count(self):
-        self.check("base/a.cpp", "#define OPEN {\nint f() { return '{' + \"{{{\"[0]; }\n" + "int a;\n" * 100)
-
-    def test_python_functions_are_checked_too(self):
-        self.check("tests/a.py", "def f():\n" + "    pass\n" * 60, "function-length")
-
-
-class Tree(unittest.TestCase):
+class TestTree:
     def check(self, paths, *expected):
         found = shape.check_tree([Source(path, "") for path in paths] + GOOD_FOLDER)
-        self.assertEqual([(violation.path, violation.rule) for violation in found], list(expected))
+        assert [(violation.path, violation.rule) for violation in found] == list(expected)
 
     def test_a_module_and_a_folder_of_tests_have_a_readme(self):
         self.check(["tests/fuzz/a.txt"], ("tests/fuzz", "readme"))
@@ -172,35 +151,36 @@ class Tree(unittest.TestCase):
         self.check(["broker/session/closing.cpp", "tests/scenarios/session/closing.txt"] + readmes)
 
 
-class Citations(unittest.TestCase):
+class TestCitations:
     def test_code_cites_only_pages_of_the_tree(self):
-        for page, expected in (("docs/style.md", []), ("README.md", []), ("amqp.md", ["citation"]), ("docs/gone.md", ["citation"])):
+        for page, expected in (
+            ("docs/style.md", []),
+            ("README.md", []),
+            ("amqp.md", ["citation"]),
+            ("docs/gone.md", ["citation"]),
+        ):
             tree = [Source("base/a.hpp", f"// Frames ({page} 1.2).\n"), Source("docs/style.md", "")] + GOOD_FOLDER
-            self.assertEqual([violation.rule for violation in prose.check_citations(tree)], expected)
+            assert [violation.rule for violation in prose.check_citations(tree)] == expected
 
 
-class Exceptions(unittest.TestCase):
-    TREE = [Source("base/a.cpp", "std::mutex lock;\n"), Source("tests/base/a_test.cpp", "")] + GOOD_FOLDER
+class TestExceptions:
+    TREE = [Source("base/a.cpp", "#include <mutex>\n"), Source("tests/base/a_test.cpp", "")] + GOOD_FOLDER
 
     def check(self, text):
         return [(violation.path, violation.rule) for violation in tidy.check(self.TREE, tidy.read_exceptions(text))]
 
     def test_an_exception_applies_to_its_rule_only(self):
-        self.assertEqual(self.check(""), [("base/a.cpp", "waiting")])
-        self.assertEqual(self.check("base/a.cpp: waiting: because\n"), [])
+        assert self.check("") == [("base/a.cpp", "io")]
+        assert self.check("base/a.cpp: io: because\n") == []
 
     def test_an_exception_may_apply_to_many_files(self):
-        self.assertEqual(self.check("base/*: waiting: because\n"), [])
-        self.assertEqual(len(self.check("amqp/*: waiting: because\n")), 2)
+        assert self.check("base/*: io: because\n") == []
+        assert len(self.check("amqp/*: io: because\n")) == 2
 
     def test_an_unused_exception_fails(self):
         unused = ("tests/tidy/exceptions.txt", "unused")
-        self.assertEqual(self.check("# why\nbase/a.cpp: waiting: because\nbase/a.cpp: throw: because\n"), [unused])
+        assert self.check("# why\nbase/a.cpp: io: because\nbase/a.cpp: prose: because\n") == [unused]
 
     def test_an_exception_needs_a_reason(self):
-        with self.assertRaises(SystemExit):
-            tidy.read_exceptions("base/a.cpp: waiting:\n")
-
-
-if __name__ == "__main__":
-    unittest.main()
+        with pytest.raises(SystemExit):
+            tidy.read_exceptions("base/a.cpp: io:\n")

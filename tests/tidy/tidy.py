@@ -1,15 +1,11 @@
-#!/usr/bin/python3
 """Checks the sources against the project's rules. exceptions.txt lists the exceptions."""
 
 import fnmatch
 import pathlib
 import sys
 
-import modules
-import prose
-import shape
-import words
-from source import Violation, read_tree
+from tests.tidy import modules, prose, shape, words
+from tests.tidy.source import Violation, read_tree
 
 HERE = pathlib.Path(__file__).resolve().parent
 FOLDERS = modules.FOLDERS + ["docs", "etc", "tests"]
@@ -21,7 +17,6 @@ def violations(sources):
         yield from modules.check(source)
         yield from words.check(source)
         yield from prose.check(source)
-        yield from shape.check(source)
     yield from prose.check_tree(sources)
     yield from prose.check_citations(sources)
     yield from shape.check_tree(sources)

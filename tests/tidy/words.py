@@ -1,23 +1,16 @@
-"""Forbidden words in sources, and the list of events."""
+"""Leftovers in any file, and the list of events."""
 
 import re
-
-import modules
 
 # Concatenated, so that this file does not break its own rule.
 LEFTOVER = re.compile(r"\b(" + "|".join(["TO" + "DO", "FIX" + "ME", "XX" + "X"]) + r")\b")
 CONFLICT = re.compile(r"^(<{7}|>{7}) .*$", re.MULTILINE)
-WAITING = re.compile(
-    r"\b(std::(?:\w+_)?mutex|std::lock_guard|std::unique_lock|std::scoped_lock|std::condition_variable\w*|pthread_mutex\w*|"
-    r"sleep_for|sleep_until|u?sleep\s*\(|nanosleep|"
-    r"(?:system|steady|high_resolution)_clock|clock_gettime|gettimeofday|time\s*\(\s*(?:nullptr|NULL|0)\s*\)|random_device)"
-)
-THROWING = re.compile(r"\b(throw|try|catch)\b")
-# Threads and clocks are allowed in drivers, tools and their tests.
-IO_PLACES = ("server/", "tools/", "persist/disk/", "persist/store/", "manage/http/", "tests/bench/", "tests/tools/", "tests/server/")
 
 # Event keys in the code and in the documentation.
-EVENT_SOURCES, EVENT_LIST = ("shard/events/", "cluster/controller/status/", "registry/store/services", "registry/store/values"), "docs/events.md"
+EVENT_SOURCES, EVENT_LIST = (
+    ("shard/events/", "cluster/controller/status/", "registry/store/services", "registry/store/values"),
+    "docs/events.md",
+)
 EVENT_KEY = re.compile(r'"([a-z]+(?:\.[a-z]+)+)"')
 EVENT_LISTED = re.compile(r"^\| (`[^|]*)\|", re.MULTILINE)
 
@@ -25,12 +18,6 @@ EVENT_LISTED = re.compile(r"^\| (`[^|]*)\|", re.MULTILINE)
 def check(source):
     yield from find(source, LEFTOVER, source.text, "leftover", "a leftover")
     yield from find(source, CONFLICT, source.text, "leftover", "a merge that was not finished")
-    if not source.is_cpp:
-        return
-    if not source.path.startswith(IO_PLACES):
-        yield from find(source, WAITING, source.code, "waiting", "mutexes, sleeps, clocks and devices belong into server/")
-    if modules.module_of(source.path) not in (None, "tools") and source.path != "server/main.cpp":
-        yield from find(source, THROWING, source.code, "throw", "exceptions are for server/main only")
 
 
 def find(source, words, text, rule, why):

@@ -8,18 +8,13 @@ import re
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/scenarios" / folder) for folder in ("cluster", "operators")]
+from tests.support.paths import BUILD, CACHE
+from tests.support.ports import free_port
+from tests.support.rabbitmq import children, kill_with_children
 
-from nodes import free_port
-from operated import CACHE
-from rabbitmq import children, kill_with_children
-
-BUILD = ROOT / "build/release"
 RABBITMQ_PROGRAMS = CACHE / "rabbitmq-3.13.7/bin"
 START_TIMEOUT_S = 90
 RUN_TIMEOUT_S = 300
@@ -28,14 +23,19 @@ os.environ["OPENSSL_CONF"] = os.devnull
 
 
 def output_of(*command, **options):
-    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=RUN_TIMEOUT_S, check=False, **options)
+    done = subprocess.run(
+        list(map(str, command)), capture_output=True, text=True, timeout=RUN_TIMEOUT_S, check=False, **options
+    )
     if done.returncode != 0:
         raise RuntimeError(f"{' '.join(done.args)}: {done.stderr.strip() or done.returncode}")
     return done.stdout
 
 
 class Node(contextlib.ExitStack):
-    """A broker process with its own ports and data. `features`: "tls" adds tls_settings(), and so on. `first`: a node to join."""
+    """A broker process with its own ports and data.
+
+    `features`: "tls" adds tls_settings(), and so on. `first`: a node to join.
+    """
 
     host = "127.0.0.1"
 
@@ -56,7 +56,9 @@ class Node(contextlib.ExitStack):
 
     def tls_settings(self):
         key, certificate = self.folder / "key", self.folder / "certificate"
-        output_of(*"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=bench".split(), "-keyout", key, "-out", certificate)
+        output_of(
+            *"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=bench".split(), "-keyout", key, "-out", certificate
+        )
         return f"listeners.ssl.1 = {self.tls_port}\nssl_options.certfile = {certificate}\nssl_options.keyfile = {key}\n"
 
     def http_settings(self):
@@ -83,7 +85,9 @@ class Node(contextlib.ExitStack):
         raise RuntimeError(f"{command[0]} does not start: {(self.folder / 'log').read_text()[-300:]}")
 
     def resident_mb(self):
-        return int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE") / (1 << 20)
+        return (
+            int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE") / (1 << 20)
+        )
 
     def written_bytes(self):
         """What the process has caused to be written to disks."""
@@ -113,7 +117,9 @@ class Warren(Node):
     def tls_settings(self):
         tickets = "ssl_options.session_tickets = stateless\n"
         self.config.write_text(tickets)
-        check = subprocess.run([self.programs / "warren", "--check-config", self.config], capture_output=True, check=False)
+        check = subprocess.run(
+            [self.programs / "warren", "--check-config", self.config], capture_output=True, check=False
+        )
         # A version that lacks the setting always sends tickets.
         return super().tls_settings() + (tickets if check.returncode == 0 else "")
 
@@ -128,13 +134,17 @@ class Warren(Node):
         ports = "--amqp-port", self.port, "--cluster-port", self.cluster_port
         join = ("--join", f"localhost:{first.cluster_port}") if first else ()
         files = "--config", self.config, "--data-dir", self.folder / "data"
-        self.pid = self.serve(self.programs / "warren", "--name", self.name, "--shards", self.shards, *files, *ports, *join)
+        self.pid = self.serve(
+            self.programs / "warren", "--name", self.name, "--shards", self.shards, *files, *ports, *join
+        )
 
     def restart(self):
         self.start(None)
 
     def in_sync_members(self, queue):
-        return sum(row["state"] == "in sync" for row in json.loads(self.ctl("list_members", queue, "--formatter", "json")))
+        return sum(
+            row["state"] == "in sync" for row in json.loads(self.ctl("list_members", queue, "--formatter", "json"))
+        )
 
     def is_leader(self):
         return json.loads(self.ctl("cluster_status", "--formatter", "json")).get("leader") == self.name
@@ -153,7 +163,12 @@ class RabbitMQ(Node):
             path = f"{RABBITMQ_PROGRAMS}:{os.environ['PATH']}"
             self.environment |= {"PATH": path, "ERL_EPMD_PORT": str(free_port())}
             self.spawn("epmd")
-        files = {"MNESIA_BASE": "data", "LOG_BASE": "logs", "ENABLED_PLUGINS_FILE": "plugins", "CONFIG_FILE": self.config}
+        files = {
+            "MNESIA_BASE": "data",
+            "LOG_BASE": "logs",
+            "ENABLED_PLUGINS_FILE": "plugins",
+            "CONFIG_FILE": self.config,
+        }
         variables = {"NODENAME": self.name, "NODE_PORT": self.port, "DIST_PORT": self.cluster_port}
         variables |= {name: self.folder / file for name, file in files.items()}
         self.environment |= {f"RABBITMQ_{name}": str(value) for name, value in variables.items()}
@@ -163,7 +178,9 @@ class RabbitMQ(Node):
 
     def restart(self):
         script = self.serve("rabbitmq-server")
-        self.pid = next(pid for pid in (script, *children(script)) if "beam" in pathlib.Path(f"/proc/{pid}/comm").read_text())
+        self.pid = next(
+            pid for pid in (script, *children(script)) if "beam" in pathlib.Path(f"/proc/{pid}/comm").read_text()
+        )
 
     def in_sync_members(self, queue):
         rows = json.loads(self.ctl("list_queues", "name", "online", "--formatter", "json"))

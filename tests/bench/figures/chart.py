@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Draws docs/figures.svg, and fills the README's table of figures, from the first table of docs/figures.md."""
 
 import argparse
@@ -68,7 +67,9 @@ def chart(found):
         ratio, y = found[name][3], TOP + row * ROW_HEIGHT
         left, right = sorted((EQUAL_X, x_of(ratio)))
         parts.append(f'<text x="16" y="{y + 14}">{BARS[name]}</text>')
-        parts.append(f'<rect class="{"ahead" if ratio >= 1 else "behind"}" x="{left}" y="{y}" width="{right - left}" height="18"/>')
+        parts.append(
+            f'<rect class="{"ahead" if ratio >= 1 else "behind"}" x="{left}" y="{y}" width="{right - left}" height="18"/>'
+        )
         parts.append(f'<text x="{right + 6}" y="{y + 14}">{rounded(ratio, 2)}</text>')
     return "\n".join([*parts, "</svg>\n"])
 
@@ -94,7 +95,7 @@ def main():
         if not checks:
             (ROOT / name).write_text(text)
         elif (ROOT / name).read_text() != text:
-            sys.exit(f"FAIL {name}: differs from docs/figures.md; run tests/bench/figures/chart.py")
+            sys.exit(f"FAIL {name}: differs from docs/figures.md; run python3 -m tests.bench.figures.chart")
 
 
 if __name__ == "__main__":

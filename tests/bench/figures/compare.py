@@ -12,8 +12,9 @@ import subprocess
 import sys
 import time
 
-from brokers import ROOT, RabbitMQ, Warren
-from scenarios import SCENARIOS, machine_limit
+from tests.bench.figures.brokers import RabbitMQ, Warren
+from tests.bench.figures.scenarios import SCENARIOS, machine_limit
+from tests.support.paths import ROOT
 
 SMALL_IS_GOOD = {"ns", "µs", "ms", "s", "KiB", "MB", "GiB"}
 # A measurement that takes this much longer than planned is not repeated.
@@ -44,7 +45,9 @@ def print_row(*cells):
 
 def advantage(own, other, unit):
     """The median of the ratios of neighbouring measurements, because the speed of a shared machine drifts."""
-    return statistics.median(theirs / ours if unit in SMALL_IS_GOOD else ours / theirs for ours, theirs in zip(own, other))
+    return statistics.median(
+        theirs / ours if unit in SMALL_IS_GOOD else ours / theirs for ours, theirs in zip(own, other)
+    )
 
 
 def report(scenario, names, figures):
@@ -78,11 +81,17 @@ def compare(scenario, nodes, options):
 
 def arguments():
     parser = argparse.ArgumentParser(prog="run.sh", description=__doc__)
-    parser.add_argument("--only", default=".*", metavar="PATTERN", help="matches some of " + " ".join(s.name for s in SCENARIOS))
-    parser.add_argument("--previous", type=pathlib.Path, metavar="FOLDER", help="with warren and warrenctl of another build")
+    parser.add_argument(
+        "--only", default=".*", metavar="PATTERN", help="matches some of " + " ".join(s.name for s in SCENARIOS)
+    )
+    parser.add_argument(
+        "--previous", type=pathlib.Path, metavar="FOLDER", help="with warren and warrenctl of another build"
+    )
     parser.add_argument("--no-peer", action="store_true", help="without RabbitMQ")
     parser.add_argument("--shards", type=int, default=1, help="of Warren (1)")
-    parser.add_argument("--no-affinity", action="store_true", help="connections of this build stay on their first shard")
+    parser.add_argument(
+        "--no-affinity", action="store_true", help="connections of this build stay on their first shard"
+    )
     parser.add_argument("--reps", type=int, default=5, help="repetitions (5)")
     parser.add_argument("--seconds", type=float, default=2, help="of each measurement (2)")
     parser.add_argument("--no-build", action="store_true", help="use the programs as they are")
@@ -108,7 +117,10 @@ def main():
         with contextlib.ExitStack() as running:
             nodes = {name: functools.partial(setup, start) for name, start in brokers.items()}
             if not is_fresh:
-                nodes = {name: functools.partial(contextlib.nullcontext, running.enter_context(new())) for name, new in nodes.items()}
+                nodes = {
+                    name: functools.partial(contextlib.nullcontext, running.enter_context(new()))
+                    for name, new in nodes.items()
+                }
             for scenario in group:
                 compare(scenario, nodes, options)
 

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Counts system calls, wake-ups, allocations and instructions, which unlike times are stable. Fails above a limit.
 
 Needs strace, valgrind, and the targets warren, warren-perf and tests/bench/bench-stages of build/release.
@@ -11,9 +10,10 @@ import signal
 import subprocess
 import sys
 
-from brokers import BUILD, Warren
-from compare import print_row, show
-from nodes import wait_for
+from tests.bench.figures.brokers import Warren
+from tests.bench.figures.compare import print_row, show
+from tests.support.paths import BUILD
+from tests.support.waiting import wait_for
 
 STAGES = BUILD / "tests/bench/bench-stages"
 MESSAGES_PER_ROUND = 700_000  # of bench-stages
@@ -34,7 +34,10 @@ def operations(node, arguments):
 
 
 def thread_values(node, name):
-    return [int(re.search(rf"^{name}:\s*(\d+)", file.read_text(), re.M)[1]) for file in pathlib.Path(f"/proc/{node.pid}/task").glob("*/status")]
+    return [
+        int(re.search(rf"^{name}:\s*(\d+)", file.read_text(), re.M)[1])
+        for file in pathlib.Path(f"/proc/{node.pid}/task").glob("*/status")
+    ]
 
 
 def wake_ups(node, arguments):
@@ -51,7 +54,9 @@ def system_calls(node, arguments):
     count = operations(node, arguments)
     tracer.send_signal(signal.SIGINT)
     tracer.wait()
-    return collections.Counter({name: int(calls) / count for name, calls in re.findall(r"(\w+) +(\d+)", summary.read_text())})
+    return collections.Counter(
+        {name: int(calls) / count for name, calls in re.findall(r"(\w+) +(\d+)", summary.read_text())}
+    )
 
 
 def instructions():

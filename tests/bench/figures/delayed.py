@@ -1,15 +1,14 @@
-#!/usr/bin/python3
-"""Measures delayed messages: memory while they are held, the start after kill -9, and their lateness. Prints table rows.
+"""Measures delayed messages: memory while they are held, the start after kill -9, and their lateness. Prints table
+rows.
 
-The messages become due at a steady rate, in the order of publishing or in a random one. Fails if one is early or missing.
+The messages become due at a steady rate, in the order of publishing or in a random one. Fails if one is early or
+missing.
 """
 
 import argparse
 import contextlib
-import functools
 import json
 import os
-import pathlib
 import random
 import re
 import signal
@@ -17,8 +16,9 @@ import struct
 import time
 from array import array
 
-from brokers import BUILD, Warren, three_nodes
-from nodes import wait_for, wire
+from tests.bench.figures.brokers import Warren, three_nodes
+from tests.support.amqp.connection import Connection
+from tests.support.waiting import wait_for
 
 BATCH_BYTES = 512 << 10  # the time that a batch takes to arrive counts as lateness
 STAMP = re.compile(rb"<due (\d{17}) (\d{10})>")
@@ -26,7 +26,7 @@ STAMP_BYTES = 34
 
 
 def open_channel(node):
-    return wire.Connection((node.host, node.port)).open().channel()
+    return Connection((node.host, node.port)).open().channel()
 
 
 def frame(kind, payload):
@@ -44,14 +44,23 @@ def fill(node, ranks, first_due_us, options):
     channel.bind(channel.queue(queue="q", durable=True), "x")
     channel.call("tx.select")
     header = struct.pack(">HHQHI", 60, 0, options.body, 0x3000, 13) + b"\x07x-delayIDDDD\x02"
-    whole = frame(1, b"\0\x3c\0\x28\0\0\x01x\0\0") + frame(2, header) + frame(3, (b"S" * STAMP_BYTES).ljust(options.body, b"."))
+    whole = (
+        frame(1, b"\0\x3c\0\x28\0\0\x01x\0\0")
+        + frame(2, header)
+        + frame(3, (b"S" * STAMP_BYTES).ljust(options.body, b"."))
+    )
     template = whole.replace(b"%", b"%%").replace(b"DDDD", b"%b").replace(b"S" * STAMP_BYTES, b"<due %017d %010d>")
     batch = 1 + BATCH_BYTES // len(whole)
     for begin in range(0, len(ranks), batch):
         sent = now_us()
         assert sent < first_due_us, "publishing takes longer than --lead"
-        delays = ((rank, (first_due_us - sent) // 1000 + 1 + rank * 1000 // options.rate) for rank in ranks[begin : begin + batch])
-        channel.connection.send(b"".join(template % (struct.pack(">i", ms), sent + ms * 1000, rank) for rank, ms in delays))
+        delays = (
+            (rank, (first_due_us - sent) // 1000 + 1 + rank * 1000 // options.rate)
+            for rank in ranks[begin : begin + batch]
+        )
+        channel.connection.send(
+            b"".join(template % (struct.pack(">i", ms), sent + ms * 1000, rank) for rank, ms in delays)
+        )
         channel.call("tx.commit")
 
 
@@ -95,14 +104,16 @@ def measure(first, nodes, order, options):
     wait_for(lambda: held(first) == options.messages, 60, "all messages")
     report("start after kill -9, until all are counted", f"{time.monotonic() - killed:.2f} s")
     late = lateness_ms(first, min(options.messages, options.rate * options.seconds), lead_s + 30)
-    report(f"lateness at {options.rate:,} /s: p50, p99, most", f"{late[len(late) // 2]:.0f}, {late[len(late) * 99 // 100]:.0f}, {late[-1]:.0f} ms")
+    report(
+        f"lateness at {options.rate:,} /s: p50, p99, most",
+        f"{late[len(late) // 2]:.0f}, {late[len(late) * 99 // 100]:.0f}, {late[-1]:.0f} ms",
+    )
     report("memory after that", f"{max(node.resident_mb() for node in nodes):.0f} MB")
     assert late[0] >= 0, f"a message was {-late[0]} ms early"
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--bin", type=pathlib.Path, default=BUILD)
     parser.add_argument("--messages", type=int, default=10_000_000)
     parser.add_argument("--body", type=int, default=1024, help=f"bytes, at least {STAMP_BYTES}")
     parser.add_argument("--rate", type=int, default=10_000, help="messages that become due per second")
@@ -111,7 +122,7 @@ def main():
     parser.add_argument("--order", nargs="+", choices=("ascending", "random"), default=("ascending", "random"))
     parser.add_argument("--nodes", type=int, choices=(1, 3), default=1)
     options = parser.parse_args()
-    start = functools.partial(Warren, programs=options.bin.resolve())
+    start = Warren
     for order in options.order:
         with start() if options.nodes == 1 else three_nodes(start) as first:
             measure(first, [first] if options.nodes == 1 else first.members, order, options)

@@ -1,8 +1,9 @@
-#!/usr/bin/python3
-"""Measures how long a mirrored or quorum queue confirms nothing after its owner's node is killed, in Warren and in RabbitMQ 3.13.7.
+"""Measures how long a mirrored or quorum queue confirms nothing after its owner's node is killed, in Warren and in
+RabbitMQ 3.13.7.
 
-The publisher and the consumer are at the two other nodes. The gap ends with the first confirm of a message that was published after the
-kill. Fails if Warren nacks a message, loses one or enqueues one twice, or if its median gap is not the shorter one.
+The publisher and the consumer are at the two other nodes. The gap ends with the first confirm of a message that was
+published after the kill. Fails if Warren nacks a message, loses one or enqueues one twice, or if its median gap is not
+the shorter one.
 """
 
 import argparse
@@ -17,13 +18,11 @@ import subprocess
 import sys
 import time
 
-from brokers import BUILD, ROOT, RabbitMQ, Warren, mirrored
-
-sys.path += [str(ROOT / "tests" / folder) for folder in ("scenarios/mirror", "crash")]
-
-from fast import Client
-from load import Consumer, History, Publisher
-from nodes import wait_for
+from tests.bench.figures.brokers import RabbitMQ, Warren, mirrored
+from tests.support.amqp.fast import Client
+from tests.support.load import Consumer, History, Publisher
+from tests.support.paths import ROOT
+from tests.support.waiting import wait_for
 
 CONFIRMS_BEFORE = 100
 PAUSE_MAX_S = 10  # a longer pause is reported as this
@@ -42,10 +41,19 @@ def queue_in_use(owner, publishing, consuming, is_quorum):
     """Declares a queue with three copies. Returns its name, and its running publisher and consumer."""
     queue, history = f"failover{next(QUEUE_NUMBERS)}", History()
     client = Client(owner)
-    client.channel(1).call("queue.declare", queue=queue, durable=True, arguments={"x-queue-type": "quorum"} if is_quorum else {})
+    client.channel(1).call(
+        "queue.declare", queue=queue, durable=True, arguments={"x-queue-type": "quorum"} if is_quorum else {}
+    )
     client.close_socket()
-    wait_for(lambda: owner.in_sync_members(queue) == 3 if is_quorum else owner.in_sync_mirrors(queue) == 2, 60, "the copies are in sync")
-    publisher, consumer = Publisher(history, [publishing], queue, 0, window=1000, rate=1000.0), Consumer(history, [consuming], queue)
+    wait_for(
+        lambda: owner.in_sync_members(queue) == 3 if is_quorum else owner.in_sync_mirrors(queue) == 2,
+        60,
+        "the copies are in sync",
+    )
+    publisher, consumer = (
+        Publisher(history, [publishing], queue, 0, window=1000, rate=1000.0),
+        Consumer(history, [consuming], queue),
+    )
     publisher.start()
     consumer.start()
     wait_for(lambda: len(history.confirmed) > CONFIRMS_BEFORE, what="messages flow")
@@ -60,7 +68,9 @@ def delete_queue(node, queue):
 
 def node_that(first, is_leader):
     """Returns the Raft leader or another node, and the remaining nodes."""
-    chosen = wait_for(lambda: next((node for node in first.members if node.is_leader() == is_leader), None), what="a leader")
+    chosen = wait_for(
+        lambda: next((node for node in first.members if node.is_leader() == is_leader), None), what="a leader"
+    )
     return chosen, [node for node in first.members if node is not chosen]
 
 
@@ -71,7 +81,9 @@ def member_pause_ms(first, is_leader, stop):
     publisher.slowest = 0.0
     os.kill(member.pid, stop)
     stopped_at = time.monotonic()
-    wait_for(lambda: publisher.history.first_confirm(stopped_at + 0.2) or time.monotonic() > stopped_at + PAUSE_MAX_S, 60)
+    wait_for(
+        lambda: publisher.history.first_confirm(stopped_at + 0.2) or time.monotonic() > stopped_at + PAUSE_MAX_S, 60
+    )
     pause_s = publisher.slowest if publisher.history.first_confirm(stopped_at + 0.2) else PAUSE_MAX_S
     if stop == signal.SIGSTOP:
         os.kill(member.pid, signal.SIGCONT)
@@ -85,7 +97,10 @@ def member_pause_ms(first, is_leader, stop):
 
 
 def fail_over(owner, others, stop=signal.SIGKILL, is_quorum=False):
-    """Declares a queue at `owner`, and ends that node while the queue is in use. The node is running again afterwards."""
+    """Declares a queue at `owner`, and ends that node while the queue is in use.
+
+    The node is running again afterwards.
+    """
     queue, publisher, consumer = queue_in_use(owner, others[0], others[-1], is_quorum)
     history = publisher.history
     os.kill(owner.pid, stop)
@@ -99,7 +114,9 @@ def fail_over(owner, others, stop=signal.SIGKILL, is_quorum=False):
     repeated = sum(count > 1 for count in history.unflagged.values())
     delete_queue(others[0], queue)
     owner.restart()
-    return Failover((confirmed_at - stopped_at) * 1000, history.nacked + len(history.errors), len(history.lost()), repeated)
+    return Failover(
+        (confirmed_at - stopped_at) * 1000, history.nacked + len(history.errors), len(history.lost()), repeated
+    )
 
 
 def fail_over_at(first, is_leader, stop=signal.SIGKILL, is_quorum=False):
@@ -118,24 +135,30 @@ def report(name, failovers):
 
 def main():
     options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--bin", type=pathlib.Path, default=BUILD, help="folder of warren and warrenctl")
     options.add_argument("--times", type=int, default=50, help="kills of Warren, half of them of the Raft leader (50)")
-    options.add_argument("--peer-times", type=int, default=10, help="kills of RabbitMQ, and orderly stops of Warren (10)")
+    options.add_argument(
+        "--peer-times", type=int, default=10, help="kills of RabbitMQ, and orderly stops of Warren (10)"
+    )
     options.add_argument("--quorum", action="store_true", help="a quorum queue instead of a mirrored one")
     options = options.parse_args()
     end_owner = functools.partial(fail_over_at, is_quorum=options.quorum)
     print("| owner's node | times | gap in ms, p50 | p99 | nacked | lost | enqueued twice |\n| --- |" + " ---: |" * 6)
-    with mirrored(functools.partial(Warren, programs=options.bin.resolve())) as first:
+    with mirrored(Warren) as first:
         kills = [end_owner(first, number % 2 == 0) for number in range(options.times)]
         median_ms = report("Warren, `kill -9`", kills)
         report("of these, the Raft leader", kills[::2])
         if options.peer_times:
-            report("Warren, orderly stop", [end_owner(first, n % 2 == 0, signal.SIGTERM) for n in range(options.peer_times)])
+            report(
+                "Warren, orderly stop",
+                [end_owner(first, n % 2 == 0, signal.SIGTERM) for n in range(options.peer_times)],
+            )
     is_good = not any(one.nacked or one.lost or one.repeated for one in kills)
     if options.peer_times:
         subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
         with mirrored(RabbitMQ) as first:
-            is_good &= median_ms < report("RabbitMQ 3.13.7, `kill -9`", [end_owner(first, False) for _ in range(options.peer_times)])
+            is_good &= median_ms < report(
+                "RabbitMQ 3.13.7, `kill -9`", [end_owner(first, False) for _ in range(options.peer_times)]
+            )
     return int(not is_good)
 
 

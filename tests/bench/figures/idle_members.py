@@ -1,24 +1,26 @@
-#!/usr/bin/python3
-"""Measures idle quorum queues on three nodes: their memory and CPU time per node, and how soon all serve after their owner is killed."""
+"""Measures idle quorum queues on three nodes: their memory and CPU time per node, and how soon all serve after their
+owner is killed."""
 
 import argparse
-import functools
 import os
 import pathlib
 import signal
 import time
 
-from brokers import BUILD, RabbitMQ, Warren, three_nodes
-from failover import Client
-from nodes import wait_for
-from scenarios import QUORUM
+from tests.bench.figures.brokers import RabbitMQ, Warren, three_nodes
+from tests.bench.figures.scenarios import QUORUM
+from tests.support.amqp.fast import Client
+from tests.support.waiting import wait_for
 
 SETTLED_AFTER_S = 3
 TIMEOUT_S = 300
 
 
 def cpu_s(node):
-    return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{node.pid}/task").glob("*/schedstat")) / 1e9
+    return (
+        sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{node.pid}/task").glob("*/schedstat"))
+        / 1e9
+    )
 
 
 def use_at_rest(members, seconds):
@@ -55,7 +57,9 @@ def measure(name, start_node, queues, seconds):
     with three_nodes(start_node) as first:
         empty = use_at_rest(first.members, seconds)
         first.load(f"--prefix idle --declare-queues {queues} --durable {QUORUM} --keep --duration 0.1")
-        wait_for(lambda: first.in_sync_members(f"idle.declared.{queues - 1}") == 3, TIMEOUT_S, "the members are in sync")
+        wait_for(
+            lambda: first.in_sync_members(f"idle.declared.{queues - 1}") == 3, TIMEOUT_S, "the members are in sync"
+        )
         full = use_at_rest(first.members, seconds)
         memory = " / ".join(f"{(after[0] - before[0]) * 1024 / queues:.1f}" for before, after in zip(empty, full))
         cpu = (f"{max(share for _, share in use):.2f}" for use in (empty, full))
@@ -66,13 +70,16 @@ def measure(name, start_node, queues, seconds):
 def main():
     options = argparse.ArgumentParser(description=__doc__)
     options.add_argument("--queues", type=int, default=10000, help="of Warren (10000)")
-    options.add_argument("--peer-queues", type=int, default=0, help="of RabbitMQ, as installed by tests/differential/install.sh (0)")
+    options.add_argument(
+        "--peer-queues", type=int, default=0, help="of RabbitMQ, as installed by tests/differential/install.sh (0)"
+    )
     options.add_argument("--seconds", type=float, default=10, help="of each measurement of CPU time (10)")
-    options.add_argument("--bin", type=pathlib.Path, default=BUILD, help="folder of warren and warrenctl")
     options = options.parse_args()
-    print("| broker | queues | KiB each, owner first | % of a core without them | with them | s until all confirm | nacked |")
+    print(
+        "| broker | queues | KiB each, owner first | % of a core without them | with them | s until all confirm | nacked |"
+    )
     print("| --- |" + " ---: |" * 6)
-    measure("Warren", functools.partial(Warren, programs=options.bin.resolve()), options.queues, options.seconds)
+    measure("Warren", Warren, options.queues, options.seconds)
     if options.peer_queues:
         measure("RabbitMQ 3.13.7", RabbitMQ, options.peer_queues, options.seconds)
 

@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""Measures a queue of 12 partitions on three nodes, with messages of 1 KiB and 10,000 keys. Prints the rows of docs/figures.md.
+"""Measures a queue of 12 partitions on three nodes, with messages of 1 KiB and 10,000 keys. Prints the rows of
+docs/figures.md.
 
 The part `limited` needs root and the CPU controller of cgroups.
 """
@@ -8,32 +8,34 @@ import argparse
 import contextlib
 import functools
 import json
-import os
 import pathlib
 import statistics
 import subprocess
-import sys
 import time
 
-from brokers import BUILD, ROOT, RabbitMQ, Warren, output_of, three_nodes
-
-sys.path += [str(ROOT / "tests" / folder) for folder in ("scenarios/mirror", "crash")]
-
-from load import Consumer, History, Publisher
-from nodes import wait_for
+from tests.bench.figures.brokers import RabbitMQ, Warren, output_of, three_nodes
+from tests.support.load import Consumer, History, Publisher
+from tests.support.paths import BUILD, ROOT
+from tests.support.waiting import wait_for
 
 PARTITIONS = 12
 KEYS = [word for number in range(10_000) for word in ("--key", f"k{number}")]
 LOAD = "--body 1024 --publishers 3 --consumers 12 --prefetch 500 --acks 100 --backlog 5000 --warmup 0"
 PLAIN = "--exchange fanout"
 PARTITIONED = f"{PLAIN} --queue-argument x-partitions={PARTITIONS}"
-HASHED = f"--exchange x-consistent-hash --queues {PARTITIONS} --bind 1 --queue-argument x-queue-master-locator=min-masters"
+HASHED = (
+    f"--exchange x-consistent-hash --queues {PARTITIONS} --bind 1 --queue-argument x-queue-master-locator=min-masters"
+)
 QUEUE = "warren-perf.0"
 
 
 def cpu_ns(node, thread=""):
     """Of the threads whose names begin with `thread`."""
-    tasks = (task for task in pathlib.Path(f"/proc/{node.pid}/task").iterdir() if (task / "comm").read_text().startswith(thread))
+    tasks = (
+        task
+        for task in pathlib.Path(f"/proc/{node.pid}/task").iterdir()
+        if (task / "comm").read_text().startswith(thread)
+    )
     return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks)
 
 
@@ -84,7 +86,9 @@ def peer(start, options):
     with three_nodes(start) as ours, three_nodes(HashingRabbitMQ) as other:
         measure = functools.partial(load, seconds=options.seconds)
         meaning = "rate; other: RabbitMQ 3.13.7, consistent-hash exchange with 12 queues"
-        compare(meaning, "/s", options, lambda: measure(ours.members, PARTITIONED), lambda: measure(other.members, HASHED))
+        compare(
+            meaning, "/s", options, lambda: measure(ours.members, PARTITIONED), lambda: measure(other.members, HASHED)
+        )
 
 
 @contextlib.contextmanager
@@ -94,7 +98,11 @@ def limited_to(node, share):
     quota_us = int(share * period_us)
     is_v2 = (root / "cgroup.controllers").exists()
     group = (root if is_v2 else root / "cpu") / f"warren-bench-{node.pid}"
-    limits = {"cpu.max": f"{quota_us} {period_us}"} if is_v2 else {"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us}
+    limits = (
+        {"cpu.max": f"{quota_us} {period_us}"}
+        if is_v2
+        else {"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us}
+    )
     group.mkdir()
     try:
         for name, value in (limits | {"cgroup.procs": node.pid}).items():
@@ -112,7 +120,13 @@ def limited(start, options):
         measure = functools.partial(load, seconds=options.seconds)
         for other, arguments in (("a plain queue", PLAIN), ("the same queue", PARTITIONED)):
             meaning = f"rate with a quarter of a core per node; other: {other} on a single node"
-            compare(meaning, "/s", options, lambda: measure(first.members, PARTITIONED), functools.partial(measure, [single], arguments))
+            compare(
+                meaning,
+                "/s",
+                options,
+                lambda: measure(first.members, PARTITIONED),
+                functools.partial(measure, [single], arguments),
+            )
 
 
 def longest_pause_ms(first, change):
@@ -161,14 +175,13 @@ def shards(start, options):
 def main():
     parts = {part.__name__: part for part in (cpu, peer, limited, pause, shards)}
     options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--bin", type=pathlib.Path, default=BUILD, help="folder of warren and warrenctl")
     options.add_argument("--only", choices=parts)
     options.add_argument("--reps", type=int, default=5)
     options.add_argument("--seconds", type=float, default=2)
     options = options.parse_args()
     print("| figure | unit | partitioned | other | ratio |\n| --- | --- | ---: | ---: | ---: |")
     # Polling would count as work.
-    start = functools.partial(Warren, ("sleeping",), programs=options.bin.resolve())
+    start = functools.partial(Warren, ("sleeping",))
     for name, part in parts.items():
         if options.only in (None, name):
             part(start, options)

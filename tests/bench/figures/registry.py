@@ -1,5 +1,7 @@
-#!/usr/bin/python3
-"""Measures the registry on three nodes, whose clients have a token and take turns at the nodes. Prints the rows of docs/figures.md."""
+"""Measures the registry on three nodes, whose clients have a token and take turns at the nodes.
+
+Prints the rows of docs/figures.md.
+"""
 
 import argparse
 import contextlib
@@ -12,10 +14,13 @@ import subprocess
 import sys
 import time
 
-from brokers import BUILD, ROOT, Warren, free_port, mirrored, three_nodes
-from failover import fail_over
-from nodes import wait_for
-from registry_clients import GROUP, OFFSET, Connections, about_service, encode, login, registration
+from tests.bench.figures.brokers import Warren, mirrored, three_nodes
+from tests.bench.figures.failover import fail_over
+from tests.bench.figures.registry_clients import Connections, about_service, login, registration
+from tests.support.ports import free_port
+from tests.support.registry.grpc_client import OFFSET
+from tests.support.registry.payloads import GROUP, encode
+from tests.support.waiting import wait_for
 
 INSTANCES, SERVICES, QUERIED = 10_000, 1000, 100
 CHANGES, CHANGE_EACH_S = 100, 0.1
@@ -31,7 +36,10 @@ class Registry(Warren):
         return "".join(f"registry.{key} = {value}\n" for key, value in settings.items())
 
     def cpu_s(self):
-        return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{self.pid}/task").glob("*/schedstat")) / 1e9
+        return (
+            sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{self.pid}/task").glob("*/schedstat"))
+            / 1e9
+        )
 
 
 def report(meaning, unit, value, goal=""):
@@ -41,7 +49,10 @@ def report(meaning, unit, value, goal=""):
 def report_latency(meaning, nodes, count, watch, change):
     """Each change comes from a follower. Its latency ends when the last client has its push."""
     follower = next(node for node in nodes if not node.is_leader())
-    with Connections([node for node in nodes if count > 1 or node is not follower], count) as watchers, Connections([follower], 1) as writers:
+    with (
+        Connections([node for node in nodes if count > 1 or node is not follower], count) as watchers,
+        Connections([follower], 1) as writers,
+    ):
         watchers.call_each([watch] * count)
         writer, latencies, used_s = writers.all[0], [], 0
         for number in range(CHANGES):
@@ -72,7 +83,9 @@ def pushes(start, _):
         for count in (1, 1000):
             name, plural = f"watched{count}", "s" * (count > 1)
             subscription = about_service("SubscribeServiceRequest", token, name, subscribe=True)
-            report_latency(f"subscriber{plural}", first.members, count, subscription, functools.partial(registration, token, name))
+            report_latency(
+                f"subscriber{plural}", first.members, count, subscription, functools.partial(registration, token, name)
+            )
             key = {"tenant": "", "group": GROUP, "dataId": name}
             listen = encode("ConfigBatchListenRequest", {"listen": True, "configListenContexts": [key]}, token)
 
@@ -97,9 +110,21 @@ def rest_with(start, count):
                     for one in providers.all[tick::ticks]:
                         one.send([check])
                     providers.receive(0)
-            share = max(node.cpu_s() - former for node, former in zip(first.members, before)) / (time.monotonic() - begin)
-            report(f"{INSTANCES:,} instances of {count:,} connections at rest: CPU time of the busiest node", "% of a core", 100 * share, 3)
-            report("the same: its growth of memory", "MB", max(node.resident_mb() - mb for node, mb in zip(first.members, empty_mb)), 30)
+            share = max(node.cpu_s() - former for node, former in zip(first.members, before)) / (
+                time.monotonic() - begin
+            )
+            report(
+                f"{INSTANCES:,} instances of {count:,} connections at rest: CPU time of the busiest node",
+                "% of a core",
+                100 * share,
+                3,
+            )
+            report(
+                "the same: its growth of memory",
+                "MB",
+                max(node.resident_mb() - mb for node, mb in zip(first.members, empty_mb)),
+                30,
+            )
 
 
 def rest(start, _):
@@ -121,11 +146,12 @@ def empty(start, options):
 
 @contextlib.contextmanager
 def bystanders(nodes, counts_cpu=False):
-    """Gives a function that returns the longest wait of an AMQP client at any node since its last call, in milliseconds.
+    """Gives a function that returns the longest wait of an AMQP client at any node since its last call, in
+    milliseconds.
 
     With `counts_cpu` the time is the CPU time of the client's shard, which other programs do not lengthen.
     """
-    program = sys.executable, ROOT / "tests/bench/worst_case/bystander.py"
+    program = sys.executable, "-m", "tests.bench.worst_case.bystander"
     with contextlib.ExitStack() as stack:
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
         commands = ([*program, str(node.port), *[str(node.pid)] * counts_cpu] for node in nodes)
@@ -197,14 +223,18 @@ def storm(nodes):
 
 def failover(start, options):
     def gap_ms(is_leader, load):
-        owner = wait_for(lambda: next((node for node in first.members if node.is_leader() == is_leader), None), what="a leader")
+        owner = wait_for(
+            lambda: next((node for node in first.members if node.is_leader() == is_leader), None), what="a leader"
+        )
         others = [node for node in first.members if node is not owner]
         with load(others):
             return fail_over(owner, others).gap_ms
 
     with mirrored(start) as first:
         for is_leader, owner in ((True, "the leader"), (False, "a follower")):
-            pairs = [[gap_ms(is_leader, load) for load in (contextlib.nullcontext, storm)] for _ in range(3 * options.reps)]
+            pairs = [
+                [gap_ms(is_leader, load) for load in (contextlib.nullcontext, storm)] for _ in range(3 * options.reps)
+            ]
             calm, stormy = map(statistics.median, zip(*pairs))
             report(f"fail-over of a mirrored queue whose owner is {owner}, p50", "ms", calm)
             report(f"the same during {STORM_RATE:,} registrations/s", "ms", stormy, f"{1.1 * calm:.1f}")
@@ -213,7 +243,6 @@ def failover(start, options):
 def main():
     parts = {part.__name__: part for part in (pushes, rest, empty, rates, failover)}
     options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--bin", type=pathlib.Path, default=BUILD, help="folder of warren and warrenctl")
     options.add_argument("--only", choices=parts)
     options.add_argument("--reps", type=int, default=5)
     options.add_argument("--seconds", type=float, default=2)
@@ -221,7 +250,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     print("| figure | unit | measured | goal |\n| --- | --- | ---: | ---: |")
     # Polling would count as work.
-    start = functools.partial(Registry, ("sleeping", "registry"), programs=options.bin.resolve())
+    start = functools.partial(Registry, ("sleeping", "registry"))
     for name, part in parts.items():
         if options.only in (None, name):
             part(start, options)

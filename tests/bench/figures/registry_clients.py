@@ -1,4 +1,5 @@
-"""Clients of the registry that cost little: they send frames that were encoded before, and decode only what they must."""
+"""Clients of the registry that cost little: they send frames that were encoded before, and decode only what they
+must."""
 
 import contextlib
 import itertools
@@ -6,18 +7,31 @@ import json
 import select
 import socket
 import struct
-import sys
 import time
 import urllib.request
 
 import hpack
-from brokers import ROOT
 
-sys.path.append(str(ROOT / "tests/scenarios/registry"))
-
-from grpc_client import OFFSET, SETUP, response_kind
-from payloads import DATA, END_HEADERS, END_STREAM, GOAWAY, GROUP, HEADERS, RST_STREAM, SETTINGS, STREAM, UNARY, WINDOW_UPDATE
-from payloads import encode, frame, greeting, instance, request_headers, take_messages
+from tests.support.registry.grpc_client import OFFSET, SETUP, response_kind
+from tests.support.registry.payloads import (
+    DATA,
+    END_HEADERS,
+    END_STREAM,
+    GOAWAY,
+    GROUP,
+    HEADERS,
+    RST_STREAM,
+    SETTINGS,
+    STREAM,
+    UNARY,
+    WINDOW_UPDATE,
+    encode,
+    frame,
+    greeting,
+    instance,
+    request_headers,
+    take_messages,
+)
 
 # The second request of a connection refers to the headers of the first one, as those of real clients do.
 _encoder = hpack.Encoder()
@@ -39,7 +53,9 @@ def about_service(kind, token, name, **more):
 
 
 def registration(token, name, port):
-    return about_service("InstanceRequest", token, name, type="registerInstance", instance=instance(port, metadata={"zone": "east"}))
+    return about_service(
+        "InstanceRequest", token, name, type="registerInstance", instance=instance(port, metadata={"zone": "east"})
+    )
 
 
 class Connection:
@@ -109,7 +125,9 @@ class Connection:
     def acknowledge(self):
         for push in take_messages(self.pushed):
             if push.kind != "SetupAckRequest":
-                self.send_on_stream(encode(response_kind(push.kind), {"requestId": push["requestId"], "resultCode": 200}))
+                self.send_on_stream(
+                    encode(response_kind(push.kind), {"requestId": push["requestId"], "resultCode": 200})
+                )
 
 
 class Connections(contextlib.AbstractContextManager):
@@ -117,7 +135,10 @@ class Connections(contextlib.AbstractContextManager):
 
     def __init__(self, nodes, count):
         token = login(nodes[0])
-        self.all, self.poller = [Connection(nodes[number % len(nodes)], token) for number in range(count)], select.epoll()
+        self.all, self.poller = (
+            [Connection(nodes[number % len(nodes)], token) for number in range(count)],
+            select.epoll(),
+        )
         self.by_file = {one.socket.fileno(): one for one in self.all}
         for file in self.by_file:
             self.poller.register(file, select.EPOLLIN)
@@ -149,8 +170,16 @@ class Connections(contextlib.AbstractContextManager):
             waiting.difference_update(one for one in self.receive() if one.pushed)
 
     def repeat(self, messages, is_over, rate=None):
-        """Sends the messages in a circle, as fast as they are answered or at this rate. Returns the number of successes."""
-        source, begin, sent, before = itertools.cycle(messages), time.monotonic(), 0, sum(one.successes for one in self.all)
+        """Sends the messages in a circle, as fast as they are answered or at this rate.
+
+        Returns the number of successes.
+        """
+        source, begin, sent, before = (
+            itertools.cycle(messages),
+            time.monotonic(),
+            0,
+            sum(one.successes for one in self.all),
+        )
         while not is_over():
             for one in self.all:
                 if one.pending <= PIPELINED // 2 and (rate is None or sent < rate * (time.monotonic() - begin)):

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Measures how time, memory and fairness change with the number of objects. Each point has a new node."""
 
 import argparse
@@ -6,8 +5,8 @@ import functools
 import re
 import resource
 
-from brokers import Warren
-from compare import print_row, show
+from tests.bench.figures.brokers import Warren
+from tests.bench.figures.compare import print_row, show
 
 BRIEFLY = "--warmup 0.5 --duration 1"
 # A node keeps some descriptors for its files.
@@ -18,7 +17,11 @@ def queues(node, count):
     result = node.load(f"--declare-queues {count} --duration 0.1")
     filled = node.load(f"--queues {count} --consumers 0 --confirms 10000 --count 300000")
     times = {"declare, µs": 1e6 / result["declares_per_s"], "delete, µs": 1e6 / result["deletes_per_s"]}
-    return {**times, "KiB each": result["resident_kb_each"], "publish to each in turn, µs": 1e6 / filled["confirmed_per_s"]}
+    return {
+        **times,
+        "KiB each": result["resident_kb_each"],
+        "publish to each in turn, µs": 1e6 / filled["confirmed_per_s"],
+    }
 
 
 def connections(node, count):
@@ -28,8 +31,13 @@ def connections(node, count):
 
 def bindings(node, count):
     before = node.resident_mb()
-    result = node.load(f"--exchange topic --bindings {count} --queues 10 --consumers 10 --backlog 5000 --keep {BRIEFLY}")
-    times = {"bind, µs": 1e6 * result["declare_s"] / count, "message, with each key in turn, µs": 1e6 / result["delivered_per_s"]}
+    result = node.load(
+        f"--exchange topic --bindings {count} --queues 10 --consumers 10 --backlog 5000 --keep {BRIEFLY}"
+    )
+    times = {
+        "bind, µs": 1e6 * result["declare_s"] / count,
+        "message, with each key in turn, µs": 1e6 / result["delivered_per_s"],
+    }
     return {**times, "MB": node.resident_mb() - before}
 
 
@@ -52,7 +60,10 @@ CURVES = {
     "connections": (connections, (10, 1000, 5000, CONNECTIONS_MAX)),
     "bindings": (bindings, (1000, 10_000, 100_000, 1_000_000)),
     "publishers": (functools.partial(clients, "publisher", "--confirms 100"), (1, 10, 100, 1000)),
-    "consumers": (functools.partial(clients, "consumer", "--acks 50 --prefetch 100 --backlog 50000"), (1, 10, 100, 1000)),
+    "consumers": (
+        functools.partial(clients, "consumer", "--acks 50 --prefetch 100 --backlog 50000"),
+        (1, 10, 100, 1000),
+    ),
     "backlog": (backlog, (10_000, 100_000, 1_000_000, 10_000_000)),
 }
 

@@ -11,9 +11,10 @@ import time
 import typing
 import urllib.request
 
-from brokers import BUILD, mirrored, output_of, three_nodes
-from failover import fail_over_at, member_pause_ms
-from nodes import wait_for
+from tests.bench.figures.brokers import mirrored, output_of, three_nodes
+from tests.bench.figures.failover import fail_over_at, member_pause_ms
+from tests.support.paths import BUILD
+from tests.support.waiting import wait_for
 
 ACKED = "--acks 100 --prefetch 1000"
 EACH_ACKED = "--body 1024 --acks 1 --prefetch 1000 --backlog 20000"
@@ -93,7 +94,9 @@ def stream_backlog(readers):
         node.load(f"{SAFE} {STREAM} --prefix log --count {count} --consumers 0 --confirms 1000 --keep")
         reading = f"--publishers 0 --consumers {readers} --no-declare --consumer-argument x-stream-offset=first"
         # The check would take the messages of a second reader for duplicates.
-        return node.load(f"{SAFE} --prefix log --count {count * readers} {reading} {'--no-check' * (readers > 1)}")["delivered_per_s"]
+        return node.load(f"{SAFE} --prefix log --count {count * readers} {reading} {'--no-check' * (readers > 1)}")[
+            "delivered_per_s"
+        ]
 
     return measure
 
@@ -194,27 +197,58 @@ SCENARIOS = [
     delivered("e10", "fanout to 10 queues", "--exchange fanout --queues 10 --consumers 10 --backlog 100000"),
     delivered("m100", "100 consumers of one queue", "--consumers 100 --acks 50 --prefetch 100 --backlog 50000"),
     delivered("m1000", "1,000 consumers of one queue, auto-ack", "--consumers 1000 --backlog 50000"),
-    delivered("m1000ack", "1 KiB, prefetch 10, each acked", "--consumers 1000 --body 1024 --acks 1 --prefetch 10 --backlog 20000"),
-    Scenario("q1000", "1,000 durable queues, each with 1 confirm in flight", "confirmed/s", load("confirmed_per_s", MANY_QUEUES)),
-    delivered("f1000", "topic, 1,000 bindings", "--exchange topic --bindings 1000 --queues 4 --consumers 4 --backlog 50000"),
+    delivered(
+        "m1000ack",
+        "1 KiB, prefetch 10, each acked",
+        "--consumers 1000 --body 1024 --acks 1 --prefetch 10 --backlog 20000",
+    ),
+    Scenario(
+        "q1000",
+        "1,000 durable queues, each with 1 confirm in flight",
+        "confirmed/s",
+        load("confirmed_per_s", MANY_QUEUES),
+    ),
+    delivered(
+        "f1000", "topic, 1,000 bindings", "--exchange topic --bindings 1000 --queues 4 --consumers 4 --backlog 50000"
+    ),
     Scenario("h_p50", "latency at 5,000/s, p50", "µs", load("latency_us/p50", "--rate 5000")),
     Scenario("h_p99", "p99", "µs", load("latency_us/p99", "--rate 5000")),
     Scenario("h_greedy", "p99 beside a greedy client", "µs", latency_beside_greedy_client),
     Scenario("i_conn", "sequential connects", "/s", load("connects_per_s", CONNECTIONS), limit="accept"),
     Scenario("k_conn", "connect and close", "cycles/s", load("cycles_per_s", "--churn connection")),
     Scenario("k_chan", "open and close a channel", "cycles/s", load("cycles_per_s", "--churn channel"), limit="echo"),
-    Scenario("k_excl", "declare and delete an exclusive queue", "cycles/s", load("cycles_per_s", "--churn queue --exclusive")),
+    Scenario(
+        "k_excl", "declare and delete an exclusive queue", "cycles/s", load("cycles_per_s", "--churn queue --exclusive")
+    ),
     Scenario("j10k", "declare 10,000 exclusive queues", "/s", load("declares_per_s", f"{QUEUES} --exclusive")),
     Scenario("g_drain", "consume a backlog of 1,000,000", "delivered/s", drain),
     Scenario("g_fill", "publish a backlog of 1 GiB, persistent 16 KiB", "confirmed/s", backlog_rate, is_fresh=True),
     Scenario("g_written", "the same, written to the disk", "GiB", backlog_written, is_fresh=True),
     Scenario("n_sync", "3 nodes: this backlog to two new mirrors", "s", first_sync, three_nodes, is_fresh=True),
-    Scenario("n_excl", "connect, declare an exclusive queue, close", "cycles/s", load("cycles_per_s", EXCLUSIVE_CHURN), three_nodes),
+    Scenario(
+        "n_excl",
+        "connect, declare an exclusive queue, close",
+        "cycles/s",
+        load("cycles_per_s", EXCLUSIVE_CHURN),
+        three_nodes,
+    ),
     Scenario("n_ha1", "3 nodes, ha-mode all, 1 in flight", "confirmed/s", confirms(1), mirrored),
     Scenario("n_ha100", "100 in flight", "confirmed/s", confirms(100), mirrored),
     Scenario("n_ha1000", "1,000 in flight", "confirmed/s", confirms(1000), mirrored, limit="logs"),
-    Scenario("n_ha_p50", "the same, latency to the consumer, p50", "µs", load("latency_us/p50", f"{SAFE} --confirms 1000"), mirrored),
-    Scenario("n_kill", "kill -9 of the owner's node until the next confirm", "ms", lambda node, _: fail_over_at(node, False).gap_ms, mirrored),
+    Scenario(
+        "n_ha_p50",
+        "the same, latency to the consumer, p50",
+        "µs",
+        load("latency_us/p50", f"{SAFE} --confirms 1000"),
+        mirrored,
+    ),
+    Scenario(
+        "n_kill",
+        "kill -9 of the owner's node until the next confirm",
+        "ms",
+        lambda node, _: fail_over_at(node, False).gap_ms,
+        mirrored,
+    ),
     # The policy of these nodes does not apply to quorum queues and streams.
     Scenario("qq1", "3 nodes, quorum queue, 1 in flight", "confirmed/s", confirms(1, QUORUM), mirrored),
     Scenario("qq100", "100 in flight", "confirmed/s", confirms(100, QUORUM), mirrored),
@@ -224,7 +258,9 @@ SCENARIOS = [
     member_pause("qq_dead_leader", "the same, and it is Warren's Raft leader", True, signal.SIGKILL),
     member_pause("qq_frozen", "when another member is frozen", False, signal.SIGSTOP),
     member_pause("qq_frozen_leader", "the same, and it is Warren's Raft leader", True, signal.SIGSTOP),
-    Scenario("s1000", "3 nodes, stream with a reader, 1,000 in flight", "confirmed/s", confirms(1000, STREAM), mirrored),
+    Scenario(
+        "s1000", "3 nodes, stream with a reader, 1,000 in flight", "confirmed/s", confirms(1000, STREAM), mirrored
+    ),
     Scenario("s_read", "read a backlog", "delivered/s", stream_backlog(1), mirrored),
     Scenario("s_read10", "ten readers, in all", "delivered/s", stream_backlog(10), mirrored),
     Scenario("t_start", "with TLS, HTTP and metrics: start", "ms", start_ms, complete, is_fresh=True),

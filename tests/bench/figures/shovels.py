@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Measures shovels and migrations with persistent messages of 1 KiB. The compared runs alternate. Prints table rows."""
 
 import argparse
@@ -7,8 +6,9 @@ import pathlib
 import statistics
 import time
 
-from brokers import RabbitMQ, Warren
-from nodes import wait_for, wire
+from tests.bench.figures.brokers import RabbitMQ, Warren
+from tests.support.amqp.connection import Connection
+from tests.support.waiting import wait_for
 
 LOAD = "--durable --keep --persistent --body 1024 --no-check"
 IDLE_S = 20  # a multiple of the heartbeats' period
@@ -29,10 +29,13 @@ def fill(node, count, queues=1):
 
 
 def move_rate(source, destination, count, start):
-    """From the first arrival to the last, so that the time to connect does not count. `start` gets the name of the queue."""
+    """From the first arrival to the last, so that the time to connect does not count.
+
+    `start` gets the name of the queue.
+    """
     fill(source, count)
     queue = json.loads(source.ctl("list_queues", "name", "--formatter", "json"))[0]["name"]
-    channel = wire.Connection((destination.host, destination.port)).open().channel()
+    channel = Connection((destination.host, destination.port)).open().channel()
     channel.call("queue.declare", queue=queue, durable=True)
 
     def sample_at(least):
@@ -60,7 +63,12 @@ def shovel_keys(queue, far):
 
 def shovel(options):
     def rate(near, far):
-        found = move_rate(near, far, options.messages, lambda queue: near.ctl("set_parameter", "shovel", "s", json.dumps(shovel_keys(queue, far))))
+        found = move_rate(
+            near,
+            far,
+            options.messages,
+            lambda queue: near.ctl("set_parameter", "shovel", "s", json.dumps(shovel_keys(queue, far))),
+        )
         near.ctl("clear_parameter", "shovel", "s")
         return found
 
@@ -69,12 +77,18 @@ def shovel(options):
 
 
 def cpu_s(node):
-    return sum(int(file.read_text().split()[0]) for file in pathlib.Path(f"/proc/{node.pid}/task").glob("*/schedstat")) / 1e9
+    return (
+        sum(int(file.read_text().split()[0]) for file in pathlib.Path(f"/proc/{node.pid}/task").glob("*/schedstat"))
+        / 1e9
+    )
 
 
 def idle(_):
     with Warren() as near, Warren() as far:
-        parameters = [{"vhost": "/", "component": "shovel", "name": f"s{n}", "value": shovel_keys(f"q{n}", far)} for n in range(1000)]
+        parameters = [
+            {"vhost": "/", "component": "shovel", "name": f"s{n}", "value": shovel_keys(f"q{n}", far)}
+            for n in range(1000)
+        ]
         (near.folder / "shovels").write_text(json.dumps({"parameters": parameters}))
         near.ctl("import_definitions", near.folder / "shovels")
         wait_for(lambda: near.ctl("shovel_status", "state").count("running") == 1000, 60, "all shovels run")
@@ -97,7 +111,9 @@ def migration(options):
 
     def consumed():
         fill(old, options.messages)
-        return old.load(f"{LOAD} --publishers 0 --no-declare --prefetch 1000 --acks 100 --count {options.messages}")["delivered_per_s"]
+        return old.load(f"{LOAD} --publishers 0 --no-declare --prefetch 1000 --acks 100 --count {options.messages}")[
+            "delivered_per_s"
+        ]
 
     with RabbitMQ(["http"]) as old:
         compare("draining RabbitMQ: a migration and a plain consumer", migrated, consumed, options)
@@ -108,9 +124,14 @@ def many(_):
         fill(old, 100_000, queues=10_000)
         began = time.monotonic()
         migrate(node, old)
-        wait_for(lambda: sum(map(int, node.ctl("-s", "list_queues", "messages").split())) == 100_000, 600, "all messages")
+        wait_for(
+            lambda: sum(map(int, node.ctl("-s", "list_queues", "messages").split())) == 100_000, 600, "all messages"
+        )
         peak_kb = pathlib.Path(f"/proc/{node.pid}/status").read_text().partition("VmHWM:")[2].split()[0]
-        report("a migration of 10,000 queues with 10 messages each", f"{time.monotonic() - began:.0f} s, at most {int(peak_kb) >> 10} MB")
+        report(
+            "a migration of 10,000 queues with 10 messages each",
+            f"{time.monotonic() - began:.0f} s, at most {int(peak_kb) >> 10} MB",
+        )
 
 
 def main():

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The other client: sends a request every other millisecond. For each line on its standard input it prints the
 longest response time since the previous line, in milliseconds. Arguments: the port, and optionally the node's pid. With
 the pid the time is the processor time of the thread that serves this client, so other programs do not lengthen it."""
@@ -10,7 +9,7 @@ import select
 import sys
 import time
 
-from client import Client, method
+from tests.bench.worst_case.client import Client, method
 
 PAUSE = 0.002
 

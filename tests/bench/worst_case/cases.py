@@ -26,8 +26,6 @@ def case(method, what, drops=False):
 
 
 def all_cases():
-    import consuming  # noqa: F401  each module adds its cases
-    import definitions  # noqa: F401
-    import routing  # noqa: F401
+    from tests.bench.worst_case import consuming, definitions, routing  # noqa: F401  each module adds its cases
 
     return CASES

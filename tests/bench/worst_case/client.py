@@ -1,15 +1,11 @@
 """A blocking AMQP client for prepared input: builds frames fast, sends them, and waits for one response at the end."""
 
 import os
-import pathlib
 import socket
 import struct
-import sys
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "conformance"))
-
-from harness import codec, frames, methods
+from tests.support.amqp import frames
 
 TIMEOUT = 300.0
 MARKER = b"end of input"
@@ -70,7 +66,7 @@ class Client:
                 self.input = b""
                 return
             if channel_close in self.input:
-                raise ConnectionError(f"refused: {self.input[self.input.find(channel_close):][:200]!r}")
+                raise ConnectionError(f"refused: {self.input[self.input.find(channel_close) :][:200]!r}")
             data = self.socket.recv(1 << 20)
             if not data:
                 raise ConnectionError(f"closed, waiting for {class_id},{method_id}: {self.input[-200:]!r}")
@@ -107,6 +103,3 @@ def cpu_ns(pid):
         with open(f"/proc/{pid}/task/{task}/schedstat") as file:
             total += int(file.read().split()[0])
     return total
-
-
-__all__ = ["Client", "codec", "cpu_ns", "method", "methods", "publish"]

@@ -3,9 +3,10 @@
 import signal
 import time
 
-from client import Client, method
-from measuring import Observed, nodes
-from requests_table import VHOST
+from tests.bench.worst_case.client import Client, method
+from tests.bench.worst_case.measuring import Observed
+from tests.bench.worst_case.requests_table import VHOST
+from tests.support.waiting import wait_for
 
 
 def add_vhost(a):
@@ -13,8 +14,8 @@ def add_vhost(a):
     a.node.ctl("set_permissions", "-p", VHOST, "guest", ".*", ".*", ".*")
 
 
-def wait_for(condition, what):
-    nodes.wait_for(lambda: time.sleep(0.3) or condition(), 900, what)
+def wait_long(condition, what):
+    wait_for(lambda: time.sleep(0.3) or condition(), 900, what)
 
 
 def joining(cluster, name, a):
@@ -28,9 +29,15 @@ def declare_exclusive(node, count):
         # Each channel has one declaration in progress.
         client = clients[first // 2000 % len(clients)]
         channels = range(2, 102)
-        client.send(b"".join(method("channel.open", number) for number in channels) if first < 2000 * len(clients) else b"")
+        client.send(
+            b"".join(method("channel.open", number) for number in channels) if first < 2000 * len(clients) else b""
+        )
         names = range(first, min(count, first + 2000))
-        client.run(b"".join(method("queue.declare", channels[i % 100], queue=f"q{i}", exclusive=True, nowait=True) for i in names))
+        client.run(
+            b"".join(
+                method("queue.declare", channels[i % 100], queue=f"q{i}", exclusive=True, nowait=True) for i in names
+            )
+        )
     return clients
 
 
@@ -51,11 +58,11 @@ def exclusive_queues(table, cluster, count):
 
     def declare():
         clients.extend(declare_exclusive(c.node, count))
-        wait_for(lambda: a.queues() >= count, "all queues are declared")
+        wait_long(lambda: a.queues() >= count, "all queues are declared")
 
     def lose_node():
         kill(c)
-        wait_for(lambda: a.queues() < 10, "the queues are deleted")
+        wait_long(lambda: a.queues() < 10, "the queues are deleted")
 
     table.measure("three nodes: declaring the exclusive queues on one", [a, b], declare)
     table.optional("three nodes: `list_queues` on another", [a, b, c], lambda: a.ctl("list_queues", "-p", VHOST))
@@ -67,7 +74,7 @@ def first_join(table, cluster, count):
     a = Observed(cluster, "a").start()
     add_vhost(a)
     clients = declare_exclusive(a.node, count)
-    wait_for(lambda: a.queues() >= count, "all queues are declared")
+    wait_long(lambda: a.queues() >= count, "all queues are declared")
     b = Observed(cluster, "b")
     b.node.start()
 
@@ -75,7 +82,7 @@ def first_join(table, cluster, count):
         b.node.ctl("stop_app")
         b.node.ctl("join_cluster", a.node.name)
         b.node.ctl("start_app", within=600)
-        wait_for(lambda: b.queues() >= count, "the new node has all queues")
+        wait_long(lambda: b.queues() >= count, "the new node has all queues")
 
     table.measure("`join_cluster` of the second node, on the first", [a], join)
     b.observe()
@@ -83,16 +90,16 @@ def first_join(table, cluster, count):
     table.measure("the join of a third node, on the other two", [a, b], lambda: c.node.start(within=600) and None)
     c.observe()
     c.node.freeze()
-    wait_for(lambda: a.node.running() == "ab", "the frozen node is down")
+    wait_long(lambda: a.node.running() == "ab", "the frozen node is down")
     for client in clients:
         client.drop()
-    wait_for(lambda: a.queues() < 10, "the queues are deleted")
+    wait_long(lambda: a.queues() < 10, "the queues are deleted")
     clients = declare_exclusive(a.node, count)
-    wait_for(lambda: a.queues() >= count, "all queues are declared")
+    wait_long(lambda: a.queues() >= count, "all queues are declared")
 
     def thaw():
         c.node.process.send_signal(signal.SIGCONT)
-        wait_for(lambda: a.node.running() == "abc", "the frozen node is back")
+        wait_long(lambda: a.node.running() == "abc", "the frozen node is back")
 
     table.measure("a node that was frozen catches up, on that node", [c], thaw)
 
@@ -106,7 +113,9 @@ def mirrored_queues(table, cluster, count):
         def are_in_sync(name):
             return len(a.get(f"/api/queues/{VHOST}/{name}").get("synchronised_slave_nodes", [])) == copies - 1
 
-        wait_for(lambda: all(are_in_sync(f"q{i}") for i in range(count - 1, 0, -count // 10)), "the mirrors are in sync")
+        wait_long(
+            lambda: all(are_in_sync(f"q{i}") for i in range(count - 1, 0, -count // 10)), "the mirrors are in sync"
+        )
 
     def mirror():
         a.node.ctl("set_policy", "-p", VHOST, "ha", "", '{"ha-mode":"all"}', within=900)
@@ -114,7 +123,7 @@ def mirrored_queues(table, cluster, count):
 
     def lose(lost, how):
         how(lost)
-        wait_for(lambda: a.node.running() == "abc".replace(lost.node.short, ""), "the node is down")
+        wait_long(lambda: a.node.running() == "abc".replace(lost.node.short, ""), "the node is down")
         await_copies(2)
 
     def restart(lost):
@@ -128,7 +137,13 @@ def mirrored_queues(table, cluster, count):
 
     table.measure("three nodes: importing durable queues", [a, b, c], lambda: import_durable(c, count))
     table.measure("three nodes: a policy that mirrors them", [a, b, c], mirror)
-    for words in (["sync_queue"], ["cancel_sync_queue"], ["sync_state"], ["verify_queue"], ["transfer_queue", a.node.name]):
+    for words in (
+        ["sync_queue"],
+        ["cancel_sync_queue"],
+        ["sync_state"],
+        ["verify_queue"],
+        ["transfer_queue", a.node.name],
+    ):
         command = [words[0], "-p", VHOST, "q0", *words[1:]]
         table.optional(f"`warrenctl {words[0]}`", [a, b, c], lambda command=command: a.ctl(*command), is_routine=True)
     action = ("POST", f"/api/queues/{VHOST}/q0/actions", {"action": "sync"})
@@ -137,5 +152,9 @@ def mirrored_queues(table, cluster, count):
     table.measure("three nodes: the loss of the owner of all mirrored queues", [a, b], lambda: lose(c, kill))
     table.measure("three nodes: its return as their mirror", [a, b], lambda: restart(c))
     table.measure("three nodes: its orderly stop", [a, b], lambda: lose(c, stop))
-    table.measure("two of three nodes: `forget_cluster_node`", [a, b], lambda: a.ctl("forget_cluster_node", "--accept-loss", c.node.name))
+    table.measure(
+        "two of three nodes: `forget_cluster_node`",
+        [a, b],
+        lambda: a.ctl("forget_cluster_node", "--accept-loss", c.node.name),
+    )
     table.measure("two nodes: `delete_vhost`", [a, b], lambda: b.ctl("delete_vhost", VHOST))

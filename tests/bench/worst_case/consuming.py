@@ -2,8 +2,8 @@
 
 import struct
 
-from cases import case
-from client import method, publish
+from tests.bench.worst_case.cases import case
+from tests.bench.worst_case.client import method, publish
 
 MANY = 300_000
 
@@ -101,16 +101,22 @@ def rollback_publishes(client):
 @case("basic.consume", "10,000 consumers of one queue, each with a priority of its own")
 def consume(client):
     client.run(method("queue.declare", queue="q", exclusive=True))
-    return b"".join(method("basic.consume", queue="q", consumer_tag=f"c{i}", nowait=True, arguments={"x-priority": i})
-                    for i in range(10_000))  # fmt: skip
+    return b"".join(
+        method("basic.consume", queue="q", consumer_tag=f"c{i}", nowait=True, arguments={"x-priority": i})
+        for i in range(10_000)
+    )
 
 
 @case("basic.cancel", "10,000 consumers of a queue with a single active consumer")
 def cancel(client):
     client.run(method("queue.declare", queue="q", exclusive=True, arguments={"x-single-active-consumer": True}))
     for first in range(0, 10_000, 1000):
-        client.run(b"".join(method("basic.consume", queue="q", consumer_tag=f"c{i}", nowait=True)
-                            for i in range(first, first + 1000)))  # fmt: skip
+        client.run(
+            b"".join(
+                method("basic.consume", queue="q", consumer_tag=f"c{i}", nowait=True)
+                for i in range(first, first + 1000)
+            )
+        )
     return b"".join(method("basic.cancel", consumer_tag=f"c{i}", nowait=True) for i in range(10_000))
 
 

@@ -1,8 +1,8 @@
 """Declaring, binding, deleting."""
 
-from cases import case
-from client import method
-from routing import bind, exchange, queues
+from tests.bench.worst_case.cases import case
+from tests.bench.worst_case.client import method
+from tests.bench.worst_case.routing import bind, exchange, queues
 
 
 def many_arguments(count=9000):
@@ -53,8 +53,9 @@ def unbind_hash(client):
 @case("exchange.bind", "2,000 bindings between two exchanges")
 def bind_exchanges(client):
     client.run(exchange("a", "direct") + exchange("b", "direct"))
-    return b"".join(method("exchange.bind", destination="a", source="b", routing_key=str(i), nowait=True)
-                    for i in range(2000))  # fmt: skip
+    return b"".join(
+        method("exchange.bind", destination="a", source="b", routing_key=str(i), nowait=True) for i in range(2000)
+    )
 
 
 @case("exchange.delete", "with 50,000 bindings")
@@ -74,8 +75,12 @@ def delete_queue(client):
 @case("connection.close", "the socket, with 50,000 exclusive queues", drops=True)
 def drop_queues(client):
     for first in range(0, 50_000, 5000):
-        client.run(b"".join(method("queue.declare", queue=f"x{i}", exclusive=True, nowait=True) + bind(f"x{i}", "amq.direct", "k")
-                            for i in range(first, first + 5000)))  # fmt: skip
+        client.run(
+            b"".join(
+                method("queue.declare", queue=f"x{i}", exclusive=True, nowait=True) + bind(f"x{i}", "amq.direct", "k")
+                for i in range(first, first + 5000)
+            )
+        )
     return b""
 
 

@@ -3,23 +3,22 @@
 import base64
 import http.client
 import json
-import pathlib
 import re
 import subprocess
 import sys
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1] / "scenarios/cluster"))
-
-import nodes
-from client import cpu_ns
-from harness.broker import free_port
+from tests.bench.worst_case.client import cpu_ns
+from tests.support.paths import BUILD
+from tests.support.ports import free_port
 
 LIMIT_MS = 50
 SHOWN_MS = 20  # routine requests below this share one row
 LOGIN = {"Authorization": "Basic " + base64.b64encode(b"guest:guest").decode(), "Content-Type": "application/json"}
-FINDINGS = ("doctor", "check_if_any_deprecated_features_are_used")  # exit with 69 after their work if they find something
+FINDINGS = (
+    "doctor",
+    "check_if_any_deprecated_features_are_used",
+)  # exit with 69 after their work if they find something
 
 
 class Observed:
@@ -29,7 +28,11 @@ class Observed:
         self.http_port, self.metrics_port = free_port(), free_port()
         config = cluster.folder / f"{name}.conf"
         # On a busy machine, the default would mark running nodes as down.
-        settings = {"management.tcp.port": self.http_port, "prometheus.tcp.port": self.metrics_port, "cluster_down_after": 8000}
+        settings = {
+            "management.tcp.port": self.http_port,
+            "prometheus.tcp.port": self.metrics_port,
+            "cluster_down_after": 8000,
+        }
         settings["log.file"] = cluster.folder / f"{name}.log"
         config.write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
         self.node = cluster.node(name, "--shards", "1", "--config", str(config), *options)
@@ -41,7 +44,13 @@ class Observed:
         return self.observe()
 
     def observe(self):
-        command = [sys.executable, str(HERE / "bystander.py"), str(self.node.port), str(self.node.process.pid)]
+        command = [
+            sys.executable,
+            "-m",
+            "tests.bench.worst_case.bystander",
+            str(self.node.port),
+            str(self.node.process.pid),
+        ]
         self.bystander = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.longest_wait()
         return self
@@ -73,7 +82,7 @@ class Observed:
         return f"status {response.status}" if response.status >= 400 else None
 
     def ctl(self, *words):
-        code = self.node.run_ctl(nodes.programs, words, 600).returncode
+        code = self.node.run_ctl(BUILD, words, 600).returncode
         return f"exit code {code}" if code and not (code == 69 and words[0] in FINDINGS) else None
 
     def get(self, path):
@@ -113,5 +122,8 @@ class Table:
     def end_routine(self):
         if self.short:
             cpu, waited = map(max, zip(*self.short))
-            print(f"| each of {len(self.short)} other commands and routes, at most | {cpu:,.0f} | {waited:.0f} |", flush=True)
+            print(
+                f"| each of {len(self.short)} other commands and routes, at most | {cpu:,.0f} | {waited:.0f} |",
+                flush=True,
+            )
         self.short = []

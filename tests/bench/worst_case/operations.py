@@ -1,17 +1,16 @@
-#!/usr/bin/python3
 """Runs every command and route, and the most expensive known inputs, on a node with many queues. Prints how much
 processor time another client waits meanwhile, and fails if that is ever more than the limit."""
 
 import argparse
 import json
-import pathlib
 import sys
 from urllib.parse import quote
 
-from client import Client, method, publish
-from cluster_events import add_vhost, exclusive_queues, first_join, mirrored_queues
-from measuring import LIMIT_MS, Observed, Table, nodes
-from requests_table import NOT_RUN, VHOST, all_requests
+from tests.bench.worst_case.client import Client, method, publish
+from tests.bench.worst_case.cluster_events import add_vhost, exclusive_queues, first_join, mirrored_queues
+from tests.bench.worst_case.measuring import LIMIT_MS, Observed, Table
+from tests.bench.worst_case.requests_table import NOT_RUN, VHOST, all_requests
+from tests.support.cluster import Cluster
 
 SLOW_PATTERN = ".*0.*0.*0.*[xy]"
 TENANTS = 10_000
@@ -33,7 +32,11 @@ def in_parts(client, count, frames_of):
 def expensive_inputs(table, a, client):
     in_parts(client, 1000, lambda i: method("queue.declare", queue=f"{i:0250}", nowait=True))
     patterns = [".".join(["#", "a", *("*a"[i >> bit & 1] for bit in range(11))] * 8) for i in range(2000)]
-    in_parts(client, 2000, lambda i: method("queue.bind", queue="full", exchange="amq.topic", routing_key=patterns[i], nowait=True))
+    in_parts(
+        client,
+        2000,
+        lambda i: method("queue.bind", queue="full", exchange="amq.topic", routing_key=patterns[i], nowait=True),
+    )
     samples = "&".join(f"{kind}_age=499&{kind}_incr=1" for kind in ("lengths", "msg_rates", "data_rates"))
     slow = {"pattern": SLOW_PATTERN, "definition": {"max-length": 5}}
     explained = {"routing_key": "a." * 120 + "a", "headers": {"CC": ["a." * 120 + str(i) for i in range(100)]}}
@@ -41,10 +44,19 @@ def expensive_inputs(table, a, client):
         ("a page of queues, sorted by messages", "GET", "/api/queues?page=1&sort=messages"),
         ("a page of queues with 500 samples", "GET", f"/api/queues?page=1&{samples}"),
         ("all bindings, sorted", "GET", "/api/bindings?sort=routing_key"),
-        ("a filter that is slow for 1,000 names", "GET", f"/api/queues?page=1&use_regex=true&name={quote(SLOW_PATTERN)}"),
+        (
+            "a filter that is slow for 1,000 names",
+            "GET",
+            f"/api/queues?page=1&use_regex=true&name={quote(SLOW_PATTERN)}",
+        ),
         ("a policy that is slow for 1,000 names", "PUT", f"/api/policies/{VHOST}/slow", slow),
         ("its removal", "DELETE", f"/api/policies/{VHOST}/slow"),
-        ("`explain_route`, 100 keys and 2,000 patterns", "POST", f"/api/exchanges/{VHOST}/amq.topic/explain", explained),
+        (
+            "`explain_route`, 100 keys and 2,000 patterns",
+            "POST",
+            f"/api/exchanges/{VHOST}/amq.topic/explain",
+            explained,
+        ),
         ("`/metrics`", "GET", "/metrics", None, a.metrics_port),
         ("`/metrics/per-object`", "GET", "/metrics/per-object", None, a.metrics_port),
     ]:
@@ -57,10 +69,16 @@ def tenants(count):
     return {
         "users": [{"name": name, "password_hash": "", "tags": [], "limits": {"max-channels": 9}} for name in names],
         "vhosts": [{"name": name} for name in names],
-        "permissions": [{"user": name, "vhost": name, "configure": ".*", "write": ".*", "read": ".*"} for name in names],
-        "topic_permissions": [{"user": name, "vhost": name, "exchange": "amq.topic", "write": ".*", "read": ".*"} for name in names],
+        "permissions": [
+            {"user": name, "vhost": name, "configure": ".*", "write": ".*", "read": ".*"} for name in names
+        ],
+        "topic_permissions": [
+            {"user": name, "vhost": name, "exchange": "amq.topic", "write": ".*", "read": ".*"} for name in names
+        ],
         "policies": [{"vhost": name, "name": "p", "pattern": "^q", "definition": {"max-length": 5}} for name in names],
-        "parameters": [{"vhost": name, "component": "vhost-limits", "name": "limits", "value": {"max-queues": 9}} for name in names],
+        "parameters": [
+            {"vhost": name, "component": "vhost-limits", "name": "limits", "value": {"max-queues": 9}} for name in names
+        ],
     }
 
 
@@ -73,7 +91,9 @@ class Objects:
     def connect(self):
         """One channel consumes from all queues."""
         self.client = Client(self.a.node.port, VHOST)
-        in_parts(self.client, self.count, lambda i: method("basic.consume", queue=f"q{i}", consumer_tag=f"c{i}", nowait=True))
+        in_parts(
+            self.client, self.count, lambda i: method("basic.consume", queue=f"q{i}", consumer_tag=f"c{i}", nowait=True)
+        )
 
     def names(self):
         connection = f"127.0.0.1:{self.client.socket.getsockname()[1]} -> 127.0.0.1:{self.a.node.port}"
@@ -86,7 +106,14 @@ class Objects:
 
     def prepare(self, request):
         """Creates again what earlier requests may have removed."""
-        if request.operation in ("purge_queue", "purge_messages", "delete_queue", "get_messages", "move_messages", "redrive"):
+        if request.operation in (
+            "purge_queue",
+            "purge_messages",
+            "delete_queue",
+            "get_messages",
+            "move_messages",
+            "redrive",
+        ):
             self.fill()
         elif request.operation == "delete_exchange":
             assert not self.a.http("POST", f"/api/definitions/{VHOST}", definitions(self.count))
@@ -101,18 +128,28 @@ class Objects:
 def run_request(a, request, names):
     if request.words:
         return a.ctl(*(names.get(word, word) for word in request.words))
-    return a.http(request.method, "/".join(quote(names.get(part, part)) for part in request.path.split("/")), request.body)
+    return a.http(
+        request.method, "/".join(quote(names.get(part, part)) for part in request.path.split("/")), request.body
+    )
 
 
 def one_node(table, cluster, count):
     a = Observed(cluster, "a").start()
     add_vhost(a)
-    table.measure("`POST /api/definitions/{vhost}`, with all objects", [a], lambda: a.http("POST", f"/api/definitions/{VHOST}", definitions(count)))
+    table.measure(
+        "`POST /api/definitions/{vhost}`, with all objects",
+        [a],
+        lambda: a.http("POST", f"/api/definitions/{VHOST}", definitions(count)),
+    )
     file = cluster.folder / "definitions.json"
     file.write_text(json.dumps(definitions(count)))
-    table.optional("`warrenctl import_definitions`, the same again", [a], lambda: a.ctl("import_definitions", "-p", VHOST, file))
+    table.optional(
+        "`warrenctl import_definitions`, the same again", [a], lambda: a.ctl("import_definitions", "-p", VHOST, file)
+    )
     many = tenants(min(TENANTS, count))
-    table.measure("`POST /api/definitions`, with the users and vhosts", [a], lambda: a.http("POST", "/api/definitions", many))
+    table.measure(
+        "`POST /api/definitions`, with the users and vhosts", [a], lambda: a.http("POST", "/api/definitions", many)
+    )
     objects = Objects(a, count)
     objects.connect()
     objects.fill()
@@ -134,15 +171,15 @@ PARTS = {"node": one_node, "exclusive": exclusive_queues, "join": first_join, "m
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--bin", type=pathlib.Path, default=nodes.programs, help="the folder of warren and warrenctl")
     parser.add_argument("--queues", type=int, default=100_000)
-    parser.add_argument("--only", default="", help="a regular expression for the text of rows; rows that prepare others always run")
+    parser.add_argument(
+        "--only", default="", help="a regular expression for the text of rows; rows that prepare others always run"
+    )
     parser.add_argument("--parts", choices=PARTS, nargs="*", default=list(PARTS))
     options = parser.parse_args()
-    nodes.programs = options.bin.resolve()
     table = Table(options.only)
     for part in options.parts:
-        with nodes.Cluster() as cluster:
+        with Cluster() as cluster:
             PARTS[part](table, cluster, options.queues)
     print()
     for reason, names in NOT_RUN.items():

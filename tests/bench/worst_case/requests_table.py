@@ -134,9 +134,16 @@ def all_requests(values):
         requests.append(Request(name, f"warrenctl {name}", words))
     for name, text in sections("http-api.md"):
         known = VALUES | values | OWN_VALUES.get(name, {})
-        body = {argument: known.get(argument, argument) for argument in re.findall(r"^- `(\w+)` \([^)]*required", text, re.M)}
+        body = {
+            argument: known.get(argument, argument)
+            for argument in re.findall(r"^- `(\w+)` \([^)]*required", text, re.M)
+        }
         body |= BODIES.get(name, {})
         for method, pattern in re.findall(r"^\| `([A-Z]+) (\S+)`", text, re.M):
-            path = re.sub(r"{([\w.]+)}", lambda found, known=known: known.get(found[1], found[1]), pattern.replace("/e/{destination}", "/e/x1"))
+            path = re.sub(
+                r"{([\w.]+)}",
+                lambda found, known=known: known.get(found[1], found[1]),
+                pattern.replace("/e/{destination}", "/e/x1"),
+            )
             requests.append(Request(name, f"{method} {pattern}", None, method, path, None if method == "GET" else body))
     return sorted(requests, key=Request.order)

@@ -2,8 +2,8 @@
 
 import random
 
-from cases import case
-from client import method, publish
+from tests.bench.worst_case.cases import case
+from tests.bench.worst_case.client import method, publish
 
 FRAME = 120_000  # bytes of headers that fit into one frame
 
@@ -52,7 +52,9 @@ def fanout(client):
     client.run(exchange("f", "fanout"))
     for first in range(0, 100_000, 10_000):
         names = [f"f{i}" for i in range(first, first + 10_000)]
-        client.run(b"".join(method("queue.declare", queue=q, exclusive=True, nowait=True) + bind(q, "f") for q in names))
+        client.run(
+            b"".join(method("queue.declare", queue=q, exclusive=True, nowait=True) + bind(q, "f") for q in names)
+        )
     return publish("f", "", b"x") * 10
 
 
@@ -61,7 +63,11 @@ def graph(client):
     names = [f"e{i}" for i in range(300)]
     client.run(b"".join(exchange(name, "topic") for name in names))
     for source in names:
-        client.run(b"".join(method("exchange.bind", destination=to, source=source, routing_key="#", nowait=True) for to in names))
+        client.run(
+            b"".join(
+                method("exchange.bind", destination=to, source=source, routing_key="#", nowait=True) for to in names
+            )
+        )
     return b"".join(publish("e0", f"k{i}", b"x") for i in range(100))
 
 
@@ -69,6 +75,11 @@ def graph(client):
 def chain(client):
     links = [(f"c{i}", f"c{i + 1}") for i in range(1000)]
     dead = [{"x-message-ttl": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": to} for _, to in links]
-    client.run(b"".join(method("queue.declare", queue=name, exclusive=True, nowait=True, arguments=d)
-                        for (name, _), d in zip(links, dead)) + method("queue.declare", queue="c1000", exclusive=True))  # fmt: skip
+    client.run(
+        b"".join(
+            method("queue.declare", queue=name, exclusive=True, nowait=True, arguments=d)
+            for (name, _), d in zip(links, dead)
+        )
+        + method("queue.declare", queue="c1000", exclusive=True)
+    )
     return publish("", "c0", b"x")

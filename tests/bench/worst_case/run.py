@@ -1,19 +1,16 @@
-#!/usr/bin/python3
 """Sends the most expensive known input per method to a real node. Prints its cost, and the longest response time of
 another client meanwhile."""
 
 import argparse
-import pathlib
 import subprocess
 import sys
 import time
 
-import client as clients
-from cases import all_cases
-from client import Client, cpu_ns
-from harness.broker import Warren
+from tests.bench.worst_case import client as clients
+from tests.bench.worst_case.cases import all_cases
+from tests.bench.worst_case.client import Client, cpu_ns
+from tests.support.broker import Warren
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
 IDLE = 0.02  # of the processor, over a tenth of a second
 
 
@@ -52,7 +49,6 @@ def print_row(case, size, cpu, waited):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--binary", default=str(TOP / "build/release/warren"))
     parser.add_argument("--only", default="", help="part of the name or description of a case")
     parser.add_argument("--shards", type=int, default=1)
     parser.add_argument("--timeout", type=float, default=clients.TIMEOUT, help="seconds that a client waits")
@@ -63,8 +59,8 @@ def main():
     for case in all_cases():
         if options.only not in f"{case.method} {case.what}":
             continue
-        broker = Warren(options.binary, "worst", {}, options.shards)
-        command = [sys.executable, str(pathlib.Path(__file__).with_name("bystander.py")), str(broker.port)]
+        broker = Warren("worst", {}, options.shards)
+        command = [sys.executable, "-m", "tests.bench.worst_case.bystander", str(broker.port)]
         bystander = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         try:
             print_row(case, *measure(case, broker, bystander))

@@ -1,19 +1,14 @@
 #!/bin/bash
-# Installs the missing tools of operators on Debian 12. RabbitMQ and Erlang, whose packages start services, are only
+# Installs the missing tools of operators. RabbitMQ and Erlang, whose packages start services, are only
 # unpacked into a cache directory outside the tree. Does nothing if all are there.
-set -eu
+source "$(dirname "$0")/../../../tools/lib.sh"
 CACHE=${WARREN_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/warren-tests}
 ERLANG=(base crypto eldap inets mnesia os-mon parsetools public-key runtime-tools ssl asn1 syntax-tools tools xmerl)
-as_root=$([ "$(id -u)" = 0 ] || echo sudo)
-missing=()
 
-for package in nagios-plugins-rabbitmq ansible-core python3-requests python3-pika python3-yaml jq openssl curl iproute2; do
-  [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
-done
-[ ${#missing[@]} -gt 0 ] || [ ! -e "$CACHE/ansible_collections" ] || [ ! -e "$CACHE/rabbitmq" ] || exit 0
-$as_root apt-get -qq update
-[ ${#missing[@]} = 0 ] ||
-  $as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends install "${missing[@]}" >/dev/null
+ensure_packages nagios-plugins-rabbitmq ansible-core python3-requests python3-pika python3-yaml jq openssl curl iproute2
+[ ! -e "$CACHE/ansible_collections" ] || [ ! -e "$CACHE/rabbitmq" ] || exit 0
+# The downloads need current lists of packages. A user who cannot update them tries the present ones.
+as_root apt-get -qq update || true
 
 mkdir -p "$CACHE"
 work=$(mktemp -d "$CACHE/unpacking.XXXXXX")

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs what the scenarios of the registry need on Debian 12. Does nothing if all is there.
+# Installs what the scenarios of the registry need. Does nothing if all is there.
 # The Nacos clients have no Debian package, and are installed into a cache directory outside the tree.
 source "$(dirname "$0")/../../../tools/lib.sh"
 cd "$ROOT/tests/scenarios/registry/programs"

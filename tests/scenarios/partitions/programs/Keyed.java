@@ -1,4 +1,4 @@
-// The client of ../under_load.py for the Java client.
+// The client of ../test_under_load.py for the Java client.
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;

@@ -1,4 +1,4 @@
-// The client of ../under_load.py for amqplib.
+// The client of ../test_under_load.py for amqplib.
 'use strict';
 const { writeSync } = require('fs');
 const amqplib = require('amqplib');

@@ -1,4 +1,4 @@
-"""The client of ../under_load.py for pika."""
+"""The client of ../test_under_load.py for pika."""
 
 import itertools
 import sys

@@ -1,4 +1,4 @@
-// Drives nacos-client with the lines of its input, which client_libraries.py describes.
+// Drives nacos-client with the lines of its input, which ../test_client_libraries.py describes.
 import com.alibaba.nacos.api.NacosFactory;
 import com.alibaba.nacos.api.config.ConfigService;
 import com.alibaba.nacos.api.config.listener.AbstractListener;

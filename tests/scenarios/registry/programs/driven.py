@@ -1,4 +1,4 @@
-"""Drives nacos-sdk-python with the lines of its input, which client_libraries.py describes."""
+"""Drives nacos-sdk-python with the lines of its input, which ../test_client_libraries.py describes."""
 
 import asyncio
 import sys

@@ -1,0 +1,1 @@
+"""All tests in Python, and their support code."""

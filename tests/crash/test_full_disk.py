@@ -1,0 +1,30 @@
+"""A broker whose disk is full serves consumers, loses nothing, and recovers when space is freed."""
+
+import pytest
+
+from tests.support.crash.disk import MIB, SETTINGS, Disk, mounted
+from tests.support.fixtures import running_broker
+
+DISK_MB = 64
+
+
+@pytest.fixture(params=["ext4", "tmpfs"])
+def disk(request):
+    with mounted(request.param, DISK_MB) as point:
+        with running_broker(request, f"full-{request.param}", SETTINGS, data=point / "data") as broker:
+            yield Disk(point, broker, DISK_MB * MIB)
+
+
+def test_full_disk_blocks_publishers_and_loses_nothing(disk):
+    disk.fill_and_block(1)
+    disk.consume_some()
+    disk.free_space_and_resume()
+
+    disk.fill_and_block(2)
+    disk.restart_on_full_disk()
+    disk.check_contents()
+    disk.consume_some()
+    disk.free_space_and_resume()
+
+    disk.pass_through()
+    disk.check_losses()

@@ -1,0 +1,60 @@
+"""Runs the commands of the README and the guides as they are written, and checks the links and paths of all pages."""
+
+import re
+import subprocess
+import sys
+import tempfile
+
+import pytest
+
+from tests.docs import links, pages, reader
+from tests.support.paths import ROOT
+from tests.support.requirements import require_permission, require_programs
+
+UNSHARE = ["unshare", "--map-root-user", "--net", "--uts", "--mount", "--pid", "--mount-proc", "--kill-child"]
+PAGE_WITHIN = 300  # seconds
+# Pages that describe the past may name files that no longer exist.
+HISTORY = ("CHANGELOG.md",)
+
+
+def guides():
+    return [*sorted(ROOT.glob("*.md")), *sorted(ROOT.glob("docs/*.md"))]
+
+
+def all_pages():
+    folders = [
+        folder
+        for folder in ROOT.iterdir()
+        if folder.is_dir() and folder.name not in ("build", "var") and folder.name[0] != "."
+    ]
+    found = [*ROOT.glob("*.md"), *(page for folder in folders for page in folder.rglob("*.md"))]
+    return sorted(page for page in found if "node_modules" not in page.parts and page.name not in HISTORY)
+
+
+def name_of(page):
+    return str(page.relative_to(ROOT))
+
+
+@pytest.mark.parametrize("page", guides(), ids=name_of)
+def test_commands_work_as_written(page):
+    blocks = [block for block in pages.blocks(page.read_text()) if block.language not in pages.NOT_COMMANDS]
+    for block in blocks:
+        reason = block.marks.get("not run")
+        assert reason != "", f"line {block.line}: 'not run' needs a reason"
+        for test in re.findall(r"\btests/[\w/.]*\w", reason or ""):
+            assert (ROOT / test).exists(), f"line {block.line} names a test that does not exist"
+    if all("not run" in block.marks for block in blocks):
+        return
+    require_programs("amqp-publish", "curl", "ip", "jq", "openssl")
+    require_permission("create namespaces", *UNSHARE, "true")
+    with tempfile.TemporaryDirectory(prefix="warren-docs-") as folder:
+        limit = ["timeout", "--signal=KILL", str(PAGE_WITHIN)]
+        command = [*limit, *UNSHARE, sys.executable, "-B", "-m", reader.__name__, name_of(page), folder]
+        done = subprocess.run(
+            command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False
+        )
+    assert done.returncode == 0, re.sub(r"^ok .*\n", "", done.stdout, flags=re.MULTILINE) or done.stdout
+
+
+def test_links_and_paths_exist():
+    assert [f"{name_of(page)}: {path}" for page in all_pages() for path in links.broken(ROOT, page)] == []

@@ -1,0 +1,118 @@
+"""Nodes in network namespaces, with partitions between chosen pairs of nodes. Needs root and `ip`."""
+
+import contextlib
+import time
+
+import pytest
+
+from tests.support.amqp.expectations import Timeout
+from tests.support.clients import DOWN, PERSISTENT, Traffic, accepted, confirming, expect_406_at_once
+from tests.support.cluster import NO_MAJORITY
+from tests.support.network import cut, three_nodes
+from tests.support.speed import check_speed
+from tests.support.waiting import wait_for
+
+
+@pytest.mark.checklist("cluster", 88)
+def test_majority_continues_and_the_minority_rejoins(cluster):
+    """The majority continues within seconds; the partitioned node confirms no publish to queues of other nodes, and
+    rejoins by itself."""
+    a, b, c = three_nodes(cluster)
+    for node in (a, b):
+        node.declare(queue=f"of {node.short}", durable=True)
+    at_a, at_b = a.channel(), b.channel()
+    confirming(at_a).publish_confirmed("of b", b"before", **PERSISTENT)
+    with cut((a, b), (a, c)):
+        began = time.monotonic()
+        wait_for(lambda: b.running() == "bc" == c.running(), what="b and c run without a")
+        took = time.monotonic() - began
+        assert accepted(at_b, "queue.declare", queue="of the majority", durable=True)
+        at_b.expect_refusal("basic.get", 404, DOWN.format(a.name, "of a"), queue="of a")
+        wait_for(
+            lambda: not accepted(at_a, "queue.declare", queue="perhaps", durable=True),
+            what="the minority refuses definitions",
+        )
+        expect_406_at_once(at_a, NO_MAJORITY, "queue.declare", queue="of the minority", durable=True)
+        confirming(at_a).publish_confirmed("of a", b"in the minority", **PERSISTENT)  # no other node may own it
+        channel_to_b = at_a.connection.channel(2)
+        confirming(channel_to_b).publish("of b", b"not confirmed", **PERSISTENT)
+        replies = []
+        with contextlib.suppress(Timeout):
+            replies.append(channel_to_b.next(within=1.5).name)
+        assert "basic.ack" not in replies, "a publish that could not reach the queue's owner was confirmed"
+    cluster.await_running(a, b, c)
+    check_speed("marking the partitioned node down", took, 2.0)
+    for node in (a, b, c):
+        names = set(node.queues()) - {"perhaps"}
+        assert names == {"of a", "of b", "of the majority"}, f"the queues that {node.name} lists"
+    assert b.channel().drain("of a") == [b"in the minority"], "the messages of the partitioned node"
+    assert b"before" in a.channel().drain("of b"), "a confirmed message is lost"
+
+
+@pytest.mark.checklist("cluster", 89)
+def test_minority_keeps_its_clients(cluster):
+    """A node without a majority keeps its clients (mode auto) and serves its own queues."""
+    a, b, c = three_nodes(cluster)
+    a.declare(queue="q", durable=True)
+    traffic = Traffic(a, "q")
+    with cut((a, b), (a, c)):
+        wait_for(lambda: b.running() == "bc", what="b and c run without a")
+        count = traffic.published
+        wait_for(lambda: traffic.published > count + 50 or traffic.error, what="messages flow")
+        a.connect().close()
+    cluster.await_running(a, b, c)
+    traffic.end()
+
+
+@pytest.mark.checklist("cluster", 89)
+def test_publishes_to_the_other_side_are_nacked(cluster):
+    """In a minority, publishes to queues of the other side are nacked after a timeout; only their publisher waits."""
+    a, b, c = three_nodes(cluster, "cluster_publish_timeout = 3000")
+    a.declare(queue="q", durable=True)
+    b.declare(queue="of b", durable=True)
+    traffic, publisher = Traffic(a, "q"), confirming(a.channel())
+    with cut((a, b), (a, c)):
+        wait_for(lambda: b.running() == "bc", what="b and c run without a")
+        for _ in range(20):  # more than may be in flight to another node
+            publisher.publish("of b", b"x" * 1_000_000)
+        assert publisher.outcomes(20) == [False] * 20, "the confirms"
+        a.connect().close()
+    cluster.await_running(a, b, c)
+    traffic.end(longest_gap=2.5)
+
+
+@pytest.mark.checklist("cluster", 94)
+def test_partial_partition_marks_no_node_down(cluster):
+    """In a partial partition no node is marked down, and definitions can be changed."""
+    a, b, c = three_nodes(cluster)
+    c.declare(queue="q", durable=True)
+    traffic = Traffic(b, "q")
+    with cut((a, b)):
+        wait_for(lambda: a.status()["partitions"] or b.status()["partitions"], what="a or b reports the partition")
+        wait_for(
+            lambda: accepted(c.channel(), "queue.declare", queue="meanwhile", durable=True),
+            what="definitions can be changed",
+        )
+        for node in (a, b, c):
+            assert node.running() == "abc", f"the running nodes that {node.name} lists"
+        wait_for(lambda: "meanwhile" in a.queues() and "meanwhile" in b.queues(), what="a and b list the new queue")
+    cluster.await_running(a, b, c)
+    traffic.end(longest_gap=3.0)
+    wait_for(
+        lambda: not any(any(node.status()["partitions"].values()) for node in (a, b, c)),
+        what="no node reports a partition",
+    )
+
+
+@pytest.mark.checklist("cluster", 95)
+def test_quick_restart_is_no_partition(cluster):
+    """A node that is killed and restarted at once disturbs no client of another node and causes no partition report."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    a.declare(queue="q", durable=True)
+    traffic = Traffic(c, "q")
+    b.kill()
+    b.start()
+    cluster.await_running(a, b, c)
+    traffic.end()
+    for node in (a, b, c):
+        assert not any(node.status()["partitions"].values()), node.status()["partitions"]

@@ -1,0 +1,120 @@
+"""Nodes that reach each other through TCP proxies, which close and refuse connections while all processes run."""
+
+import contextlib
+import select
+import socket
+import threading
+import time
+
+from tests.support.clients import confirming
+from tests.support.cluster import Node
+
+PROXY_HOST = "127.0.0.2"
+DOWN_AFTER = 2.0  # seconds; far longer than an outage of these scenarios, also on a busy machine
+OUTAGE = 0.5  # seconds
+
+
+class Proxy:
+    """Forwards the connections to a port of PROXY_HOST to the same port of 127.0.0.1."""
+
+    def __init__(self, port):
+        self.port = port
+        self.start()
+
+    def start(self):
+        self.is_stopping = False
+        self.thread = threading.Thread(
+            target=self.serve, args=(socket.create_server((PROXY_HOST, self.port)),), daemon=True
+        )
+        self.thread.start()
+
+    def stop(self):
+        self.is_stopping = True
+        self.thread.join()
+
+    def serve(self, listener):
+        partners = {}
+        while not self.is_stopping:
+            for ready in select.select([listener, *partners], [], [], 0.01)[0]:
+                if ready is listener:
+                    self.accept(listener, partners)
+                elif ready in partners and not self.forward(ready, partners[ready]):
+                    partners.pop(partners[ready]).close()
+                    partners.pop(ready).close()
+        for one in (listener, *partners):
+            one.close()
+
+    def accept(self, listener, partners):
+        front = listener.accept()[0]
+        try:
+            back = socket.create_connection(("127.0.0.1", self.port))
+        except OSError:
+            front.close()
+        else:
+            partners.update({front: back, back: front})
+
+    @staticmethod
+    def forward(source, target):
+        """Returns whether the connection is still open."""
+        with contextlib.suppress(OSError):
+            data = source.recv(1 << 16)
+            target.sendall(data)
+            return bool(data)
+        return False
+
+
+class ProxiedNode(Node):
+    """Its name has the address of its proxy."""
+
+    host = PROXY_HOST
+
+    def __init__(self, cluster, name, options):
+        super().__init__(cluster, name, options)
+        self.proxy = Proxy(self.cluster_port)
+        cluster.cleanup.callback(self.proxy.stop)
+
+
+def behind_proxies(cluster, names):
+    config = cluster.folder / "proxied.conf"
+    config.write_text(f"distribution.listener.interface = 127.0.0.1\ncluster_down_after = {DOWN_AFTER * 1000:.0f}\n")
+    members = [ProxiedNode(cluster, name, ["--config", str(config)]) for name in names]
+    cluster.nodes += members
+    members[0].start()
+    for node in members[1:]:
+        node.start("--join", f"{PROXY_HOST}:{members[0].cluster_port}")
+    return cluster.await_running(*members)
+
+
+def restart_proxies(*members):
+    for node in members:
+        node.proxy.stop()
+    time.sleep(OUTAGE)
+    for node in members:
+        node.proxy.start()
+
+
+def test_restarting_proxy_costs_nothing(cluster):
+    """A node whose port refuses connections for a moment keeps its exclusive queues, and its queues work through all
+    nodes again."""
+    a, b, c = behind_proxies(cluster, "abc")
+    client = c.channel()
+    client.call("queue.declare", queue="replies", exclusive=True)
+    client.consume("replies", no_ack=True)
+    restart_proxies(c)
+    assert "rabbit on node" in a.log() + b.log(), "the refusals went unnoticed"
+    cluster.await_running(a, b, c)
+    publishers = [confirming(node.channel()) for node in (a, b)]
+    # Requests to a process that counts as ended fail only after two seconds.
+    end = time.monotonic() + DOWN_AFTER + OUTAGE
+    while time.monotonic() < end:
+        for publisher in publishers:
+            publisher.publish_confirmed("replies", b"reply")
+            client.expect_bodies(b"reply")
+
+
+def test_restarting_proxy_does_not_split_two_nodes(cluster):
+    """Two disc nodes that refuse each other's connections for a moment do not continue alone."""
+    a, b = behind_proxies(cluster, "ab")
+    restart_proxies(a, b)
+    a.declare(queue="afterwards", durable=True)
+    assert [node.short for node in (a, b) if "forced recovery" in node.log()] == [], "the nodes that continued alone"

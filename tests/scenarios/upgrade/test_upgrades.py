@@ -1,0 +1,102 @@
+"""Clusters of this version and an artificial next one (run.sh)."""
+
+import os
+import pathlib
+
+import pytest
+
+from tests.support.backlogs import PAGED, backlog
+from tests.support.doctor import KEPT, repair, with_messages
+from tests.support.load import Consumer, History, Publisher
+from tests.support.mirrored import declared, drained, queue_nodes
+from tests.support.paths import BUILD
+from tests.support.speed import check_speed
+from tests.support.waiting import wait_for
+
+THIS, NEXT = None, pathlib.Path(os.environ.get("WARREN_NEXT", "")).resolve()
+
+pytestmark = pytest.mark.skipif(
+    "WARREN_NEXT" not in os.environ, reason="needs the next version; run tests/scenarios/upgrade/run.sh"
+)
+
+
+def present_cluster(cluster):
+    config = cluster.folder / "paged.conf"
+    config.write_text(PAGED)
+    first, *others = [cluster.node(name, "--config", str(config)) for name in "abc"]
+    return cluster.await_running(
+        first.start(), *(node.start("--join", f"localhost:{first.cluster_port}") for node in others)
+    )
+
+
+def replace(node, version, queue):
+    """The steps of docs/upgrading.md."""
+    node.ctl("await_online_synchronized_mirror")
+    node.version = version
+    node.restart().cluster.await_running(*node.cluster.nodes)
+    wait_for(lambda: len(queue_nodes(node, queue)[2]) == 2, what="all mirrors are in sync")
+
+
+def test_upgrade_and_downgrade_under_load_lose_nothing(cluster):
+    """Two of three nodes are upgraded and downgraded, then all are upgraded; nothing is lost, and no publisher waits
+    for a second."""
+    a, b, c = members = declared(present_cluster(cluster))
+    a.declare(queue="paged", durable=True)
+    backlog(a, "paged", 5000, 200)
+    history = History()
+    turned = [members[turn:] + members[:turn] for turn in range(3)]
+    publishers = [Publisher(history, nodes, "m", number) for number, nodes in enumerate(turned)]
+    consumers = [Consumer(history, nodes, "m") for nodes in turned]
+    for worker in publishers + consumers:
+        worker.start()
+    # The way back is open until all members have the new version.
+    for step, (version, node) in enumerate(
+        [(NEXT, a), (NEXT, b), (THIS, a), (THIS, b), (NEXT, c), (NEXT, a), (NEXT, b)]
+    ):
+        count = len(history.confirmed)
+        wait_for(lambda count=count: len(history.confirmed) > count + 1500, what="messages flow")
+        replace(node, version, "m")
+        for member in members:
+            member.declare(queue=f"step {step} of {member.short}", durable=True)
+    wait_for(lambda: a.ctl_code("enable_feature_flag", "all") == 0, what="the features are active")
+    c.ctl("purge_messages", "paged", "--body", "7")
+    for publisher in publishers:
+        publisher.finish()
+    wait_for(lambda: not history.lost(), what="all confirmed messages are consumed")
+    for consumer in consumers:
+        consumer.finish()
+    history.check()
+    assert [len(node.queues()) for node in members] == [23] * 3, "the queues"
+    assert [int(body) for body in drained(c, "paged")] == [number for number in range(5000) if "7" not in str(number)]
+    times = [
+        sorted(at for body, at in history.confirmed.items() if body.startswith(b"%d " % number)) for number in range(3)
+    ]
+    pause = max(later - earlier for one in times for earlier, later in zip(one, one[1:]))
+    slowest = max(publisher.slowest for publisher in publishers)
+    print(f"{history.summary()}; longest pause {pause:.2f} s, slowest confirm {slowest:.2f} s")
+    check_speed("the longest wait of a publisher", max(pause, slowest), 1.0)
+
+
+def test_features_wait_for_all_members(cluster):
+    """A new feature is unavailable until all members have it, and then no member can be downgraded."""
+    a, b, c = with_messages(present_cluster(cluster))
+    for node in (a, b):
+        replace(node, NEXT, "kept")
+    refusal = f"the feature 'next_level' needs the support of all members; upgrade or remove {c.name}"
+    assert refusal in a.run_ctl(BUILD, ("enable_feature_flag", "next_level"), 60).stderr
+    replace(c, NEXT, "kept")
+    wait_for(lambda: c.ctl_code("enable_feature_flag", "next_level") == 0, what="the feature is active")
+    c.stop()
+    c.version = THIS
+    c.launch()
+    wait_for(lambda: not c.alive(), what="the older version ends")
+    assert "a downgrade is no longer possible" in c.log()
+    c.version = NEXT
+    assert drained(c.start(), "kept") == KEPT
+
+
+def test_unfinished_upgrade_is_reported(cluster):
+    """doctor reports mixed versions until all nodes are upgraded."""
+    a, b, c = with_messages(present_cluster(cluster))
+    replace(a, NEXT, "kept")
+    repair(a, "mixed_versions", by_hand=lambda: [replace(node, NEXT, "kept") for node in (b, c)])

@@ -1,0 +1,128 @@
+"""Writes the pictures of the web interface in docs/screenshots. It takes a minute, until the charts have data.
+
+With a folder as its argument, it writes every page there instead: for a desktop and a phone, light and dark. It fails
+if a chart is empty, or if axe-core has a serious finding.
+"""
+
+import itertools
+import pathlib
+import sys
+import urllib.parse
+
+from tests.support.api import Api
+from tests.support.cluster import Cluster
+from tests.support.paths import ROOT
+from tests.support.registry.operated import register, with_registry
+from tests.support.waiting import wait_for
+from tests.support.web.browser import PAGES, Browser
+from tests.support.web.shop import shop
+
+FOLDER = ROOT / "docs/screenshots"
+SIZES = {"desktop": (1280, 860), "phone": (375, 740)}
+CHARTS_HAVE_DATA = """return [...document.querySelectorAll('canvas')].every((canvas) =>
+    Chart.getChart(canvas).data.datasets.some((series) => series.data.some((point) => point.y > 0)))"""
+
+
+def visit_briefly(node):
+    """Causes churn and an unroutable message."""
+    channel = node.connect().channel()
+    channel.publish("nowhere", b"x")
+    channel.queue(exclusive=True)
+    channel.connection.close()
+
+
+def save_for_guide(a, c):
+    browser = Browser(a).log_in()
+
+    def save(name, *texts):
+        browser.see(*texts)
+        browser.await_charts()
+        browser.driver.save_screenshot(str(FOLDER / f"{name}.png"))
+
+    save("overview")
+    browser.open("Exchanges", "shop")
+    browser.submit("Explain route", routing_key="order.us.paid")
+    save("routing", "would reach")
+    browser.open("Queues", "orders.dead")
+    browser.submit("Browse", headers="tenant=acme")
+    browser.find("//details[@class='message']/summary").click()
+    browser.script("document.querySelector('.message').scrollIntoView()")
+    save("messages", "x-death")
+    browser.click("Draw it in the cluster")
+    save("drawing", "Forwards to the owner")
+    c.kill()
+    browser.click("Theme")
+    browser.open("Cluster")
+    save("cluster", "failed over", "This destroys")
+    browser.resize(*SIZES["phone"])
+    browser.open("Queues")
+    save("phone")
+
+
+def save_pages(browser, folder, addresses, before=lambda: None):
+    """`addresses`: by the names of their files."""
+    for name, address in addresses.items():
+        before()
+        browser.driver.get(f"{browser.driver.current_url.split('#')[0]}#/{address}")
+        browser.driver.refresh()
+        browser.loaded("")
+        if name == "dead-letters":
+            browser.submit("Browse", body="7001")
+            browser.see("1 shown")
+        for (size, (width, height)), _ in itertools.product(SIZES.items(), ("light", "dark")):
+            browser.resize(width, height)
+            theme = browser.script("return document.documentElement.dataset.theme")
+            assert browser.serious_findings() == [], f"the faults of {name}, {size}, {theme}"
+            assert browser.broken_words() == [], f"the faults of {name}, {size}, {theme}"
+            browser.await_charts()
+            assert browser.script(CHARTS_HAVE_DATA), f"a chart of {name} is empty"
+            browser.resize(width, browser.script("return document.documentElement.scrollHeight"))
+            browser.driver.save_screenshot(str(folder / f"{name}-{size}-{theme}.png"))
+            browser.click("Theme")
+
+
+def save_all(cluster, folder, a):
+    api = Api(a)
+    busy = next(queue["name"] for queue in api.get("queues") if queue["name"].startswith("orders.events"))
+    api.put(
+        "parameters/shovel/%2F/archive",
+        {"value": {"src-uri": "amqp://", "src-queue": "old", "dest-uri": "amqp://", "dest-queue": "audit"}},
+    )
+    connection = max(api.get("connections"), key=lambda one: one["recv_oct"])["name"]
+    addresses = {name: name for name in (page.lower().replace("virtual hosts", "vhosts") for page in PAGES)}
+    addresses |= {
+        "queue": f"queues/%2F/{busy}",
+        "dead-letters": "queues/%2F/orders.dead",
+        "exchange": "exchanges/%2F/shop",
+    }
+    addresses |= {
+        "connection": f"connections/{urllib.parse.quote(connection)}",
+        "node": f"nodes/{a.name}",
+        "user": "users/guest",
+    }
+    addresses["cluster"] += "?in=%2F&queue=orders.billing"
+    save_pages(Browser(a).log_in(), folder, addresses, lambda: (visit_briefly(a), api.publish("orders.dead")))
+    node = with_registry(cluster).node
+    register(node, 80, ephemeral="false")
+    node.ctl("set_config", "app", "timeout: 5")
+    addresses = {
+        "services": "services",
+        "service": "services/%2F/DEFAULT_GROUP/shop",
+        "configs": "configs",
+        "config": "configs/%2F/DEFAULT_GROUP/app",
+    }
+    save_pages(Browser(node).log_in(), folder, addresses)
+
+
+def main(folder=None):
+    with Cluster() as cluster:
+        a, _, c = shop(cluster)
+        wait_for(lambda: visit_briefly(a) or Api(a).get("overview")["message_stats"]["publish"] > 25_000, 120)
+        if folder is None:
+            return save_for_guide(a, c)
+        pathlib.Path(folder).mkdir(parents=True, exist_ok=True)
+        return save_all(cluster, pathlib.Path(folder), a)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,1 @@
+"""The code that tests share. README.md lists it."""

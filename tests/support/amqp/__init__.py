@@ -1,0 +1,1 @@
+"""An AMQP client that sends exactly what a test says."""

@@ -1,0 +1,1 @@
+"""Clients, disks and checks for tests that kill a broker or damage its files."""

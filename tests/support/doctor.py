@@ -1,0 +1,89 @@
+"""Follows the advice of `warrenctl doctor` word for word."""
+
+import json
+import signal
+import subprocess
+
+from tests.support.mirrored import await_mirrors, drained, fill, numbered, policy
+from tests.support.paths import BUILD
+from tests.support.waiting import wait_for
+
+KEPT = numbered(20, "kept")
+
+
+def problems(node):
+    command = [BUILD / "warrenctl", "-n", node.name, "doctor", "--formatter", "json"]
+    done = subprocess.run(command, env=node.environment, capture_output=True, check=False)
+    report = json.loads(done.stdout)
+    assert done.returncode == (69 if report["failed"] else 0), "the exit code of doctor"
+    return report["problems"]
+
+
+def find(node, rule):
+    return [problem for problem in problems(node) if problem["rule"] == rule]
+
+
+def with_messages(members):
+    """Gives a healthy cluster messages that no remedy may lose. Returns the members."""
+    first, *others = members
+    policy(first, pattern="^kept$", ha_sync_mode="automatic")
+    first.declare(queue="kept", durable=True)
+    await_mirrors(first, first.short, "".join(node.short for node in others), queue="kept")
+    fill(first, KEPT, "kept")
+    return members
+
+
+def healthy(cluster, *kinds, settings=""):
+    config = cluster.folder / "care.conf"
+    config.write_text(settings)
+    return with_messages(cluster.form(*(kinds or ["disc"]), options=("--config", str(config))))
+
+
+def execute(node, command):
+    """Runs a command as on the host of a node."""
+    services = {
+        "start": node.launch,
+        "restart": node.restart,
+        "reload": lambda: node.process.send_signal(signal.SIGHUP),
+    }
+    if command.startswith("systemctl "):
+        services[command.split()[1]]()
+        return
+    environment = {**node.environment, "WARREN_NODENAME": node.name, "PATH": f"{BUILD}:/usr/bin:/bin"}
+    command = command.replace("USER", "guest").replace("VHOST", "/")
+    done = subprocess.run(
+        ["bash", "-c", command], env=environment, capture_output=True, text=True, timeout=60, check=False
+    )
+    assert done.returncode == 0, f"the exit code of {command}, which printed {done.stderr}"
+
+
+def follow(node, rule, remedy=0, loses=False, by_hand=None, on=None, within=15):
+    """Waits for a problem and applies a remedy.
+
+    `by_hand` does what its text asks for. `loses`: it must announce a loss.
+    """
+
+    def with_remedy():
+        """A remedy may need the status of another node, which arrives later than the problem appears."""
+        found = find(node, rule)
+        return found if all(remedy < len(problem["remedies"]) for problem in found) else []
+
+    for problem in wait_for(with_remedy, within, f"doctor reports {rule} with the remedy"):
+        chosen = problem["remedies"][remedy]
+        assert bool(chosen["loss"]) == loses, f"the announcement of a loss in {chosen}"
+        if by_hand:
+            by_hand()
+        host = on or next((one for one in node.cluster.nodes if one.name == chosen["node"]), node)
+        for command in chosen["commands"]:
+            execute(host, command)
+    wait_for(lambda: not find(node, rule), what=f"{rule} is repaired")
+
+
+def repair(node, rule, *remedy, **options):
+    """Follows the advice. Then the cluster must be healthy, accept definitions and messages, and have its old ones."""
+    follow(node, rule, *remedy, **options)
+    wait_for(lambda: all(problem["severity"] == "notice" for problem in problems(node)), what="the cluster is healthy")
+    wait_for(lambda: node.ctl_code("declare_queue", "afterwards") == 0, what="definitions can be changed")
+    wait_for(lambda: node.ctl_code("check_alarms") == 0, what="no alarm blocks publishers")
+    fill(node.await_serving(), [b"new"], "kept")
+    assert drained(node, "kept") == [*KEPT, b"new"], "the messages after the repair"

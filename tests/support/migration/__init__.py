@@ -1,0 +1,1 @@
+"""A move from RabbitMQ to Warren under load."""

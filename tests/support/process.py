@@ -1,0 +1,69 @@
+"""The process of one Warren node. Conformance tests, crash tests and scenarios all start their nodes with it."""
+
+import contextlib
+import pathlib
+import signal
+import socket
+import subprocess
+import time
+
+
+class NodeProcess:
+    """Can be started again after it has ended. Its output is appended to the file `log` in `folder`."""
+
+    address = "127.0.0.1"  # for clients
+
+    def __init__(self, name, folder, port, environment):
+        self.name, self.folder, self.port, self.environment = name, folder, port, environment
+        self.process = None
+
+    def spawn(self, command):
+        """Starts the process without waiting for it."""
+        with open(self.folder / "log", "ab") as log:
+            self.process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT, env=self.environment)
+        return self
+
+    def serves(self):
+        with contextlib.suppress(OSError):
+            socket.create_connection((self.address, self.port), timeout=1).close()
+            return True
+        return False
+
+    def await_serving(self, within=20.0):
+        """Raises RuntimeError if the node ends, or does not accept clients in time."""
+        deadline = time.monotonic() + within
+        while self.alive() and time.monotonic() < deadline:
+            if self.serves():
+                return self
+            time.sleep(0.005)
+        what = f"does not serve clients after {within} s" if self.alive() else "ended during its start"
+        self.kill()
+        raise RuntimeError(f"{self.name} {what}: {self.last_words()}")
+
+    def alive(self):
+        return self.process is not None and self.process.poll() is None
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def thaw(self):
+        self.process.send_signal(signal.SIGCONT)
+
+    def log(self):
+        return (self.folder / "log").read_text(errors="replace")
+
+    def last_words(self):
+        return self.log()[-800:].strip()
+
+    def memory(self):
+        """Returns the resident bytes."""
+        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
+        return next(int(row.split()[1]) * 1024 for row in status.splitlines() if row.startswith("VmRSS:"))
+
+    def run_ctl(self, programs, words, within=60):
+        """Runs the warrenctl of that folder against this node, and returns the completed process."""
+        command = [str(programs / "warrenctl"), "-n", self.name, *map(str, words)]
+        return subprocess.run(
+            command, env=self.environment, capture_output=True, text=True, timeout=within, check=False
+        )

@@ -1,0 +1,1 @@
+"""Nodes with the registry, and clients of its two protocols."""

@@ -1,0 +1,1 @@
+"""A browser, and a cluster worth looking at."""
