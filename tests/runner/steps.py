@@ -16,6 +16,7 @@ CONFORMANCE_JOBS = 6
 # If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
 PYTEST = "env -u CI /usr/bin/python3 -m pytest -p tests.runner.outcomes -q -rN"
 SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13, which only --all installs
+CLANG_TIDY = "/usr/bin/python3 -m tests.tidy.clang_tidy"
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"
@@ -76,6 +77,7 @@ def continuous():
         Step(operators, "tests/scenarios/operators/install.sh", "install"),
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
         Step("install-web", "tools/install lmdb-utils && tests/scenarios/web/install.sh", "install"),
+        Step("install-clang-tidy", "tests/tidy/install.sh", "install"),
         Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
         build("build-tools", "release", "warren-perf warren-logdump tests/bench/bench-stages"),
         Step("build-asan", f"tools/build asan fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
@@ -96,6 +98,7 @@ def continuous():
         scenarios("doctor"),
         scenarios("administration", "install-web"),
         scenarios("web", "install-web", "build-tools"),
+        Step("clang-tidy-changed", f"{CLANG_TIDY} --changed --cpu-seconds 60", "compute", ("install-clang-tidy", "build")),
         Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-tools",), tests=1),
         # A few long random runs would take most of the time.
         units("units-asan", "asan", "build-asan", only="--test-suite-exclude=long"),
@@ -124,4 +127,5 @@ def remaining():
         live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
         live("package", "tests/package/run.sh", "build-package"),
         live("upgrade", "tests/scenarios/upgrade/run.sh -p tests.runner.outcomes -q -rN", "build-next-version"),
+        Step("clang-tidy", CLANG_TIDY, "compute", ("install-clang-tidy", "build"), limit_s=7200),
     ]
