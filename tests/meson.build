@@ -56,7 +56,7 @@ test('corpus', build_and_run, suite: 'unit', kwargs: each_test,
 test('seeds', build_and_run, suite: 'sim', kwargs: each_test,
   args: ['warren-sim cluster-sim tests/cluster/raft/sim/raft-sim', 'tests/sim/seeds.py', 'run', meson.project_build_root()])
 
-# A test that lacks a Python module is reported as skipped.
+# Debian's Python packages belong to its own interpreter, which need not be the first on the PATH.
 python = find_program('/usr/bin/python3', 'python3')
 foreach folder : ['conformance', 'scenarios/cluster', 'scenarios/mirror']
   test(fs.name(folder), build_and_run, suite: 'live', kwargs: each_test,

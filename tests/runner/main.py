@@ -35,7 +35,7 @@ def main():
         print("\n".join(f"{step.name:24} {step.command}" for step in chosen))
         return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    print("Each step prints a line when it ends. On two cores the first build takes 4 to 8 minutes.")
+    print("Each step prints a line when it ends. The first build takes some minutes.")
     total = Schedule(chosen, steps.LANES, pathlib.Path("build/test-logs"), allows_skips=not is_complete).run()
     print(f"{total.passed} passed, {total.failed} failed, {total.skipped} skipped")
     return 1 if total.failed else 0

@@ -10,6 +10,7 @@ LANES = {
     "build": Lane(width=1, niceness=19),
     "compute": Lane(width=os.cpu_count(), niceness=19),
     "nodes": Lane(width=2, niceness=0),  # each runs several tests at a time
+    "systems": Lane(width=1, niceness=0),  # each builds Warren in its own way, and then runs nodes
 }
 SCENARIO_JOBS = 4
 CONFORMANCE_JOBS = 6
@@ -36,7 +37,7 @@ def seeds(name, kind, needs, share=1, first=1, options=""):
 
 
 def live(name, command, *needs):
-    return Step(name, command, "nodes", ("build", "install", *needs), limit_s=1200)
+    return Step(name, command, "nodes", ("build", *needs), limit_s=1200)
 
 
 def scenarios(folder, *needs, jobs=SCENARIO_JOBS, options=""):
@@ -57,7 +58,6 @@ def basic(has_units):
     """One build without sanitizers, which tools/run shares. Without `has_units`, continuous() is left to run the unit tests."""
     unit_steps = [build("build-units", "release", " ".join(UNIT_PROGRAMS)), units("units", "release", "build-units")]
     return [
-        Step("install", "tests/install.sh", "install"),
         build("build", "release", "warren warrenctl"),
         build("build-simulators", "release", SIMULATORS),
         scenarios("mirror", jobs=5),
@@ -65,7 +65,7 @@ def basic(has_units):
         conformance("conformance", "--shards 3"),
         live("pika", f"{PYTEST} tests/clients/test_pika.py"),
         seeds("seeds", "release", "build-simulators", options="--chosen"),
-        Step("check", "tools/check", "compute", ("install",)),
+        Step("check", "tools/check", "compute"),
         *(unit_steps if has_units else []),
     ]
 
@@ -78,7 +78,7 @@ def continuous():
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
         Step("install-web", "tools/install lmdb-utils && tests/scenarios/web/install.sh", "install"),
         Step("install-clang-tidy", "tests/tidy/install.sh", "install"),
-        Step("install-clang", "tools/install clang-16 libclang-rt-16-dev mold", "install"),
+        Step("install-clang", "source tools/lib.sh && ensure_clang", "install"),
         build("build-tools", "release", "warren-perf warren-logdump tests/bench/bench-stages"),
         Step("build-asan", f"tools/build asan fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
         live("clients", f"{PYTEST} tests/clients --ignore tests/clients/test_pika.py", clients),
@@ -113,7 +113,7 @@ def remaining():
         build("build-mutants", "mutants", SIMULATORS),
         Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
-        Step("build-package", "tools/package", "build", ("install",), 3600),
+        Step("build-package", "tools/package", "build", limit_s=3600),
         Step("build-next-version", "tests/scenarios/upgrade/run.sh --build-only", "build", limit_s=3600),
         # Not in CI: a bug that a new seed finds is older than the commit, and must be no reason to keep that back.
         seeds("fresh-seeds", "release", "build-simulators", share=4, first=first_fresh_seed()),
@@ -125,7 +125,9 @@ def remaining():
         conformance("conformance-tsan", "--shards 3 -m 'not frees_memory'", "build-tsan", environment="WARREN_BUILD=build/tsan "),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
         live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
-        live("package", "tests/package/run.sh", "build-package"),
+        live("package", "tests/package/debian_package.sh", "build-package"),
+        Step("containers", "tests/package/containers.sh", "systems", limit_s=3600),
+        Step("plain-meson", "tests/package/plain_meson.sh", "systems", ("units",), 3600),
         live("upgrade", "tests/scenarios/upgrade/run.sh -p tests.runner.outcomes -q -rN", "build-next-version"),
         Step("clang-tidy", CLANG_TIDY, "compute", ("install-clang-tidy", "build"), limit_s=7200),
     ]
