@@ -73,7 +73,8 @@ std::string command_usage(const Operation& operation) {
 std::optional<AdminError> check_arguments(const Operation& operation, const JsonMap& arguments) {
   for (const auto& [name, value] : arguments)
     if (!accepts_value(operation, name, value))
-      return usage(fmt::format("invalid argument '{}' of {}: unknown name or wrong type", name, operation.name));
+      return usage(fmt::format("invalid argument '{}' of {}: unknown name or wrong type", std::string_view(name),
+                               operation.name));
   for (const Argument& argument : operation.arguments)
     if (argument.presence == Presence::required && arguments.if_contains(argument.name) == nullptr)
       return usage("not enough arguments.");
