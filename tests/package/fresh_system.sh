@@ -7,16 +7,17 @@ ensure_packages expect iproute2
 
 root=$work/root
 home=/home/newcomer
+clone=/src # as in the Dockerfile, so that both tests can use one compiler cache
 clean=$(clean_root "$1")
 cp -a "$clean" "$root"
 spawn -D "$root" sh -ec 'apt-get -qq update
   apt-get -qq -y --no-install-recommends install sudo >/dev/null
   useradd --create-home --uid 1000 --groups sudo --shell /bin/bash newcomer
   echo newcomer:opensesame | chpasswd'
-fresh_clone "$root$home/warren"
+fresh_clone "$root$clone"
 cache=$(compiler_cache "$1")
 mkdir -p "$root$home/.cache/ccache"
-chown -R 1000:1000 "$root$home" "$cache"
+chown -R 1000:1000 "$root$home" "$root$clone" "$cache"
 
 # in_terminal COMMAND LAST_LINE: runs the command in a new terminal of the user, and types the password when sudo asks. If LAST_LINE
 # is not empty, the command must print it, and then gets Ctrl-C.
@@ -24,7 +25,7 @@ in_terminal() {
   local start=$SECONDS
   expect tests/package/terminal.exp opensesame "$2" \
     systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --as-pid2 --directory "$root" \
-    --bind "$cache:$home/.cache/ccache" --user newcomer --chdir "$home/warren" "$1" || die "$1 has failed on $release"
+    --bind "$cache:$home/.cache/ccache" --user newcomer --chdir "$clone" "$1" || die "$1 has failed on $release"
   echo "$1 took $((SECONDS - start)) s"
 }
 

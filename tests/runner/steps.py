@@ -5,10 +5,12 @@ import subprocess
 
 from tests.runner.schedule import Lane, Step
 
+# Enough to give way to the timers of nodes. With the lowest priority, any other busy process would almost stop the tests.
+COMPUTING_NICENESS = 5
 LANES = {
     "install": Lane(width=1, niceness=0),
-    "build": Lane(width=1, niceness=19),
-    "compute": Lane(width=os.cpu_count(), niceness=19),
+    "build": Lane(width=1, niceness=COMPUTING_NICENESS),
+    "compute": Lane(width=os.cpu_count(), niceness=COMPUTING_NICENESS),
     "nodes": Lane(width=2, niceness=0),  # each runs several tests at a time
     "systems": Lane(width=1, niceness=0),  # each builds Warren in its own way, and then runs nodes
 }
