@@ -23,6 +23,13 @@ has_apt() { command -v apt-get >/dev/null && command -v dpkg-query >/dev/null; }
 is_installed() { [[ $(dpkg-query -W -f='${db:Status-Status} ' "$1" 2>/dev/null) =~ (^| )installed ]]; }
 is_offered() { [[ $(LC_ALL=C apt-cache policy "$1") =~ Candidate:\ [0-9] ]]; }
 
+# Debian's packages belong to its own Python and TypeScript, which need not be the first ones on the PATH.
+if has_apt; then
+  PYTHON=/usr/bin/python3 TSC=/usr/bin/tsc
+else
+  PYTHON=python3 TSC=tsc
+fi
+
 # first_that TEST REQUIREMENT: prints the first package of the requirement that passes the test; fails if none does.
 first_that() {
   local package

@@ -31,4 +31,4 @@ compiler_cache() {
 # Clones the last commit into this folder.
 fresh_clone() { git clone --quiet --no-hardlinks "$ROOT" "$1"; }
 
-spawn() { systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --console=pipe "$@"; }
+spawn() { systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --console=pipe --setenv=DEBIAN_FRONTEND=noninteractive "$@"; }

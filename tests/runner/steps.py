@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import sys
 
 from tests.runner.schedule import Lane, Step
 
@@ -17,9 +18,9 @@ LANES = {
 SCENARIO_JOBS = 4
 CONFORMANCE_JOBS = 6
 # If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
-PYTEST = "env -u CI /usr/bin/python3 -m pytest -p tests.runner.outcomes -q -rN"
+PYTEST = f"env -u CI {sys.executable} -m pytest -p tests.runner.outcomes -q -rN"
 SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13, which only --all installs
-CLANG_TIDY = "/usr/bin/python3 -m tests.tidy.clang_tidy"
+CLANG_TIDY = f"{sys.executable} -m tests.tidy.clang_tidy"
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
 SIMULATORS = "warren-sim cluster-sim tests/cluster/raft/sim/raft-sim"

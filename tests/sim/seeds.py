@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the simulators on all cores. The last line is 'N passed, N failed, N skipped'.
 
 `run` checks seeds; a seed is a test. `mutants` checks that a simulator finds each mutant of base/mutants.hpp, with a seed that has no

@@ -16,4 +16,4 @@ fi
 "$tree/tools/install"
 "$tree/tools/build" debug warren
 [ "${1:-}" != --build-only ] || exit 0
-WARREN_NEXT=$tree/build/debug exec /usr/bin/python3 -m pytest tests/scenarios/upgrade "$@"
+WARREN_NEXT=$tree/build/debug exec "$PYTHON" -m pytest tests/scenarios/upgrade "$@"
