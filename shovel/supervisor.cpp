@@ -47,6 +47,9 @@ bool may_be_outvoted(const cluster::ClusterView& view) {
   return static_cast<std::size_t>(missing) >= group.majority();
 }
 
+// Whether the catalog can change while one node is cut off.
+bool has_majority_without_one(const broker::Catalog& catalog) { return catalog.node_count() > 2; }
+
 bool share_a_source(const LinkSettings& one, const LinkSettings& other) {
   return std::ranges::find_first_of(one.sources, other.sources, {}, &Uri::shown, &Uri::shown) != one.sources.end();
 }
@@ -87,10 +90,15 @@ void Supervisor::set_conditions(const Conditions& conditions) {
   }
   if (conditions == conditions_) return;
   const auto is_new = [this](NodeId node) { return std::ranges::count(conditions_.absent, node) == 0; };
-  if (std::ranges::any_of(conditions.absent, is_new) && !mutant("take_over_links_at_once"))
-    starts_held_until_ = now + conditions.yields_within_ms;
+  const bool could_run_links = conditions_.is_serving && !has_yielded_;
   has_yielded_ =
       (conditions.is_cut_off || (has_yielded_ && !conditions.has_leader)) && !mutant("run_links_in_minority");
+  // A node that returns gets its links back from other ones. These learn of that at once, unless they were cut off a
+  // moment before.
+  const bool has_returned =
+      !could_run_links && conditions.is_serving && !has_yielded_ && has_majority_without_one(environment_.catalog);
+  if ((has_returned || std::ranges::any_of(conditions.absent, is_new)) && !mutant("take_over_links_at_once"))
+    starts_held_until_ = now + conditions.yields_within_ms;
   conditions_ = conditions;
   needs_pass_ = true;
   // The next pass may be far away, if there are many links.
@@ -148,6 +156,12 @@ void Supervisor::on_plan(Plan plan) {
   if (entry.pass == passes_ + 1) return;  // a set names the upstream twice
   if (entry.pass == 0 || entry.plan.version != plan.version) entry.planned_at = environment_.now.wall_s;
   if (plan.settings() != nullptr) track_queue(entry, plan);
+  // As for a node that returns: the former one may be cut off, and not know of the change.
+  const bool is_taken_from_running_node =
+      plan.node == self_ && entry.plan.node != self_ && environment_.catalog.node_running(entry.plan.node);
+  if (is_taken_from_running_node && has_majority_without_one(environment_.catalog) &&
+      !mutant("take_over_links_at_once"))
+    starts_held_until_ = environment_.now.instant_ms + conditions_.yields_within_ms;
   entry.plan = std::move(plan);
   entry.pass = passes_ + 1;
   entry.is_removed = false;
