@@ -16,7 +16,8 @@ class Authority:
         require_programs("openssl")
         self.folder, self.name = cluster.folder, name
         self.certificate, self.key = self.folder / f"{name}.pem", self.folder / f"{name}.key"
-        self.request("-x509", "-out", self.certificate, key=self.key, subject=name)
+        usage = ("-addext", "keyUsage=critical,keyCertSign")  # Python 3.13 trusts no authority without it
+        self.request("-x509", *usage, "-out", self.certificate, key=self.key, subject=name)
 
     @staticmethod
     def request(*words, key, subject):
