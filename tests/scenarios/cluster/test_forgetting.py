@@ -164,12 +164,15 @@ def check_removal_is_undone(cluster, restarts):
     b.kill()
     if restarts:
         c.stop()
+    else:
+        c.freeze()  # or a could learn of the removal from c
     a.launch().await_operators()
     a.ctl("force_boot")
     a.await_serving()
     if restarts:
         c.start()
     else:
+        c.thaw()
         wait_for(lambda: c.members("disk_nodes") == "abc", what="c follows a")
         c.ctl("start_app")
     cluster.await_running(a, c)
