@@ -77,8 +77,8 @@ TEST_CASE("a file that other users can read is rejected, and so is an empty one"
   auto read = read_or_create_secret(folder.secret());
   REQUIRE_FALSE(read.ok());
   CHECK(read.error() == "other users can access the cluster secret file " + folder.secret() + ": run chmod 600 on it");
+  std::filesystem::permissions(folder.secret(), std::filesystem::perms::owner_all);
   std::ofstream(folder.secret()) << "\n";
-  std::filesystem::permissions(folder.secret(), std::filesystem::perms::owner_read);
   CHECK(read_or_create_secret(folder.secret()).error() == "the cluster secret file " + folder.secret() + " is empty");
 }
 
