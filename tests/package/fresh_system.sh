@@ -24,7 +24,7 @@ chown -R 1000:1000 "$root$home" "$root$clone" "$cache"
 in_terminal() {
   local start=$SECONDS
   expect tests/package/terminal.exp opensesame "$2" \
-    systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --as-pid2 --directory "$root" \
+    systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --as-pid2 --hostname localhost --directory "$root" \
     --bind "$cache:$home/.cache/ccache" --user newcomer --chdir "$clone" "$1" || die "$1 has failed on $release"
   echo "$1 took $((SECONDS - start)) s"
 }
