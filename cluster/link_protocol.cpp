@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t kPrintedBytesMax = 300;
 
-bool is_printable(char letter) { return letter >= ' ' && letter != '\x7f'; }
+bool is_printable(char letter) { return letter >= ' ' && letter <= '~'; }
 
 }  // namespace
 
