@@ -25,6 +25,8 @@ RUN groupadd --system --non-unique --gid 999 rabbitmq \
  && touch /etc/rabbitmq/rabbitmq.conf \
  && ln -s /usr/bin/env /usr/local/bin/docker-entrypoint.sh
 COPY etc/container/ /usr/local/bin/
+# COPY keeps the modes of the clone, whatever its umask was.
+RUN chmod 755 /usr/local/bin/rabbitmq-server /usr/local/bin/warren-ready
 
 # /dev/shm stays writable with a read-only root.
 ENV HOME=/var/lib/rabbitmq WARREN_RUN_DIR=/dev/shm/warren RABBITMQ_NODENAME=rabbit \

@@ -15,6 +15,10 @@ cpp = meson.get_compiler('cpp')
 root_include = include_directories('.')
 
 fmt = dependency('fmt', version: '>=9')
+# Up to version 10, the headers that the sources include also declare fmt::format and fmt::join.
+if fmt.version().version_compare('>=11')
+  fmt = declare_dependency(dependencies: fmt, compile_args: ['-include', 'fmt/ranges.h'])
+endif
 crypto = dependency('libcrypto', version: '>=3')
 ssl = dependency('libssl', version: '>=3')
 pcre2 = dependency('libpcre2-8')

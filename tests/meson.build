@@ -56,9 +56,7 @@ test('corpus', build_and_run, suite: 'unit', kwargs: each_test,
 test('seeds', build_and_run, suite: 'sim', kwargs: each_test,
   args: ['warren-sim cluster-sim tests/cluster/raft/sim/raft-sim', 'tests/sim/seeds.py', 'run', meson.project_build_root()])
 
-# Debian's Python packages belong to its own interpreter, which need not be the first on the PATH.
-python = find_program('/usr/bin/python3', 'python3')
 foreach folder : ['conformance', 'scenarios/cluster', 'scenarios/mirror']
   test(fs.name(folder), build_and_run, suite: 'live', kwargs: each_test,
-    args: ['warren warrenctl', python.full_path(), '-m', 'pytest', '-n', '4', 'tests' / folder])
+    args: ['warren warrenctl', 'tests/run_pytest.sh', '-n', '4', 'tests' / folder])
 endforeach

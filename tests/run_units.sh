@@ -24,6 +24,6 @@ for program; do
   total=$((total + count))
   for first in $(seq 1 "$SLICE" "$count"); do slices+=("$program" "$count" "$first"); done
 done
-printf '%s\n' "${slices[@]}" | xargs -P "$(nproc)" -n 3 bash -c 'run_slice "$@"' - |
+printf '%s\n' "${slices[@]}" | xargs -d '\n' -P "$(nproc)" -n 3 bash -c 'run_slice "$@"' - |
   awk -v total="$total" '/^slice [0-9]+$/ { passed += $2; next } { print }
     END { printf "%d passed, %d failed, 0 skipped\n", passed, total - passed; exit passed != total }'
