@@ -28,10 +28,8 @@ zlib = dependency('zlib')
 threads = dependency('threads')
 boost = dependency('boost', version: '>=1.81')
 # Linked statically where that is possible, which shortens the start.
-boost_json = dependency('boost', version: '>=1.81', modules: ['json'], static: true, required: false)
-if not boost_json.found()
-  boost_json = dependency('boost', version: '>=1.81', modules: ['json'])
-endif
+has_static_json = cpp.find_library('boost_json', static: true, required: false).found()
+boost_json = dependency('boost', version: '>=1.81', modules: ['json'], static: has_static_json)
 
 # Not every system has a file for pkg-config for these libraries.
 lmdb = dependency('lmdb', required: false)
