@@ -10,6 +10,8 @@ home=/home/newcomer
 clone=/src # as in the Dockerfile, so that both tests can use one compiler cache
 clean=$(clean_root "$1")
 cp -a "$clean" "$root"
+# Debian's installer writes this file, but debootstrap does not.
+printf '127.0.0.1 localhost\n::1 localhost\n' >"$root/etc/hosts"
 spawn -D "$root" sh -ec 'apt-get -qq update
   apt-get -qq -y --no-install-recommends install sudo >/dev/null
   useradd --create-home --uid 1000 --groups sudo --shell /bin/bash newcomer
@@ -23,7 +25,7 @@ chown -R 1000:1000 "$root$home" "$root$clone" "$cache"
 # is not empty, the command must print it, and then gets Ctrl-C.
 in_terminal() {
   local start=$SECONDS
-  expect tests/package/terminal.exp opensesame "$2" \
+  SYSTEMD_NSPAWN_TMPFS_TMP=0 expect tests/package/terminal.exp opensesame "$2" \
     systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --as-pid2 --hostname localhost --directory "$root" \
     --bind "$cache:$home/.cache/ccache" --user newcomer --chdir "$clone" "$1" || die "$1 has failed on $release"
   echo "$1 took $((SECONDS - start)) s"
