@@ -36,12 +36,13 @@ def test_channels_raise_the_alarm(cluster):
     """The memory of channels raises the alarm, and it clears when they are closed."""
     node, _ = with_room(cluster, 6 * MIB)
     connections = []
-    while not has_alarm(node):
-        assert len(connections) < 50, "no alarm"
+    while len(connections) < 50 and not has_alarm(node):
         connections.append(connection := node.connect())
         connection.send(b"".join(method_bytes(number, "channel.open") for number in range(1, 2001)))
         for _ in range(2000):
             connection.read_frame()
+    # The node measures its memory from time to time, so all connections may be open before it has noticed.
+    wait_for(lambda: has_alarm(node), what="the alarm is raised")
     for connection in connections:
         connection.close_socket()
     wait_for(lambda: not has_alarm(node), what="the alarm clears")
