@@ -13,6 +13,8 @@ constexpr std::uint64_t kWorthTrimmingBytes = 16 << 20;
 constexpr std::uint64_t kTrimChangeBytesMin = 4 << 20;
 // A trim blocks threads that allocate, so the pause after it is this many times as long.
 constexpr int kTrimPauseFactor = 20;
+// On a busy host a trim seems slow, and publishers must not stay blocked by free memory for that reason.
+constexpr std::chrono::nanoseconds kTrimPauseMax = std::chrono::seconds(2);
 // The range in which glibc moves its M_TRIM_THRESHOLD.
 constexpr std::uint64_t kKeptFreeBytesMin = 256 << 10;
 constexpr std::uint64_t kKeptFreeBytesMax = 64 << 20;
@@ -29,7 +31,7 @@ std::uint64_t HeapTrimmer::trim(std::uint64_t message_bytes, std::uint64_t limit
   const auto begin = std::chrono::steady_clock::now();
   if (begin < next_trim_) return resident;
   ::malloc_trim(0);
-  next_trim_ = begin + (std::chrono::steady_clock::now() - begin) * kTrimPauseFactor;
+  next_trim_ = begin + std::min((std::chrono::steady_clock::now() - begin) * kTrimPauseFactor, kTrimPauseMax);
   resident_bytes_ = memory_resident_bytes();
   message_bytes_ = message_bytes;
   return resident_bytes_;

@@ -78,7 +78,7 @@ def test_large_messages_take_turns(cluster):
     node, watermark = with_room(cluster, 30 * MIB)
 
     def publish(channel):
-        channel.connection.socket.settimeout(60 * PATIENCE)
+        channel.connection.send_within = 60 * PATIENCE
         send_message(channel, 20 * MIB, 20 * MIB)
         channel.expect("basic.ack", within=60 * PATIENCE)
 

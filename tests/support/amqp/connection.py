@@ -36,6 +36,8 @@ CAPABILITIES = {
 
 
 class Connection:
+    send_within = WITHIN  # seconds for which the broker may leave data unread
+
     def __init__(self, address):
         self.socket = socket.create_connection(address, timeout=WITHIN)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -52,7 +54,7 @@ class Connection:
     def send(self, data):
         self.sent_at = time.monotonic()
         try:
-            self.socket.settimeout(WITHIN)
+            self.socket.settimeout(self.send_within)
             self.socket.sendall(data)
         except ConnectionError:
             pass
