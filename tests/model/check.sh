@@ -1,0 +1,98 @@
+#!/bin/bash
+# Searches all states of replication.pml within small bounds, and checks that each broken variant loses a message.
+#
+#   check.sh           takes about 40 seconds of CPU time
+#   check.sh --large   adds larger bounds, and takes about two minutes
+source "$(dirname "$0")/../../tools/lib.sh"
+
+case "$*" in
+  '') large=false ;;
+  --large) large=true ;;
+  *) die "usage: check.sh [--large]" 64 ;;
+esac
+
+ensure_packages spin gcc
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+cp "$ROOT/tests/model/replication.pml" "$folder"
+cd "$folder"
+passed=0
+failed=0
+
+# search GCC_OPTIONS MACRO...: builds the verifier for these macros and runs it. All output goes to search.log.
+search() {
+  local gcc_options=$1
+  shift
+  rm -f pan pan.* replication.pml.trail
+  # All steps use shared state, so partial order reduction would only cost time.
+  {
+    spin "${@/#/-D}" -a replication.pml &&
+      gcc $gcc_options -w -DSAFETY -DNOREDUCE -DMEMLIM=4096 -o pan pan.c &&
+      ./pan -n -w23
+  } >search.log 2>&1 || true
+}
+
+# The verifier also reports no errors if it has stopped at a limit.
+is_complete_without_errors() {
+  grep -q 'errors: 0$' search.log && ! grep -qiE 'not completed|depth too small|out of memory|MEMLIM' search.log
+}
+
+has_lost_message() { grep -q 'assertion violated.*last_missing_in' search.log; }
+
+# report TEST DESCRIPTION: counts and prints the result of the last search.
+report() {
+  local states
+  states=$(awk '/states, stored/ { printf "%d", $1 }' search.log)
+  if "$1"; then
+    passed=$((passed + 1))
+    echo "ok      $2 (${states:-no} states)"
+  else
+    failed=$((failed + 1))
+    echo "FAILED  $2 (${states:-no} states)"
+    cat search.log
+  fi
+}
+
+# expect_no_loss MACRO...
+expect_no_loss() {
+  search '-O1 -DNOBOUNDCHECK' "$@"
+  report is_complete_without_errors "no loss with $*"
+  if [ -f replication.pml.trail ]; then
+    spin "${@/#/-D}" -t -T replication.pml | grep -E '^(node|the controller) ' || true
+  fi
+}
+
+# expect_loss VARIANT MACRO...: these searches end early, so optimizing would take longer than it saves.
+expect_loss() {
+  search -O0 "$@"
+  report has_lost_message "loss with $*"
+}
+
+expect_no_loss EPOCHS=3 MESSAGES=2
+expect_no_loss EPOCHS=4 MESSAGES=1
+expect_no_loss EPOCHS=3 MESSAGES=1 RESTARTS=2
+expect_no_loss EPOCHS=3 MESSAGES=1 FAULTS=1
+expect_no_loss EPOCHS=2 MESSAGES=1 FAULTS=2
+expect_no_loss EPOCHS=3 MESSAGES=1 CHANGES=2
+expect_no_loss EPOCHS=2 MESSAGES=1 CHANGES=2 NODES=4
+expect_no_loss EPOCHS=2 MESSAGES=1 CHANGES=2 FAULTS=1
+
+if $large; then
+  expect_no_loss EPOCHS=3 MESSAGES=2 RESTARTS=1
+  expect_no_loss EPOCHS=3 MESSAGES=1 CHANGES=1 FAULTS=1
+  expect_no_loss EPOCHS=3 MESSAGES=1 CHANGES=1 NODES=4
+  expect_no_loss EPOCHS=2 MESSAGES=1 CHANGES=1 FAULTS=1 NODES=4
+  expect_no_loss EPOCHS=2 MESSAGES=1 FAULTS=1 NODES=5 MEMBERS=5
+fi
+
+# Each of these stays within the bounds of a search above, so the variant is the only cause of the loss.
+expect_loss IGNORE_FENCE EPOCHS=2 MESSAGES=1
+expect_loss SKIP_ELECTION EPOCHS=2 MESSAGES=1
+expect_loss STAMP_BEFORE_CATCH_UP EPOCHS=3 MESSAGES=1
+expect_loss CONFIRM_REPEAT_AT_ONCE EPOCHS=3 MESSAGES=1
+expect_loss TRUST_UNVERIFIED_COPY EPOCHS=2 MESSAGES=1 FAULTS=1
+expect_loss CHANGE_MEMBERS_EARLY EPOCHS=2 MESSAGES=1 CHANGES=2 NODES=4
+expect_loss IGNORE_NEW_MEMBERS EPOCHS=2 MESSAGES=1 CHANGES=1 FAULTS=1
+
+echo "$passed passed, $failed failed, 0 skipped"
+[ "$failed" = 0 ]
