@@ -67,6 +67,8 @@ enum class CommandTag : std::uint8_t {
   convert_queue = 46,
   set_progress = 47,
   delete_owned_queue = 48,
+  change_members = 49,
+  set_node_health = 50,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

@@ -101,6 +101,7 @@ manage_sources = files(
   'doctor/cluster_report.cpp',
   'doctor/cluster_rules.cpp',
   'doctor/definition_rules.cpp',
+  'doctor/health_rules.cpp',
   'doctor/member_rules.cpp',
   'doctor/delayed_rules.cpp',
   'doctor/node_rules.cpp',

@@ -106,9 +106,8 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
 // Publishers wait for an in-sync mirror, and for a member that completes the majority, so its catch-up runs at the full
 // rate.
 std::uint64_t Replicator::catch_up_rate(const MirrorProgress& progress, Instant now) const {
-  const bool is_needed =
-      !broker::is_majority_in_sync(mirrors_, majority_) ||
-      std::ranges::any_of(mirrors_, [](const MirrorProgress& one) { return one.in_sync && one.is_offline; });
+  const auto has_caught_up = [](const MirrorProgress& one) { return one.has_caught_up(); };
+  const bool is_needed = quorum_.has_members() && !quorum_.is_majority(mirrors_, has_caught_up);
   if (progress.in_sync || is_needed || now >= last_used_at_ + kInUseFor_ms) return catch_up_max_bytes_per_s_;
   return catch_up_max_bytes_per_s_ == 0 ? kCatchUpBytesPerSecondInUse
                                         : std::min(catch_up_max_bytes_per_s_, kCatchUpBytesPerSecondInUse);

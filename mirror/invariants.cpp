@@ -51,14 +51,17 @@ void MirrorProgress::check_batches(std::uint64_t last_index) const {
 
 void Replicator::check_invariants(const broker::QueueDefinition* definition) const {
   WARREN_CHECK(confirmed_index_ <= batch_index_, "only batches that exist are confirmed");
-  WARREN_CHECK(majority_ != 0 || !has_lost_majority_, "only a queue with members loses its majority");
+  WARREN_CHECK(quorum_.has_members() || !has_lost_majority_, "only a queue with members loses its majority");
   for (const MirrorProgress& progress : mirrors_) {
     progress.check_invariants(batch_index_);
     WARREN_CHECK(progress.current_replication_id <= last_replication_id_, "the shard assigns the replication ids");
-    WARREN_CHECK(majority_ != 0 || !progress.is_offline, "only a member is offline");
+    WARREN_CHECK(quorum_.has_members() || !progress.is_offline, "only a member is offline");
+    WARREN_CHECK(!is_candidate_ || progress.state == MirrorProgress::State::disconnected,
+                 "a candidate changes no other copy");
     if (!progress.has_caught_up()) continue;
     WARREN_CHECK(std::ranges::count(ever_caught_up_, progress.node) == 1, "a mirror that has caught up is noted once");
-    WARREN_CHECK(!(progress.in_sync || progress.join_proposed) || progress.durable_index >= confirmed_index_,
+    WARREN_CHECK(quorum_.has_members() || !(progress.in_sync || progress.join_proposed) ||
+                     progress.durable_index >= confirmed_index_,
                  "a mirror that may become the owner has every confirmed message");
   }
   pending_confirms_.check_invariants(confirmed_index_, batch_index_);

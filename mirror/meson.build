@@ -1,11 +1,14 @@
 mirror_sources = files(
   'catch_up.cpp',
   'digest_scan.cpp',
+  'election.cpp',
+  'held_commands.cpp',
   'invariants.cpp',
   'mirror.cpp',
   'mirror_host.cpp',
   'mirror_paging.cpp',
   'owner_transfers.cpp',
+  'quorum.cpp',
   'replicator.cpp',
   'verification.cpp',
 )

@@ -7,6 +7,16 @@
 //                       <-     ReplicationAck     the last batch that was received, and the last one that is durable
 //                       <-     ReplicationGap     a batch is missing or cannot be applied: the owner must start again
 //
+// Before that, a new owner may have to compare its copy with the other copies (election.hpp):
+//
+//   StampRequest        ->
+//                       <-     StampResponse
+//
+// Any copy asks the other copies for the messages of a chunk that it cannot read (shard/storage/chunk_repairs.hpp):
+//
+//   RepairRequest       ->
+//                       <-     RepairResponse
+//
 // `warrenctl verify_queue` compares both sides (verification.hpp):
 //
 //   PositionsRequest    ->                        asks for the positions after a given batch
@@ -26,6 +36,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "broker/queue/storage/position_set.hpp"
+#include "broker/queue/storage/stamp.hpp"
 
 namespace warren::mirror {
 
@@ -42,6 +53,7 @@ struct ReplicationBatch {
   std::shared_ptr<const ByteBuffer> records;
   bool completes = false;     // catch-up ends with this batch
   std::uint64_t missing = 0;  // the owner's messages that the mirror still lacks after this batch, as far as it knows
+  std::uint64_t index = 0;    // the owner's last batch of changes, for the stamp of a mirror that has caught up
 };
 
 // Sent in parts of at most kRangesPerPart ranges.
@@ -59,6 +71,27 @@ struct ReplicationAck {
 
 struct ReplicationGap {
   ReplicationId replication_id = 0;
+  bool is_disk_behind = false;  // the mirror takes nothing for now, so the owner should wait before it starts again
+};
+
+struct StampRequest {};
+
+// From a mirror that is in the epoch of the request, and so accepts nothing from a former owner any more.
+struct StampResponse {
+  broker::CopyState copy;
+  bool has_stopped_in_order = false;  // the former process of its node has, so no write was cut off
+  Position known_end = 0;             // the copy has had all confirmed messages below this position
+};
+
+struct RepairRequest {
+  std::uint64_t repair_id = 0;                     // unique while the sender's process runs
+  std::vector<broker::PositionRange> ranges = {};  // at most kRangesPerPart
+};
+
+struct RepairResponse {
+  std::uint64_t repair_id = 0;
+  // Enqueue records of the requested messages that the copy has and can read; null: none.
+  std::shared_ptr<const ByteBuffer> records;
 };
 
 // Names one verification; unique while the owner's process runs.
@@ -97,9 +130,9 @@ struct DigestResponse {
   std::vector<MessageDigest> digests = {};  // ascending; without unreadable messages
 };
 
-using ReplicationBody =
-    std::variant<StartReplication, ReplicationBatch, MirrorPositions, ReplicationAck, ReplicationGap, PositionsRequest,
-                 PositionsResponse, DigestRequest, DigestResponse>;
+using ReplicationBody = std::variant<StartReplication, ReplicationBatch, MirrorPositions, ReplicationAck,
+                                     ReplicationGap, PositionsRequest, PositionsResponse, DigestRequest, DigestResponse,
+                                     StampRequest, StampResponse, RepairRequest, RepairResponse>;
 
 struct ReplicationMessage {
   QueueRef queue;  // with the epoch of the sender

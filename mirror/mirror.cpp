@@ -44,6 +44,7 @@ std::set<std::pair<Level, Position>> find_conflicts(const Mirror& mirror, std::s
 void Mirror::load(broker::QueueContents contents) {
   gets_new_positions_ &= contents.next_position == 1;
   next_position_ = std::max(next_position_, contents.next_position);
+  copy_ = contents.copy;
   storage_ = std::move(contents.storage);
   if (storage_ != nullptr) storage_->set_mirrored(false);
   for (QueuedMessage& queued : contents.messages) {
@@ -56,6 +57,7 @@ void Mirror::load(broker::QueueContents contents) {
 broker::QueueContents Mirror::take_contents() {
   broker::QueueContents contents;
   contents.next_position = next_position_;
+  contents.copy = copy_;
   contents.messages.reserve(messages_.size());
   for (auto& [position, queued] : messages_) {
     const Level level = level_of(queued);
@@ -83,6 +85,7 @@ void Mirror::set_epoch(QueueRef ref) {
 void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
   gets_new_positions_ &= !std::exchange(has_started_, true);
   has_caught_up_ = false;
+  if (mutant("stamp_before_catch_up")) copy_ = {{ref_.epoch}, broker::Trust::verified};
   deferred_.clear();
   deferred_bytes_ = 0;
   replication_id_ = start.replication_id;
@@ -107,7 +110,8 @@ void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
 void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects) {
   // The batch belongs to an old stream, or an earlier message of the stream was lost.
   const bool gap = batch.number != received_batch_ + 1;
-  if (batch.replication_id != replication_id_ || gap) return report_gap(batch.replication_id, effects);
+  if (batch.replication_id != replication_id_ || gap || effects.is_disk_behind)
+    return report_gap(batch.replication_id, effects);
   received_batch_ = batch.number;
   missing_count_ = batch.missing;
   wrote_wal_ = false;
@@ -131,7 +135,28 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
   if (batch.completes || mutant("drop_stale_chunk_early"))
     drop_stale([](const ChunkStart&) { return true; }, now, effects);
   flush(effects);
+  if (has_caught_up_) advance_stamp(batch, effects);
   unacked_batches_.push_back({received_batch_, wrote_wal_ ? effects.next_write : positions_write_});
+}
+
+// The stamp is in the same WAL write as the batch, and so is durable when the batch is acknowledged. That of a
+// completed catch-up needs a sync even without messages: it is the proof that this copy has those of former epochs.
+void Mirror::advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects) {
+  copy_ = {{ref_.epoch, batch.index}, broker::Trust::verified};
+  wrote_wal_ |= durable_ && batch.completes;
+  if (wrote_wal_) effects.wal.stamp(ref_.id, copy_);
+}
+
+void Mirror::mark_damaged(broker::WalRecordWriter& wal) {
+  copy_.trust = broker::Trust::damaged;
+  if (durable_) wal.stamp(ref_.id, copy_);
+  set_epoch(ref_);
+}
+
+// Positions of later epochs than the stamp come from an unfinished catch-up or a lost election, and prove nothing.
+Position Mirror::known_end() const {
+  const Position first = broker::first_position(copy_.stamp.epoch);
+  return broker::epoch_of(next_position_ - 1) == copy_.stamp.epoch ? std::max(first, next_position_) : first;
 }
 
 bool Mirror::defer(const ReplicationBatch& batch) {
@@ -148,7 +173,7 @@ void Mirror::report_gap(ReplicationId replication_id, MirrorEffects& effects) {
     unacked_batches_.clear();
     flush(effects);
   }
-  effects.replies.push_back({ref_, ReplicationGap{replication_id}});
+  effects.replies.push_back({ref_, ReplicationGap{replication_id, effects.is_disk_behind}});
 }
 
 void Mirror::ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies) {

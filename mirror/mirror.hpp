@@ -28,6 +28,8 @@ struct MirrorEffects {
   std::vector<broker::ChunkKey>& erased_chunks;
   // Positions of this queue's divergent messages, which the node keeps apart from the mirror. Null: none.
   const broker::PositionSet* reserved = nullptr;
+  // The disk does not keep up. Batches are refused, or they would fill the memory: the owner need not wait for them.
+  bool is_disk_behind = false;
 };
 
 // Like a queue, a mirror writes persistent messages to the WAL and pages out messages to chunks, but it never reads
@@ -49,7 +51,7 @@ class Mirror final : public broker::QueueMessages {
 
   void on(const StartReplication& start, MirrorEffects& effects);
   void on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects);
-  // Removes messages without a record from an owner: divergent ones that this node has republished, or unreadable ones.
+  // Removes messages without a record from an owner: divergent ones that this node has republished.
   void discard(const broker::PositionSet& positions, const Now& now, MirrorEffects& effects);
   // Acknowledges received and durable batches. To be called after each batch of input and after each WAL sync.
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);
@@ -57,6 +59,12 @@ class Mirror final : public broker::QueueMessages {
   bool has_pending_acks() const { return !unacked_batches_.empty(); }
   // Whether an owner has started replication in this epoch.
   bool is_replicating() const { return replication_id_ != 0; }
+
+  const broker::CopyState& copy() const { return copy_; }
+  // The copy may lack messages that its stamp covers, until it has caught up again.
+  void mark_damaged(broker::WalRecordWriter& wal);
+  // See StampResponse::known_end.
+  Position known_end() const;
 
   std::size_t message_count() const { return messages_.size(); }
   // The number of messages that the owner had and this mirror lacked, as of the last batch.
@@ -121,6 +129,7 @@ class Mirror final : public broker::QueueMessages {
   void drop_stale(const Which& which, const Now& now, MirrorEffects& effects);
   void log_chunk_replacement(const ChunkStart& chunk, Position last, const Now& now, MirrorEffects& effects);
   void report_gap(ReplicationId replication_id, MirrorEffects& effects);
+  void advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects);
   void remove_message(std::map<Position, broker::QueuedMessage>::iterator at);
   broker::Level level_of(const broker::QueuedMessage& queued) const {
     return broker::level_of(*queued.message, levels_);
@@ -130,6 +139,8 @@ class Mirror final : public broker::QueueMessages {
   std::size_t levels_;
   bool durable_;
   bool gets_new_positions_;  // no message that arrives has been on this disk
+  // The stamp stays while a catch-up runs. The one on disk may be lower, by batches without persistent messages.
+  broker::CopyState copy_;
   bool has_started_ = false;
   bool has_caught_up_ = false;                               // in this stream
   std::vector<std::shared_ptr<const ByteBuffer>> deferred_;  // only during catch-up, and with a table of senders

@@ -1,9 +1,11 @@
 #include "mirror/mirror_host.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
 #include "base/check.hpp"
+#include "base/mutants.hpp"
 
 namespace warren::mirror {
 
@@ -26,14 +28,6 @@ void MirrorHost::drop(QueueId id, MirrorHostEffects effects, const broker::Posit
   erase(*hosted);
 }
 
-void MirrorHost::discard(QueueId id, const broker::PositionSet& positions, const Now& now, MirrorHostEffects effects) {
-  LocalMirror& hosted = *find_local(id);
-  std::vector<ReplicationMessage> replies;
-  MirrorEffects out{effects.wal, effects.next_write, replies, effects.erased_chunks};
-  hosted.mirror.discard(positions, now, out);
-  paging_.update(hosted.paged);
-}
-
 broker::QueueContents MirrorHost::take(QueueId id) {
   LocalMirror& hosted = *find_local(id);
   broker::QueueContents contents = hosted.mirror.take_contents();
@@ -53,14 +47,25 @@ void MirrorHost::request_ack(LocalMirror& hosted) {
 void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, const Now& now,
                                 MirrorHostEffects effects, const broker::PositionSet& reserved) {
   LocalMirror* hosted = find_local(message.queue.id);
-  if (hosted == nullptr || hosted->mirror.ref().epoch != message.queue.epoch) return;
+  if (hosted == nullptr) return;
+  if (mutant("ignore_fence") && std::holds_alternative<StartReplication>(message.content))
+    hosted->mirror.set_epoch(std::max(hosted->mirror.ref(), message.queue));
+  const bool is_unfenced = mutant("ignore_fence") && std::holds_alternative<StampRequest>(message.content);
+  if (hosted->mirror.ref().epoch != message.queue.epoch && !is_unfenced) return;
+  if (!is_unfenced) hosted->owner = from;
+  const bool was_damaged = hosted->mirror.copy().trust == broker::Trust::damaged;
   std::vector<ReplicationMessage> replies;
-  MirrorEffects out{effects.wal, effects.next_write, replies, effects.erased_chunks,
-                    reserved.empty() ? nullptr : &reserved};
+  MirrorEffects out{
+      effects.wal,           effects.next_write, replies, effects.erased_chunks, reserved.empty() ? nullptr : &reserved,
+      effects.is_disk_behind};
   if (const auto* start = std::get_if<StartReplication>(&message.content))
     hosted->mirror.on(*start, out);
   else if (const auto* batch = std::get_if<ReplicationBatch>(&message.content))
     hosted->mirror.on(*batch, now, out);
+  else if (std::holds_alternative<StampRequest>(message.content))
+    replies.push_back(
+        {message.queue, StampResponse{hosted->mirror.copy(), has_stopped_in_order_, hosted->mirror.known_end()}});
+  if (was_damaged && hosted->mirror.copy().trust != broker::Trust::damaged) ++repaired_copies_;
   on_verify_request(*hosted, message.content, effects, replies);
   paging_.update(hosted->paged);
   for (ReplicationMessage& reply : replies) effects.outbound_replication.push_back({from, std::move(reply)});
@@ -72,12 +77,10 @@ void MirrorHost::send_acks(MirrorHostEffects effects) {
     LocalMirror* hosted = find_local(id);
     if (hosted == nullptr) continue;
     hosted->ack_due = false;
-    const broker::QueueDefinition* definition = catalog_.queue(id);
-    if (definition == nullptr) continue;
+    if (catalog_.queue(id) == nullptr) continue;
     std::vector<ReplicationMessage> replies;
     hosted->mirror.ack(effects.durable_write, replies);
-    for (ReplicationMessage& reply : replies)
-      effects.outbound_replication.push_back({definition->owner, std::move(reply)});
+    for (ReplicationMessage& reply : replies) effects.outbound_replication.push_back({hosted->owner, std::move(reply)});
     if (hosted->mirror.has_pending_acks() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }
 }

@@ -26,6 +26,7 @@ struct MirrorHostEffects {
   std::vector<broker::ChunkRequest>& loads;
   std::uint64_t next_write = 1;     // the WAL write that will have the records
   std::uint64_t durable_write = 0;  // WAL writes up to it are durable
+  bool is_disk_behind = false;      // see MirrorEffects
 };
 
 class MirrorHost {
@@ -41,8 +42,11 @@ class MirrorHost {
   void on_dropped(QueueId id) { dropped_.insert(id); }
   // Moves the contents out and erases the mirror. Requires: it is here.
   broker::QueueContents take(QueueId id);
-  // Removes unreadable messages, so that the next catch-up brings them again. Requires: the mirror is here.
-  void discard(QueueId id, const broker::PositionSet& positions, const Now& now, MirrorHostEffects effects);
+  // See StampResponse.
+  void set_stopped_in_order(bool on) { has_stopped_in_order_ = on; }
+  bool has_stopped_in_order() const { return has_stopped_in_order_; }
+  // The damaged copies that a catch-up has made whole, since this process started.
+  std::uint64_t repaired_copies() const { return repaired_copies_; }
 
   // Null: it is not here.
   Mirror* find(QueueId id) {
@@ -82,6 +86,7 @@ class MirrorHost {
 
     Mirror mirror;
     broker::PagedMessages paged{mirror};
+    NodeId owner;                           // the sender of the last message that was accepted
     std::optional<DigestScan> digest_scan;  // requested by its owner
     // One of these two is set while the mirror has unacked batches, unless its queue is deleted.
     bool ack_due = false;     // is in ack_due_
@@ -104,6 +109,8 @@ class MirrorHost {
   std::set<QueueId> dropped_;     // see on_dropped(); until the queue is deleted
   std::vector<QueueId> ack_due_;  // in this batch
   std::vector<QueueId> pending_;  // mirrors with acks that wait for the WAL
+  bool has_stopped_in_order_ = false;
+  std::uint64_t repaired_copies_ = 0;
 };
 
 }  // namespace warren::mirror

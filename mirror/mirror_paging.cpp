@@ -78,6 +78,7 @@ broker::QueueMeta Mirror::meta() const {
 
 void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks,
                   const broker::PositionSet& reserved) {
+  if (durable_ && copy_.stamp.epoch) wal.stamp(ref_.id, broker::kDroppedCopy);
   if (durable_ && !mutant("forget_dropped_mirror")) wal.removed_below(ref_.id, next_position_, reserved);
   messages_.clear();
   memory_bytes_ = 0;

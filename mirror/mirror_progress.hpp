@@ -63,6 +63,9 @@ struct MirrorProgress {
     caught_up,
   };
 
+  // How long a mirror may lack a batch and still count as in sync.
+  static constexpr Instant kLagMax_ms = 5000;
+
   explicit MirrorProgress(NodeId mirror_node) : node(mirror_node) {}
 
   // Starts a new replication stream and resets the state of the former one.
@@ -111,6 +114,18 @@ struct MirrorProgress {
   // Index of the last batch received, under the same conditions.
   std::uint64_t received_batch() const { return has_caught_up() ? received_index : 0; }
 
+  // Updates is_lagging. `last_index`: the index of the owner's last batch.
+  void measure_lag(std::uint64_t last_index, Instant now) {
+    if (has_caught_up() && durable_index >= awaited_index) {
+      is_lagging = now >= lagging_at && durable_index < last_index;
+      lagging_at = kNever;
+    }
+    is_lagging |= now >= lagging_at;
+    if (lagging_at != kNever || (has_caught_up() && durable_index >= last_index)) return;
+    awaited_index = last_index;
+    lagging_at = now + kLagMax_ms;
+  }
+
   // Number of the last batch in this stream.
   std::uint64_t last_sent() const { return last_batch; }
   // `last_index`: the index of the owner's last batch.
@@ -120,14 +135,22 @@ struct MirrorProgress {
   // Within a stream it only advances. The replicator sets it back to disconnected when the stream breaks, or when the
   // mirror leaves the in-sync set.
   State state = State::disconnected;
-  // As committed by the controller. While it is set, confirms wait for this mirror in every state.
+  // As committed by the controller. While it is set, the confirms of a classic queue wait for this mirror in every
+  // state.
   bool in_sync = false;
   // Becomes true in caught_up, when the mirror has every confirmed message, and outlasts the stream. Any new version
   // of the mirror list clears it, so it is never set together with in_sync.
   bool join_proposed = false;
   bool removal_proposed = false;  // only for a member that is in sync; cleared like join_proposed
   bool is_offline = false;        // a member that is down or unreachable; then the state is disconnected
-  bool must_catch_up = false;     // outlasts streams: catch up even if the policy leaves that to operators
+  bool is_member = false;         // it counts for the majority: the queue has members, and this one is not joining
+  bool is_leaving = false;        // a member that should go
+  // Only if the queue has members: the last batch that was timed took more than kLagMax_ms to become durable there.
+  bool is_lagging = false;
+  std::uint64_t awaited_index = 0;  // the batch that is timed
+  Instant lagging_at = kNever;      // when it is late; kNever: none is timed
+  Instant restart_at = 0;           // a disconnected mirror rests until then
+  bool must_catch_up = false;       // outlasts streams: catch up even if the policy leaves that to operators
   // Names the stream. Replies with another id are ignored.
   ReplicationId current_replication_id = 0;
   // Messages from this position on are replicated as they arrive; catch-up concerns only lower ones.

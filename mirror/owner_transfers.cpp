@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
-#include <variant>
 
 #include "base/check.hpp"
 #include "base/mutants.hpp"
@@ -20,7 +19,8 @@ constexpr Instant kTransferTimeout_ms = 2000;
 bool OwnerTransfers::is_possible(const broker::QueueDefinition& definition, NodeId to) const {
   const broker::NodeDefinition* node = catalog_.node(to);
   if (definition.has_members() && !broker::has_majority(catalog_, definition)) return false;
-  return warren::contains(definition.in_sync, to) && node != nullptr && node->running && !node->draining;
+  return warren::contains(definition.in_sync, to) && node != nullptr && node->running && !node->draining &&
+         node->health != broker::NodeHealth::failed_disk;
 }
 
 void OwnerTransfers::start(QueueId queue, NodeId to, Instant begin, const Now& now) {
@@ -43,23 +43,18 @@ void OwnerTransfers::step(QueueRef queue, const Replicator* replicator, const No
 
 void OwnerTransfers::end(QueueId queue, TransferEffects effects) {
   if (!running_.contains(queue)) return;
-  std::vector<broker::AddressedCommand> held = running_.take(queue).held_commands;
-  // A node that is down may be on the other side of a partition, where it sends its publishes to the new owner.
-  std::erase_if(held, [this](const broker::AddressedCommand& one) {
-    const auto* publish = std::get_if<broker::Enqueue>(&one.command);
-    return publish != nullptr && publish->is_numbered() && !catalog_.node_running(publish->publisher.node);
-  });
-  if (mutant("reorder_commands_after_transfer"))
-    std::ranges::move(held, std::back_inserter(effects.queue_commands));
-  else if (!mutant("drop_commands_during_transfer"))
-    effects.requeued_commands.insert(effects.requeued_commands.begin(), std::make_move_iterator(held.begin()),
-                                     std::make_move_iterator(held.end()));
+  HeldCommands held = running_.take(queue).held_commands;
+  if (mutant("drop_commands_during_transfer")) return;
+  if (!mutant("reorder_commands_after_transfer")) return held.release(catalog_, effects.requeued_commands);
+  std::vector<broker::AddressedCommand> late;
+  held.release(catalog_, late);
+  std::ranges::move(late, std::back_inserter(effects.queue_commands));
 }
 
 bool OwnerTransfers::hold(QueueId queue, std::span<broker::AddressedCommand> commands) {
   Transfer* transfer = running_.find(queue);
   if (transfer == nullptr || !transfer->begun) return false;
-  std::ranges::move(commands, std::back_inserter(transfer->held_commands));
+  transfer->held_commands.add(commands);
   return true;
 }
 

@@ -12,6 +12,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/queue/owner_proposals.hpp"
 #include "broker/queue/queue_protocol.hpp"
+#include "mirror/held_commands.hpp"
 #include "mirror/replicator.hpp"
 
 namespace warren::mirror {
@@ -69,7 +70,7 @@ class OwnerTransfers {
     Instant deadline_ms = kNever;  // after begin_ms, and finite
     bool begun = false;            // only then are commands held and the transfer proposed
     bool proposed = false;
-    std::vector<broker::AddressedCommand> held_commands = {};
+    HeldCommands held_commands = {};
   };
 
   const broker::Catalog& catalog_;

@@ -13,12 +13,13 @@ using broker::QueueDefinition;
 namespace {
 
 // How long a mirror may delay clients before its removal is proposed.
-constexpr Instant kRemovalDelay_ms = 5000;
-// A member leaves sooner, because the rest is still a majority.
-constexpr Instant kMemberRemovalDelay_ms = 600;
+constexpr Instant kRemovalDelay_ms = MirrorProgress::kLagMax_ms;
+// A mirror whose disk is behind is asked again after this time.
+constexpr Instant kRestFor_ms = 1000;
 // After this time events are sent and publishes are rejected without the mirror's ack: without a majority the
 // controller cannot remove a mirror.
 constexpr Instant kEventTimeout_ms = 10'000;
+constexpr Instant kTimeoutCheckEach_ms = 500;
 // Initial buffer for the records of a batch.
 constexpr std::size_t kInitialRecordBytes = 256;
 
@@ -64,8 +65,9 @@ bool needs_majority(const broker::AddressedEvent& addressed) {
 void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_up) {
   may_catch_up_ =
       may_catch_up || definition.syncing || definition.partitioning->destination || definition.has_members();
-  majority_ = definition.has_members() ? static_cast<std::uint8_t>(broker::majority_of(definition)) : 0;
-  has_lost_majority_ &= majority_ != 0;
+  const bool had_members = quorum_.has_members();
+  quorum_.set_members(definition);
+  has_lost_majority_ &= quorum_.has_members();
   const std::uint64_t before = std::exchange(mirrors_version_, definition.mirrors_version);
   const bool changed = before != definition.mirrors_version;
   // After missed versions a mirror may have been removed and added again, with other contents. This cannot happen to an
@@ -76,11 +78,14 @@ void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_u
     if (find(node) == nullptr) mirrors_.emplace_back(node);
   for (MirrorProgress& progress : mirrors_) {
     const bool was_in_set = std::exchange(progress.in_sync, contains(definition.in_sync, progress.node));
-    // The mirror left the in-sync set: it must catch up again before it blocks confirms.
-    if (!progress.in_sync && (was_in_set || missed)) progress.state = MirrorProgress::State::disconnected;
+    // The mirror of a classic queue has left the in-sync set: it must catch up again before it blocks confirms.
+    const bool has_left = !quorum_.has_members() && (was_in_set || had_members);
+    if (!progress.in_sync && (has_left || missed)) progress.state = MirrorProgress::State::disconnected;
+    progress.is_member = quorum_.has_members() && !contains(definition.group->joining, progress.node);
+    progress.is_leaving = contains(definition.group->leaving, progress.node);
     // The proposal was committed, or rejected because it named an old version. A rejected one must be repeated.
     if (changed) progress.join_proposed = progress.removal_proposed = false;
-    progress.is_offline &= majority_ != 0;
+    progress.is_offline &= quorum_.has_members();
   }
 }
 
@@ -93,7 +98,7 @@ void Replicator::update_online(const broker::Catalog& catalog, broker::Majority 
 }
 
 bool Replicator::on_peer_found(NodeId node) {
-  MirrorProgress* progress = majority_ == 0 ? nullptr : find(node);
+  MirrorProgress* progress = quorum_.has_members() ? find(node) : nullptr;
   if (progress == nullptr) return false;
   // The request may have gone to its former process.
   if (progress->state == MirrorProgress::State::probing) progress->state = MirrorProgress::State::disconnected;
@@ -128,18 +133,53 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
   pending_confirms_.on_wal_durable(durable_write);
   if (has_pending()) last_used_at_ = now.instant_ms;
   // A redelivery has no record, but it too must show that this node is still the owner.
-  if (majority_ != 0 && records_.empty() && std::ranges::any_of(events_, has_message)) records().touch(queue_.id);
+  if (quorum_.has_members() && records_.empty() && std::ranges::any_of(events_, has_message))
+    records().touch(queue_.id);
+  if (!effects.overloaded.empty() && quorum_.has_members()) leave_overloaded_behind(effects);
   hold_events(replicate(effects), now.instant_ms, effects);
   pending_confirms_.add(confirms_, next_write, batch_index_, now.instant_ms);
   for (MirrorProgress& progress : mirrors_) {
-    if (progress.state == MirrorProgress::State::disconnected && !progress.is_offline &&
-        !contains(effects.stalled, progress.node))
+    if (progress.restart_at <= now.instant_ms) progress.restart_at = 0;
+    const bool must_rest = progress.is_offline || progress.restart_at != 0 ||
+                           contains(effects.stalled, progress.node) ||
+                           (quorum_.has_members() && contains(effects.overloaded, progress.node));
+    if (progress.state == MirrorProgress::State::disconnected && !must_rest && !is_candidate_)
       start_replication(progress, queue, effects);
     if (progress.state == MirrorProgress::State::catching_up) catch_up(progress, queue, now, effects);
   }
   release_acked(effects);
-  propose_joins(effects);
+  quorum_.has_members() ? update_members(now.instant_ms, effects) : propose_joins(effects);
   propose_removals(now.instant_ms, effects);
+}
+
+// Batches for a frozen member would pile up in this node's memory. It catches up when it has processed what it was
+// sent.
+void Replicator::leave_overloaded_behind(ReplicatorEffects& effects) {
+  const auto keeps_up = [&](const MirrorProgress& one) {
+    return one.has_caught_up() && !contains(effects.overloaded, one.node);
+  };
+  const bool is_rest_enough = quorum_.is_majority(mirrors_, keeps_up);
+  for (MirrorProgress& progress : mirrors_)
+    if (contains(effects.overloaded, progress.node) && (is_rest_enough || !progress.has_caught_up()))
+      progress.state = MirrorProgress::State::disconnected;
+}
+
+// Keeps the in-sync set close to the truth, and proposes the next change of the members.
+void Replicator::update_members(Instant now, ReplicatorEffects& effects) {
+  if (is_candidate_) return;
+  for (MirrorProgress& progress : mirrors_) {
+    progress.measure_lag(batch_index_, now);
+    const bool joins = !progress.in_sync && progress.is_member && progress.has_caught_up() && !progress.is_lagging;
+    const bool leaves = progress.in_sync && progress.is_lagging && !has_lost_majority_;
+    if ((joins && !std::exchange(progress.join_proposed, true)) ||
+        (leaves && !std::exchange(progress.removal_proposed, true)))
+      effects.proposals.add(broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, joins});
+  }
+  const bool was_changing = quorum_.is_changing();
+  quorum_.plan_change(mirrors_);
+  if (was_changing && !quorum_.is_changing()) release_acked(effects);
+  if (awaits_stamp()) return;
+  if (const auto change = quorum_.take_proposal(mirrors_, confirmed_index_)) effects.proposals.add(*change);
 }
 
 bool Replicator::replicate(ReplicatorEffects& effects) {
@@ -185,7 +225,7 @@ void Replicator::send(MirrorProgress& progress, std::shared_ptr<const ByteBuffer
   effects.outbound_replication.push_back(
       {progress.node,
        {queue_, ReplicationBatch{progress.current_replication_id, progress.last_batch + 1, std::move(records),
-                                 completes, progress.missing.count()}}});
+                                 completes, progress.missing.count(), batch_index_}}});
 }
 
 void Replicator::start_replication(MirrorProgress& progress, const broker::QueueMessages& queue,
@@ -202,9 +242,10 @@ bool Replicator::on(NodeId from, const ReplicationAck& ack) {
   return true;
 }
 
-bool Replicator::on(NodeId from, const ReplicationGap& gap) {
+bool Replicator::on(NodeId from, const ReplicationGap& gap, Instant now) {
   MirrorProgress* progress = find_replicating(from, gap.replication_id);
   if (progress == nullptr) return false;
+  if (gap.is_disk_behind) progress->restart_at = now + kRestFor_ms;
   progress->state = MirrorProgress::State::disconnected;
   return true;
 }
@@ -229,7 +270,13 @@ void Replicator::on_wal_durable(std::uint64_t durable_write, ReplicatorEffects e
   release_acked(effects);
 }
 
-std::uint64_t Replicator::received_by_all() const {
+std::uint64_t Replicator::durable_batch() const {
+  return quorum_.has_members() ? quorum_.durable_batch(mirrors_, batch_index_)
+                               : broker::durable_on_mirrors(mirrors_, batch_index_);
+}
+
+std::uint64_t Replicator::received_batch() const {
+  if (quorum_.has_members()) return quorum_.received_batch(mirrors_, batch_index_);
   std::uint64_t all = batch_index_;
   for (const MirrorProgress& progress : mirrors_)
     if (broker::blocks_confirms(progress)) all = std::min(all, progress.received_batch());
@@ -237,22 +284,21 @@ std::uint64_t Replicator::received_by_all() const {
 }
 
 void Replicator::release_acked(ReplicatorEffects& effects) {
-  if (broker::is_majority_in_sync(mirrors_, majority_)) {
-    const std::uint64_t durable_batch = broker::durable_on_mirrors(mirrors_, batch_index_);
-    confirmed_index_ = std::max(confirmed_index_, pending_confirms_.release(durable_batch, effects.events));
-    const std::uint64_t received_everywhere = received_by_all();
-    while (!pending_events_.empty() && pending_events_.front().index <= received_everywhere)
-      effects.events.push_back(pending_events_.pop_front().event);
-  }
+  if (!pending_confirms_.empty())
+    confirmed_index_ = std::max(confirmed_index_, pending_confirms_.release(durable_batch(), effects.events));
+  const std::uint64_t received = pending_events_.empty() ? 0 : received_batch();
+  while (!pending_events_.empty() && pending_events_.front().index <= received)
+    effects.events.push_back(pending_events_.pop_front().event);
   if (!effects.stalled.empty() || has_lost_majority_) release_stalled(effects);
 }
 
 // The controller has not removed a mirror that does not respond; it may have no majority. The publishes cannot be
 // confirmed, so they are rejected, and consumers do not wait.
 void Replicator::release_stalled(ReplicatorEffects& effects) {
-  const bool waits_for_stalled = std::ranges::any_of(mirrors_, [&](const MirrorProgress& one) {
-    return broker::blocks_confirms(one) && contains(effects.stalled, one.node);
-  });
+  const auto responds = [&](const MirrorProgress& one) { return !contains(effects.stalled, one.node); };
+  const auto blocks = [&](const MirrorProgress& one) { return broker::blocks_confirms(one) && !responds(one); };
+  const bool waits_for_stalled =
+      quorum_.has_members() ? !quorum_.is_majority(mirrors_, responds) : std::ranges::any_of(mirrors_, blocks);
   if (!waits_for_stalled && !has_lost_majority_) return;
   release_overdue(kNever, effects);
   while (!pending_confirms_.empty()) effects.events.push_back(to_rejection(pending_confirms_.pop()));
@@ -262,8 +308,8 @@ void Replicator::release_overdue(Instant until, ReplicatorEffects& effects) {
   if (pending_events_.empty() || pending_events_.front().since > until) return;
   for (std::size_t left = pending_events_.size(); left > 0; --left) {
     PendingEvent one = pending_events_.pop_front();
-    if (one.since <= until && majority_ != 0) take_back_message(one.event, effects.events);
-    if (one.since > until || (majority_ != 0 && needs_majority(one.event)))
+    if (one.since <= until && quorum_.has_members()) take_back_message(one.event, effects.events);
+    if (one.since > until || (quorum_.has_members() && needs_majority(one.event)))
       pending_events_.push_back(std::move(one));
     else
       effects.events.push_back(to_redelivery(std::move(one.event)));
@@ -279,27 +325,31 @@ void Replicator::propose_joins(ReplicatorEffects& effects) {
   }
 }
 
-Instant Replicator::removal_delay_ms() const { return majority_ == 0 ? kRemovalDelay_ms : kMemberRemovalDelay_ms; }
-
 Instant Replicator::removal_due_at() const {
   Instant since = pending_confirms_.empty() ? kNever : pending_confirms_.front().since;
   if (!pending_events_.empty()) since = std::min(since, pending_events_.front().since);
-  return since == kNever ? kNever : std::max(since, removals_proposed_at_) + removal_delay_ms();
+  if (since == kNever) return kNever;
+  // Members are not removed, so only the timeout is due.
+  if (quorum_.has_members()) return std::max(since + kEventTimeout_ms, removals_proposed_at_ + kTimeoutCheckEach_ms);
+  return std::max(since, removals_proposed_at_) + kRemovalDelay_ms;
 }
 
 Instant Replicator::deadline() const {
   Instant due = removal_due_at();
-  for (const MirrorProgress& progress : mirrors_)
+  for (const MirrorProgress& progress : mirrors_) {
     if (progress.state == MirrorProgress::State::catching_up) due = std::min(due, progress.rate_limiter.next());
+    if (progress.restart_at != 0) due = std::min(due, progress.restart_at);
+    if (quorum_.has_members() && !progress.is_lagging) due = std::min(due, progress.lagging_at);
+  }
   return due;
 }
 
 // Whether a confirm or event has waited for this mirror longer than the removal delay.
 bool Replicator::is_behind(const MirrorProgress& progress, Instant now) const {
   const bool delays_confirms = !pending_confirms_.empty() &&
-                               pending_confirms_.front().since + removal_delay_ms() <= now &&
-                               pending_confirms_.is_delayed_by(progress);
-  const bool delays_events = !pending_events_.empty() && pending_events_.front().since + removal_delay_ms() <= now &&
+                               pending_confirms_.front().since + kRemovalDelay_ms <= now &&
+                               pending_confirms_.waits_beyond(progress.durable_batch());
+  const bool delays_events = !pending_events_.empty() && pending_events_.front().since + kRemovalDelay_ms <= now &&
                              progress.received_batch() < pending_events_.front().index;
   return broker::blocks_confirms(progress) && (delays_confirms || delays_events);
 }
@@ -309,21 +359,16 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
   if (removal_due_at() > now) return;
   removals_proposed_at_ = now;
   release_overdue(now - kEventTimeout_ms, effects);
-  const bool can_spare_one = broker::is_majority_in_sync(mirrors_, majority_ + 1u);
   for (MirrorProgress& progress : mirrors_) {
-    if (!is_behind(progress, now) || (progress.in_sync && !can_spare_one) || progress.removal_proposed) continue;
-    progress.removal_proposed = progress.in_sync && majority_ != 0;
+    if (quorum_.has_members() || !is_behind(progress, now)) continue;
     if (progress.in_sync)
       effects.proposals.add(broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, false});
     else if (!progress.join_proposed)
       progress.state = MirrorProgress::State::disconnected;
   }
   // A mirror of another generation returns credit and never acks, so its node does not count as stalled.
-  const auto delays = [this](const MirrorProgress& one) {
-    return broker::blocks_confirms(one) && pending_confirms_.is_delayed_by(one);
-  };
   while (!pending_confirms_.empty() && pending_confirms_.front().since + kEventTimeout_ms <= now &&
-         (std::ranges::any_of(mirrors_, delays) || !broker::is_majority_in_sync(mirrors_, majority_)))
+         pending_confirms_.waits_beyond(durable_batch()))
     effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }
 

@@ -7,6 +7,7 @@ server_sources = files(
   'disk/disk_thread.cpp',
   'disk/node_disk.cpp',
   'disk/shard_disk.cpp',
+  'disk/store_writer.cpp',
   'event_loop.cpp',
   'log.cpp',
   'log/log_format.cpp',

@@ -151,7 +151,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
 
 void Server::open_peers(PeerSettings link) {
   link.shards = threads_.size();
-  peer_driver_ = std::make_unique<PeerDriver>(identity_, std::move(link), threads_);
+  peer_driver_ = std::make_unique<PeerDriver>(identity_, std::move(link), threads_, disk_->monitor());
   admin_ = std::make_unique<NodeAdmin>(settings_, run_dir_, identity_, threads_, *peer_driver_, process_control());
   peer_driver_->set_admin(*admin_,
                           [this](bool serving) { asio::post(context_, [this, serving] { set_serving(serving); }); });
@@ -175,6 +175,7 @@ ProcessControl Server::process_control() {
     });
   };
   process.process_status = [this] { return process_status(); };
+  process.sync_latency_us = [this] { return disk_->monitor().status().sync_us; };
   process.findings = [this] {
     const auto on_disk = read_settings_();
     return manage::ProcessFindings{
@@ -231,7 +232,7 @@ const TlsServer* Server::tls_of(const manage::Listener& listener) const {
   return listener.protocol == "amqp/ssl" ? amqp_listeners_->tls() : http_server_->tls_at(listener.port);
 }
 
-// Callable from any thread: reads only atomics and values that do not change while threads run.
+// Callable from any thread while the shards run: reads only thread-safe objects and values that do not change.
 manage::ProcessStatus Server::process_status() const {
   manage::ProcessStatus status;
   status.node = settings_.name;
@@ -244,6 +245,7 @@ manage::ProcessStatus Server::process_status() const {
   status.auth_mechanisms = settings_.session.auth_mechanisms;
   status.shards = static_cast<ShardIndex>(threads_.size());
   resources_->describe(status);
+  status.sync_latency_us = disk_->monitor().status().sync_us;
   gateway_->describe(status);
   http_server_->describe(status);
   if (registry_) registry_->describe(status);
@@ -275,6 +277,7 @@ Server::StopReason Server::run() {
   context_.run();
   if (registry_) registry_->join();
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->join();
+  peer_driver_->stop_heartbeats();
   // Finishes the work of the disk threads while the objects that wait for it exist.
   disk_.reset();
   unregister_node(run_dir_, settings_.name);

@@ -52,7 +52,7 @@ ShardThread::ShardThread(shard::ShardSettings settings, std::vector<std::unique_
       threads_(all),
       work_(asio::make_work_guard(context_)),
       shard_(std::move(settings)),
-      disk_(disk, std::move(wal), context_, disk_calls_,
+      disk_(disk, index_, std::move(wal), context_, disk_calls_,
             [this](shard::ShardInput input) { run_input(std::move(input)); }),
       timer_(context_),
       last_session_(random_first_session()) {}

@@ -6,6 +6,7 @@
 
 #include "base/check.hpp"
 #include "base/mutants.hpp"
+#include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
 #include "shard/sessions/close_reasons.hpp"
@@ -207,6 +208,9 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
   } else if (const auto* removed = std::get_if<broker::NodeRemoved>(&change)) {
     if (removed->node.id != self_) return actions.push_back(DropPeer{{removed->node.id}});
     actions.push_back(CloseSessions{kNodeRemovedReason});
+  } else if (const auto* health = std::get_if<broker::NodeHealthChanged>(&change)) {
+    // The queues here look for a better owner.
+    if (health->node == self_ && queues_run_) actions.push_back(ReconcileQueues{.hosted = true});
   } else if (const auto* draining = std::get_if<broker::NodeDraining>(&change)) {
     if (draining->node != self_ || is_serving()) return;
     actions.push_back(CloseSessions{kMaintenanceReason});
@@ -400,14 +404,34 @@ CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, Controller
   return actions;
 }
 
+// Whether the nodes that are connected to this one are a majority of all nodes, and of the members of each queue. They
+// will follow the new generation, and their elections find confirmed messages that this node lacks.
+static bool are_majorities_present(const cluster::ClusterView& view) {
+  const auto is_present = [&](NodeId node) {
+    return node == view.identity.self || (view.reaches(node) && view.peer_statuses.find(node) != nullptr);
+  };
+  std::size_t nodes = 0;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) { nodes += is_present(node.id); });
+  bool are_present = 2 * nodes > view.catalog.node_count();
+  view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    view.catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+      if (!queue.has_members()) return;
+      const auto members = static_cast<std::size_t>(std::ranges::count_if(broker::members_of(queue), is_present));
+      are_present &= members >= broker::majority_of(queue);
+    });
+  });
+  return are_present;
+}
+
 CatalogActions CatalogReplica::start_generation(std::uint64_t id, ControllerHost& host, Instant now) {
   CatalogActions actions;
   const cluster::Controller& controller = host.controller();
+  const bool gives_up_members = controller.is_recovery_by_operator() && !are_majorities_present(controller.view());
   broker::CatalogChanges applied = catalog_.start_generation({.founder = self_,
                                                               .id = id,
                                                               .unreported_epoch = controller.unreported_epochs(),
                                                               .excluded_nodes = controller.excluded_nodes(),
-                                                              .is_by_operator = controller.is_recovery_by_operator()});
+                                                              .is_by_operator = gives_up_members});
   host.replies().on_applied(kControllerShard, catalog_.revision());
   host.on_generation_started();
   on_committed(applied, host, now, actions);

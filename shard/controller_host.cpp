@@ -40,9 +40,7 @@ void ControllerHost::start(const cluster::RaftStateRecords& records, std::uint64
   }
   raft::SnapshotBytes bytes =
       is_new || stored.applied ? std::make_shared<const std::string>(encode(snapshot)) : nullptr;
-  cluster::NodeIdentity identity = settings_.identity;
-  identity.has_damaged_data = wal_tracker_.has_damaged_data();
-  controller_.emplace(std::move(identity), settings_.controller, catalog_, std::move(stored), std::move(bytes), seed,
+  controller_.emplace(settings_.identity, settings_.controller, catalog_, std::move(stored), std::move(bytes), seed,
                       now);
   controller_->report_epochs(wal_tracker_.highest_epoch());
   membership_service_.emplace(settings_.identity, catalog_);

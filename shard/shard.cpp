@@ -17,6 +17,9 @@ constexpr Instant kStalledAfter_ms = 600;
 // Messages of a discarded generation that could not be sent are retried after this time.
 constexpr Instant kReplayRetry_ms = 20;
 
+// Publishers are blocked when the disk has not answered for this time. A busy disk only slows them down.
+constexpr std::uint32_t kDiskFailedAfter_ms = 2000;
+
 std::uint32_t first_stream(const ShardSettings& settings) {
   return static_cast<std::uint32_t>(Rng(settings.seed ^ settings.identity.incarnation).next());
 }
@@ -40,7 +43,9 @@ Shard::Shard(ShardSettings settings)
       queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self,
               &deferred_consumers_),
       reconciler_(settings_, catalog(), queues_, wal_tracker_),
-      store_scheduler_(wal_tracker_, queues_, settings_.shard),
+      repairs_(catalog(), queues_, settings_.identity.self, first_stream(settings_)),
+      scrubber_(queues_, settings_.storage),
+      store_scheduler_(wal_tracker_, queues_, repairs_, settings_.shard),
       sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),
       publishers_(catalog(), router_, rng_, pending_),
       resender_(catalog(), shard_sender_, pending_, {settings_.identity.self, settings_.shard},
@@ -151,6 +156,7 @@ void Shard::on(ResourceUsage& input) {
 
 void Shard::on(Shutdown&) {
   is_stopping_ = true;
+  store_scheduler_.stop();
   queues_.transfer_all(now_, host_effects());
   if (controller_) controller_->controller().shut_down(now_.instant_ms);
   sessions_.close_all(kShutdownReason);
@@ -168,6 +174,15 @@ void Shard::on(WalHealth& input) {
   flow_.alarms().causes.wal = !input.writable;
   if (controller_) pending_.warn(input.writable ? "wal: writes succeed again" : input.error);
   flow_.update_alarms();
+  apply_peer_status();
+}
+
+void Shard::on(DiskMeasured& input) {
+  if (!controller_) return;
+  controller_->controller().set_disk_status(input.status);
+  const bool has_failed = input.status.wait_ms >= kDiskFailedAfter_ms;
+  if (std::exchange(flow_.alarms().causes.node_disk, has_failed) != has_failed) flow_.update_alarms();
+  apply_peer_status();
 }
 
 void Shard::on(StoreJobDone& input) {
@@ -178,19 +193,25 @@ void Shard::on(StoreJobDone& input) {
     queues_.on_wal_durable(host_effects());
   }
   flow_.update_alarms();
+  apply_peer_status();
   flow_.check_paused_publishers();
 }
 
 void Shard::on(ChunkReply& input) {
   const bool damaged = input.error && input.error->kind == persist::IoErrorKind::corrupt;
+  if (damaged && !input.load.for_replay && repairs_.on_damaged(input)) return;
+  if (input.load.for_scrub) return scrubber_.on_chunk_loaded(input, now_.instant_ms);
   if (input.error && !damaged) return store_scheduler_.on_read_failed(input.load);
+  if (input.load.for_repair != 0) return repairs_.on_chunk_loaded(input, now_, repair_effects());
   if (input.load.for_scan != 0) return queries_.messages().on_chunk_loaded(input, queues_);
   if (input.load.for_replay) return reconciler_.replay().on_chunk_loaded(input.load, input.messages);
-  if (damaged && queues_.on_chunk_damaged(input.load, now_))
-    return pending_.warn(fmt::format("store: queue '{}': {}; another member takes over",
-                                     catalog().queue(input.load.queue.id)->name, input.error->message));
-  const std::uint32_t lost = queues_.on_chunk_loaded(input, now_, host_effects());
-  if (damaged && lost != 0) pending_.log.push_back(loss_line(catalog().queue(input.load.queue.id), lost, *input.error));
+  deliver_chunk(input);
+}
+
+void Shard::deliver_chunk(const ChunkReply& reply) {
+  const std::uint32_t lost = queues_.on_chunk_loaded(reply, now_, host_effects());
+  if (reply.error && lost != 0)
+    pending_.log.push_back(loss_line(catalog().queue(reply.load.queue.id), lost, *reply.error));
 }
 
 // ---- the end of a step ----
@@ -211,6 +232,7 @@ void Shard::collect_effects(ShardEffects& effects) {
   if (controller_) controller_->collect_effects(now_.instant_ms, effects);
   if (controller_) controller_->announce(replica_.is_serving(), replica_.refuses_clients(), effects);
   queues_.removals().end_step(now_.instant_ms, pending_.log);
+  pending_.add_log(queues_.take_log());
   pending_.add_log(queues_.deletions().take_log());
   for (LogLine& line : std::exchange(pending_.log, {})) effects.log.push_back(std::move(line));
   effects.wake_at_ms = deadline();
@@ -223,6 +245,7 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
   if (std::optional<ByteBuffer> write = wal_tracker_.take_write()) effects.wal_writes.push_back(*std::move(write));
   std::vector<broker::ChunkRequest>& requests = store_scheduler_.chunk_requests();
   queues_.request_chunks(requests, store_scheduler_.is_paging() && queues_.paging().is_overfull());
+  if (replica_.queues_run() && scrubber_.is_due(now_.instant_ms)) scrubber_.step(now_.instant_ms, requests);
   effects.loads.insert(effects.loads.end(), requests.begin(), requests.end());
   requests.clear();
   // Until the queues run, it is unknown which WAL segments they need.
@@ -238,7 +261,7 @@ Instant Shard::deadline() const {
       std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
                 reconciler_.clocks().deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
                 shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline(),
-                resender_.deadline(), queues_.removals().deadline()});
+                resender_.deadline(), queues_.removals().deadline(), repairs_.deadline(), scrubber_.deadline()});
   if (controller_) next = std::min(next, controller_->deadline(now));
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));

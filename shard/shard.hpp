@@ -26,6 +26,8 @@
 #include "shard/shard_sender.hpp"
 #include "shard/shard_settings.hpp"
 #include "shard/status/shard_queries.hpp"
+#include "shard/storage/chunk_repairs.hpp"
+#include "shard/storage/scrubber.hpp"
 #include "shard/storage/store_scheduler.hpp"
 #include "shard/storage/wal_tracker.hpp"
 
@@ -45,7 +47,8 @@ class Shard {
 
   // After Shutdown: whether the other nodes know of it or need not, and no client's work is left.
   bool can_stop(Instant now) const {
-    const bool is_stored = !wal_tracker_.has_direct_writes() || store_scheduler_.is_failing();
+    const bool is_stored =
+        (!wal_tracker_.has_direct_writes() && store_scheduler_.is_up_to_date()) || store_scheduler_.is_failing();
     return sessions_.idle() && !delivery_.interrupted() && is_stored &&
            (!controller_ || controller_->controller().has_left(now));
   }
@@ -55,6 +58,8 @@ class Shard {
   const broker::Catalog& catalog() const { return replica_.catalog(); }
   const QueueHost& queues() const { return queues_; }
   const SessionHost& sessions() const { return sessions_; }
+  const RepairCounts& repair_counts() const { return repairs_.counts(); }
+  const ScrubCounts& scrub_counts() const { return scrubber_.counts(); }
   // Null except on the controller shard, after its first step.
   const cluster::Controller* controller() const {
     return controller_ && controller_->is_started() ? &controller_->controller() : nullptr;
@@ -83,8 +88,11 @@ class Shard {
   void on(WalDurable& input);
   void on(WalSegmentStarted& input) { wal_tracker_.on_segment_started(input.segment, input.position); }
   void on(WalHealth& input);
+  void on(DiskMeasured& input);
   void on(StoreJobDone& input);
   void on(ChunkReply& input);
+  // After a repair, if one was needed.
+  void deliver_chunk(const ChunkReply& reply);
   void on(RefuseClients& input) { execute(replica_.refuse_clients(input.on)); }
   void on(RunQuery& input) { queries_.start(input, catalog(), queues_, sessions_, now_); }
   void on(ControlReceived& input);
@@ -117,6 +125,7 @@ class Shard {
   void store_history();
   void forward_proposals();
   void replay_divergent(bool may_publish);
+  void repair_chunks();
   void send_probe(const OrderBarriers::Probe& probe);
   void release_barriers();
   void share_connections();
@@ -172,7 +181,12 @@ class Shard {
             store_scheduler_.chunk_requests(),
             wal_tracker_.next_write(),
             wal_tracker_.durable_write(),
-            shard_sender_.windows().stalled()};
+            shard_sender_.windows().stalled(),
+            shard_sender_.windows().overloaded(),
+            flow_.is_disk_behind()};
+  }
+  RepairEffects repair_effects() {
+    return {pending_.outbound_replication, store_scheduler_.chunk_requests(), pending_.log};
   }
 
   ShardSettings settings_;
@@ -189,6 +203,8 @@ class Shard {
   broker::DeferredConsumers deferred_consumers_;
   QueueHost queues_;
   QueueReconciler reconciler_;
+  ChunkRepairs repairs_;
+  Scrubber scrubber_;
   StoreScheduler store_scheduler_;
   SessionHost sessions_;
   std::optional<ControllerHost> controller_;  // only on the controller shard

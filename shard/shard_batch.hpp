@@ -41,6 +41,8 @@ struct ShardBatch {
   std::optional<std::vector<NodeId>> unreachable = {};
   // The nodes that have been unreachable for too long to wait for them, if they have changed. Only within a node.
   std::optional<std::vector<NodeId>> unavailable = {};
+  // The nodes with the alarm of a failed disk, this one included, if they have changed. Only within a node.
+  std::optional<std::vector<NodeId>> failed_disks = {};
   // Connections to vhosts with a limit: the sender's or, if the controller shard sends them, all but the receiver's.
   // Only within a node.
   std::optional<broker::session::ClientTotals> connections = {};
@@ -54,8 +56,8 @@ struct ShardBatch {
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
-           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !unavailable && !connections &&
-           replayed_keys.empty();
+           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !unavailable && !failed_disks &&
+           !connections && replayed_keys.empty();
   }
 };
 

@@ -124,6 +124,10 @@ void Shard::apply_peer_status() {
   shard_sender_.announce_unreachable(running_but_unreachable(catalog(), controller.detector()));
   if (sessions_.totals().set_peers(controller.peer_connections())) share_connections();
   set_unavailable_nodes(controller.unavailable_nodes(now_.instant_ms));
+  if (const std::vector<NodeId> failed = controller.failed_disks(); shard_sender_.announce_failed_disks(failed)) {
+    flow_.set_failed_disks(failed);
+    flow_.update_alarms();
+  }
   const std::uint8_t alarms = controller.peer_alarms();
   if (!flow_.alarms().set_peers(alarms)) return;
   shard_sender_.announce_alarms(alarms);
@@ -142,6 +146,7 @@ void Shard::set_unavailable_nodes(const std::vector<NodeId>& nodes) {
 
 void Shard::execute(const CatalogActions& actions) {
   for (const CatalogAction& action : actions) std::visit([this](const auto& any) { execute(any); }, action);
+  if (!actions.empty() && flow_.has_failed_disks()) flow_.unblock_for_disks();
 }
 
 void Shard::execute(const StartQueues&) {
@@ -167,7 +172,7 @@ void Shard::execute(const DropPeer& action) {
 
 void Shard::execute(const ResolvePeer& action) {
   if (action.found.ended) queues_.on_node_ended(action.found.node, now_, host_effects());
-  if (catalog().counters().has_had_members) queues_.on_peer_found(action.found.node);
+  queues_.on_peer_found(action.found.node);
   sessions_.notify(broker::NodeResolved{action.found});
 }
 
@@ -190,7 +195,7 @@ void Shard::execute(const ChangeOwners& action) {
   release_barriers();
   dead_letters.on_owner_changes(moves, false, now_.instant_ms);
   for (const broker::OwnerChanged& move : moves) resender_.on_owner_changed(move.queue, now_.instant_ms);
-  sessions_.notify(broker::OwnersMoved{moves});
+  sessions_.follow_owners(moves);
   flow_.check_paused_publishers();
 }
 

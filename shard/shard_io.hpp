@@ -115,6 +115,11 @@ struct WalHealth {
   std::string error = {};
 };
 
+// How the disk of this node responds. For the controller shard, at least with every heartbeat while that changes.
+struct DiskMeasured {
+  cluster::DiskStatus status;
+};
+
 // ---- from other nodes ----
 
 // A message from another node's controller. For the controller shard.
@@ -199,9 +204,9 @@ struct RegistryInputs {
 using ShardInputVariant =
     std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, PasswordChecked,
                  SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth,
-                 StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PortRefused, PeerConnected,
-                 RpcReceived, AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners, RunQuery,
-                 RegistryInputs>;
+                 DiskMeasured, StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PortRefused,
+                 PeerConnected, RpcReceived, AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners,
+                 RunQuery, RegistryInputs>;
 using ShardInput = OutOfLine<ShardInputVariant>;
 
 // ---- effects ----

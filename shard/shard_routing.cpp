@@ -27,6 +27,10 @@ void Shard::on(BatchReceived& input) {
     controller_->erase_divergent(batch.replayed_keys);
   }
   if (batch.peer_alarms && flow_.alarms().set_peers(*batch.peer_alarms)) flow_.update_alarms();
+  if (batch.failed_disks) {
+    flow_.set_failed_disks(*batch.failed_disks);
+    flow_.update_alarms();
+  }
   if (batch.unreachable) shard_sender_.windows().set_unreachable(*batch.unreachable);
   if (batch.unavailable) set_unavailable_nodes(*batch.unavailable);
   if (batch.connections && controller_) {
@@ -55,8 +59,10 @@ bool Shard::route_all() {
   if (may_serve) {
     shard_sender_.return_credit();
     for (auto& [from, message] : std::exchange(pending_.inbound_replication, {}))
-      queues_.on_replication(from, message, now_, host_effects());
+      if (!repairs_.on_replication(from, message, now_, repair_effects()))
+        queues_.on_replication(from, message, now_, host_effects());
   }
+  repair_chunks();
   replay_divergent(may_serve);
   sessions_.end_sender();
   if (!deferred_consumers_.idle() && may_serve && !delivery_.interrupted()) resume_deferred_consumer();
@@ -93,6 +99,7 @@ void Shard::deliver_queue_commands() {
     delivery_.run(pending_.queue_commands, deliver);
     if (delivery_.interrupted()) delivery_.refill(settings_.step_units);  // neither list delays the other
     delivery_.run(pending_.outgoing_commands, [this, is_alone = catalog().node_count() <= 1](auto commands) {
+      if (flow_.has_failed_disks()) flow_.block_for_disks(commands);
       if (order_barriers_.idle()) return is_alone ? deliver_or_forward(commands) : deliver_outgoing(commands);
       for (broker::AddressedCommand& command : commands)
         if (!order_barriers_.hold(command)) deliver_outgoing({&command, 1});
@@ -203,6 +210,15 @@ void Shard::forward_proposals() {
       execute(replica_.propose(proposal, *controller_, now_.instant_ms, pending_.session_messages));
     else
       shard_sender_.send(kControllerShard, std::move(proposal));
+}
+
+void Shard::repair_chunks() {
+  if (!repairs_.idle()) {
+    repairs_.step(now_, repair_effects());
+    for (const ChunkReply& reply : repairs_.take_replies()) deliver_chunk(reply);
+  }
+  // Answers to other nodes do not wait for work of the queues here.
+  if (!pending_.outbound_replication.empty()) forwarder_.send_replication();
 }
 
 void Shard::replay_divergent(bool may_publish) {

@@ -144,6 +144,14 @@ void ShardSender::announce_unavailable(const std::vector<NodeId>& nodes) {
     if (to != self_) batches_[to].unavailable = nodes;
 }
 
+bool ShardSender::announce_failed_disks(const std::vector<NodeId>& nodes) {
+  if (nodes == announced_failed_disks_) return false;
+  announced_failed_disks_ = nodes;
+  for (ShardIndex to = 0; to < batches_.size(); ++to)
+    if (to != self_) batches_[to].failed_disks = nodes;
+  return true;
+}
+
 void ShardSender::reset(NodeId node) {
   std::erase_if(owed_credit_, [node](const auto& owed) { return owed.first.node == node; });
   std::erase_if(remote_batches_, [node](const auto& entry) { return entry.first.node == node; });

@@ -120,6 +120,10 @@ struct NodeLeaving {
 struct NodeDraining {
   NodeId node;
 };
+// NodeDefinition::health changed. Precedes the changes that it causes.
+struct NodeHealthChanged {
+  NodeId node;
+};
 struct ClusterNameChanged {};
 // Effective policies in the vhost may have changed.
 struct PolicySet {
@@ -168,7 +172,7 @@ using ChangeVariant =
                  NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining, ClusterNameChanged, TopicPermissionSet,
                  TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
                  VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged,
-                 NodeLeaving, PartitionsChanged>;
+                 NodeLeaving, PartitionsChanged, NodeHealthChanged>;
 using Change = OutOfLine<ChangeVariant>;
 
 // Changes in the order in which they happened. A command without effect has no changes.

@@ -198,7 +198,6 @@ struct NodeUp {
   // Highest epoch of the messages that the node has from another generation. None: it has no unreported ones.
   Epoch last_epoch = {};
   FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
-  bool has_damaged_data = false;  // recovery has skipped some, so the node may lack confirmed messages
 };
 
 // The process with this incarnation has ended or is unreachable. No effect if the node runs another process.
@@ -225,6 +224,14 @@ struct SetDraining {
   std::uint64_t incarnation = 0;  // fails if the node runs another process; zero: not checked
 };
 
+// A node with a failed disk leaves the in-sync sets, and loses its replicated queues to healthy nodes. With other
+// faults it transfers them itself. No effect if the node is down or runs another process.
+struct SetNodeHealth {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+  NodeHealth health = NodeHealth::healthy;
+};
+
 struct SetClusterName {
   std::string name;
 };
@@ -242,7 +249,7 @@ struct ClearPolicy {
 };
 
 // Proposed by the queue's owner of that epoch. In sync: the mirror has every confirmed message, and confirms wait for
-// it from now on. Not in sync: confirms stop waiting for it.
+// it from now on. Not in sync: confirms stop waiting for it. For a member see QueueDefinition::in_sync.
 struct SetInSync {
   QueueId queue;
   Epoch epoch;
@@ -250,9 +257,25 @@ struct SetInSync {
       0;  // QueueDefinition::mirrors_version as known to the owner; no effect if the mirrors have changed since
   NodeId node;
   bool in_sync = false;
-  bool has_lost_messages = false;  // a member leaves the set even if the rest is no majority
 
   QueueRef decided_in() const { return {queue, epoch}; }
+};
+
+// Completes one of the changes in QueueDefinition::group. The owner proposes it when a majority of the resulting
+// members has every confirmed message.
+struct ChangeMembers {
+  enum class Kind : std::uint8_t {
+    add,           // the joining node becomes a member, and takes a vacant seat if there is one
+    remove,        // the leaving node loses its copy
+    remove_seats,  // the vacant seats stop counting
+  };
+
+  QueueRef queue;
+  std::uint64_t mirrors_version = 0;  // as in SetInSync
+  Kind kind = Kind::add;
+  NodeId node = {};  // none for remove_seats
+
+  QueueRef decided_in() const { return queue; }
 };
 
 // Makes an in-sync mirror the owner, and the owner of that epoch a mirror. Operators propose it too, so in another
@@ -261,6 +284,9 @@ struct TransferOwner {
   QueueId queue;
   Epoch epoch;
   NodeId to;
+  // The owner has lost its election, because that mirror has a better copy. Then the mirror need not be in sync, and
+  // the former owner is not.
+  bool is_conceded = false;
 
   QueueRef decided_in() const { return {queue, epoch}; }
 };
@@ -332,7 +358,8 @@ using CommandVariant =
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
-                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue>;
+                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue,
+                 ChangeMembers, SetNodeHealth>;
 using Command = OutOfLine<CommandVariant>;
 
 }  // namespace warren::broker

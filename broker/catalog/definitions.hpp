@@ -29,6 +29,15 @@ enum class NodeKind : std::uint8_t { none, disc, ram, witness };
 // The reason why a node leaves its mirrored queues. The values are on disk.
 enum class NodeExit : std::uint8_t { none, failure, shutdown, removal };
 
+// Whether a running node should own replicated queues and lead the controller (decision 73). Later values are worse.
+// The values are on disk.
+enum class NodeHealth : std::uint8_t {
+  healthy,
+  partly_reachable,  // it cannot reach another running node, and a third one reaches both
+  slow_disk,         // its syncs take much longer than those of the other nodes
+  failed_disk,       // its writes fail or hang
+};
+
 struct NodeDefinition {
   NodeId id;
   std::string name;  // "w1@localhost"
@@ -45,6 +54,7 @@ struct NodeDefinition {
   // Not none: the node is losing its mirrored queues in parts. It counts as running until the last part marks it down,
   // so clients of the remaining queues wait as they do before a failure is detected.
   NodeExit leaving = NodeExit::none;
+  NodeHealth health = NodeHealth::healthy;  // of the process with `incarnation`
 };
 
 inline bool takes_new_queues(const NodeDefinition& node) {
@@ -187,9 +197,12 @@ struct Partitioning {
 // Changes of the members of a queue that are in progress (assignment/members.hpp).
 struct MemberGroup {
   std::vector<NodeId> joining = {};  // mirrors that become members once they are in sync; until then they do not count
-  std::vector<NodeId> leaving = {};  // members that go once a majority of the rest is in sync; never all copies
-  bool is_converted = false;         // the queue has had another type, which clients may still declare
-  std::uint8_t initial_size = 0;     // only in DeclareQueue, unless an argument has it; zero: the default of the type
+  std::vector<NodeId> leaving = {};  // members that go once a majority of the rest has everything; never all copies
+  // Members that are gone with their data. They count for the majority until the owner has made sure that the rest has
+  // every confirmed message.
+  std::uint8_t vacant_seats = 0;
+  bool is_converted = false;      // the queue has had another type, which clients may still declare
+  std::uint8_t initial_size = 0;  // only in DeclareQueue, unless an argument has it; zero: the default of the type
   friend bool operator==(const MemberGroup&, const MemberGroup&) = default;
 };
 
@@ -210,8 +223,10 @@ struct QueueDefinition {
   bool lacks_arguments = false;
   // Oldest first, without the owner. Only running nodes, unless the owner is down or the queue has members.
   std::vector<NodeId> mirrors = {};
-  std::vector<NodeId> in_sync = {};   // mirrors that have every confirmed message, in the order in which they joined
-  std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors or in_sync
+  // In the order in which they joined. Of a classic queue: the mirrors that have every confirmed message. With members:
+  // those that have caught up and follow closely, which makes them good candidates, but proves nothing.
+  std::vector<NodeId> in_sync = {};
+  std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync or group
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};
   Sparse<MemberGroup> group = {};

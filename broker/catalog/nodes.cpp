@@ -130,6 +130,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   node->may_return = false;
   // Draining ends with the process. A process that was only unreachable keeps draining.
   if (another) node->draining = false;
+  if (another) node->health = NodeHealth::healthy;
   node->incarnation = command.incarnation;
   node->host = command.host;
   node->cluster_port = command.cluster_port;
@@ -137,7 +138,6 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   raise_feature_level();
   changes_.push_back(NodeWentUp{node->id, restarted});
   MemberCommands members(catalog_, changes_);
-  if (restarted && command.has_damaged_data) members.on_data_damaged(node->id);
   if (command.last_epoch && command.last_epoch > catalog_.highest_epoch())
     catalog_.counters_.epoch_floor = std::max(catalog_.counters_.epoch_floor, command.last_epoch);
   if (restarted)
@@ -251,6 +251,14 @@ CheckError Catalog::NodeCommands::execute(const SetDraining& command) {
   return {};
 }
 
+CheckError Catalog::NodeCommands::execute(const SetNodeHealth& command) {
+  NodeDefinition* node = catalog_.node_record(command.node);
+  if (node == nullptr || !node->running || node->incarnation != command.incarnation) return {};
+  if (std::exchange(node->health, command.health) != command.health) changes_.push_back(NodeHealthChanged{node->id});
+  if (node->health == NodeHealth::failed_disk) Assigner(catalog_, changes_).relieve_of_some_queues(node->id);
+  return {};
+}
+
 CheckError Catalog::NodeCommands::execute(const SetClusterName& command) {
   if (CheckError error = check_name("name of a cluster", command.name)) return error;
   if (catalog_.cluster_name_ == command.name) return {};
@@ -268,6 +276,12 @@ bool Catalog::NodeCommands::is_unfinished(const Catalog& catalog, const Command&
     const NodeDefinition* node = catalog.node(down->node);
     if (node == nullptr || node->incarnation != down->incarnation) return false;
     return node->leaving != NodeExit::none || (node->may_return && !down->may_return);
+  }
+  if (const auto* verdict = std::get_if<SetNodeHealth>(&command)) {
+    const NodeDefinition* node = catalog.node(verdict->node);
+    if (node == nullptr || !node->running || node->incarnation != verdict->incarnation) return false;
+    return verdict->health == NodeHealth::failed_disk && node->health == verdict->health &&
+           !are_members_suspended(catalog) && !Assigner::queues_to_relieve_of(catalog, node->id, 1).empty();
   }
   const auto* removal = std::get_if<RemoveNode>(&command);
   return removal != nullptr && catalog.node(removal->node) != nullptr;

@@ -16,6 +16,7 @@ class Catalog::NodeCommands {
   CheckError execute(const NodeDown& command);
   CheckError execute(const RemoveNode& command);
   CheckError execute(const SetDraining& command);
+  CheckError execute(const SetNodeHealth& command);
   CheckError execute(const SetClusterName& command);
 
   // Executes the command with the failover of all mirrored queues.

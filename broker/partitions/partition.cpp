@@ -145,7 +145,9 @@ void Partition::end_batch(const Consumers* consumers, const Now& now, QueueEffec
     if (consumers != nullptr)
       consumers->for_each([&](const QueueConsumer& one) { announce_to(one, *consumers, effects); });
   }
-  for (EndHandOver& command : hand_overs_.step(messages_, now)) effects.proposals->add(std::move(command));
+  // A hand-over is proposed again until it has ended.
+  for (EndHandOver& command : hand_overs_.step(messages_, now))
+    if (!effects.may_be_outdated) effects.proposals->add(std::move(command));
 }
 
 // ---- hot slots ----

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/catalog/assignment/mirror_spec.hpp"
@@ -91,9 +92,12 @@ void plan_even_spread(const Catalog& catalog, const QueueDefinition& first, Move
     if (node != owned.end() && state.number < first.partitioning->count && can_move(catalog, one))
       node->second.push_back(one.ref.id);
   });
+  const auto is_sick = [&](NodeId node) { return catalog.node(node)->health != NodeHealth::healthy; };
   while (!owned.empty()) {
-    const auto [least, most] = std::ranges::minmax_element(owned, {}, [](const auto& on) { return on.second.size(); });
-    if (most->second.size() <= least->second.size() + 1) return;
+    const auto most = std::ranges::minmax_element(owned, {}, [](const auto& on) { return on.second.size(); }).max;
+    const auto least = std::ranges::min_element(
+        owned, {}, [&](const auto& on) { return std::pair(is_sick(on.first), on.second.size()); });
+    if (is_sick(least->first) || most->second.size() <= least->second.size() + 1) return;
     moves.partitions.push_back(most->second.back());
     moves.to.push_back(least->first);
     least->second.push_back(most->second.back());

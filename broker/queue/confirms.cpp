@@ -33,7 +33,7 @@ bool BatchConfirms::admit(const Enqueue& publish, SenderTable& senders, QueueRef
     case is_accepted:
       // The first copy may not be durable yet.
       if (is_durable) effects.wal.touch(queue.id);
-      accept(publish, is_durable || effects.replication != nullptr);
+      accept(publish, (is_durable || effects.replication != nullptr) && !mutant("confirm_repeat_at_once"));
       break;
     case is_doubtful: reject(publish); break;
     case is_early: effects.events.push_back({publish.publisher, PublishRejected{publish.channel}}); break;

@@ -4,9 +4,8 @@
 //   nothing                    no record of the message was written: it is transient and the queue has no mirrors, or a
 //                              no-ack consumer has received it
 //   the local fsync            the message has a WAL record
-//   every mirror that counts   the queue has mirrors (blocks_confirms)
-//
-// A queue with members records every message, and its in-sync copies must be a majority (is_majority_in_sync).
+//   every mirror that counts   a classic queue has mirrors (blocks_confirms)
+//   a majority of the members  the queue has members (mirror/quorum). It records every message
 //
 // A queue collects the confirms of a batch (BatchConfirms). Those that wait (PendingConfirms) are kept with the WAL, or
 // with the replicator if the queue has mirrors. A message that went to several queues is confirmed to the client when
@@ -73,19 +72,12 @@ class BatchConfirms {
   std::vector<Run> runs_;
 };
 
-// Whether confirms wait for a mirror (mirror::MirrorProgress).
+// Whether the confirms of a classic queue wait for a mirror (mirror::MirrorProgress).
 template <class Mirror>
 bool blocks_confirms(const Mirror& mirror) {
   return mirror.in_sync              // It may become the owner until the controller has committed its removal.
          || mirror.join_proposed     // The controller may have committed it as in sync, and this node not know it yet.
          || mirror.has_caught_up();  // Otherwise it would lack messages that are confirmed before it is proposed.
-}
-
-// Whether the owner and its in-sync mirrors are at least `majority` copies. They are fewer only after a disk was lost.
-template <class Mirrors>
-bool is_majority_in_sync(const Mirrors& mirrors, std::size_t majority) {
-  const auto in_sync = std::ranges::count_if(mirrors, [](const auto& mirror) { return mirror.in_sync; });
-  return 1 + static_cast<std::size_t>(in_sync) >= majority || mutant("shrink_below_majority");
 }
 
 // Returns the last batch that is durable on every mirror that counts. `last_batch`: the last one that was sent.
@@ -124,7 +116,7 @@ class PendingConfirms {
     confirms.clear();
   }
   // Sends the confirms that have nothing left to wait for. Returns the replication batch of the last one.
-  // `durable_batch`: see durable_on_mirrors(); 0: the queue has no mirrors.
+  // `durable_batch`: the last one that enough mirrors have on disk; 0: the queue has no mirrors.
   std::uint64_t release(std::uint64_t durable_batch, std::vector<AddressedEvent>& events) {
     std::uint64_t released = 0;
     while (!pending_.empty()) {
@@ -141,10 +133,9 @@ class PendingConfirms {
     for (std::size_t left = pending_.size(); left > 0; --left)
       if (Pending one = pending_.pop_front(); one.event.to.node != node) pending_.push_back(std::move(one));
   }
-  // Whether the first confirm waits for this mirror and not for the WAL. Requires: not empty.
-  template <class Mirror>
-  bool is_delayed_by(const Mirror& mirror) const {
-    return front().write <= durable_write_ && mirror.durable_batch() < front().batch;
+  // Whether the first confirm waits for a later batch than this one, and not for the WAL. Requires: not empty.
+  bool waits_beyond(std::uint64_t durable_batch) const {
+    return front().write <= durable_write_ && durable_batch < front().batch;
   }
   // `released_batch`: the last result of release() that was not 0. `last_batch`: the last one that was sent.
   void check_invariants(std::uint64_t released_batch, std::uint64_t last_batch) const;

@@ -63,7 +63,8 @@ struct DeletionRequest {
 };
 
 // Whether most members of a queue are online. While they are not, the queue must neither hand out messages nor expire.
-// It gets end_batch() when they return.
+// It gets end_batch() when they return. The majority also counts as lost until the queue has won its election, because
+// its messages may be outdated.
 enum class Majority : std::uint8_t { not_needed, online, lost };
 
 // Requires: the referenced objects outlive the call. The queue only appends to them.
@@ -83,6 +84,8 @@ struct QueueEffects {
   // The shard has too many unconfirmed dead letters, so the queue must not send more.
   bool dead_letters_full = false;
   Majority majority = Majority::not_needed;
+  // The election is open: no decision may follow from the absence of messages.
+  bool may_be_outdated = false;
   // Set by a queue that has dead letters to send as soon as the shard has room for them.
   bool has_blocked_dead_letters = false;
   // Takes the messages of a purged or deleted queue. Null: the queue frees them within the call.
@@ -102,6 +105,8 @@ struct QueueEffects {
   RemovalRecorder* removals = nullptr;
   // Only for tick(): the nodes that have no contact with this one, but whose processes may still run.
   std::span<const NodeId> away_nodes = {};
+  // Only for end_batch(): the nodes that the catalog lists as running.
+  std::span<const NodeId> running_nodes = {};
 
   // Agrees to a client's request. `ready`: the number of messages for its queue.delete-ok.
   void accept_deletion(QueueRef queue, const Delete& request, std::uint32_t ready) {

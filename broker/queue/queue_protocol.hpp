@@ -193,8 +193,15 @@ struct RoutesFlushed {
   std::uint64_t version = 0;
 };
 
+// Follows the last Reclaim that the sessions of a shard have sent to a quorum queue in its new epoch.
+struct ReclaimsSent {
+  NodeId node;
+  ShardIndex shard = 0;
+  ShardIndex shards = 0;  // of that node
+};
+
 using QueueCommand = std::variant<Enqueue, Consume, Cancel, Get, Ack, WindowUpdate, Pause, Inspect, Purge, Delete,
-                                  Claim, RoutesFlushed, Reclaim>;
+                                  Claim, RoutesFlushed, Reclaim, ReclaimsSent>;
 
 // A command for a queue on any node.
 struct AddressedCommand {

@@ -59,7 +59,13 @@ struct PasswordCheck {
   Secret password;
 };
 
-enum Alarm : std::uint8_t { kNoAlarm = 0, kMemoryAlarm = 1, kDiskAlarm = 2, kDescriptorAlarm = 4 };
+enum Alarm : std::uint8_t {
+  kNoAlarm = 0,
+  kMemoryAlarm = 1,
+  kDiskAlarm = 2,  // little space is left
+  kDescriptorAlarm = 4,
+  kDiskFailureAlarm = 8,  // writes fail or hang; blocks only the publishers that need this disk
+};
 inline constexpr std::uint8_t kBlockingAlarms = kMemoryAlarm | kDiskAlarm;
 
 // The shard creates one for each step. Sessions append their effects and change nothing else.

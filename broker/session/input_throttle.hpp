@@ -18,7 +18,7 @@ class InputThrottle {
   // publish, so that its consumers can continue. As in RabbitMQ, alarms do not block a publish of an operator.
   static bool must_hold(const amqp::Frame& frame, ConnectionState state, const SessionState& session,
                         const SessionContext& context) {
-    if (context.alarms == kNoAlarm && !context.publishers_paused) [[likely]]
+    if (alarms_of(session, context) == kNoAlarm && !context.publishers_paused) [[likely]]
       return false;
     if (session.client.internal && !context.publishers_paused) return false;
     return state == ConnectionState::running && frame.channel != 0 && frame.is(amqp::FrameType::method) &&
@@ -30,7 +30,7 @@ class InputThrottle {
     if (session.pending_output_bytes() > limits::kOutputBytesMax) return true;
     if (state != ConnectionState::running) return false;
     if (is_window_full_ || holds_bodies_ || session.wanted_shard) return true;
-    return (holds_publish_ && (context.alarms != kNoAlarm || context.publishers_paused)) ||
+    return (holds_publish_ && (alarms_of(session, context) != kNoAlarm || context.publishers_paused)) ||
            session.deferred_bytes > limits::kDeferredBytesMax;
   }
 
@@ -38,7 +38,7 @@ class InputThrottle {
   // Pauses before a frame for which must_hold() is true.
   void hold_publish(SessionState& session, const SessionContext& context) {
     is_paused_ = holds_publish_ = true;
-    if (context.alarms != kNoAlarm) block(session, context);
+    if (alarms_of(session, context) != kNoAlarm) block(session, context);
   }
   void resume() { is_paused_ = holds_publish_ = false; }
   // Messages of this connection fill the window to another shard or node, or no longer do.
@@ -53,23 +53,28 @@ class InputThrottle {
   }
   // Sends connection.blocked or connection.unblocked if the alarms have changed.
   void update_blocked(ConnectionState state, SessionState& session, const SessionContext& context) {
-    if (is_blocked_ && context.alarms == kNoAlarm) {
+    if (is_blocked_ && alarms_of(session, context) == kNoAlarm) {
       is_blocked_ = false;
       if (session.capabilities.connection_blocked) session.send(0, amqp::ConnectionUnblocked{});
     }
     const bool holds_input = holds_publish_ || holds_bodies_;
-    if (holds_input && state == ConnectionState::running && context.alarms != kNoAlarm) block(session, context);
+    if (holds_input && state == ConnectionState::running && alarms_of(session, context) != kNoAlarm)
+      block(session, context);
   }
   // The connection closes with an error, so its publishes no longer matter.
   void on_close_sent() { is_blocked_ = holds_publish_ = holds_bodies_ = is_window_full_ = false; }
 
  private:
+  // The alarms that block the publishes of this connection.
+  static std::uint8_t alarms_of(const SessionState& session, const SessionContext& context) {
+    return context.alarms | (session.waits_for_disk ? kDiskAlarm : kNoAlarm);
+  }
   void block(SessionState& session, const SessionContext& context) {
     if (is_blocked_) return;
     is_blocked_ = true;
     if (!session.capabilities.connection_blocked) return;
-    const bool memory = (context.alarms & kMemoryAlarm) != 0;
-    const bool disk = (context.alarms & kDiskAlarm) != 0;
+    const bool memory = (alarms_of(session, context) & kMemoryAlarm) != 0;
+    const bool disk = (alarms_of(session, context) & kDiskAlarm) != 0;
     session.send(0, amqp::ConnectionBlocked{.reason = memory && disk ? "low on memory & low on disk"
                                                       : memory       ? "low on memory"
                                                                      : "low on disk"});

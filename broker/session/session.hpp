@@ -52,6 +52,9 @@ class Session {
   // Messages of this connection fill the window to another shard or node: no input is processed while `on`. Call
   // update_reading() afterwards.
   void pause_input(bool on) { throttle_.set_window_full(on, state_); }
+  // The connection has published to a queue whose disk has failed: it is blocked as by an alarm while `on`. Call
+  // update_reading() afterwards.
+  void wait_for_disk(bool on) { session_.waits_for_disk = on; }
   // No input is processed while `on`, because incomplete_bytes() must not grow. end_step() must follow.
   void hold_bodies(bool on) { throttle_.hold_bodies(on); }
   // Continues work that exceeded the budget. Call at most once per step, while wants_turn().

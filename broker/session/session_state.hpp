@@ -108,6 +108,7 @@ struct SessionState {
   std::uint32_t channels_opened = 0;       // last channel generation
   std::uint32_t consumers_opened = 0;      // last consumer id
   std::uint32_t counted_channels = 0;      // as last reported by count_channels()
+  bool waits_for_disk = false;             // see Session::wait_for_disk()
   std::size_t deferred_bytes = 0;          // size of the deferred methods of all channels
   std::vector<ChannelNumber>
       unflushed_channels;  // channels with confirms or window updates to send at the end of the step

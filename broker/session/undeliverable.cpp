@@ -59,6 +59,7 @@ struct UndeliverableCommandVisitor {
   // These commands have no reply.
   void operator()(const Ack&) {}
   void operator()(const Reclaim&) {}
+  void operator()(const ReclaimsSent&) {}
   void operator()(const WindowUpdate&) {}
   void operator()(const Pause&) {}
   void operator()(const RoutesFlushed&) {}

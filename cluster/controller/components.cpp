@@ -15,7 +15,8 @@ Components::Components(const NodeIdentity& self, const ControllerSettings& setti
       announcements(identity.serves),
       liveness(identity.self, settings, now),
       partitions(settings.detector),
-      recovery(stored.generation.value_or(LogGeneration{identity.generation, {}, {}})) {
+      recovery(stored.generation.value_or(LogGeneration{identity.generation, {}, {}}),
+               stored.applied ? stored.applied->log_id : raft::LogId{}) {
   if (stored.applied) {
     proposals.restore(std::move(stored.applied->applied_proposals));
     membership.restore(std::move(stored.applied->removed_nodes));

@@ -5,6 +5,7 @@
 
 #include "cluster/controller/cluster_view.hpp"
 #include "cluster/controller/members/announcements.hpp"
+#include "cluster/controller/members/health.hpp"
 #include "cluster/controller/members/liveness.hpp"
 #include "cluster/controller/members/membership.hpp"
 #include "cluster/controller/proposals/proposals.hpp"
@@ -36,6 +37,7 @@ struct Components {
   Membership membership;
   Announcements announcements;
   Liveness liveness;
+  HealthMonitor health;
   PartitionHandler partitions;
   ForcedRecovery recovery;
 };

@@ -47,8 +47,12 @@ struct Heartbeat {
 // The sender is alive but blocked by its disk, so it does not report other nodes.
 struct KeepAlive {
   static constexpr ControlTag kTag = ControlTag::sign_of_life;
+  DiskStatus disk = {};
+
   template <class Self, class Visitor>
-  static void fields(Self&, Visitor&) {}
+  static void fields(Self& self, Visitor& visit) {
+    visit.record(1, self.disk);
+  }
 };
 
 // Commands for the leader, from another node.

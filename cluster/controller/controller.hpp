@@ -46,6 +46,7 @@ class Controller {
   void set_serving(bool on, Instant now);
   // This node's alarms (a set of broker::session::Alarm).
   void set_alarms(std::uint8_t alarms) { parts_.liveness.set_alarms(alarms); }
+  void set_disk_status(DiskStatus disk) { parts_.liveness.set_disk_status(disk); }
   void set_listeners(std::vector<ListenerInfo> listeners) { parts_.liveness.set_listeners(std::move(listeners)); }
   // This node's client connections by vhost.
   void set_connections(broker::session::ClientTotals counts) { parts_.liveness.set_connections(std::move(counts)); }
@@ -114,6 +115,7 @@ class Controller {
   }
   const NodeStatus* status_of(NodeId node) const { return parts_.liveness.status_of(node, parts_.catalog); }
   std::uint8_t peer_alarms() const { return parts_.liveness.peer_alarms(parts_.catalog); }
+  std::vector<NodeId> failed_disks() const { return parts_.liveness.failed_disks(parts_.catalog); }
   broker::session::ClientTotals peer_connections() const { return parts_.liveness.peer_connections(parts_.catalog); }
   // Why entries of this type cannot be committed at present; none: they can.
   std::optional<broker::ClientError> rejection_reason(raft::EntryType type = kDefinitions) const {

@@ -106,7 +106,9 @@ void Dispatcher::receive(NodeId from, Message& message, Instant now) {
     step(parts_.membership, std::move(input), now);
   else if constexpr (std::is_same_v<Message, GenerationNotice>)
     step(parts_.recovery, std::move(input), now);
-  else if constexpr (!std::is_same_v<Message, KeepAlive>)  // only a sign of life
+  else if constexpr (std::is_same_v<Message, KeepAlive>)
+    step(parts_.liveness, std::move(input), now);
+  else
     step(parts_.proposals, std::move(input), now);
 }
 
@@ -120,6 +122,7 @@ void Dispatcher::tick(Instant now) {
   // A node that must pause does so before it announces anything.
   step(parts_.partitions, CheckPartitions{parts_.membership.peers(parts_.view())}, now);
   step(parts_.liveness, Update{}, now);
+  step(parts_.health, CheckHealth{parts_.liveness.own_disk()}, now);
   step(parts_.announcements, Update{}, now);
   step(parts_.proposals, Update{}, now);
   step(parts_.recovery, AnnounceGeneration{parts_.membership.peers(parts_.view())}, now);

@@ -35,7 +35,6 @@ struct NodeIdentity {
   FeatureLevel feature_level = kFeatureLevel;  // of this process
   // It founded the cluster while seeds did not answer, and they may have one already (decision 35).
   bool is_provisional = false;
-  bool has_damaged_data = false;  // found by the recovery of this process
 };
 
 struct ControllerSettings {

@@ -18,12 +18,10 @@ void hand_over(const broker::Catalog& catalog, const broker::QueueDefinition& qu
                                                   .epoch = queue.ref.epoch,
                                                   .mirrors_version = queue.mirrors_version,
                                                   .node = node,
-                                                  .in_sync = in_sync,
-                                                  .has_lost_messages = !in_sync && queue.has_members()});
+                                                  .in_sync = in_sync});
   };
   if (queue.owner != self) return set_in_sync(self, false);
-  const bool allows_unsynced =
-      !queue.has_members() && broker::allows_unsynced_owner(catalog.policy_of(queue.ref.id).get(), false);
+  const bool allows_unsynced = broker::allows_unsynced_owner(catalog.policy_of(queue.ref.id).get(), false);
   if (queue.in_sync.empty() && !allows_unsynced) {
     handover.undecided = &queue;
     return;
@@ -42,7 +40,7 @@ RoleHandover hand_over_roles(const broker::Catalog& catalog, NodeId self) {
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
       const bool is_trusted = queue.owner == self ? !queue.mirrors.empty() : warren::contains(queue.in_sync, self);
-      if (!is_trusted) return;
+      if (!is_trusted || queue.has_members()) return;
       handover.is_complete = false;
       if (handover.commands.size() < kHandoverCommandsMax) hand_over(catalog, queue, self, handover);
     });
@@ -55,9 +53,8 @@ std::string restored_member_waits_for(const broker::Catalog& catalog, const Role
   if (queue == nullptr) return "its cluster and the mirrors of its queues, because it has the data of a backup";
   return fmt::format(
       "a decision about queues without an in-sync mirror, such as '{}' in vhost '{}'. 'warrenctl start_app' keeps the "
-      "messages of the backup{}",
-      queue->name, catalog.vhost(queue->vhost)->name,
-      queue->has_members() ? "" : "; the policy key ha-promote-on-failure: always keeps those of a mirror");
+      "messages of the backup; the policy key ha-promote-on-failure: always keeps those of a mirror",
+      queue->name, catalog.vhost(queue->vhost)->name);
 }
 
 }  // namespace warren::cluster

@@ -3,6 +3,8 @@
 // The catalog may still list it as their owner or as in sync, for example after a power loss of all nodes. It must give
 // up these roles before it serves, or its copies would replace newer ones. A mirror that is not in sync may have newer
 // messages or none at all, so an operator or the policy must choose between it and the backup.
+//
+// Queues with members need none of this: their elections treat the restored copies as damaged.
 #pragma once
 
 #include <string>

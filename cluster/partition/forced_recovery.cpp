@@ -61,6 +61,24 @@ bool may_continue_alone(const ClusterView& view) {
          view.identity.kind == broker::NodeKind::disc;
 }
 
+// Whether a committed entry is not on a majority of the voters any more, as after one of them was put back to
+// an old snapshot, and this node has the longest log. An election could then choose a log without that entry, which
+// this node can neither follow nor, if it has resigned, replace. Every status is later than the commit.
+bool has_forgotten_entry(const ClusterView& view, raft::LogId committed) {
+  const raft::Configuration& group = view.applied_configuration;
+  std::size_t lacking = 0;
+  for (const auto& [node, status] : view.peer_statuses.all()) {
+    if (status.last_log == raft::LogId{}) continue;
+    if (status.generation != view.generation.id) return false;
+    const broker::NodeDefinition* peer = view.catalog.node(node);
+    if (peer == nullptr || peer->kind != broker::NodeKind::disc) continue;
+    if (std::pair(status.last_log, view.identity.self) > std::pair(view.raft.last, node)) return false;
+    const raft::Member* member = group.find(node);
+    lacking += member != nullptr && member->voter && status.last_log < committed;
+  }
+  return view.identity.kind == broker::NodeKind::disc && lacking + group.majority() > group.voter_count();
+}
+
 }  // namespace
 
 bool takes_precedence(const LogGeneration& one, const LogGeneration& other) {
@@ -71,6 +89,15 @@ bool takes_precedence(const LogGeneration& one, const LogGeneration& other) {
 }
 
 void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
+  if (view.raft.applied > applied_at_start_.index) applied_at_start_ = {};
+  if (applied_at_start_ != raft::LogId{} && !view.is_shutting_down && has_forgotten_entry(view, applied_at_start_)) {
+    effects.output.log_lines.push_back(
+        {"raft: another node has lost committed entries; its data may come from an old snapshot", LogLevel::error,
+         LogCategory::raft});
+    applied_at_start_ = {};
+    effects.forces_recovery = true;
+    return;
+  }
   const bool must_wait = view.handling.mode == PartitionMode::pause_minority || view.is_paused;
   if (must_wait || !may_continue_alone(view) || view.is_majority_reachable()) {
     isolated_since_ = kNever;
@@ -92,6 +119,7 @@ void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, I
 
 void ForcedRecovery::start_generation(const NodeIdentity& identity, std::uint64_t seed) {
   is_pending_ = false;
+  applied_at_start_ = {};
   isolated_since_ = kNever;
   Rng rng(Rng(seed).next() + 3 * Rng(identity.incarnation).next() + identity.self.value);
   LogGeneration next{rng.next() | 1, generation_.ancestors, identity.name, generation_.operator_recoveries};
@@ -150,6 +178,7 @@ void ForcedRecovery::step(const FollowGeneration& input, const ClusterView&, Ins
       {"raft: generation superseded by another node's forced recovery; rejoining without the local log",
        LogLevel::warning, LogCategory::raft});
   generation_ = input.generation;
+  applied_at_start_ = {};
   is_durable_ = true;
 }
 

@@ -16,7 +16,8 @@ namespace warren::cluster {
 // chosen more often wins, because only there can queues with members have confirmed messages; then the names decide.
 bool takes_precedence(const LogGeneration& one, const LogGeneration& other);
 
-// This node must continue alone: an operator says so, or it has lost its only peer.
+// This node must continue alone: an operator says so, it has lost its only peer, or it alone has entries that were
+// committed.
 struct BeginRecovery {
   bool is_by_operator = false;
 };
@@ -33,7 +34,9 @@ struct OtherGenerationSeen {
 
 class ForcedRecovery {
  public:
-  explicit ForcedRecovery(LogGeneration generation) : generation_(std::move(generation)) {}
+  // `applied`: the last entry that a former process of this node has applied.
+  ForcedRecovery(LogGeneration generation, raft::LogId applied)
+      : generation_(std::move(generation)), applied_at_start_(applied) {}
 
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const BeginRecovery& input, const ClusterView& view, Instant now, StepEffects& effects);
@@ -56,7 +59,8 @@ class ForcedRecovery {
   void send_generation(NodeId to, StepEffects& effects) const;
 
   LogGeneration generation_;
-  bool is_durable_ = true;  // on this disk; peers may follow only a durable generation
+  raft::LogId applied_at_start_;  // zero once the log has continued, or is another one
+  bool is_durable_ = true;        // on this disk; peers may follow only a durable generation
   bool is_pending_ = false;
   bool is_by_operator_ = false;      // of the last recovery
   Instant isolated_since_ = kNever;  // since when the other node of a cluster of two is unreachable

@@ -144,7 +144,7 @@ void Raft::on(Stop& input) {
 }
 
 // Ends every step, in this order: update `last_acked` to cover the entries about to be acknowledged; persist all
-// changes as one write; send the messages whose state is durable; apply entries that are committed and durable.
+// changes as one write; send the messages whose state is durable; apply entries that are committed.
 void Raft::persist_and_send() {
   for (;;) {
     if (!state_.promoted && configuration().is_voter(self(), state_.member_id)) state_.promoted = true;
@@ -183,14 +183,15 @@ void Raft::send_persisted() {
   }
 }
 
-// Applies only entries that are durable here, so that this member can apply them again after a crash.
+// A committed entry need not be durable here: a member whose disk hangs must still learn that it has been replaced. The
+// caller stores what it applies after the entry itself, so a crash leaves a state that the log continues.
 void Raft::apply_committed() {
   if (applied_ < log().base().index) {
     if (outbox_.durable_index() < snapshot().last.index) return;
     applied_ = snapshot().last.index;
     if (snapshot().bytes) effects_->state_machine_inputs.push_back(RestoreSnapshot{snapshot()});
   }
-  Index until = std::min(commit_, outbox_.durable_index());
+  Index until = commit_;
   if (settings_.applies_in_steps && role_ != Role::leader) until = std::min(until, applied_ + 1);
   while (applied_ < until) effects_->state_machine_inputs.push_back(Apply{log().at(++applied_)});
   if (log_.request_snapshot(applied_, settings_.snapshot_every_entries)) effects_->events.push_back(SnapshotDue{});
@@ -226,7 +227,7 @@ void Raft::set_role(Role role, NodeId leader) {
 }
 
 Instant Raft::next_deadline() const {
-  const bool can_apply = applied_ >= log().base().index && applied_ < std::min(commit_, outbox_.durable_index());
+  const bool can_apply = applied_ >= log().base().index && applied_ < commit_;
   if (role_ != Role::leader) return can_apply ? now_ : election_at_;
   return std::min({heartbeat_at_, quorum_check_at_, transfer_.ends_at});
 }

@@ -106,7 +106,7 @@ class ClusterRules {
     const MemberStatus* most = nullptr;
     const MemberStatus* least = nullptr;
     for (const MemberStatus& one : cluster_.members) {
-      if (!one.running || one.draining) continue;
+      if (!one.running || one.draining || one.health != kHealthy) continue;
       const NodeQueues& held = held_by(one);
       if (most == nullptr || held.failing_over > held_by(*most).failing_over) most = &one;
       if (held.mirrors_in_sync >= kUnbalancedMin &&
@@ -225,6 +225,7 @@ void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& 
   ClusterRules rules(cluster, catalog, problems);
   rules.examine_members();
   rules.examine_links();
+  for (const MemberStatus& member : cluster.members) find_health_problems(member, problems);
   rules.examine_node_types();
   rules.examine_versions();
   rules.examine_balance();

@@ -25,7 +25,8 @@ class MemberRules {
         return Problem{"does not serve: the cluster has continued without a majority of its nodes.",
                        {{"Start the missing nodes, or repair the network."}}};
       });
-    if (!broker::has_majority(catalog_, queue_))
+    // With all nodes up, only vacant seats can be missing.
+    if (!down_.empty() && !broker::has_majority(catalog_, queue_))
       return add("queue_without_majority", Severity::critical, [&] {
         return Problem{fmt::format("neither confirms nor delivers without {}.", fmt::join(down_, ", ")),
                        {{"Start these nodes, or repair the network."}}};
@@ -47,8 +48,19 @@ class MemberRules {
       });
   }
 
+  void examine_seats() {
+    if (queue_.group->vacant_seats == 0) return;
+    add("vacant_seats", Severity::warning, [&] {
+      return Problem{fmt::format("has lost {} of its {} members with their data. They count for its majority until the "
+                                 "others are known to have every confirmed message.",
+                                 int{queue_.group->vacant_seats}, broker::seats_of(queue_)),
+                     {{"Start all other members, and stop none of them. The owner then removes the vacant seats."}}};
+    });
+  }
+
   void examine_size() {
     const std::size_t size = planned_members(queue_);
+    if (queue_.group->vacant_seats != 0) return;
     if (!down_.empty() || !queue_.group->leaving.empty() || (size > 1 && size % 2 != 0)) return;
     const broker::NodeDefinition* spare = spare_node();
     if (size == 1 && (spare == nullptr || catalog_.node_count() < broker::kDefaultGroupSize)) return;
@@ -107,6 +119,7 @@ void find_member_problems(const broker::Catalog& catalog, const broker::QueueDef
   if (!queue.has_members()) return;
   MemberRules rules(catalog, queue, problems);
   rules.examine_availability();
+  rules.examine_seats();
   rules.examine_size();
 }
 

@@ -54,8 +54,7 @@ void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
           fmt::format(
               "Node {} has a disk alarm: {} MB are free, the limit is {} MB. Publishers of all nodes are blocked.",
               node, free, process.disk_free_limit_bytes / kMegabyte),
-          {{fmt::format("Consume messages, or free space on the disk of {}. The log reports failed writes.",
-                        process.data_directory)}}};
+          {{fmt::format("Consume messages, or free space on the disk of {}.", process.data_directory)}}};
       if (free >= 100 && process.disk_free_bytes < process.disk_free_limit_bytes)
         problem.remedies.push_back({"Or lower the limit. Also set disk_free_limit in the configuration.",
                                     {ctl_command({"-n", node, "set_disk_free_limit", fmt::format("{}MB", free / 2)})}});

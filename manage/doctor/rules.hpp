@@ -44,10 +44,14 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On the owner of a delayed queue; likewise.
 void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems);
+// On each node with a copy of the queue. `is_candidate`: the node is its owner, and has not won the election yet.
+void find_copy_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
+                        bool is_damaged, bool is_candidate, ProblemList& problems);
 // These two run on each shard.
 void find_removal_problems(const broker::RemovalRecorder& removals, std::string_view node, ProblemList& problems);
 void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
-// These three run on each reachable node.
+// These four run on each reachable node.
+void find_damage_problems(const ProcessStatus& process, ProblemList& problems);
 void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
 void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
                            const broker::Catalog& catalog, ProblemList& problems);
@@ -55,6 +59,7 @@ void find_registry_problems(const ProcessStatus& process, const registry::Regist
                             const broker::Catalog& catalog, ProblemList& problems);
 // These run on the node that was asked.
 void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems);
+void find_health_problems(const MemberStatus& member, ProblemList& problems);
 void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
 void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);

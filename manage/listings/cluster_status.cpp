@@ -1,6 +1,8 @@
 #include "manage/listings/cluster_status.hpp"
 
 #include <algorithm>
+#include <cstddef>
+#include <iterator>
 
 #include "cluster/controller/status/alarm_text.hpp"
 
@@ -36,9 +38,11 @@ MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDe
   member.kind = cluster::node_kind_text(node.kind);
   member.running = node.id == view.self().self ? view.is_app_running() : node.running;
   member.draining = node.draining;
+  member.health = health_of(&node);
   if (const cluster::NodeStatus* state = view.controller().status_of(node.id)) {
     member.version = state->version;
     member.alarms = cluster::alarm_names(state->alarms);
+    member.sync_latency_us = state->disk.sync_us;
     for (const cluster::ListenerInfo& listener : state->listeners)
       member.listeners.push_back({listener.interface, listener.port, listener.protocol, listener.purpose});
   }
@@ -52,6 +56,11 @@ MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDe
 }
 
 }  // namespace
+
+std::string_view health_of(const broker::NodeDefinition* node) {
+  static_assert(std::size(kHealthNames) == static_cast<std::size_t>(broker::NodeHealth::failed_disk) + 1);
+  return node == nullptr || !node->running ? kHealthy : kHealthNames[static_cast<std::size_t>(node->health)];
+}
 
 ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majority) {
   ClusterStatus status;

@@ -60,7 +60,7 @@ JsonMap node_cells(const ProcessStatus& process) {
   JsonList mechanisms;
   for (const std::string& name : process.auth_mechanisms)
     mechanisms.emplace_back(JsonMap{{"name", name}, {"description", ""}, {"enabled", true}});
-  return JsonMap{
+  JsonMap cells{
       {"os_pid", std::to_string(process.pid)},
       {"uptime", process.uptime_s * 1000},
       {"run_queue", 0},
@@ -84,6 +84,8 @@ JsonMap node_cells(const ProcessStatus& process) {
       {"db_dir", process.data_directory},
       {"config_files", process.config_file.empty() ? JsonList{} : JsonList{process.config_file}},
       {"log_files", JsonList{process.log_file.empty() ? "<stdout>" : process.log_file}}};
+  add_health_cells(cells, process);
+  return cells;
 }
 
 }  // namespace warren::manage

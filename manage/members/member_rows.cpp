@@ -37,12 +37,14 @@ JsonValue last_before(broker::Offset end) { return static_cast<std::int64_t>(end
 JsonValue member_progress(const QueueListing& listing) {
   if (listing.stats == nullptr) return {};
   JsonMap copies;
-  std::uint64_t committed = UINT64_MAX;
+  std::vector<std::uint64_t> durable;  // of the members
   for (const CopyProgress& copy : listing.copies) {
     copies[node_name(listing.catalog, copy.node)] = {{"received", copy.received}, {"durable", copy.durable}};
-    if (copy.node == listing.definition.owner || contains(listing.definition.in_sync, copy.node))
-      committed = std::min(committed, copy.durable);
+    if (is_member(listing.definition, copy.node)) durable.push_back(copy.durable);
   }
+  std::ranges::sort(durable);
+  const std::size_t majority = broker::majority_of(listing.definition);
+  const std::uint64_t committed = durable.size() < majority ? 0 : durable[durable.size() - majority];
   JsonMap progress{{"copies", std::move(copies)}, {"committed", committed}, {"readers", listing.stats->consumers}};
   if (const broker::StreamLog* log = stream_log(listing))
     progress.insert({{"offset", last_before(log->end())},
@@ -122,7 +124,7 @@ JsonMap quorum_status_row(const MemberListing& member) {
           {"Machine Version", kMachineVersionOfEmulatedRelease}};
 }
 
-// An in-sync mirror has at least the committed messages. The owner serves all readers.
+// An in-sync mirror follows closely, so it shows the committed offset. The owner serves all readers.
 JsonMap stream_status_row(const MemberListing& member) {
   return {{"role", is_owner(member) ? "writer" : "replica"},
           {"node", node_name(member.catalog, member.node)},

@@ -35,7 +35,11 @@ bool is_member(const broker::QueueDefinition& queue, NodeId node) {
 }
 
 std::size_t serving_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId except) {
-  const auto serves = [&](NodeId node) { return node != except && catalog.node_reachable(node); };
+  const auto serves = [&](NodeId node) {
+    const broker::NodeDefinition* host = catalog.node(node);
+    return node != except && catalog.node_reachable(node) && is_member(queue, node) &&
+           (host == nullptr || host->health != broker::NodeHealth::failed_disk);
+  };
   return static_cast<std::size_t>(std::ranges::count_if(queue.in_sync, serves)) + (serves(queue.owner) ? 1 : 0);
 }
 

@@ -27,7 +27,7 @@ inline std::size_t planned_members(const broker::QueueDefinition& queue) {
 }
 // False while the node joins.
 bool is_member(const broker::QueueDefinition& queue, NodeId node);
-// The members that are online and have every confirmed message, without `except`.
+// The members that can confirm a message without delay: online, in sync, and with a disk that works. Without `except`.
 std::size_t serving_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId except = {});
 // Whether the node is a member, and the other serving members are no majority.
 bool is_quorum_critical(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node);

@@ -1,6 +1,7 @@
 #include "manage/metrics/metric_table.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <type_traits>
 
 #include "amqp/emulated_release.hpp"
@@ -89,6 +90,14 @@ double churn(const NodeStats& node) {
 template <auto Member>
 double queue_host(const NodeStats& node) {
   return static_cast<double>(node.traffic.queues.*Member);
+}
+template <auto Member>
+double damage_count(const NodeStats& node) {
+  return static_cast<double>(node.traffic.damage.*Member);
+}
+double sync_latency_s(const NodeStats& node) { return static_cast<double>(node.process.sync_latency_us) / 1'000'000; }
+double health_level(const NodeStats& node) {
+  return static_cast<double>(std::ranges::find(kHealthNames, node.process.health) - std::begin(kHealthNames));
 }
 double logins(const NodeStats& node) {
   return static_cast<double>(node.traffic.churn.logins_accepted + node.traffic.churn.logins_refused);
@@ -216,6 +225,23 @@ constexpr Metric kMetrics[] = {
      source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "disk"); })},
     {"", "alarms_file_descriptor_limit", untyped, "1: no file descriptors are left for new clients", none,
      source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "file_descriptor_limit"); })},
+    {"", "alarms_disk_failure", untyped, "1: the writes of this node fail or hang", none,
+     source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "disk_failure"); })},
+    {"", "node_health", gauge, "0 healthy, 1 partly reachable, 2 slow disk, 3 failed disk", none, health_level},
+    {"", "disk_sync_latency_seconds", gauge, "Median time of the recent small syncs of the WAL; 0: there were none",
+     none, sync_latency_s},
+    {"", "damaged_copies", gauge, "Copies of replicated queues on this node that are known to lack messages", none,
+     damage_count<&DamageCounts::damaged_copies>},
+    {"", "repaired_copies_total", counter, "Damaged copies that have caught up with their owners", none,
+     damage_count<&DamageCounts::repaired_copies>},
+    {"", "damaged_chunks_total", counter, "Reads that found a damaged chunk", none,
+     damage_count<&DamageCounts::damaged_chunks>},
+    {"", "repaired_chunks_total", counter, "Damaged chunks that were repaired from another copy", none,
+     damage_count<&DamageCounts::repaired_chunks>},
+    {"", "scrub_passes_total", counter, "Complete passes of the scrub, summed over the shards", none,
+     damage_count<&DamageCounts::scrub_passes>},
+    {"", "scrubbed_chunks_total", counter, "Chunks that the scrub has read", none,
+     damage_count<&DamageCounts::scrubbed_chunks>},
     {"", "unreachable_cluster_peers_count", gauge, "Nodes of the cluster that this node does not reach", none,
      source<NodeStats>(
          [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},

@@ -31,6 +31,7 @@ TrafficCounts& TrafficCounts::operator+=(const TrafficCounts& more) {
   for (const auto counter : kQueues) queues.*counter += more.queues.*counter;
   divergent_messages += more.divergent_messages;
   removals += more.removals;
+  damage += more.damage;
   return *this;
 }
 

@@ -32,6 +32,7 @@ struct TrafficCounts {
   broker::QueueHostCounts queues;
   std::uint64_t divergent_messages = 0;  // that are not republished yet
   broker::RemovalCounts removals = {};
+  DamageCounts damage = {};
 
   TrafficCounts& operator+=(const TrafficCounts& more);
 };

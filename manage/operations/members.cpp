@@ -71,8 +71,10 @@ RequestStep restart_stream(const JsonMap& arguments, const AdminContext& context
   const QueueDefinition& stream = *catalog.queue(queues->front());
   if (!broker::has_majority(catalog, stream))
     return refuse(queue_phrase(catalog, stream) + " has no majority of its members", kUnavailable, "no_majority");
-  const auto other = std::ranges::find_if(
-      stream.in_sync, [&](NodeId node) { return catalog.node_reachable(node) && !catalog.node(node)->draining; });
+  const auto other = std::ranges::find_if(stream.in_sync, [&](NodeId node) {
+    return catalog.node_reachable(node) && is_member(stream, node) && !catalog.node(node)->draining &&
+           catalog.node(node)->health == broker::NodeHealth::healthy;
+  });
   const std::string_view preferred = text_of(arguments, "preferred_leader_node");
   JsonMap transfer = arguments;
   transfer["member"] =

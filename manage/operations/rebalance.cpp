@@ -46,7 +46,9 @@ struct Rebalancing {
 std::vector<NodeId> possible_owners(const broker::Catalog& catalog) {
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const NodeDefinition& node) {
-    if (node.running && !node.draining && node.kind != broker::NodeKind::witness) nodes.push_back(node.id);
+    if (node.running && !node.draining && node.kind != broker::NodeKind::witness &&
+        node.health == broker::NodeHealth::healthy)
+      nodes.push_back(node.id);
   });
   return nodes;
 }
@@ -168,7 +170,9 @@ RequestStep select_queues(Rows rows, const JsonMap& arguments, const AdminContex
     if ((!is_transferable && !queue.is_partition()) || !matches(now.catalog, queue)) return;
     if (queue.is_partition()) return plan_partitions(now.catalog, queue, *state);
     std::vector<NodeId> targets = queue.in_sync;
-    std::erase_if(targets, [&](NodeId node) { return contains(queue.group->leaving, node); });
+    std::erase_if(targets, [&](NodeId node) {
+      return contains(queue.group->leaving, node) || contains(queue.group->joining, node);
+    });
     state->queues.push_back({queue.ref.id, queue.owner, std::move(targets)});
     state->names.try_emplace(queue.ref.id, vhost_name(now.catalog, queue.vhost), queue.name);
     state->types[queue.ref.id] = queue.type;

@@ -146,6 +146,7 @@ JsonMap node_object(const MemberStatus& member, const JsonMap& process) {
   node["partitions"] = std::move(partitions);
   node["mem_alarm"] = has_alarm("memory");
   node["disk_free_alarm"] = has_alarm("disk");
+  node["disk_failure_alarm"] = has_alarm("disk_failure");
   node["contexts"] = context_list(member);
   node["exchange_types"] = exchange_type_list();
   node["cluster_links"] = JsonList{};

@@ -37,16 +37,27 @@ const char* maintenance(const MemberStatus& member) {
   return member.draining ? "marked for maintenance" : "not under maintenance";
 }
 
+JsonValue number_or_null(std::uint32_t number) { return number == 0 ? JsonValue() : JsonValue(number); }
+
+JsonValue value_of(const DamageCounts& counts) {
+  return JsonMap{{"damaged_copies", counts.damaged_copies}, {"repaired_copies", counts.repaired_copies},
+                 {"damaged_chunks", counts.damaged_chunks}, {"repaired_chunks", counts.repaired_chunks},
+                 {"scrub_passes", counts.scrub_passes},     {"scrubbed_chunks", counts.scrubbed_chunks}};
+}
+
 // The members of the cluster, sorted into the lists of rabbitmqctl's cluster_status.
 struct MembersByState {
   JsonList disc, ram, witnesses, running, missing, alarms;
-  JsonMap versions, maintenance, partitions, listeners;
+  JsonMap versions, maintenance, partitions, listeners, health;
 
   void add(const MemberStatus& member) {
     (member.kind == "ram" ? ram : member.kind == "witness" ? witnesses : disc).emplace_back(member.name);
     (member.running ? running : missing).emplace_back(member.name);
     if (!member.version.empty()) versions[member.name] = manage::versions(member.version);
     maintenance[member.name] = manage::maintenance(member);
+    if (member.running)
+      health[member.name] =
+          JsonMap{{"health", member.health}, {"sync_latency_us", number_or_null(member.sync_latency_us)}};
     if (!member.cannot_see.empty()) partitions[member.name] = value_of(member.cannot_see);
     if (!member.listeners.empty()) listeners[member.name] = value_of(member.listeners, member.name);
     for (const std::string& alarm : member.alarms)
@@ -57,9 +68,10 @@ struct MembersByState {
 }  // namespace
 
 std::string alarm_message(std::string_view resource, std::string_view node) {
-  const std::string_view title = resource == "memory" ? "Memory"
-                                 : resource == "disk" ? "Free disk space"
-                                                      : "File descriptor limit";
+  const std::string_view title = resource == "memory"         ? "Memory"
+                                 : resource == "disk"         ? "Free disk space"
+                                 : resource == "disk_failure" ? "Disk failure"
+                                                              : "File descriptor limit";
   return fmt::format("{} alarm on node {}", title, node);
 }
 
@@ -73,14 +85,30 @@ JsonValue value_of(const ClusterStatus& status) {
                  {"versions", std::move(sorted.versions)},     {"maintenance_status", std::move(sorted.maintenance)},
                  {"alarms", std::move(sorted.alarms)},         {"partitions", std::move(sorted.partitions)},
                  {"listeners", std::move(sorted.listeners)},   {"feature_flags", JsonList{}},
-                 {"leader", text_or_null(status.leader)}};
+                 {"leader", text_or_null(status.leader)},      {"health", std::move(sorted.health)}};
+}
+
+DamageCounts& DamageCounts::operator+=(const DamageCounts& more) {
+  damaged_copies += more.damaged_copies;
+  repaired_copies += more.repaired_copies;
+  damaged_chunks += more.damaged_chunks;
+  repaired_chunks += more.repaired_chunks;
+  scrub_passes += more.scrub_passes;
+  scrubbed_chunks += more.scrubbed_chunks;
+  return *this;
+}
+
+void add_health_cells(JsonMap& cells, const ProcessStatus& status) {
+  cells["health"] = status.health;
+  cells["sync_latency_us"] = number_or_null(status.sync_latency_us);
+  cells["damage"] = status.damage ? value_of(*status.damage) : JsonValue();
 }
 
 JsonValue value_of(const ProcessStatus& status) {
   JsonList alarms;
   for (const std::string& alarm : status.alarms)
     alarms.emplace_back(JsonMap{{"node", status.node}, {"resource", alarm}});
-  return JsonMap{
+  JsonMap cells{
       {"node", status.node},
       {"product_name", kProduct},
       {"product_version", status.version},
@@ -105,6 +133,8 @@ JsonValue value_of(const ProcessStatus& status) {
                          {"queue_count", status.queues},
                          {"virtual_host_count", status.vhosts}}},
       {"listeners", value_of(status.listeners, status.node)}};
+  add_health_cells(cells, status);
+  return cells;
 }
 
 }  // namespace warren::manage

@@ -20,6 +20,10 @@ struct Listener {
   std::string purpose;
 };
 
+// The names of broker::NodeHealth, by its values.
+inline constexpr std::string_view kHealthNames[] = {"healthy", "partly_reachable", "slow_disk", "failed_disk"};
+inline constexpr std::string_view kHealthy = kHealthNames[0];
+
 struct MemberStatus {
   std::string name;
   std::string kind;  // "disc", "ram", "witness"
@@ -27,11 +31,13 @@ struct MemberStatus {
   bool draining = false;
   std::string version;                    // empty: unknown
   std::vector<Listener> listeners;        // for running members whose listeners are known
-  std::vector<std::string> alarms;        // "memory", "disk"
+  std::vector<std::string> alarms;        // "memory", "disk", ...
   std::vector<std::string> cannot_see;    // running members without a connection to this one
   bool is_reachable = false;              // the responding node receives its heartbeats
   std::vector<std::string> reaches = {};  // members whose heartbeats it receives; empty if it is unreachable
   std::string refusal = {};  // why it and the responding node refuse to connect, though both run; empty: they do not
+  std::string_view health = kHealthy;  // one of kHealthNames
+  std::uint32_t sync_latency_us = 0;   // see cluster::DiskStatus; zero: unknown
 };
 
 struct ClusterStatus {
@@ -48,7 +54,7 @@ struct ClusterStatus {
 // "Memory alarm on node w1@localhost"
 std::string alarm_message(std::string_view resource, std::string_view node);
 
-// Has the keys of `rabbitmqctl cluster_status --formatter json`, and "leader".
+// Has the keys of `rabbitmqctl cluster_status --formatter json`, "leader" and "health".
 JsonValue value_of(const ClusterStatus& status);
 
 struct CertificateExpiry {
@@ -79,6 +85,18 @@ struct ProcessFindings {
   std::string configuration_error = {};         // of the files as they are now; empty: they are valid
   std::set<std::string> loopback_users = {};    // may log in only from the node's host
   std::vector<std::string> stalled_peers = {};  // reachable nodes that do not process what this one sends
+};
+
+// Damage to the stored messages of a shard or a node. All but the first count since the start of the process.
+struct DamageCounts {
+  std::uint64_t damaged_copies = 0;  // copies of replicated queues that are known to lack messages now
+  std::uint64_t repaired_copies = 0;
+  std::uint64_t damaged_chunks = 0;  // one that cannot be repaired counts again at a later read
+  std::uint64_t repaired_chunks = 0;
+  std::uint64_t scrub_passes = 0;  // complete ones; each shard makes its own
+  std::uint64_t scrubbed_chunks = 0;
+
+  DamageCounts& operator+=(const DamageCounts& more);
 };
 
 struct ProcessStatus {
@@ -120,8 +138,13 @@ struct ProcessStatus {
   std::uint64_t http_requests_waiting = 0;
   std::uint64_t registry_connections = 0;
   std::uint64_t registry_connection_limit = 0;  // zero: the registry is off
+  std::string_view health = kHealthy;           // one of kHealthNames
+  std::uint32_t sync_latency_us = 0;            // see cluster::DiskStatus; zero: there was no recent sync
+  std::optional<DamageCounts> damage = {};      // none: not every shard has reported
 };
 
 JsonValue value_of(const ProcessStatus& status);
+// Adds "health", "sync_latency_us" and "damage", which `status` and the node's object in the HTTP API share.
+void add_health_cells(JsonMap& cells, const ProcessStatus& status);
 
 }  // namespace warren::manage

@@ -96,6 +96,7 @@ interface Overview {
 interface BrokerNode extends Counters<"mem_used" | "disk_free"> {
   name: string; type: string; running: boolean; mem_limit: number; disk_free_limit: number; mem_alarm: boolean;
   disk_free_alarm: boolean; fd_used: number; fd_total: number; uptime: number; processors: number; db_dir: string; being_drained: boolean;
+  disk_failure_alarm: boolean; health?: string; sync_latency_us?: number | null; damage?: Record<string, number> | null;
 }
 interface User { name: string; tags: string[] }
 interface Login extends User {

@@ -22,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // The number is the format of the data directory (server/membership/identity_file), except in format 2, which wrote 1.
-constexpr std::string_view kManifestHead = "warren-backup 3";
+constexpr std::string_view kManifestHead = "warren-backup 4";
 constexpr std::string_view kHeadOfAnyFormat = "warren-backup ";
 constexpr std::size_t kCopyBytes = 1 << 20;
 // Unsynced copies would delay the syncs of the WAL.

@@ -2,7 +2,7 @@
 //
 // The manifest is written last, so a backup without it is incomplete. It is text:
 //
-//   warren-backup 3
+//   warren-backup 4
 //   NAME BYTES CRC32C      for each file; the checksum is decimal
 //   end
 #pragma once

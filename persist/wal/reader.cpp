@@ -34,7 +34,10 @@ class WalReader {
     else if (!segments().empty())
       next_lsn_ = segments().front().header.first_lsn;
     report_.tail.start_lsn = next_lsn_;
+    known_durable_lsn_ = start.durable_lsn;
     if (IoResult outcome = read_batches(); !outcome) return std::move(outcome.error());
+    report_damage(next_lsn_, known_durable_lsn_);
+    next_lsn_ = std::max(next_lsn_, known_durable_lsn_);
     rename_unreadable();
     fill_tail(start);
     return std::move(report_);
@@ -59,6 +62,7 @@ class WalReader {
   const VisitBatch* visit_;
   SegmentReader segment_reader_;
   std::uint64_t next_lsn_ = 0;  // everything before it was visited or reported
+  std::uint64_t known_durable_lsn_ = 0;
   WalReport report_;
 };
 
@@ -116,6 +120,7 @@ Result<bool, IoError> WalReader::skip_gap(std::size_t at) {
 // Searches until a batch proves that the first one after the gap was written when the gap was durable, or to the end.
 Result<AfterGap, IoError> WalReader::scan_after_gap(std::size_t at) {
   AfterGap after_gap;
+  after_gap.synced = known_durable_lsn_;
   for (std::size_t i = at; i < segments().size(); ++i) {
     const WalSegment& segment = segments()[i];
     after_gap.synced = std::max(after_gap.synced, segment.header.durable_lsn);

@@ -16,7 +16,8 @@ using VisitBatch = std::function<void(BatchLocation place, std::string_view payl
 
 // Visits the valid batches from `start` on, in order.
 //
-// Every batch records which LSN was durable when it was written. By that the reader distinguishes two kinds of gaps:
+// Every batch records which LSN was durable when it was written, and so may `start`. By that the reader distinguishes
+// two kinds of gaps:
 // - Bytes that were durable are damage. They are reported and copied to `damaged-<shard>-<lsn>` if there is space, and
 //   reading continues after them.
 // - Anything else is an unfinished write. Reading ends there, even if a power failure has left later batches valid.

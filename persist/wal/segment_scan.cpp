@@ -31,9 +31,10 @@ IoResult add_file(Folder& folder, SegmentFileName slot, SegmentNumber from, Segm
   auto file = folder.open(entry.name);
   if (!file) return std::move(file.error());
   entry.bytes = (*file)->size();
-  std::array<char, kSegmentHeadersBytes> head{};
+  // With the first batch, which shows whether a file without a header was ever used.
+  std::array<char, kFirstBatchOffset + kBatchHeaderBytes> head{};
   if (const auto got = (*file)->read(0, head.data(), head.size()); !got) return got.error();
-  const auto header = read_segment_headers({head.data(), head.size()});
+  const auto header = read_segment_headers({head.data(), kSegmentHeadersBytes});
   if (!header) {
     const bool blank = std::all_of(head.begin(), head.end(), [](char byte) { return byte == 0; });
     (blank ? scan.recycled : scan.unreadable).push_back(std::move(entry));

@@ -42,6 +42,8 @@ struct WalStart {
 
   SegmentNumber segment = 1;
   std::uint64_t lsn = kUnknown;  // where that segment begins
+  // Known from elsewhere to have been durable. Without it, a WAL that has lost its end looks like a shorter one.
+  std::uint64_t durable_lsn = 0;
 };
 
 struct SegmentFile {

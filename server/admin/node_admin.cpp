@@ -222,6 +222,11 @@ void NodeAdmin::on(manage::ForceBoot&, Requester& from) {
   conversion_ = hold(std::move(from));
 }
 
+void NodeAdmin::on_first_peers(const std::vector<broker::NodeDefinition>& peers) {
+  if (const Result<Done, std::string> stored = write_first_peers(settings_.data_dir, peers); !stored)
+    log({"controller: " + stored.error(), LogLevel::warning});
+}
+
 // A node leads only after its log is durable, and with it the definitions.
 void NodeAdmin::finish_conversion() {
   if (view().kind() != broker::NodeKind::disc || !view().controller().view().is_leader()) return;
@@ -248,7 +253,11 @@ manage::ClusterStatus NodeAdmin::cluster_status() const {
   manage::ClusterStatus status =
       manage::cluster_status(view(), membership_check_.has_lost_majority(read_clocks().instant_ms));
   if (status.cluster_name.empty()) status.cluster_name = settings_.session.cluster_name;
-  for (manage::MemberStatus& member : status.members) member.refusal = peer_driver_.peers().refusal(member.name);
+  for (manage::MemberStatus& member : status.members) {
+    member.refusal = peer_driver_.peers().refusal(member.name);
+    // The controller learns it from the heartbeat thread, which a single node does not have.
+    if (member.name == identity_.name) member.sync_latency_us = process_.sync_latency_us();
+  }
   return status;
 }
 
@@ -262,6 +271,7 @@ manage::ProcessStatus NodeAdmin::process_status() const {
   status.app_running = app_running() && status.waits_for.empty();
   status.paused = view().controller().is_paused();
   status.draining = self != nullptr && self->draining;
+  status.health = manage::health_of(self);
   status.alarms = cluster::alarm_names(shard().own_alarms());
   status.queues = catalog().queue_count();
   catalog().for_each_vhost([&](const broker::VhostDefinition&) { ++status.vhosts; });

@@ -36,6 +36,7 @@ struct ProcessControl {
   std::function<void()> restart;                          // restarts with the identity that is now on disk
   std::function<void(std::string why)> stop_with_error;   // ends the process with this error
   std::function<manage::ProcessStatus()> process_status;  // the process's part of the status
+  std::function<std::uint32_t()> sync_latency_us;         // see cluster::DiskStatus
   std::function<manage::ProcessFindings()> findings;      // reads the configuration files
   std::function<Result<Done, std::string>(const manage::SetSetting&)> apply_setting;
   // Both call `answer` later, on the NodeAdmin's thread.
@@ -84,6 +85,8 @@ class NodeAdmin {
   void on_query_results(std::vector<shard::QueryResult> results);
   // Handles an RPC of another node. False: it is not for this class.
   bool on_rpc(std::uint64_t rpc_id, const std::string& request);
+  // This process has learnt of other nodes for the first time.
+  void on_first_peers(const std::vector<broker::NodeDefinition>& peers);
 
  private:
   struct PendingListing {
@@ -122,8 +125,11 @@ class NodeAdmin {
     process_.write_backup(std::move(request.folder), std::move(from.answer));
   }
   void on(manage::GetClusterStatus&, Requester& from) { from.answer(cluster_status()); }
-  void on(manage::GetProcessStatus&, Requester& from) { from.answer(process_status()); }
+  void on(manage::GetProcessStatus&, Requester& from) { collect_status(std::move(from.answer)); }
+  // Without the counts of damage.
   manage::ProcessStatus process_status() const;
+  // With them, unless a shard does not answer soon. Calls `done` later.
+  void collect_status(std::function<void(manage::ProcessStatus)> done);
 
   const shard::Shard& shard() const;
   cluster::MembershipView view() const { return {identity_, catalog(), *shard().controller()}; }

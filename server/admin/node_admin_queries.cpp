@@ -1,5 +1,7 @@
 // Collects the rows of a query from the shards of this node, and from other nodes.
 #include <algorithm>
+#include <boost/asio/post.hpp>
+#include <chrono>
 #include <set>
 
 #include "broker/partitions/partitions.hpp"
@@ -8,11 +10,14 @@
 #include "server/admin/node_admin.hpp"
 #include "server/admin/offload.hpp"
 #include "server/shard_thread.hpp"
+#include "shard/status/metric_sampler.hpp"
 
 namespace warren::server {
 namespace {
 
 constexpr int kRowsTimeout_ms = 5000;
+// A shard that waits for a hung disk must not hold up the status of its node.
+constexpr std::chrono::milliseconds kDamageTimeout{500};
 // More rows, or a longer text of rows, are converted on another thread.
 constexpr std::size_t kEncodedRowsMax = 16;
 constexpr std::size_t kDecodedBytesMax = 64 << 10;
@@ -71,8 +76,38 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
   run_local(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
 }
 
+void NodeAdmin::collect_status(std::function<void(manage::ProcessStatus)> done) {
+  struct Collection {
+    boost::asio::steady_timer timer;  // the last answer cancels it
+    std::size_t pending = 0;
+    manage::DamageCounts sum = {};
+  };
+  const auto home = threads_.front()->context().get_executor();
+  const auto collection =
+      std::make_shared<Collection>(Collection{boost::asio::steady_timer(home, kDamageTimeout), threads_.size()});
+  collection->timer.async_wait([this, collection, done = std::move(done)](const boost::system::error_code&) {
+    manage::ProcessStatus status = process_status();
+    if (collection->pending == 0) status.damage = collection->sum;
+    done(std::move(status));
+  });
+  // Other threads must not own the timer: their contexts may outlive that of this one.
+  const std::weak_ptr<Collection> weak = collection;
+  for (const std::unique_ptr<ShardThread>& thread : threads_)
+    boost::asio::post(thread->context(), [home, weak, counted = &thread->shard()] {
+      boost::asio::post(home, [weak, counts = shard::damage_counts(*counted)] {
+        const std::shared_ptr<Collection> waiting = weak.lock();
+        if (waiting == nullptr) return;
+        waiting->sum += counts;
+        if (--waiting->pending == 0) waiting->timer.cancel();
+      });
+    });
+}
+
 void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
-  if (query.kind == manage::QueryKind::process) return found({{identity_.name, node_cells(process_.process_status())}});
+  if (query.kind == manage::QueryKind::process)
+    return collect_status([this, found = std::move(found)](const manage::ProcessStatus& status) {
+      found({{identity_.name, node_cells(status)}});
+    });
   if (query.kind >= manage::QueryKind::shovels) return links_.run(query, std::move(found));
   const std::uint64_t number = ++last_id_;
   auto on_done = [found = std::move(found)](manage::Rows rows, const std::vector<std::string>&) {
@@ -91,7 +126,14 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
     manage::find_process_problems(status, findings, catalog(), problems);
     manage::find_registry_problems(status, node_registry(), catalog(), problems);
     problems.append_rows(pending_listings_[number].rows);
-    ++pending_listings_[number].pending;
+    pending_listings_[number].pending += 2;
+    collect_status([this, number](const manage::ProcessStatus& complete) {
+      manage::ProblemList of_damage;
+      manage::find_damage_problems(complete, of_damage);
+      manage::Rows rows;
+      of_damage.append_rows(rows);
+      on_rows(number, std::move(rows));
+    });
     links_.run(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
   }
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->post_input(shard::RunQuery{number, query});

@@ -1,7 +1,7 @@
 // The calls in which a shard's thread waits for the disk.
 #pragma once
 
-#include <cstdint>
+#include <chrono>
 #include <mutex>
 
 namespace warren::server {
@@ -16,13 +16,13 @@ class DiskCalls {
     return call();
   }
 
-  // On another thread: if the shard's thread is in a call, runs work(number of the call), and the call does not return
-  // before `work` is done. False: there is no call.
+  // On another thread: if the shard's thread is in a call, runs work(how long it has lasted), and the call does not
+  // return before `work` is done. False: there is no call.
   template <class Work>
   bool run_meanwhile(Work&& work) {
     const std::unique_lock lock(mutex_, std::try_to_lock);
     if (!lock || !is_waiting_) return false;
-    work(number_);
+    work(std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began_at_));
     return true;
   }
 
@@ -31,7 +31,7 @@ class DiskCalls {
     explicit Wait(DiskCalls& of) : calls(of) {
       const std::lock_guard lock(calls.mutex_);
       calls.is_waiting_ = true;
-      ++calls.number_;
+      calls.began_at_ = std::chrono::steady_clock::now();
     }
     Wait(const Wait&) = delete;
     Wait& operator=(const Wait&) = delete;
@@ -44,7 +44,7 @@ class DiskCalls {
 
   std::mutex mutex_;
   bool is_waiting_ = false;
-  std::uint64_t number_ = 0;  // of the last call
+  std::chrono::steady_clock::time_point began_at_;  // of the last call
 };
 
 }  // namespace warren::server

@@ -124,8 +124,8 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   wal_folder_ = or_throw(persist::DiskFolder::open(folder + "/journal"));
   store_folder_ = or_throw(persist::DiskFolder::open(folder + "/store"));
   store_ = or_throw(persist::FileStore::open(*store_folder_, folder + "/store", {.compact = settings.compact}));
-  syncer_ = std::make_unique<DiskThread>();
   writer_ = std::make_unique<DiskThread>();
+  store_writer_ = std::make_unique<StoreWriter>(*store_, *writer_, monitor_);
   reader_ = std::make_unique<DiskThread>();
   backups_ = std::make_unique<BackupRunner>(folder, *store_, *writer_);
 }
@@ -137,19 +137,30 @@ shard::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
   storage.enabled = true;
   storage.ready_bytes = std::max<std::size_t>(settings_.hot_messages_bytes / shards, storage.chunk_bytes);
   storage.catch_up_max_bytes_per_s = settings_.catch_up_max_bytes_per_s;
+  storage.scrub_interval_ms = settings_.scrub_interval_ms;
+  storage.scrub_bytes_per_s = std::max<std::uint64_t>(settings_.scrub_bytes_per_s / shards, 1);
   return storage;
 }
 
+DiskThread& NodeDisk::syncer(ShardIndex shard) {
+  if (syncers_[shard] == nullptr) syncers_[shard] = std::make_unique<DiskThread>();
+  return *syncers_[shard];
+}
+
 shard::RecoveredNode NodeDisk::recover(ShardIndex shards) {
+  syncers_.resize(shards);
   const std::optional<IdentityOnDisk> stored = read_identity(settings_.data_dir);
-  const NodeId self = stored ? stored->identity.self : NodeId();
+  const bool is_restored =
+      std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker);
+  shard::RecoveryIdentity identity;
+  if (stored)
+    identity = {stored->identity.self, stored->identity.generation, is_restored, !stored->identity.known_nodes.empty()};
   shard::RecoveredNode recovered =
-      or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks(), self));
+      or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks(), identity));
   finish_conversion(settings_.data_dir, recovered);
   for (std::string& line : std::exchange(recovered.log, {}))
     log(fault_line(LastingFault::data_damaged, std::move(line), LogLevel::warning));
-  if (std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker))
-    distrust_backup(settings_.data_dir, recovered);
+  if (is_restored) distrust_backup(settings_.data_dir, recovered);
   return recovered;
 }
 

@@ -11,12 +11,13 @@
 #include "persist/wal/writer.hpp"
 #include "server/disk/backup_runner.hpp"
 #include "server/disk/disk_thread.hpp"
+#include "server/disk/store_writer.hpp"
 #include "server/settings/settings.hpp"
 #include "shard/storage/recovery.hpp"
 
 namespace warren::server {
 
-// Syncs, store commits and store reads have a thread each, because none may wait for another.
+// Store commits, store reads and the syncs of each shard have a thread each, because none may wait for another.
 class NodeDisk {
  public:
   // Throws std::runtime_error with a message for the operator if the directory cannot be used.
@@ -34,7 +35,10 @@ class NodeDisk {
 
   persist::Folder& wal_folder() { return *wal_folder_; }
   persist::Store& store() { return *store_; }
-  DiskThread& syncer() { return *syncer_; }
+  // Starts the thread at the first call. Requires: on the thread of that shard, after recover().
+  DiskThread& syncer(ShardIndex shard);
+  DiskMonitor& monitor() { return monitor_; }
+  StoreWriter& store_writer() { return *store_writer_; }
   DiskThread& writer() { return *writer_; }
   DiskThread& reader() { return *reader_; }
   BackupRunner& backups() { return *backups_; }
@@ -49,7 +53,9 @@ class NodeDisk {
   std::unique_ptr<persist::DiskFolder> wal_folder_;
   std::unique_ptr<persist::DiskFolder> store_folder_;
   std::unique_ptr<persist::FileStore> store_;
-  std::unique_ptr<DiskThread> syncer_;
+  DiskMonitor monitor_;
+  std::unique_ptr<StoreWriter> store_writer_;         // outlives its thread
+  std::vector<std::unique_ptr<DiskThread>> syncers_;  // by shard
   std::unique_ptr<DiskThread> writer_;
   std::unique_ptr<DiskThread> reader_;
   std::unique_ptr<BackupRunner> backups_;  // last, because it uses the store and its writer

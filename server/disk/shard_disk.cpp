@@ -35,9 +35,10 @@ void prepare_for_short_syncs(persist::File& file, std::uint64_t bytes) {
 
 }  // namespace
 
-ShardDisk::ShardDisk(NodeDisk& disk, persist::WalWriter wal, asio::io_context& context, DiskCalls& calls,
-                     std::function<void(shard::ShardInput)> on_input)
+ShardDisk::ShardDisk(NodeDisk& disk, ShardIndex shard, persist::WalWriter wal, asio::io_context& context,
+                     DiskCalls& calls, std::function<void(shard::ShardInput)> on_input)
     : disk_(disk),
+      shard_(shard),
       wal_(std::move(wal)),
       context_(context),
       calls_(calls),
@@ -65,16 +66,17 @@ void ShardDisk::append(ByteBuffer write, bool needs_sync) {
   pending_writes_.push_back({++last_write_, result.location.lsn});
   if (result.new_segment)
     on_input_(shard::WalSegmentStarted{result.location.segment, wal_.recovery_start(result.location.segment).lsn});
-  report_wal_health();
+  if (wal_.error()) on_wal_error();
   preallocate_segment();
 }
 
 void ShardDisk::sync_now() {
   if (!has_unsynced()) return;
   if (!short_sync()) return sync_on_thread();
+  const std::uint64_t bytes = unsynced_bytes_;
   persist::SyncTask task = begin_sync();
   const auto begin = steady_clock::now();
-  persist::IoResult outcome = calls_.run([&] { return task.run(); });
+  persist::IoResult outcome = calls_.run([&] { return run_sync(task, bytes); });
   sync_time_ = std::chrono::duration_cast<microseconds>(steady_clock::now() - begin);
   finish_sync(std::move(task), std::move(outcome));
 }
@@ -103,11 +105,16 @@ persist::SyncTask ShardDisk::begin_sync() {
   return wal_.begin_sync();
 }
 
+persist::IoResult ShardDisk::run_sync(const persist::SyncTask& task, std::uint64_t bytes) {
+  return disk_.monitor().sync(shard_, bytes, [&] { return task.run(); });
+}
+
 void ShardDisk::sync_on_thread() {
+  const std::uint64_t bytes = unsynced_bytes_;
   auto task = std::make_shared<persist::SyncTask>(begin_sync());
-  disk_.syncer().post([this, task] {
+  disk_.syncer(shard_).post([this, task, bytes] {
     const auto begin = steady_clock::now();
-    auto outcome = std::make_shared<persist::IoResult>(task->run());
+    auto outcome = std::make_shared<persist::IoResult>(run_sync(*task, bytes));
     const auto took = std::chrono::duration_cast<microseconds>(steady_clock::now() - begin);
     asio::post(context_, [this, task, outcome, took] {
       sync_time_ = took;
@@ -125,7 +132,10 @@ void ShardDisk::finish_sync(persist::SyncTask task, persist::IoResult outcome) {
     durable.buffers.push_back(wal_.new_buffer());
   }
   if (durable.write != 0) on_input_(std::move(durable));
-  report_wal_health();
+  if (wal_.error())
+    on_wal_error();
+  else if (std::exchange(failing_, false))
+    on_input_(shard::WalHealth{});
 }
 
 void ShardDisk::preallocate_segment() {
@@ -144,35 +154,29 @@ void ShardDisk::preallocate_segment() {
   });
 }
 
-void ShardDisk::report_wal_health() {
-  const bool has_error = wal_.error().has_value();
-  if (has_error == failing_) return;
-  failing_ = has_error;
-  on_input_(shard::WalHealth{!has_error, has_error ? wal_.error()->message : std::string()});
-  if (has_error) retry_later();
+void ShardDisk::on_wal_error() {
+  if (!wal_.sync_running()) disk_.monitor().on_write_failed(shard_, *wal_.error());
+  retry_later();
+  if (!std::exchange(failing_, true)) on_input_(shard::WalHealth{false, wal_.error()->message});
 }
 
+// A disk whose syncs fail accepts the writes of each retry, so only the sync after it shows that the disk works again.
 void ShardDisk::retry_later() {
+  if (std::exchange(is_retry_planned_, true)) return;
   retry_timer_.expires_after(kWalRetryDelay);
   retry_timer_.async_wait([this](boost::system::error_code cancelled) {
-    if (cancelled || !failing_) return;
-    if (!wal_.sync_running() && calls_.run([&] { return wal_.retry(); })) {
-      is_sync_due_ = true;
-      report_wal_health();
-      sync_now();
-    } else {
-      retry_later();
-    }
+    if (cancelled) return;
+    is_retry_planned_ = false;
+    if (wal_.sync_running() || !calls_.run([&] { return wal_.retry(); })) return retry_later();
+    is_sync_due_ = true;
+    sync_now();
   });
 }
 
 void ShardDisk::run(shard::StoreJob job) {
   ++running_jobs_;
-  auto done = std::make_shared<shard::StoreJobDone>(shard::StoreJobDone{std::move(job), {}});
-  disk_.writer().post([this, done] {
-    if (persist::IoResult outcome = shard::run_store_job(done->job, disk_.store()); !outcome)
-      done->error = outcome.error();
-    asio::post(context_, [this, done] {
+  disk_.store_writer().post(std::move(job), [this](shard::StoreJobDone result) {
+    asio::post(context_, [this, done = std::make_shared<shard::StoreJobDone>(std::move(result))] {
       --running_jobs_;
       on_input_(std::move(*done));
       sync_now();

@@ -21,8 +21,8 @@ namespace warren::server {
 // threads have finished all its work before its destruction.
 class ShardDisk {
  public:
-  ShardDisk(NodeDisk& disk, persist::WalWriter wal, boost::asio::io_context& context, DiskCalls& calls,
-            std::function<void(shard::ShardInput)> on_input);
+  ShardDisk(NodeDisk& disk, ShardIndex shard, persist::WalWriter wal, boost::asio::io_context& context,
+            DiskCalls& calls, std::function<void(shard::ShardInput)> on_input);
 
   // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or after a delay.
   void append(ByteBuffer write, bool needs_sync);
@@ -45,17 +45,20 @@ class ShardDisk {
   };
 
   persist::SyncTask begin_sync();
+  // On any thread.
+  persist::IoResult run_sync(const persist::SyncTask& task, std::uint64_t bytes);
   void sync_on_thread();
   void sync_later();
   // Reports the writes that are durable now.
   void finish_sync(persist::SyncTask task, persist::IoResult outcome);
   void preallocate_segment();
-  void report_wal_health();
+  void on_wal_error();
   void retry_later();
   void run(shard::StoreJob job);
   void read(const broker::ChunkRequest& load);
 
   NodeDisk& disk_;
+  ShardIndex shard_;
   persist::WalWriter wal_;
   boost::asio::io_context& context_;
   DiskCalls& calls_;
@@ -71,8 +74,9 @@ class ShardDisk {
   std::size_t running_jobs_ = 0;            // running jobs and reads
   std::chrono::microseconds sync_time_{0};  // of the last sync
   bool is_sync_due_ = false;
-  bool is_sync_planned_ = false;  // sync_timer_ runs
-  bool failing_ = false;
+  bool is_sync_planned_ = false;   // sync_timer_ runs
+  bool failing_ = false;           // from an error until the next sync that succeeds
+  bool is_retry_planned_ = false;  // retry_timer_ runs
 };
 
 }  // namespace warren::server

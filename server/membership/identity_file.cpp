@@ -20,7 +20,7 @@ namespace {
 
 // The format covers the whole data directory. Formats 1 and 2 were written by builds that were never released. The head
 // of a backup's manifest (persist/disk/backup) changes with it.
-constexpr int kFormat = 3;
+constexpr int kFormat = 4;
 constexpr std::size_t kBytesMax = 256 << 10;
 constexpr const char* kCopySuffix = ".spare";
 
@@ -169,6 +169,17 @@ Result<Done, std::string> write_disc_identity(const std::string& data_dir) {
   if (copy.text.empty()) return fmt::format("the file {} is corrupt or missing", path);
   StoredIdentity stored = parse_identity(copy.text, path);
   stored.identity.kind = broker::NodeKind::disc;
+  return write_identity(data_dir, stored);
+}
+
+Result<Done, std::string> write_first_peers(const std::string& data_dir,
+                                            const std::vector<broker::NodeDefinition>& peers) {
+  const std::string path = identity_path(data_dir);
+  const FileCopy copy = read_copy(path);
+  if (copy.text.empty()) return fmt::format("the file {} is corrupt or missing", path);
+  StoredIdentity stored = parse_identity(copy.text, path);
+  if (!std::exchange(stored.identity.bootstraps, false)) return Done{};
+  stored.identity.known_nodes = peers;
   return write_identity(data_dir, stored);
 }
 

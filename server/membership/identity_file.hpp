@@ -25,6 +25,10 @@ std::optional<IdentityOnDisk> read_identity(const std::string& data_dir);
 Result<Done, std::string> write_identity(const std::string& data_dir, const StoredIdentity& stored);
 // Changes the stored identity to that of a disc node. Requires: the data directory has the definitions.
 Result<Done, std::string> write_disc_identity(const std::string& data_dir);
+// Changes the stored identity of a founder to that of a node that has joined these peers. Should it lose its data, it
+// then waits for them instead of founding the cluster again. Does nothing for another node.
+Result<Done, std::string> write_first_peers(const std::string& data_dir,
+                                            const std::vector<broker::NodeDefinition>& peers);
 
 // Deletes the WALs and the store. The identity stays.
 void erase_data_files(const std::string& data_dir);

@@ -10,8 +10,8 @@ MetricsScraper::MetricsScraper(std::vector<ScrapedShard> shards, std::function<m
     : shards_(std::move(shards)), process_status_(std::move(process_status)), cluster_name_(std::move(cluster_name)) {}
 
 void MetricsScraper::collect(manage::ScrapeRequest request, SamplesHandler done) const {
-  continue_on_shard(std::make_shared<Scrape>(
-      Scrape{manage::MetricSamples(std::move(request)), process_status_(), std::move(done), shards_.size() - 1}));
+  continue_on_shard(
+      std::make_shared<Scrape>(Scrape{manage::MetricSamples(std::move(request)), std::move(done), shards_.size() - 1}));
 }
 
 void MetricsScraper::continue_on_shard(const std::shared_ptr<Scrape>& scrape) const {
@@ -27,7 +27,7 @@ void MetricsScraper::step(const std::shared_ptr<Scrape>& scrape) const {
     scrape->sampler = {};
     return continue_on_shard(scrape);
   }
-  scrape->samples.add_node(shard::node_stats(shard, std::move(scrape->process), cluster_name_));
+  scrape->samples.add_node(shard::node_stats(shard, process_status_(), cluster_name_));
   scrape->done(std::move(scrape->samples));
 }
 

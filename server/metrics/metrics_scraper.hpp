@@ -25,7 +25,7 @@ struct ScrapedShard {
 // before this object does.
 class MetricsScraper {
  public:
-  // `process_status`: callable from any thread. `cluster_name`: of a cluster whose name was not set.
+  // `process_status`: called on the first shard. `cluster_name`: of a cluster whose name was not set.
   MetricsScraper(std::vector<ScrapedShard> shards, std::function<manage::ProcessStatus()> process_status,
                  std::string cluster_name);
 
@@ -35,7 +35,6 @@ class MetricsScraper {
  private:
   struct Scrape {
     manage::MetricSamples samples;
-    manage::ProcessStatus process;
     SamplesHandler done;
     std::size_t shard = 0;
     shard::MetricSampler sampler = {};

@@ -1,12 +1,16 @@
 #include "server/peers/heartbeat_thread.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
 namespace warren::server {
 
-HeartbeatThread::HeartbeatThread(DiskCalls& disk_calls, std::chrono::milliseconds period, std::function<void()> send)
-    : disk_calls_(disk_calls), period_(period), send_(std::move(send)), thread_([this] { run(); }) {}
+HeartbeatThread::HeartbeatThread(std::vector<DiskCalls*> shards, const DiskMonitor& monitor,
+                                 std::chrono::milliseconds period, Calls calls)
+    : shards_(std::move(shards)), monitor_(monitor), period_(period), calls_(std::move(calls)), thread_([this] {
+        run();
+      }) {}
 
 HeartbeatThread::~HeartbeatThread() {
   {
@@ -18,17 +22,27 @@ HeartbeatThread::~HeartbeatThread() {
 }
 
 void HeartbeatThread::run() {
-  std::uint64_t last_call = 0;
-  std::chrono::steady_clock::time_point since;
+  cluster::DiskStatus reported;
   std::unique_lock lock(mutex_);
-  while (!wake_.wait_for(lock, period_, [this] { return stopping_; }))
-    disk_calls_.run_meanwhile([&](std::uint64_t call) {
-      const auto now = std::chrono::steady_clock::now();
-      if (std::exchange(last_call, call) != call)
-        since = now;
-      else if (now - since < kDiskWaitMax)
-        send_();
+  while (!wake_.wait_for(lock, period_, [this] { return stopping_; })) {
+    const cluster::DiskStatus status = measure();
+    bool is_blocked = false;
+    shards_.front()->run_meanwhile([&](std::chrono::milliseconds wait) {
+      is_blocked = wait >= period_;
+      if (is_blocked && wait < kDiskWaitMax) calls_.send(status);
     });
+    if (!is_blocked && std::exchange(reported, status) != status) calls_.report(status);
+  }
+}
+
+// The monitor knows the syncs. A write that hangs shows only in the calls of its shard.
+cluster::DiskStatus HeartbeatThread::measure() const {
+  cluster::DiskStatus status = monitor_.status();
+  for (DiskCalls* shard : shards_)
+    shard->run_meanwhile([&](std::chrono::milliseconds wait) {
+      status.wait_ms = std::max(status.wait_ms, static_cast<std::uint32_t>(wait.count()));
+    });
+  return status;
 }
 
 }  // namespace warren::server

@@ -1,5 +1,5 @@
-// Sends heartbeats to peers while the thread that owns the connections waits for the disk. If that thread is stuck for
-// any other reason, heartbeats stop and peers notice.
+// Watches the disk from a thread that never waits for it. While the thread that owns the connections does, this one
+// sends the heartbeats to peers. If that thread is stuck for any other reason, heartbeats stop and peers notice.
 #pragma once
 
 #include <chrono>
@@ -7,28 +7,41 @@
 #include <functional>
 #include <mutex>
 #include <thread>
+#include <vector>
 
+#include "cluster/controller/status/disk_status.hpp"
 #include "server/disk/disk_calls.hpp"
+#include "server/disk/disk_monitor.hpp"
 
 namespace warren::server {
 
 class HeartbeatThread {
  public:
-  // If the disk does not respond for longer than this, heartbeats stop, and other nodes take over the mirrored queues.
+  // If the first shard waits for the disk for longer than this, heartbeats stop, and the node is marked as down. Its
+  // replicated queues have moved long before.
   static constexpr std::chrono::milliseconds kDiskWaitMax{10'000};
 
-  // Calls `send` every `period` while one call waits for the disk. Requires: `disk_calls` outlives it.
-  HeartbeatThread(DiskCalls& disk_calls, std::chrono::milliseconds period, std::function<void()> send);
+  // Called on this thread, at most one of them in each period.
+  struct Calls {
+    std::function<void(cluster::DiskStatus)> send;    // the first shard has waited for a period, and still does
+    std::function<void(cluster::DiskStatus)> report;  // it can take the status, which has changed
+  };
+
+  // `shards`: those of all shards, in their order. Requires: they and `monitor` outlive it.
+  HeartbeatThread(std::vector<DiskCalls*> shards, const DiskMonitor& monitor, std::chrono::milliseconds period,
+                  Calls calls);
   HeartbeatThread(const HeartbeatThread&) = delete;
   HeartbeatThread& operator=(const HeartbeatThread&) = delete;
   ~HeartbeatThread();
 
  private:
   void run();
+  cluster::DiskStatus measure() const;
 
-  DiskCalls& disk_calls_;
+  const std::vector<DiskCalls*> shards_;
+  const DiskMonitor& monitor_;
   const std::chrono::milliseconds period_;
-  const std::function<void()> send_;
+  const Calls calls_;
   std::mutex mutex_;
   std::condition_variable wake_;
   bool stopping_ = false;

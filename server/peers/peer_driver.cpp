@@ -10,9 +10,10 @@
 namespace warren::server {
 
 PeerDriver::PeerDriver(const cluster::NodeIdentity& identity, PeerSettings settings,
-                       const std::vector<std::unique_ptr<ShardThread>>& threads)
+                       const std::vector<std::unique_ptr<ShardThread>>& threads, const DiskMonitor& disk)
     : identity_(identity),
       threads_(threads),
+      disk_(disk),
       heartbeat_(settings.heartbeat),
       peers_(threads.front()->context(), std::move(settings), events()) {
   peers_.set_self(identity.self, identity.generation);
@@ -67,16 +68,25 @@ void PeerDriver::apply_effects(ShardIndex from, shard::ShardEffects& effects) {
   boost::asio::post(threads_.front()->context(), std::move(rest));
 }
 
+void PeerDriver::start_heartbeat_thread() {
+  std::vector<DiskCalls*> shards;
+  for (const std::unique_ptr<ShardThread>& thread : threads_) shards.push_back(&thread->disk_calls());
+  HeartbeatThread::Calls calls{
+      .send = [this](cluster::DiskStatus disk) { peers_.send_control_now(cluster::encode(cluster::KeepAlive{disk})); },
+      .report = [this](cluster::DiskStatus disk) { threads_.front()->post_input(shard::DiskMeasured{disk}); }};
+  heartbeat_thread_ = std::make_unique<HeartbeatThread>(std::move(shards), disk_, heartbeat_, std::move(calls));
+}
+
 void PeerDriver::apply_controller_effects(shard::ShardEffects& effects) {
   if (effects.peers) {
     std::vector<PeerAddress> peers;
     for (const broker::NodeDefinition& peer : *effects.peers)
       peers.push_back({peer.id, peer.name, peer.host, peer.cluster_port});
     peers_.set_peers(peers);
-    if (!peers.empty() && !heartbeat_thread_)
-      heartbeat_thread_ = std::make_unique<HeartbeatThread>(threads_.front()->disk_calls(), heartbeat_, [this] {
-        peers_.send_control_now(cluster::encode(cluster::KeepAlive{}));
-      });
+    if (!peers.empty() && !heartbeat_thread_) {
+      start_heartbeat_thread();
+      admin_->on_first_peers(*effects.peers);
+    }
   }
   for (const NodeId node : effects.peer_resets) peers_.reset(node);
   for (auto& [to, bytes] : effects.control_messages) peers_.send_control(to, bytes);

@@ -18,10 +18,10 @@ class ShardThread;
 // Everything but the constructor and apply_effects() runs on the thread of the first shard.
 class PeerDriver {
  public:
-  // Opens the cluster port. Throws std::runtime_error with a message if it cannot. Requires: the threads outlive it,
-  // and none has started.
+  // Opens the cluster port. Throws std::runtime_error with a message if it cannot. Requires: threads and disk outlive
+  // it, and none has started.
   PeerDriver(const cluster::NodeIdentity& identity, PeerSettings settings,
-             const std::vector<std::unique_ptr<ShardThread>>& threads);
+             const std::vector<std::unique_ptr<ShardThread>>& threads, const DiskMonitor& disk);
 
   std::uint16_t port() const { return peers_.port(); }
   // Sends a shard's messages to peers. Called on that shard's thread.
@@ -34,14 +34,18 @@ class PeerDriver {
   }
   // Calls `watcher` after each change of the catalog, before operators get their replies, until it returns true.
   void watch_catalog(std::function<bool()> watcher) { catalog_watcher_ = std::move(watcher); }
+  // Must precede the destruction of the disk. Requires: the threads have ended.
+  void stop_heartbeats() { heartbeat_thread_.reset(); }
   Peers& peers() { return peers_; }
 
  private:
   void apply_controller_effects(shard::ShardEffects& effects);
   PeerEvents events();
+  void start_heartbeat_thread();
 
   const cluster::NodeIdentity identity_;
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
+  const DiskMonitor& disk_;
   NodeAdmin* admin_ = nullptr;
   std::function<void(bool)> on_serving_changed_;
   std::function<void(std::vector<registry::Output>)> deliver_to_registry_;  // null: the registry is off

@@ -100,6 +100,8 @@ void add_cluster(const Settings& settings, Lines& lines) {
   if (cluster.port != 0) lines.add("distribution.listener.port_range.min", cluster.port);
   if (!cluster.listen_address.empty()) lines.add("distribution.listener.interface", cluster.listen_address);
   lines.add("mirroring_sync_max_throughput", settings.catch_up_max_bytes_per_s);
+  lines.add("scrub.interval", settings.scrub_interval_ms);
+  lines.add("scrub.max_throughput", settings.scrub_bytes_per_s);
 }
 
 void add_resources(const Settings& settings, Lines& lines) {

@@ -45,6 +45,8 @@ struct Settings {
   double disk_free_limit_relative = 0;          // relative to the host's memory; zero: use the bytes
   std::uint64_t hot_messages_bytes = 32 << 20;  // ready messages kept in memory
   std::uint64_t catch_up_max_bytes_per_s = 0;   // catch-up of mirrors; zero: unlimited
+  std::int64_t scrub_interval_ms = 86'400'000;  // between two passes over the stored messages; zero: none
+  std::uint64_t scrub_bytes_per_s = 4 << 20;    // of all shards together; not zero
   bool compact = false;                         // shrink the store at start
   AmqpListenerSettings amqp;
   HttpListenerSettings management;

@@ -298,6 +298,10 @@ Events describe(const broker::NodeDraining& change, const Names& names) {
                        names.node(change.node));
 }
 
+Events describe(const broker::NodeHealthChanged& change, const Names& names) {
+  return describe_node("node.health.changed", names.node(change.node));
+}
+
 Events describe(const broker::PartitionsChanged&, const Names&) { return {}; }
 Events describe(const broker::ReassignmentChanged&, const Names&) { return {}; }
 Events describe(const broker::ClusterNameChanged&, const Names&) { return {}; }

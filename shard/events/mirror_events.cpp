@@ -49,6 +49,15 @@ std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinit
                      vhost == nullptr ? "" : vhost->name, meaning);
 }
 
+LogLine health_line(const broker::NodeDefinition& node) {
+  if (node.health == broker::NodeHealth::healthy) return fmt::format("controller: node {} is healthy again", node.name);
+  const char* fault = node.health == broker::NodeHealth::failed_disk ? "its disk fails or hangs"
+                      : node.health == broker::NodeHealth::slow_disk ? "its disk is much slower than the other disks"
+                                                                     : "it cannot reach all other nodes";
+  return {fmt::format("controller: node {} gives up its replicated queues, because {}", node.name, fault),
+          LogLevel::warning};
+}
+
 // Warns during the last tenth of a queue's epochs, so that an operator can act before publishes are rejected.
 void warn_of_last_epochs(const broker::Catalog& catalog, QueueId id, LogLines& lines) {
   constexpr Epoch kLast = broker::kLastEpochWithPositions;
@@ -122,6 +131,8 @@ LogLines change_log_lines(const broker::Catalog& catalog, const broker::CatalogC
   for (const broker::Change& change : applied.changes) {
     if (const auto* up = std::get_if<broker::NodeWentUp>(&change)) add(up->node, "up");
     if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) add(down->node, "down");
+    if (const auto* changed = std::get_if<broker::NodeHealthChanged>(&change))
+      lines.push_back(health_line(*catalog.node(changed->node)));
     if (const auto* moved = std::get_if<broker::OwnerChanged>(&change))
       warn_of_last_epochs(catalog, moved->queue, lines);
   }

@@ -19,6 +19,7 @@ constexpr std::size_t kBarrierBytesMax = 4 << 20;
 
 std::vector<NodeId> FlowControl::update_stalled_nodes(Instant now) {
   const PublishWindows::Changes changes = parts_.windows.update(now);
+  for (const NodeId node : changes.relieved) parts_.queues.on_peer_found(node);
   if (changes.stalled.empty() && changes.recovered.empty()) return {};
   const auto name_of = [this](NodeId node) {
     const broker::NodeDefinition* definition = parts_.catalog.node(node);
@@ -61,11 +62,42 @@ void FlowControl::pause_for_mirrors(const broker::AddressedCommand& addressed) {
   const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   const broker::QueueDefinition* queue = enqueue == nullptr ? nullptr : parts_.catalog.queue(addressed.to.id);
   if (queue == nullptr) return;
-  // A slow member must not hold up the majority.
-  for (const NodeId mirror : queue->has_members() ? queue->in_sync : queue->mirrors)
-    if (const ShardAddress window{mirror, queue->declared_on}; parts_.windows.full(window))
-      parts_.sessions.pause_publisher(enqueue->publisher, window);
+  for (const ShardAddress& window : parts_.windows.full_mirror_windows(*queue, parts_.catalog))
+    parts_.sessions.pause_publisher(enqueue->publisher, window);
 }
+
+// ---- failed disks ----
+
+bool FlowControl::is_on_failed_disk(QueueId id) const {
+  const broker::QueueDefinition* queue = parts_.catalog.queue(id);
+  return queue != nullptr && queue->survives_restart() && contains(failed_disks_, queue->owner);
+}
+
+void FlowControl::block_for_disks(std::span<const broker::AddressedCommand> commands) {
+  const QueueId id = commands.front().to.id;
+  if (!is_on_failed_disk(id)) return;
+  const bool stores_all = parts_.catalog.queue(id)->has_members();
+  for (const broker::AddressedCommand& addressed : commands) {
+    const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
+    if (enqueue == nullptr || (!stores_all && !enqueue->message->traits().persistent)) continue;
+    if (parts_.sessions.wait_for_disk(enqueue->publisher.id, true)) blocked_[enqueue->publisher.id].insert(id);
+  }
+}
+
+void FlowControl::unblock_for_disks() {
+  std::erase_if(blocked_, [this](const auto& entry) {
+    const bool still_waits = std::ranges::any_of(entry.second, [this](QueueId id) { return is_on_failed_disk(id); });
+    if (!still_waits) parts_.sessions.wait_for_disk(entry.first, false);
+    return !still_waits;
+  });
+}
+
+bool FlowControl::is_disk_behind() const {
+  const std::size_t limit = parts_.wal_tracker.settings().unsynced_bytes_max;
+  return parts_.wal_tracker.unsynced_bytes() > (has_own_disk_failed() ? limit / 8 : 2 * limit);
+}
+
+// ---- all publishers ----
 
 void FlowControl::check_paused_publishers() {
   const bool congested = is_congested();
@@ -77,19 +109,29 @@ void FlowControl::check_paused_publishers() {
 
 bool FlowControl::is_congested() const {
   // Publishers wait while messages are written to the store, but not for messages that the store never gets.
-  return parts_.wal_tracker.is_full() || parts_.order_barriers.held_bytes() > kBarrierBytesMax ||
-         (parts_.store_scheduler.is_paging() && parts_.queues.paging().is_overfull());
+  const bool is_disk_busy =
+      parts_.wal_tracker.is_full() || (parts_.store_scheduler.is_paging() && parts_.queues.paging().is_overfull());
+  // A failed disk stays busy, and blocks only the publishers that need it.
+  return (is_disk_busy && !has_own_disk_failed()) || parts_.order_barriers.held_bytes() > kBarrierBytesMax;
 }
 
 void FlowControl::update_alarms() {
   alarms_.causes.store = parts_.store_scheduler.is_failing();
+  const NodeId self = parts_.settings.identity.self;
+  // The controller shard is the source of this list, so it keeps its own value.
+  if (!parts_.controller) alarms_.causes.node_disk = contains(failed_elsewhere_, self);
   Alarms::Change change = alarms_.update(parts_.settings.identity.name);
+  failed_disks_ = failed_elsewhere_;
+  std::erase(failed_disks_, self);
+  if (has_own_disk_failed()) failed_disks_.push_back(self);
+  unblock_for_disks();
   if (parts_.controller) {  // one line per node, not per shard
     if (change.own_changed) parts_.controller->controller().set_alarms(alarms_.own());
     for (cluster::NodeEvent& event : change.events) parts_.publishers.add(std::move(event));
     parts_.pending.add_log(std::move(change.log), LogLevel::warning, LogCategory::general);
   }
   if (parts_.sessions.set_alarms(alarms_.blocking())) parts_.sessions.resume_publishers(parts_.windows);
+  if (change.own_changed) check_paused_publishers();
 }
 
 }  // namespace warren::shard

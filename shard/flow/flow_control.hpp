@@ -1,7 +1,10 @@
 // Decides which publishers of a shard must wait, and which publishes are rejected because they would wait for too long.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <set>
+#include <span>
 #include <vector>
 
 #include "shard/controller_host.hpp"
@@ -17,7 +20,8 @@
 namespace warren::shard {
 
 // All publishers wait during an alarm and while the shard is congested. A single publisher waits while a window to
-// which it has published is full. Consumers never wait.
+// which it has published is full, or while the disk of a queue that has to store its message has failed. Consumers
+// never wait.
 class FlowControl {
  public:
   // The components of the shard. Requires: they outlive this.
@@ -44,6 +48,16 @@ class FlowControl {
   // Stops reading the publisher if the window to a mirror of the queue is full.
   void pause_for_mirrors(const broker::AddressedCommand& addressed);
 
+  // The nodes with an alarm of a failed disk, as the controller knows them. update_alarms() must follow.
+  void set_failed_disks(const std::vector<NodeId>& nodes) { failed_elsewhere_ = nodes; }
+  bool has_failed_disks() const { return !failed_disks_.empty(); }
+  // Blocks the publishers of this shard whose messages must wait for a failed disk.
+  void block_for_disks(std::span<const broker::AddressedCommand> commands);
+  // Call when queues have new owners or were deleted.
+  void unblock_for_disks();
+  // Whether the mirrors here should refuse batches. See mirror::MirrorEffects.
+  bool is_disk_behind() const;
+
   // Tells sessions and queues of nodes that have stalled or recovered, and returns the former. Call in every step,
   // before anything is sent.
   std::vector<NodeId> update_stalled_nodes(Instant now);
@@ -58,8 +72,14 @@ class FlowControl {
   void update_alarms();
 
  private:
+  bool has_own_disk_failed() const { return (alarms_.own() & broker::session::kDiskFailureAlarm) != 0; }
+  bool is_on_failed_disk(QueueId queue) const;
+
   Parts parts_;
   Alarms alarms_;
+  std::vector<NodeId> failed_elsewhere_;            // see set_failed_disks()
+  std::vector<NodeId> failed_disks_;                // those, and this node while it has the alarm
+  std::map<SessionId, std::set<QueueId>> blocked_;  // publishers, and the queues for which they wait
 };
 
 }  // namespace warren::shard

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/assignment/members.hpp"
+
 namespace warren::shard {
 
 template <class Change>
@@ -75,6 +77,9 @@ void PublishWindows::set_unreachable(const std::vector<NodeId>& nodes) {
 PublishWindows::Changes PublishWindows::update(Instant now_ms) {
   Changes changes;
   for (auto& [node, one] : remote_) {
+    if (one.bytes > kOverloadedWindowBytes && !contains(overloaded_, node)) overloaded_.push_back(node);
+    if (one.bytes <= limits::kPublishWindowBytes && std::erase(overloaded_, node) != 0)
+      changes.relieved.push_back(node);
     const bool moved = std::exchange(one.progressed, false) || !one.is_busy();
     if (moved) one.since_ms = now_ms;
     const bool timed_out = now_ms - one.since_ms >= stalled_after_ms_;
@@ -102,8 +107,25 @@ bool PublishWindows::stalled(NodeId node) const { return !stalled_.empty() && co
 NodeId PublishWindows::stalled_for(const broker::QueueDefinition& queue, bool confirmed) const {
   if (queue.owner != self_) return stalled(queue.owner) ? queue.owner : NodeId();
   if (!confirmed) return {};
-  const auto mirror = std::ranges::find_if(queue.in_sync, [this](NodeId node) { return stalled(node); });
-  return mirror == queue.in_sync.end() ? NodeId() : *mirror;
+  const auto is_stalled = [this](NodeId node) { return stalled(node); };
+  const std::vector<NodeId> awaited = queue.has_members() ? broker::members_of(queue) : queue.in_sync;
+  const auto mirror = std::ranges::find_if(awaited, is_stalled);
+  if (mirror == awaited.end()) return {};
+  const auto responding = awaited.size() - static_cast<std::size_t>(std::ranges::count_if(awaited, is_stalled));
+  return queue.has_members() && responding >= broker::majority_of(queue) ? NodeId() : *mirror;
+}
+
+std::vector<ShardAddress> PublishWindows::full_mirror_windows(const broker::QueueDefinition& queue,
+                                                              const broker::Catalog& catalog) const {
+  const auto counts = [&](NodeId node) { return !contains(queue.group->joining, node); };
+  const auto has_room = [&](NodeId node) { return counts(node) && catalog.node_reachable(node) && !full({node}); };
+  if (queue.has_members() &&
+      1 + static_cast<std::size_t>(std::ranges::count_if(queue.mirrors, has_room)) >= broker::majority_of(queue))
+    return {};
+  std::vector<ShardAddress> windows;
+  for (const NodeId node : queue.mirrors)
+    if (counts(node) && full({node})) windows.push_back({node, queue.declared_on});
+  return windows;
 }
 
 }  // namespace warren::shard

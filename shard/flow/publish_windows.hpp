@@ -13,7 +13,7 @@
 #include "base/ids.hpp"
 #include "base/limits.hpp"
 #include "base/time.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/catalog/catalog.hpp"
 
 namespace warren::shard {
 
@@ -27,6 +27,10 @@ struct ShardAddress {
 // Far more than a full window has: the destination cannot keep up, and its publishers cannot be held back.
 inline constexpr std::int64_t kStalledWindowBytes = 128 << 20;
 static_assert(kStalledWindowBytes > 4 * limits::kPublishWindowBytes);
+
+// A node with this much unprocessed is *overloaded*, until it has room in its window again. That takes a frozen member
+// of a queue at full speed about half a second.
+inline constexpr std::int64_t kOverloadedWindowBytes = 4 * limits::kPublishWindowBytes;
 
 // There is one window per shard of this node, and one per other node. A window is full above
 // limits::kPublishWindowBytes; its publishers wait until it has room. Another node is *stalled* when it has been
@@ -58,6 +62,7 @@ class PublishWindows {
   struct Changes {
     std::vector<NodeId> stalled;
     std::vector<NodeId> recovered;
+    std::vector<NodeId> relieved;  // were overloaded
   };
   // Must be called in every step, before anything is sent.
   Changes update(Instant now_ms);
@@ -67,10 +72,15 @@ class PublishWindows {
   // The stalled node for which a publish to the queue would wait. None: it can be sent, and so can a message without
   // confirm to a queue of this node, which only its mirrors will lack.
   NodeId stalled_for(const broker::QueueDefinition& queue, bool confirmed) const;
+  // The full windows to its mirrors for which the publishers of a queue of this node must wait. With members there are
+  // none while a majority has room.
+  std::vector<ShardAddress> full_mirror_windows(const broker::QueueDefinition& queue,
+                                                const broker::Catalog& catalog) const;
   // Counts publishes that were rejected because this node is stalled.
   void count_rejected(NodeId node) { ++remote_[node].rejected; }
   std::uint64_t take_rejected(NodeId node) { return std::exchange(remote_[node].rejected, 0); }
   const std::vector<NodeId>& stalled() const { return stalled_; }
+  const std::vector<NodeId>& overloaded() const { return overloaded_; }
 
  private:
   struct Window {
@@ -97,6 +107,7 @@ class PublishWindows {
   std::vector<Window> local_;
   std::map<NodeId, Window> remote_;
   std::vector<NodeId> stalled_;
+  std::vector<NodeId> overloaded_;
   int full_count_ = 0;
   bool freed_ = false;
 };

@@ -25,28 +25,29 @@ void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
   if (contents.storage != nullptr && contents.storage->senders() != nullptr)
     contents.storage->senders()->contest(contested);
   copied_end = contents.next_position;
+  copy = contents.copy;
   paged.messages.load(std::move(contents));
 }
 
-bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply) {
+bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, Instant now) {
+  if (const auto* answer = std::get_if<mirror::StampResponse>(&reply)) {
+    if (election != nullptr) election->on(from, *answer);
+    return election != nullptr;
+  }
+  if (replicator == nullptr) return false;
   if (auto* positions = std::get_if<mirror::MirrorPositions>(&reply))
     return replicator->on(from, *positions, paged.messages);
   if (const auto* ack = std::get_if<mirror::ReplicationAck>(&reply)) return replicator->on(from, *ack);
-  if (const auto* gap = std::get_if<mirror::ReplicationGap>(&reply)) return replicator->on(from, *gap);
+  if (const auto* gap = std::get_if<mirror::ReplicationGap>(&reply)) return replicator->on(from, *gap, now);
   if (verification == nullptr) return false;
   if (const auto* positions = std::get_if<mirror::PositionsResponse>(&reply)) verification->on(from, *positions);
   if (auto* digests = std::get_if<mirror::DigestResponse>(&reply)) verification->on(from, *digests);
   return true;
 }
 
-broker::PositionSet LocalQueue::damaged_positions() const {
-  const broker::ChunkIndex* chunks = paged.messages.chunks();
-  if (!has_damaged_chunks() || chunks == nullptr) return {};
-  std::vector<broker::PositionRange> ranges;
-  for (const broker::ChunkRequest& chunk : replicator->damaged_chunks())
-    if (const Position last = chunks->last_of(chunk.level, chunk.first); last != 0)
-      ranges.push_back({chunk.first, last});
-  return broker::PositionSet::from_ranges(std::move(ranges));
+void LocalQueue::take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal) {
+  copy = {{ref.epoch, batch}, broker::Trust::verified};
+  if (is_durable) wal.stamp(ref.id, copy);
 }
 
 }  // namespace warren::shard

@@ -9,6 +9,7 @@
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
 #include "broker/queue/storage/paging_list.hpp"
+#include "mirror/election.hpp"
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
 
@@ -20,11 +21,10 @@ struct LocalQueue {
   // `contested`: see EpochHistory.
   void load(broker::QueueContents contents, Epoch contested);
 
-  // Returns whether end_batch has work. Requires: there is a replicator.
-  bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply);
-  bool has_damaged_chunks() const { return replicator != nullptr && !replicator->damaged_chunks().empty(); }
-  // The positions that these chunks span.
-  broker::PositionSet damaged_positions() const;
+  // Returns whether end_batch has work.
+  bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, Instant now);
+  // The copy is now the one that counts, as of this batch of its epoch.
+  void take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal);
 
   QueueRef ref;
   std::unique_ptr<broker::Queue> queue;
@@ -32,10 +32,14 @@ struct LocalQueue {
   broker::PolicyList::EffectivePolicyPtr policy;                 // null: none
   std::unique_ptr<broker::DeadLetterTarget> dead_letter_target;  // null: dead messages are dropped
   std::unique_ptr<mirror::Replicator> replicator;                // null: it has no mirrors
+  std::unique_ptr<mirror::Election> election;                    // null: it is over, or none was needed
   std::unique_ptr<mirror::Verification> verification;            // null: none
   std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
   Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
   Instant scheduled_ms = kNever;       // of its timer; after end_batch, no deadline of its parts is earlier
+  // During the election, the state from before this epoch. Afterwards the stamp has the replicator's last batch. It is
+  // zero if the queue was never replicated.
+  broker::CopyState copy;
   Position copied_end = 0;
   std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
   std::uint32_t seen_changes = 0;  // see QueueSweep::changes_after()

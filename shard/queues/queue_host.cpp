@@ -32,8 +32,9 @@ CommitPath through_mirrors(mirror::Replicator& replicator) {
   return {.events = replicator.events(), .confirms = replicator.confirms(), .mirror_records = &replicator.records()};
 }
 
-broker::Majority majority_state(const broker::Catalog& catalog, QueueId id) {
-  const broker::QueueDefinition* queue = catalog.queue(id);
+broker::Majority majority_state(const broker::Catalog& catalog, const LocalQueue& hosted) {
+  if (!hosted.has_members) return broker::Majority::not_needed;
+  const broker::QueueDefinition* queue = catalog.queue(hosted.ref.id);
   return queue != nullptr && has_majority(catalog, *queue) ? broker::Majority::online : broker::Majority::lost;
 }
 
@@ -125,7 +126,7 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
   hosted.set_dead_letter_target(settings.dead_letter);
   broker::QueueEffects out = queue_effects(hosted, effects);
   hosted.queue->apply_settings(settings, now, out);
-  if (hosted.replicator != nullptr) update_replicator(hosted, *definition);
+  if (hosted.replicator != nullptr) update_replicator(hosted, *definition, effects);
   check_preferred_owner(hosted, now);
 }
 
@@ -140,12 +141,14 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   if (hosted == nullptr) return;
   ++statistics_.host_counts().deleted;
   transfers_.end(id, effects.of_transfers());
+  end_election(*hosted, effects);
   const bool ends_with_connection = hosted->is_exclusive && !is_proposed_here;
   removals_.record(reason_of_deletion(ends_with_connection ? broker::DeletionCause::auto_delete : cause), id, messages);
   // If the deletion is discarded with its generation, the queue returns with the same id. A restart must not find these
   // messages then.
   if (const broker::QueueMessages& contents = hosted->paged.messages; hosted->is_durable && has_messages(contents))
     effects.wal.removed_below(id, contents.meta().next_position, divergent_.reserved(id));
+  if (hosted->is_durable && hosted->copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
   broker::QueueEffects out = queue_effects(*hosted, effects);
   // The dead messages that the queue gives up now are part of that count.
   const std::size_t dead_letters = at_most_once_dead_letters_.size();
@@ -175,15 +178,26 @@ void QueueHost::on_deletion_result(const broker::DeletionResult& result, HostEff
 }
 
 std::span<const NodeId> QueueHost::away_nodes() {
-  if (std::exchange(away_nodes_version_, catalog_.version()) == catalog_.version()) return away_nodes_;
+  list_nodes();
+  return away_nodes_;
+}
+
+std::span<const NodeId> QueueHost::running_nodes() {
+  list_nodes();
+  return running_nodes_;
+}
+
+void QueueHost::list_nodes() {
+  if (std::exchange(nodes_version_, catalog_.version()) == catalog_.version()) return;
   away_nodes_.clear();
+  running_nodes_.clear();
   // While this node is marked as down, its peers send it nothing.
   const bool is_down = !catalog_.node_running(self_);
   catalog_.for_each_node([&](const broker::NodeDefinition& node) {
     const bool may_run = node.running || node.may_return;
     if (node.id != self_ && may_run && (is_down || !catalog_.node_reachable(node.id))) away_nodes_.push_back(node.id);
+    if (node.running) running_nodes_.push_back(node.id);
   });
-  return away_nodes_;
 }
 
 void QueueHost::erase(LocalQueue& hosted) {
@@ -210,7 +224,8 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
           .dead_letters_full = dead_letter_publisher_.full(),
-          .majority = hosted.has_members ? majority_state(catalog_, hosted.ref.id) : broker::Majority::not_needed,
+          .majority = hosted.election != nullptr ? broker::Majority::lost : majority_state(catalog_, hosted),
+          .may_be_outdated = hosted.election != nullptr,
           .dropped = &dropped_,
           .counts = &statistics_.begin_call(hosted.traffic.get()),
           .host_counts = &statistics_.host_counts(),
@@ -231,6 +246,7 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
   }
   if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
+  if (hosted->election != nullptr && hosted->election->hold(commands)) return true;
   // A deletion must begin before the queue gets the next command.
   while (!commands.empty()) {
     const auto request = std::ranges::find_if(commands, may_request_deletion);
@@ -249,7 +265,7 @@ void QueueHost::run_commands(LocalQueue& hosted, std::span<broker::AddressedComm
   if (!deletions_.empty() && deletions_.contains(hosted.ref.id)) [[unlikely]]
     commands = deletions_.admit(hosted.ref.id, commands, effects.of_deletions());
   broker::QueueEffects out = queue_effects(hosted, effects);
-  if (hosted.has_members)
+  if (out.majority != broker::Majority::not_needed)
     commands = admit_publishes(commands, out.majority == broker::Majority::online, effects.session_events);
   hosted.queue->step(commands, now, out);
   if (!deletion_requests_.empty()) start_deletions(effects);
@@ -279,9 +295,11 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     hosted->dirty = false;
     // apply_policy() will mark it again.
     if (hosted->lacks_settings) continue;
+    if (hosted->election != nullptr) step_election(*hosted, now, effects);
     broker::QueueEffects out = queue_effects(*hosted, effects);
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
+    if (hosted->has_members) out.running_nodes = running_nodes();
     hosted->queue->end_batch(now, out);
     if (!deletion_requests_.empty()) start_deletions(effects);
     if (!deletions_.empty()) deletions_.end_batch(id, effects.of_deletions());
@@ -322,6 +340,7 @@ void QueueHost::on_node_ended(NodeId node, const Now& now, HostEffects effects) 
 }
 
 void QueueHost::on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended) {
+  if (!catalog_.node_reachable(node)) absences_.on_lost(node, now.instant_ms);
   sweep_.add(PeerChange{PeerChange::Kind::reset, node, now, ended});
   apply_policies(PolicyScope::changed, now, effects);
 }
@@ -331,6 +350,8 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
   for (const PeerChange& change : sweep_.changes_after(std::exchange(hosted.seen_changes, sweep_.change_count()))) {
     broker::QueueEffects out = queue_effects(hosted, effects);
     if (change.kind == PeerChange::Kind::reset) deletions_.on_peer_reset(hosted.ref.id, change.node);
+    if (hosted.election != nullptr) hosted.election->on_peer_changed(change.node);
+    touched |= hosted.election != nullptr;
     touched |= apply_peer_change(change, *hosted.queue, hosted.replicator.get(), out);
   }
   if (!touched) return;
@@ -341,6 +362,7 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
 Instant QueueHost::deadline_of(const LocalQueue& hosted) const {
   Instant deadline = hosted.queue->next_deadline();
   if (hosted.replicator != nullptr) deadline = std::min(deadline, hosted.replicator->deadline());
+  if (hosted.election != nullptr) deadline = std::min(deadline, hosted.election->deadline());
   if (!transfers_.empty()) deadline = std::min(deadline, transfers_.deadline(hosted.ref.id));
   deadline = std::min(deadline, hosted.transfer_retry_ms);
   if (hosted.verification != nullptr) deadline = std::min(deadline, hosted.verification->deadline());
@@ -366,10 +388,13 @@ void QueueHost::check_invariants() const {
   mirrors_.check_invariants();
   transfers_.check_invariants();
   std::size_t in_transfer = 0;
+  std::size_t elections = 0;
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     check_invariants(*hosted);
     if (!transfers_.empty() && transfers_.contains(id)) ++in_transfer;
+    if (hosted->election != nullptr) ++elections;
   });
+  WARREN_CHECK(elections == elections_, "the elections are counted");
   WARREN_CHECK(in_transfer == transfers_.size(), "a transfer ends when its queue leaves the shard");
 }
 
@@ -379,6 +404,7 @@ void QueueHost::check_invariants(const LocalQueue& hosted) const {
   hosted.queue->check_invariants();
   if (replicator != nullptr) replicator->check_invariants(catalog_.queue(id));
   WARREN_CHECK(mirrors_.find(id) == nullptr, "a shard has a queue or its mirror");
+  WARREN_CHECK(hosted.election == nullptr || !transfers_.contains(id), "a candidate does not transfer its queue");
   WARREN_CHECK(!hosted.dirty || std::ranges::count(dirty_, id) != 0, "a queue with an open batch is listed");
   WARREN_CHECK(!hosted.is_pending || std::ranges::count(pending_, id) != 0, "a queue that waits for the WAL is listed");
   // The rest is established by end_batch().

@@ -5,9 +5,11 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/flat_map.hpp"
+#include "base/log_line.hpp"
 #include "base/rng.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
@@ -47,9 +49,11 @@ struct HostEffects {
   // Between owners and mirrors.
   std::vector<mirror::OutboundReplication>& outbound_replication;
   std::vector<broker::ChunkRequest>& loads;
-  std::uint64_t next_write = 1;          // the WAL write that will have the records
-  std::uint64_t durable_write = 0;       // WAL writes up to it are durable
-  std::span<const NodeId> stalled = {};  // nodes that do not process what they are sent
+  std::uint64_t next_write = 1;             // the WAL write that will have the records
+  std::uint64_t durable_write = 0;          // WAL writes up to it are durable
+  std::span<const NodeId> stalled = {};     // nodes that do not process what they are sent
+  std::span<const NodeId> overloaded = {};  // see ReplicatorEffects
+  bool is_disk_behind = false;              // see MirrorEffects
 
   mirror::MirrorHostEffects of_mirrors() const {
     return {.wal = wal,
@@ -57,16 +61,19 @@ struct HostEffects {
             .outbound_replication = outbound_replication,
             .loads = loads,
             .next_write = next_write,
-            .durable_write = durable_write};
+            .durable_write = durable_write,
+            .is_disk_behind = is_disk_behind};
   }
   mirror::ReplicatorEffects of_replicator() const {
     return {.outbound_replication = outbound_replication,
             .proposals = proposals,
             .events = session_events,
             .loads = loads,
-            .stalled = stalled};
+            .stalled = stalled,
+            .overloaded = overloaded};
   }
   mirror::TransferEffects of_transfers() const { return {queue_commands, requeued_commands, proposals}; }
+  mirror::ElectionEffects of_election() const { return {outbound_replication, requeued_commands, proposals}; }
   DeletionEffects of_deletions() const { return {requeued_commands, session_events, proposals}; }
 };
 
@@ -101,6 +108,14 @@ class QueueHost {
     sweep_.work().refill();
   }
 
+  // Must precede the creation of the recovered queues. `has_stopped_in_order`: the former process of this node has.
+  void start(bool has_stopped_in_order, const Now& now) {
+    mirrors_.set_stopped_in_order(has_stopped_in_order);
+    absences_.start(now.instant_ms);
+  }
+  // Whether the catalog lists this process. Until then its epochs may be those of a former one, which no queue may
+  // continue.
+  void set_registered(bool is_registered) { is_registered_ = is_registered; }
   // `contents`: those that this node already has.
   void create(const broker::QueueDefinition& definition, const Now& now,
               std::optional<broker::QueueContents> contents = {});
@@ -159,7 +174,10 @@ class QueueHost {
   // The end_batch after that starts replication again, unless the node is stalled.
   void restart_replication(NodeId node);
   // The node is online again: the queues of which it is a member replicate to it, and may have their majority.
-  void on_peer_found(NodeId node) { sweep_.add(PeerChange{PeerChange::Kind::found, node}); }
+  void on_peer_found(NodeId node) {
+    if (catalog_.node_reachable(node)) absences_.on_found(node);
+    if (catalog_.counters().has_had_members || elections_ != 0) sweep_.add(PeerChange{PeerChange::Kind::found, node});
+  }
   // Handles a message between an owner and a mirror.
   void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);
   // More WAL writes are durable.
@@ -167,6 +185,12 @@ class QueueHost {
   // An event for kCommitSession. end_batch must follow.
   void on_commit_reply(const broker::QueueEvent& event, const Now& now);
   const mirror::MirrorHost& mirrors() const { return mirrors_; }
+  // Whether the queue is here, and does not know yet that it has the best copy.
+  bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->election != nullptr; }
+  // The state of the queue or mirror here; none: neither is.
+  std::optional<broker::CopyState> copy_state(QueueId id) const;
+  // Returns the lines about elections since the last call.
+  LogLines take_log() { return std::exchange(log_, {}); }
   // Null: the queue is not here, or has no mirrors.
   const mirror::Replicator* replicator(QueueId id) const;
 
@@ -175,6 +199,9 @@ class QueueHost {
   // If this shard hosts the queue, it becomes a mirror without an owner: its messages stay, and neither expire nor are
   // delivered. The catalog need not have the queue. A later reconcile() makes it a queue again.
   void keep_as_copy(const broker::QueueDefinition& definition, HostEffects effects);
+  // The stamp of the queue or mirror here was given in a discarded generation, and proves nothing in this one. A queue
+  // becomes a mirror; reconcile() must follow.
+  void mark_damaged(const broker::QueueDefinition& definition, HostEffects effects);
   // Takes them out of the queue or mirror here. If there are any, the rest becomes a mirror; reconcile() must follow.
   HeldMessages& set_aside(DivergentQueue queue, HostEffects effects);
   DivergentMessages& divergent() { return divergent_; }
@@ -218,9 +245,11 @@ class QueueHost {
   // Requests the chunks that queues with input since the last call will need soon. While paging is behind, chunks are
   // not read only to dead-letter their messages, which would fill the memory of other queues.
   void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
-  // Returns whether another member will serve the messages of this corrupt chunk; then on_chunk_loaded() must not
-  // follow.
-  bool on_chunk_damaged(const broker::ChunkRequest& load, const Now& now);
+  // The messages of the queue or mirror here; null: neither is.
+  const broker::QueueMessages* messages_of(QueueId id) const {
+    const LocalQueue* hosted = find(id);
+    return hosted == nullptr ? mirrors_.find(id) : &hosted->paged.messages;
+  }
   // A requested chunk, possibly corrupt. Returns the number of lost messages.
   std::uint32_t on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects);
 
@@ -262,6 +291,9 @@ class QueueHost {
   void start_deletions(HostEffects effects);
   // The nodes whose consumers cannot subscribe here at present, but may do so later.
   std::span<const NodeId> away_nodes();
+  std::span<const NodeId> running_nodes();
+  // Updates the lists of nodes for these two.
+  void list_nodes();
   // While a sweep is in progress, this must precede every input of a queue.
   void bring_up_to_date(LocalQueue& hosted, const Now& now, HostEffects effects);
   void apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects);
@@ -274,7 +306,10 @@ class QueueHost {
   void erase(LocalQueue& hosted);
   void check_invariants(const LocalQueue& hosted) const;
 
-  void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition);
+  void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects);
+  void begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
+  void step_election(LocalQueue& hosted, const Now& now, HostEffects effects);
+  void end_election(LocalQueue& hosted, HostEffects effects);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
   // The messages of the queue or mirror here; null: neither is.
@@ -307,8 +342,13 @@ class QueueHost {
   std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
   std::vector<QueueId> blocked_dead_letters_;  // queues that could not send because dead_letter_publisher_ was full
   std::vector<broker::DeletionRequest> deletion_requests_;  // of the last call to a queue
-  std::vector<NodeId> away_nodes_;                          // as of the catalog in away_nodes_version_
-  broker::CatalogVersion away_nodes_version_;
+  std::vector<NodeId> away_nodes_;                          // as of the catalog in nodes_version_
+  std::vector<NodeId> running_nodes_;                       // likewise
+  broker::CatalogVersion nodes_version_;
+  mirror::Absences absences_;
+  std::size_t elections_ = 0;  // the queues that have one
+  bool is_registered_ = true;
+  LogLines log_;
   broker::DroppedMessages dropped_;
   QueueStatistics statistics_;
   QueueSweep sweep_;

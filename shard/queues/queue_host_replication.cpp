@@ -1,6 +1,8 @@
 // Makes this shard the owner of a queue or hosts a mirror of it, and replicates the queues here.
+#include <fmt/core.h>
+
 #include <algorithm>
-#include <iterator>
+#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -35,19 +37,13 @@ broker::QueueContents first_contents(const broker::QueueDefinition& queue, NodeI
   if (queue.mirrors_version != 1 || !contains(queue.in_sync, self)) return {};
   broker::QueueContents contents{std::make_unique<broker::QueueStorage>()};
   contents.storage->senders(queue.ref.epoch);
+  contents.copy.trust = broker::Trust::verified;
   return contents;
 }
 
-// An in-sync member that waits for none of these chunks; if possible, one that can take the queue now.
-NodeId member_with_chunks(const broker::QueueDefinition& queue, const std::vector<broker::ChunkRequest>& chunks,
-                          const mirror::OwnerTransfers& transfers) {
-  NodeId found{};
-  for (const NodeId node : queue.in_sync) {
-    if (std::ranges::find(chunks, node, &broker::ChunkRequest::for_mirror) != chunks.end()) continue;
-    if (transfers.is_possible(queue, node)) return node;
-    found = node;
-  }
-  return found;
+LogLine election_line(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view text) {
+  return {fmt::format("queue '{}' in vhost '{}': {}", queue.name, catalog.vhost(queue.vhost)->name, text),
+          LogLevel::warning, LogCategory::mirroring};
 }
 
 }  // namespace
@@ -60,32 +56,30 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   deletions_.on_epoch(definition.ref, effects.of_deletions());
   mirror::Mirror* mirror = mirrors_.find(id);
   if (definition.owner != self) {
-    if (hosted != nullptr || (mirror == nullptr && is_mirror)) {
-      const broker::PositionSet damaged = hosted == nullptr ? broker::PositionSet() : hosted->damaged_positions();
+    if (hosted != nullptr || (mirror == nullptr && (is_mirror || !is_registered_))) {
       broker::QueueContents contents =
           hosted == nullptr ? first_contents(definition, self) : take_contents(*hosted, effects);
       mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
                    std::move(contents));
-      if (!damaged.empty()) mirrors_.discard(id, damaged, now, effects.of_mirrors());
     } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
-      mirror->set_epoch(definition.ref);
+      if (!mutant("ignore_fence")) mirror->set_epoch(definition.ref);
     }
-    if (!is_mirror && !is_marked_down(catalog_, self)) mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
+    if (!is_mirror && is_registered_ && !is_marked_down(catalog_, self))
+      mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
     return;
   }
   const bool has_moved = mirror != nullptr;
+  const bool is_new_epoch = hosted == nullptr || hosted->ref.epoch != definition.ref.epoch;
   if (has_moved)
     create(definition, now, mirrors_.take(id));
   else if (hosted == nullptr)
     create(definition, now);
-  else if (hosted->ref.epoch != definition.ref.epoch)  // Consumers subscribe again; unacked messages are requeued.
+  else if (is_new_epoch)  // Consumers subscribe again; unacked messages are requeued.
     create(definition, now, take_contents(*hosted, effects));
   hosted = find(id);
   if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
-  // The members that had a better copy may be gone.
-  if (hosted->has_damaged_chunks())
-    std::ranges::copy(std::exchange(hosted->replicator->damaged_chunks(), {}), std::back_inserter(effects.loads));
-  update_replicator(*hosted, definition);
+  if (is_new_epoch) begin_epoch(*hosted, definition, now, effects);
+  update_replicator(*hosted, definition, effects);
   // Its type, or its role among the partitions.
   const bool may_have_changed =
       std::exchange(hosted->has_members, definition.has_members()) != definition.has_members() ||
@@ -104,21 +98,81 @@ void QueueHost::on_unsynced_promotion(QueueId id) {
 broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, HostEffects effects) {
   if (!sweep_.idle()) apply_peer_changes(hosted, effects);
   transfers_.end(hosted.ref.id, effects.of_transfers());
+  end_election(hosted, effects);
   if (hosted.replicator != nullptr && mutant("confirm_on_takeover"))
     hosted.replicator->release_all(effects.session_events);
   if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
   broker::QueueContents contents = hosted.queue->take_contents();
+  contents.copy = hosted.copy;
   // The queue's batch may be open. Its removals must reach the WAL now: a mirror that gets the same messages again
   // would write them after the new enqueue records, and lose the messages in a restart.
   if (contents.storage != nullptr) {
     contents.storage->flush(hosted.ref.id, effects.wal);
     contents.storage->chunks().take_erased(hosted.ref.id, effects.erased_chunks);
   }
+  hosted.copy = {};
   if (catalog_.queue(hosted.ref.id) == nullptr)
     on_deleted(hosted.ref.id, effects);
   else
     erase(hosted);
   return contents;
+}
+
+std::optional<broker::CopyState> QueueHost::copy_state(QueueId id) const {
+  if (const LocalQueue* hosted = find(id)) return hosted->copy;
+  const mirror::Mirror* mirror = mirrors_.find(id);
+  return mirror == nullptr ? std::nullopt : std::optional(mirror->copy());
+}
+
+// ---- elections ----
+
+// Requires: the queue has just been created. A recovered copy follows later, and is not verified either.
+void QueueHost::begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now,
+                            HostEffects effects) {
+  if (definition.mirrors_version == 0) return;
+  if (is_registered_ && !mirror::Election::is_needed(catalog_, definition, hosted.copy.trust))
+    return hosted.take_stamp(0, effects.wal);
+  hosted.election = std::make_unique<mirror::Election>(now.instant_ms);
+  ++elections_;
+}
+
+void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects effects) {
+  using Outcome = mirror::Election::Outcome;
+  const broker::QueueDefinition* queue = catalog_.queue(hosted.ref.id);
+  // The queue is kept while the catalog changes to another generation.
+  if (queue == nullptr || queue->ref != hosted.ref || !is_registered_)
+    return hosted.election->rest(catalog_, effects.requeued_commands);
+  const mirror::StampResponse own{hosted.copy, mirrors_.has_stopped_in_order()};
+  const Outcome outcome = hosted.election->step({catalog_, *queue, hosted.paged.messages, own, absences_},
+                                                now.instant_ms, effects.of_election());
+  if (outcome == Outcome::open) return;
+  if (outcome == Outcome::conceded) {
+    // Under load, the stamps of the members differ at most failovers.
+    if (own.copy.trust == broker::Trust::verified) return;
+    const char* reason = own.copy.trust == broker::Trust::damaged ? "damaged" : "not the most recent one";
+    return log_.push_back(election_line(catalog_, *queue,
+                                        fmt::format("the copy on this node is {}; node {} takes over", reason,
+                                                    catalog_.node(hosted.election->winner())->name)));
+  }
+  if (outcome == Outcome::won_without_all)
+    log_.push_back(election_line(catalog_, *queue,
+                                 "continues without a member that has stayed away. If another member has lost its "
+                                 "last writes unnoticed, confirmed messages may be missing"));
+  if (outcome == Outcome::won_with_damage) {
+    log_.push_back(election_line(catalog_, *queue, "continues with a damaged copy, because no other one is as recent"));
+    log_.back().fault = LastingFault::data_damaged;
+  }
+  end_election(hosted, effects);
+  hosted.take_stamp(hosted.replicator == nullptr ? 0 : hosted.replicator->last_batch_index(), effects.wal);
+  if (hosted.replicator != nullptr) hosted.replicator->on_elected(hosted.is_durable ? effects.next_write : 0);
+  // Its timer starts a transfer that the catalog has asked for meanwhile.
+  if (catalog_.preferred_owner(hosted.ref.id)) hosted.transfer_retry_ms = now.instant_ms;
+}
+
+void QueueHost::end_election(LocalQueue& hosted, HostEffects effects) {
+  if (hosted.election == nullptr) return;
+  std::exchange(hosted.election, nullptr)->release(catalog_, effects.requeued_commands);
+  --elections_;
 }
 
 // ---- the owner's side of replication ----
@@ -128,15 +182,22 @@ const mirror::Replicator* QueueHost::replicator(QueueId id) const {
   return hosted == nullptr ? nullptr : hosted->replicator.get();
 }
 
-void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition) {
+void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects) {
   std::unique_ptr<mirror::Replicator>& replicator = hosted.replicator;
   if (definition.mirrors.empty() && (replicator == nullptr || !replicator->has_pending())) {
+    // No batches are counted from now on, so the stamp must be above all that a former mirror can have.
+    if (replicator != nullptr && hosted.election == nullptr)
+      hosted.take_stamp(replicator->last_batch_index() + 1, effects.wal);
     hosted.queue->set_mirrored(false);
     return replicator.reset();
   }
-  if (replicator == nullptr)
-    replicator =
-        std::make_unique<mirror::Replicator>(definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s);
+  if (replicator == nullptr) {
+    const std::uint64_t last_batch = hosted.copy.stamp.epoch == hosted.ref.epoch ? hosted.copy.stamp.batch : 0;
+    if (hosted.election == nullptr && hosted.copy.stamp.epoch != hosted.ref.epoch) hosted.take_stamp(0, effects.wal);
+    replicator = std::make_unique<mirror::Replicator>(definition.ref, last_replication_id_,
+                                                      storage_.catch_up_max_bytes_per_s, last_batch);
+    if (hosted.election != nullptr) replicator->await_election();
+  }
   replicator->set_mirrors(definition, syncs_automatically(hosted.policy));
   hosted.queue->set_mirrored(true);
 }
@@ -148,7 +209,14 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
     const std::uint64_t write = effects.wal.empty() ? 0 : effects.next_write;
     if (hosted.has_members) hosted.replicator->update_online(catalog_, majority);
     hosted.replicator->end_batch(messages, write, effects.durable_write, now, effects.of_replicator());
-    if (hosted.replicator->has_pending() && !std::exchange(hosted.is_pending, true)) pending_.push_back(hosted.ref.id);
+    if (const std::uint64_t batch = hosted.replicator->last_batch_index();
+        hosted.election == nullptr && batch != hosted.copy.stamp.batch) {
+      hosted.copy.stamp.batch = batch;
+      // Transient messages alone cause no write.
+      if (write != 0) hosted.take_stamp(batch, effects.wal);
+    }
+    const bool awaits_wal = hosted.replicator->has_pending() || hosted.replicator->awaits_stamp();
+    if (awaits_wal && !std::exchange(hosted.is_pending, true)) pending_.push_back(hosted.ref.id);
   }
   if (hosted.verification != nullptr)
     hosted.verification->run(messages, hosted.replicator.get(), now.instant_ms, effects.outbound_replication,
@@ -162,9 +230,9 @@ void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message,
   if (hosted == nullptr)
     return mirrors_.on_replication(from, message, now, effects.of_mirrors(), divergent_.reserved(message.queue.id));
   // Drops messages of an epoch that is over or has not started here.
-  if (hosted->replicator == nullptr || hosted->ref.epoch != message.queue.epoch) return;
+  if (hosted->ref.epoch != message.queue.epoch) return;
   if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
-  if (hosted->on_mirror_reply(from, message.content)) mark_dirty(*hosted);
+  if (hosted->on_mirror_reply(from, message.content, now.instant_ms)) mark_dirty(*hosted);
 }
 
 void QueueHost::on_wal_durable(HostEffects effects) {
@@ -175,8 +243,8 @@ void QueueHost::on_wal_durable(HostEffects effects) {
     hosted->is_pending = false;
     if (hosted->replicator == nullptr) continue;
     if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
+    if (transfers_.contains(id) || hosted->replicator->awaits_stamp()) mark_dirty(*hosted);
     hosted->replicator->on_wal_durable(effects.durable_write, effects.of_replicator());
-    if (transfers_.contains(id)) mark_dirty(*hosted);
     if (hosted->replicator->has_pending() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }
 }
@@ -191,12 +259,10 @@ void QueueHost::on_commit_reply(const broker::QueueEvent& event, const Now& now)
 
 // ---- transfers ----
 
-// Starts a transfer if the catalog wants another owner, or a chunk is damaged.
+// Starts a transfer if the catalog wants another owner.
 void QueueHost::check_preferred_owner(LocalQueue& hosted, const Now& now) {
   hosted.transfer_retry_ms = kNever;
-  NodeId next = catalog_.preferred_owner(hosted.ref.id);
-  const broker::QueueDefinition* damaged = hosted.has_damaged_chunks() ? catalog_.queue(hosted.ref.id) : nullptr;
-  if (!next && damaged != nullptr) next = member_with_chunks(*damaged, hosted.replicator->damaged_chunks(), transfers_);
+  const NodeId next = catalog_.preferred_owner(hosted.ref.id);
   if (!next) return;
   hosted.transfer_retry_ms = now.instant_ms + kTransferRetry_ms;
   (void)transfer(hosted.ref.id, next, now);
@@ -206,8 +272,12 @@ bool QueueHost::transfer_all(const Now& now, HostEffects) {
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     const broker::QueueDefinition* definition = catalog_.queue(id);
     if (definition == nullptr || transfers_.contains(id) || deletions_.contains(id)) return;
-    const auto at = std::ranges::find_if(definition->mirrors,
-                                         [&](NodeId node) { return transfers_.is_possible(*definition, node); });
+    if (hosted->election != nullptr) return;
+    const auto is_possible = [&](NodeId node) { return transfers_.is_possible(*definition, node); };
+    auto at = std::ranges::find_if(definition->mirrors, [&](NodeId node) {
+      return is_possible(node) && catalog_.node(node)->health == broker::NodeHealth::healthy;
+    });
+    if (at == definition->mirrors.end()) at = std::ranges::find_if(definition->mirrors, is_possible);
     if (at == definition->mirrors.end()) return;
     transfers_.start(id, *at, now.instant_ms, now);
     mark_dirty(*hosted);
@@ -219,7 +289,7 @@ bool QueueHost::transfer(QueueId id, NodeId to, const Now& now) {
   LocalQueue* hosted = find(id);
   const broker::QueueDefinition* definition = catalog_.queue(id);
   if (hosted == nullptr || definition == nullptr || !transfers_.is_possible(*definition, to)) return false;
-  if (deletions_.contains(id)) return false;
+  if (deletions_.contains(id) || hosted->election != nullptr) return false;
   if (transfers_.contains(id)) return transfers_.target(id) == to;
   transfers_.start(id, to, Instant{hosted->movable_at_s} * 1000, now);
   mark_dirty(*hosted);

@@ -12,6 +12,8 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   broker::PagedMessages& paged = *find_paged(id);
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
+    // Without an election, the queue has taken the stamp of its epoch already.
+    if (hosted->election == nullptr) contents.copy = hosted->copy;
     hosted->load(std::move(contents), catalog_.queue(id)->history->contested);
     schedule(*hosted);
     mark_dirty(*hosted);
@@ -26,6 +28,11 @@ void QueueHost::keep_as_copy(const broker::QueueDefinition& definition, HostEffe
   if (hosted == nullptr) return;
   broker::QueueContents contents = take_contents(*hosted, effects);
   mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, nullptr), std::move(contents));
+}
+
+void QueueHost::mark_damaged(const broker::QueueDefinition& definition, HostEffects effects) {
+  keep_as_copy(definition, effects);
+  if (mirror::Mirror* mirror = mirrors_.find(definition.ref.id)) mirror->mark_damaged(effects.wal);
 }
 
 HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
@@ -49,6 +56,7 @@ void QueueHost::drop_recovered(const broker::RecoveredQueue& recovered, HostEffe
   // A new mirror may be created here before the chunks are erased.
   const QueueId id = recovered.meta.queue;
   mirrors_.on_dropped(id);
+  if (recovered.copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
   effects.wal.removed_below(id, recovered.meta.next_position, divergent_.reserved(id));
   for (const broker::ChunkMeta& meta : recovered.chunks) {
     paging_.bodies().restore(meta);
@@ -71,6 +79,8 @@ bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t by
     is_complete &= paging_.flush_range(paged.messages, span, bytes_max, now, job);
   });
   if (!is_here) job.erased_queues.push_back(id);
+  // Not the present stamp: the WAL may still lose the later messages that it covers.
+  if (is_here && is_complete && span.copy) job.copy_states.push_back({id, *span.copy});
   return is_complete;
 }
 
@@ -103,25 +113,6 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
       recheck_chunks_.push_back(id);
   may_need_chunks_.clear();
   streams_.cache.trim(storage_.ready_bytes / 2);
-}
-
-bool QueueHost::on_chunk_damaged(const broker::ChunkRequest& load, const Now& now) {
-  LocalQueue* hosted = find(load.queue.id);
-  const broker::QueueDefinition* queue = catalog_.queue(load.queue.id);
-  if (hosted == nullptr || queue == nullptr || !queue->has_members() || queue->in_sync.empty()) return false;
-  // A chunk may have been erased while it was read.
-  const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
-  if (load.for_digest || chunks == nullptr || chunks->live_count(load.level, load.first) == 0) return false;
-  // A catch-up waits too, or its member would be in sync without these messages. One member must remain to take over.
-  const auto lacks_chunk = [&](NodeId node) {
-    const auto is_for_node = [node](const broker::ChunkRequest& one) { return one.for_mirror == node; };
-    return is_for_node(load) || std::ranges::any_of(hosted->replicator->damaged_chunks(), is_for_node);
-  };
-  if (std::ranges::all_of(queue->in_sync, lacks_chunk)) return false;
-  hosted->replicator->damaged_chunks().push_back(load);
-  check_preferred_owner(*hosted, now);
-  mark_dirty(*hosted);
-  return true;
 }
 
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {

@@ -1,6 +1,7 @@
 #include "shard/queues/queue_reconciler.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "broker/queue/arguments.hpp"
@@ -21,11 +22,23 @@ void leave_to_owner(DivergentQueue& queue, NodeId self, Position next_position, 
   queue.is_new = false;
 }
 
+bool has_divergent_stamp(const DivergentQueue& queue, const broker::CopyState& state) {
+  return state.stamp.epoch && queue.is_divergent(broker::first_position(state.stamp.epoch));
+}
+
+bool is_registered(const broker::Catalog& catalog, const cluster::NodeIdentity& identity) {
+  const broker::NodeDefinition* self = catalog.node(identity.self);
+  return self != nullptr && self->incarnation == identity.incarnation;
+}
+
 }  // namespace
 
 void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::RecoveredQueue> recovered,
                             std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
   const NodeId self = settings_.identity.self;
+  queues_.start(wal_tracker_.has_stopped_in_order(), now);
+  queues_.set_registered(is_registered(catalog_, settings_.identity));
+  add_lost_copies(recovered);
   for (const QueueId id : defined_queues()) {
     const broker::QueueDefinition& queue = *catalog_.queue(id);
     if (queue.owner == self || queue.mirrored_by(self)) queues_.reconcile(queue, self, now, effects);
@@ -36,6 +49,9 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
   for (broker::RecoveredQueue& queue : recovered) {
     const broker::QueueDefinition* definition = catalog_.queue(queue.meta.queue);
     const bool belongs_here = definition != nullptr && is_on_this_shard(*definition);
+    // This node may become a mirror again when it registers, and have the best copy that is left.
+    if (belongs_here && !is_registered(catalog_, settings_.identity) && !queues_.has_any(queue.meta.queue))
+      queues_.reconcile(*definition, self, now, effects);
     if (queues_.has_any(queue.meta.queue)) {
       queues_.restore(std::move(queue), now);
     } else if (belongs_here) {
@@ -44,6 +60,26 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
       queues_.drop_recovered(queue, effects);
     }
   }
+}
+
+// Damage may have taken every record of a copy, which then looks like one that has never had a message. So does a
+// mirror that is still in its first in-sync set, if the disk is an old snapshot.
+void QueueReconciler::add_lost_copies(std::vector<broker::RecoveredQueue>& recovered) const {
+  const auto id_of = [](const broker::RecoveredQueue& queue) { return queue.meta.queue; };
+  const std::size_t found = recovered.size();
+  for (const QueueId id : defined_queues()) {
+    const broker::QueueDefinition& queue = *catalog_.queue(id);
+    const NodeId self = settings_.identity.self;
+    const bool has_copy = queue.mirrors_version != 0 && (queue.owner == self || queue.mirrored_by(self));
+    if (!has_copy || !queue.survives_restart() ||
+        std::ranges::binary_search(std::span(recovered).first(found), id, {}, id_of))
+      continue;
+    if (id <= wal_tracker_.damaged_through())
+      recovered.push_back({.meta = {id}, .copy = broker::kDroppedCopy});
+    else if (queue.mirrors_version == 1 && queue.owner != self)
+      recovered.push_back({.meta = {id}});
+  }
+  std::ranges::sort(recovered, {}, id_of);
 }
 
 std::vector<QueueId> QueueReconciler::defined_queues() const {
@@ -69,6 +105,7 @@ void QueueReconciler::reconcile(QueueId id, const Now& now, HostEffects effects)
   const broker::QueueDefinition* queue = catalog_.queue(id);
   if (queue == nullptr || !is_on_this_shard(*queue)) return;
   const NodeId self = settings_.identity.self;
+  queues_.set_registered(is_registered(catalog_, settings_.identity));
   if (queues_.has_any(id)) wal_tracker_.mark_changed(id);
   if (queue->is_delayed() && settings_.storage.enabled) clocks_.add(id);
   if (queue->owner == self || queue->mirrored_by(self) || queues_.has_any(id))
@@ -84,8 +121,11 @@ void QueueReconciler::drop(QueueId id, HostEffects effects) {
 
 void QueueReconciler::set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
   for (DivergentQueue& queue : divergent) {
+    const std::optional<broker::CopyState> state = queues_.copy_state(queue.definition.ref.id);
+    const bool is_stamp_void = state && has_divergent_stamp(queue, *state);
     if (const mirror::Mirror* copy = queues_.mirrors().find(queue.definition.ref.id))
       leave_to_owner(queue, settings_.identity.self, copy->meta().next_position, copy->is_replicating());
+    if (is_stamp_void) queues_.mark_damaged(queue.definition, effects);
     replay_.add(queues_.set_aside(std::move(queue), effects), now, effects);
   }
 }
@@ -97,6 +137,10 @@ HeldMessages& QueueReconciler::set_aside(DivergentQueue queue, std::vector<broke
   const auto found = std::ranges::lower_bound(recovered, id, {}, [](const auto& one) { return one.meta.queue; });
   broker::RecoveredQueue divergent;
   if (found != recovered.end() && found->meta.queue == id) {
+    if (has_divergent_stamp(queue, found->copy)) {
+      found->copy.trust = broker::Trust::damaged;
+      wal_tracker_.records().stamp(id, found->copy);
+    }
     leave_to_owner(queue, settings_.identity.self, found->meta.next_position, false);
     divergent = take_divergent(*found, queue);
   }

@@ -77,6 +77,7 @@ class QueueReconciler {
   void reconcile(QueueId id, const Now& now, HostEffects effects);
   HeldMessages& set_aside(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered, const Now& now);
   void drop(QueueId id, HostEffects effects);
+  void add_lost_copies(std::vector<broker::RecoveredQueue>& recovered) const;
 
   const ShardSettings& settings_;
   const broker::Catalog& catalog_;

@@ -96,6 +96,7 @@ void SessionHost::on(SessionMoved& input) {
     return moves_.push_back({former.id, former.shard, std::move(input)});
   }
   Session& session = add(std::move(*input.session));
+  session.wait_for_disk(false);  // this shard decides that again
   session.on_moved(settings_.shard, context_);
   const SessionState& state = session.session_state();
   connections_.add(state.vhost, state.user);
@@ -195,6 +196,17 @@ void SessionHost::execute(const UpdatePartitions& action) {
   }
 }
 
+void SessionHost::follow_owners(const std::vector<broker::OwnerChanged>& moves) {
+  notify(broker::OwnersMoved{moves});
+  set_sender({});
+  for (const broker::OwnerChanged& move : moves) {
+    const broker::QueueDefinition* queue = context_.catalog.queue(move.queue);
+    if (queue == nullptr || queue->type != broker::QueueType::quorum) continue;
+    turns_.send_last({queue->ref, broker::ReclaimsSent{settings_.identity.self, settings_.shard, settings_.shards}},
+                     commands_);
+  }
+}
+
 void SessionHost::on_commands_taken() {
   sender_ = {};
   sender_commands_from_ = commands_.size();
@@ -257,6 +269,16 @@ void SessionHost::pause_publisher(SessionRef publisher, ShardAddress window) {
   at->full_windows.push_back(window);
   touch(publisher.id, *at);
   at->session.pause_input(true);
+}
+
+bool SessionHost::wait_for_disk(SessionId id, bool on) {
+  SessionEntry* at = find(id);
+  if (at == nullptr) return false;
+  at->session.wait_for_disk(on);
+  if (on) return true;
+  touch(id, *at);
+  at->session.update_reading(context_);
+  return true;
 }
 
 void SessionHost::resume_publishers(const PublishWindows& windows) {

@@ -83,6 +83,8 @@ class SessionHost {
   }
   void execute(const CloseSessions& action);
   void execute(const UpdatePartitions& action);
+  // Lets the sessions use the new owners, and then sends ReclaimsSent to the quorum queues among them.
+  void follow_owners(const std::vector<broker::OwnerChanged>& moves);
   // Calls visit(session) for every session, without giving it anything to do.
   template <class Visit>
   void inspect(const Visit& visit) const {
@@ -121,6 +123,8 @@ class SessionHost {
   bool publishers_paused() const { return context_.publishers_paused; }
   // Stops reading the publisher until the window has room. Sessions of other shards are ignored.
   void pause_publisher(SessionRef publisher, ShardAddress window);
+  // See Session::wait_for_disk(). Returns false if the session is not here.
+  bool wait_for_disk(SessionId id, bool on);
   // Publishers that were paused may continue if their windows have room.
   void resume_publishers(const PublishWindows& windows);
   // Whether the session is here, and its client has not read so much that its consumers should get no more.

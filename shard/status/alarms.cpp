@@ -16,10 +16,10 @@ void Alarms::check(const ResourceUsage& usage, std::uint64_t memory_high_waterma
 }
 
 Alarms::Change Alarms::update(std::string_view node) {
-  const bool disk = causes.disk_space || causes.wal || causes.store;
-  const auto own =
-      static_cast<std::uint8_t>((causes.memory ? kMemoryAlarm : kNoAlarm) | (disk ? kDiskAlarm : kNoAlarm) |
-                                (causes.descriptors ? kDescriptorAlarm : kNoAlarm));
+  const bool has_disk_failed = causes.wal || causes.store || causes.node_disk;
+  const auto own = static_cast<std::uint8_t>(
+      (causes.memory ? kMemoryAlarm : kNoAlarm) | (causes.disk_space ? kDiskAlarm : kNoAlarm) |
+      (has_disk_failed ? kDiskFailureAlarm : kNoAlarm) | (causes.descriptors ? kDescriptorAlarm : kNoAlarm));
   const auto blocking = static_cast<std::uint8_t>((own | peers_) & kBlockingAlarms);
   const std::uint8_t changed = std::exchange(own_, own) ^ own;
   Change change{changed != 0, {}, cluster::alarm_log_lines(node, changed, own)};

@@ -20,6 +20,7 @@ struct AlarmCauses {
   bool wal = false;    // writes fail
   bool store = false;  // writes fail
   bool descriptors = false;
+  bool node_disk = false;  // writes of any shard have failed or hung for a while
 };
 
 // Alarms are sets of broker::session::Alarm.

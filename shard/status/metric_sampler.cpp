@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/controller/status/alarm_text.hpp"
+#include "manage/listings/cluster_status.hpp"
 #include "manage/members/member_state.hpp"
 
 namespace warren::shard {
@@ -73,7 +74,8 @@ manage::TrafficCounts traffic_of(const Shard& shard) {
           clients.sizes,
           shard.queues().statistics().counts().now,
           shard.queues().divergent().count(),
-          shard.queues().removals().counts()};
+          shard.queues().removals().counts(),
+          damage_counts(shard)};
 }
 
 }  // namespace
@@ -126,10 +128,24 @@ void MetricSampler::find_exchanges(const broker::Catalog& catalog, const manage:
   });
 }
 
+manage::DamageCounts damage_counts(const Shard& shard) {
+  manage::DamageCounts counts{.repaired_copies = shard.queues().mirrors().repaired_copies(),
+                              .damaged_chunks = shard.repair_counts().damaged_chunks,
+                              .repaired_chunks = shard.repair_counts().repaired_chunks,
+                              .scrub_passes = shard.scrub_counts().passes,
+                              .scrubbed_chunks = shard.scrub_counts().chunks};
+  shard.queues().for_each([&](QueueId id) {
+    const std::optional<broker::CopyState> copy = shard.queues().copy_state(id);
+    if (copy && copy->trust == broker::Trust::damaged) ++counts.damaged_copies;
+  });
+  return counts;
+}
+
 manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string cluster_name) {
   manage::NodeStats object;
   object.process = std::move(process);
   object.process.alarms = cluster::alarm_names(shard.own_alarms());
+  object.process.health = manage::health_of(shard.catalog().find_node(object.process.node));
   object.cluster_name = shard.catalog().cluster_name();
   if (object.cluster_name.empty()) object.cluster_name = std::move(cluster_name);
   object.cluster_id = cluster_id(shard.catalog(), object.cluster_name);

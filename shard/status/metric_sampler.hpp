@@ -32,6 +32,9 @@ class MetricSampler {
   std::vector<ExchangeId> exchanges_;  // only on the controller shard, because every shard has all
 };
 
+// Visits every queue and mirror of the shard.
+manage::DamageCounts damage_counts(const Shard& shard);
+
 // The node's own values, from the controller shard. `process`: all of it but the alarms. `cluster_name`: of a cluster
 // whose name was not set.
 manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string cluster_name);

@@ -51,6 +51,15 @@ void examine_queue(const broker::Catalog& catalog, QueueId id, const QueueHost& 
     manage::find_queue_problems({catalog, *queue, queues.queue(id), queues.traffic(id), now, now_s}, problems);
 }
 
+void examine_copy(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, std::string_view node,
+                  manage::ProblemList& problems) {
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  const std::optional<broker::CopyState> copy = queues.copy_state(id);
+  if (queue != nullptr && copy)
+    manage::find_copy_problems(catalog, *queue, node, copy->trust == broker::Trust::damaged, queues.is_candidate(id),
+                               problems);
+}
+
 void examine_replays(const QueueHost& queues, std::string_view node, manage::ProblemList& problems) {
   queues.divergent().for_each([&](const HeldMessages& held) {
     manage::find_replay_problems({node, held.queue.vhost, held.queue.definition.name, held.count, held.obstacle,
@@ -140,11 +149,13 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
   // The node that asked then reports an error.
   if (query.only.empty() && query.samples.exceed_limit(listing.rows.size())) return false;
   if (!listing.queues.empty()) {
-    if (query.kind == manage::QueryKind::problems)
+    if (query.kind == manage::QueryKind::problems) {
       examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.started.wall_s,
                     listing.problems);
-    else
+      examine_copy(catalog, listing.queues.back(), queues, sessions.node_name(), listing.problems);
+    } else {
       add_queue_row(query, catalog, listing.queues.back(), queues, listing.rows);
+    }
     listing.queues.pop_back();
   } else if (!listing.sessions.empty()) {
     if (const broker::session::Session* session = sessions.session(listing.sessions.back()))

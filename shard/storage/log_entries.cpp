@@ -52,6 +52,14 @@ void apply_log_entries(const cluster::RaftStateRecords& records, broker::Catalog
   }
 }
 
+bool is_only_voter(const cluster::RaftStateRecords& records, NodeId self) {
+  std::vector<std::string> warnings;
+  const cluster::StoredRaftState stored = cluster::read_raft_state(records, warnings);
+  if (!stored.applied) return false;
+  const raft::Member* member = stored.applied->configuration.find(self);
+  return stored.applied->configuration.voter_count() == 1 && member != nullptr && member->voter;
+}
+
 bool has_other_members(const cluster::RaftStateRecords& records) {
   std::vector<std::string> warnings;
   const cluster::StoredRaftState stored = cluster::read_raft_state(records, warnings);

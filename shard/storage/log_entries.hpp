@@ -19,5 +19,7 @@ void apply_log_entries(const cluster::RaftStateRecords& records, broker::Catalog
 
 // Whether there are other members, which may send entries again that this node had applied and lost.
 bool has_other_members(const cluster::RaftStateRecords& records);
+// Whether the applied configuration has no other voter, so that no other node may have the last entries.
+bool is_only_voter(const cluster::RaftStateRecords& records, NodeId self);
 
 }  // namespace warren::shard

@@ -65,7 +65,7 @@ void RecoveredQueues::sort_chunks() {
       std::ranges::sort(queue.chunks, {}, &ChunkMeta::key);
 }
 
-bool RecoveredQueues::apply(const broker::WalRecord& record) {
+bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
   Queue& queue = this->queue(record.queue);
   bool valid = true;
   switch (record.tag) {
@@ -84,6 +84,13 @@ bool RecoveredQueues::apply(const broker::WalRecord& record) {
     // Later records may remove the position, so it must not be used again.
     case broker::RecordTag::enqueue_direct:
       queue.meta.next_position = std::max(queue.meta.next_position, record.first + 1);
+      queue.has_hole |= !is_stored;
+      has_holes_ |= !is_stored;
+      break;
+    case broker::RecordTag::stamp:
+      // A copy that is marked as damaged claims nothing.
+      if (!queue.has_hole || record.copy.trust == broker::Trust::damaged) queue.copy = record.copy;
+      has_void_stamps_ |= queue.has_hole;
       break;
     case broker::RecordTag::offsets:
       if (!queue.meta.offsets) queue.meta.offsets.emplace();
@@ -169,7 +176,7 @@ broker::RecoveredQueue RecoveredQueues::finish(QueueId id, Queue& queue) {
   }
   queue.meta.queue = id;
   queue.meta.delivery_counts = queue.counts.snapshot();
-  return {std::move(queue.meta), std::move(queue.chunks), std::move(queue.messages)};
+  return {std::move(queue.meta), std::move(queue.chunks), std::move(queue.messages), queue.copy};
 }
 
 }  // namespace warren::shard

@@ -18,10 +18,16 @@ class RecoveredQueues {
  public:
   void add(broker::ChunkMeta meta);
   void add(broker::QueueMeta meta);
+  void add(QueueId id, const broker::CopyState& state) { queue(id).copy = state; }
   // Must be called after the last chunk is added.
   void sort_chunks();
-  // Applies a record of a queue. Returns false for an undecodable message.
-  bool apply(const broker::WalRecord& record);
+  // Applies a record of a queue. `is_stored`: the store has got the messages that bypassed its batch. Returns false for
+  // an undecodable message.
+  bool apply(const broker::WalRecord& record, bool is_stored = true);
+  // Whether messages have bypassed the WAL and never reached the store.
+  bool has_holes() const { return has_holes_; }
+  // Whether a stamp was ignored because it covers such messages.
+  bool has_void_stamps() const { return has_void_stamps_; }
 
   template <class Visit>
   void for_each_id(Visit&& visit) const {
@@ -40,7 +46,9 @@ class RecoveredQueues {
     std::vector<broker::ChunkMeta> chunks;        // by level and first position
     std::vector<broker::StoredMessage> messages;  // without a message: removed
     broker::DeliveryCounts counts;
+    broker::CopyState copy;
     bool ascending = true;
+    bool has_hole = false;  // no later batch was acknowledged, and its stamp is void
   };
 
   Queue& queue(QueueId id);
@@ -52,6 +60,8 @@ class RecoveredQueues {
   static broker::RecoveredQueue finish(QueueId id, Queue& queue);
 
   std::map<QueueId, Queue> queues_;
+  bool has_holes_ = false;
+  bool has_void_stamps_ = false;
   Queue* cached_queue_ = nullptr;
   QueueId cached_id_;
   broker::MessageRef last_message_;  // of the last `enqueue`, for `enqueue_same`

@@ -12,6 +12,7 @@
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/storage/contents.hpp"
+#include "cluster/raft/persistent_state.hpp"
 #include "persist/wal/reader.hpp"
 #include "shard/shard_settings.hpp"
 #include "shard/storage/log_entries.hpp"
@@ -28,17 +29,23 @@ using persist::StoreTable;
 // Marks a body that queues of several shards refer to.
 constexpr std::uint32_t kSharedByShards = ~std::uint32_t{0};
 
+// See StoreJob::damaged_through.
+constexpr QueueId kAllQueues{~std::uint64_t{0}};
+
 // One pass over the disk.
 class Recovery {
  public:
   Recovery(persist::Folder& folder, persist::Store& store, ShardIndex shards, const StorageSettings& settings,
-           const Now& now, NodeId self)
-      : folder_(folder), store_(store), shards_(shards), settings_(settings), now_(now), self_(self) {}
+           const Now& now, const RecoveryIdentity& identity)
+      : folder_(folder), store_(store), shards_(shards), settings_(settings), now_(now), identity_(identity) {}
 
   persist::IoResult read();
-  // Moves the result out. Nothing: the contents of the WALs must be moved to the store first.
-  std::optional<RecoveredNode> result();
-  bool has_found_damage() const { return !undamaged_; }
+  // Whether the contents of the WALs must be moved to the store, and read again: they are in the wrong WAL, or this
+  // pass has drawn conclusions that a later one could not.
+  bool needs_checkpoint() const { return misplaced_ || has_conclusions_; }
+  bool is_misplaced() const { return misplaced_; }
+  // Moves the result out. Requires: nothing is misplaced.
+  RecoveredNode result();
   // Moves the contents of the WALs to the store.
   persist::IoResult move_wals_to_store();
   std::vector<std::string> take_log() { return std::move(log_); }
@@ -46,7 +53,13 @@ class Recovery {
  private:
   persist::IoResult read_store();
   persist::IoResult read_shard_wal(std::uint32_t shard);
-  void read_wal_batch(std::uint32_t shard, std::string_view payload, bool& valid);
+  void read_wal_batch(std::uint32_t shard, std::string_view payload, bool is_stored, bool& valid);
+  bool read_meta(std::string_view key, std::string_view value);
+  void give_up_raft_log();
+  void mark_copies_damaged();
+  persist::IoResult reset_progress();
+  WalProgress progress_at_end(std::uint32_t shard, const persist::WalTail& tail) const;
+  bool has_stopped_in_order() const;
   void read_definitions(std::vector<broker::DefinitionWrite> writes);
   void assign_to_shard(broker::RecoveredQueue queue);
   bool may_be_declared_later(QueueId queue) const;
@@ -64,9 +77,11 @@ class Recovery {
   ShardIndex shards_;
   const StorageSettings& settings_;
   Now now_;
-  NodeId self_;
+  RecoveryIdentity identity_;
 
   std::map<std::uint32_t, Checkpoint> checkpoints_;
+  std::map<std::uint32_t, WalProgress> progress_;
+  QueueId damaged_through_;
   std::map<std::uint32_t, persist::WalTail> tails_;
   std::shared_ptr<broker::CatalogImage> catalog_image_ = std::make_shared<broker::CatalogImage>();
   cluster::RaftStateRecords raft_state_;
@@ -83,7 +98,9 @@ class Recovery {
   std::vector<RecoveredShard> recovered_shards_;
   FlatMap<BodyId, std::uint32_t> bodies_;  // to which queues refer, and the shard of these queues
   StoreJob garbage_;
-  bool undamaged_ = true;  // nothing is damaged, so data without references is garbage
+  bool undamaged_ = true;              // nothing is damaged, so data without references is garbage
+  bool may_lack_definitions_ = false;  // or Raft state, because of damage
+  bool has_conclusions_ = false;       // see needs_checkpoint()
   std::vector<std::string> log_;
 };
 
@@ -96,20 +113,31 @@ persist::IoResult Recovery::scan(StoreTable table, const ReadRecord& read, std::
   if (!lost) return lost.error();
   if (!is_decoded) return undecodable_error(fmt::format("a {} record in the store", what));
   undamaged_ &= *lost == 0;
+  may_lack_definitions_ |= *lost != 0 && table == StoreTable::catalog;
   if (*lost != 0) log_.push_back(fmt::format("recovery: {} records are corrupt in {} places", what, *lost));
   return Done{};
 }
 
+bool Recovery::read_meta(std::string_view key, std::string_view value) {
+  if (key.starts_with(kCheckpointPrefix)) {
+    const std::optional<Checkpoint> checkpoint = decode_checkpoint(key, value);
+    if (checkpoint) checkpoints_[checkpoint->shard] = *checkpoint;
+    return checkpoint.has_value();
+  }
+  if (key.starts_with(kProgressPrefix)) {
+    const std::optional<WalProgress> progress = decode_progress(key, value);
+    if (progress) progress_[progress->shard] = *progress;
+    return progress.has_value();
+  }
+  if (key != kDamageKey) return true;
+  const std::optional<QueueId> through = decode_damage(value);
+  damaged_through_ = through.value_or(QueueId());
+  return through.has_value();
+}
+
 persist::IoResult Recovery::read_store() {
   persist::IoResult outcome = scan(
-      StoreTable::meta,
-      [this](std::string_view key, std::string_view value) {
-        if (!key.starts_with(kCheckpointPrefix)) return true;
-        const std::optional<Checkpoint> checkpoint = decode_checkpoint(key, value);
-        if (checkpoint) checkpoints_[checkpoint->shard] = *checkpoint;
-        return checkpoint.has_value();
-      },
-      "node");
+      StoreTable::meta, [this](auto key, auto value) { return read_meta(key, value); }, "node");
   const auto read_definition = [this](std::string_view key, std::string_view value) {
     if (key == definitions_seq_key())
       stored_definitions_seq_ = last_definitions_seq_ = decode_definitions_seq(value).value_or(0);
@@ -128,32 +156,41 @@ persist::IoResult Recovery::read_store() {
     outcome = scan(
         StoreTable::chunks, [&](auto key, auto value) { return read_into_queues(decode_chunk_meta(key, value)); },
         "chunk");
-  if (outcome)
-    outcome = scan(
-        StoreTable::queues, [&](auto key, auto value) { return read_into_queues(decode_queue_meta(key, value)); },
-        "queue");
+  const auto read_queue = [&](std::string_view key, std::string_view value) {
+    if (!is_copy_state_key(key)) return read_into_queues(decode_queue_meta(key, value));
+    const std::optional<StoredCopyState> stored = decode_copy_state(key, value);
+    if (stored) contents_.add(stored->queue, stored->state);
+    return stored.has_value();
+  };
+  if (outcome) outcome = scan(StoreTable::queues, read_queue, "queue");
   contents_.sort_chunks();
   return outcome;
 }
 
 persist::IoResult Recovery::read_shard_wal(std::uint32_t shard) {
   const auto found = checkpoints_.find(shard);
-  const persist::WalStart start = found == checkpoints_.end()
-                                      ? persist::WalStart(1, 0)
-                                      : persist::WalStart(found->second.segment, found->second.position);
+  persist::WalStart start = found == checkpoints_.end()
+                                ? persist::WalStart(1, 0)
+                                : persist::WalStart(found->second.segment, found->second.position);
+  const WalProgress& progress = progress_[shard];
+  start.durable_lsn = progress.synced_lsn;
   bool valid = true;
-  Result<persist::WalReport, IoError> report = persist::read_wal(
-      folder_, shard, start,
-      [&](persist::BatchLocation, std::string_view payload) { read_wal_batch(shard, payload, valid); });
+  Result<persist::WalReport, IoError> report =
+      persist::read_wal(folder_, shard, start, [&](persist::BatchLocation place, std::string_view payload) {
+        read_wal_batch(shard, payload, place.lsn <= progress.stored_lsn, valid);
+      });
   if (!report) return std::move(report.error());
   if (!valid) return undecodable_error(fmt::format("a record in the WAL of shard {}", shard));
-  for (const persist::WalCorruption& damage : report->damage) log_.push_back(damage.text);
+  for (const persist::WalCorruption& damage : report->damage) {
+    log_.push_back(damage.text);
+    may_lack_definitions_ |= shard == kControllerShard && damage.end_lsn > progress.synced_lsn;
+  }
   undamaged_ &= report->damage.empty();
   tails_[shard] = std::move(report->tail);
   return Done{};
 }
 
-void Recovery::read_wal_batch(std::uint32_t shard, std::string_view payload, bool& valid) {
+void Recovery::read_wal_batch(std::uint32_t shard, std::string_view payload, bool is_stored, bool& valid) {
   broker::WalRecordReader reader(payload);
   std::vector<broker::DefinitionWrite> definitions;
   while (const broker::WalRecord* record = reader.next()) {
@@ -161,7 +198,7 @@ void Recovery::read_wal_batch(std::uint32_t shard, std::string_view payload, boo
       definitions.push_back({std::string(record->key), std::string(record->value), record->erased});
       continue;
     }
-    valid &= contents_.apply(*record);
+    valid &= contents_.apply(*record, is_stored);
     const auto [seen, first] = wal_of_queue_.emplace(record->queue, shard);
     misplaced_ |= !first && seen->second != shard;
   }
@@ -198,6 +235,7 @@ persist::IoResult Recovery::read() {
   // A shard may have a checkpoint and no files. Its WAL must continue there, or the next recovery would skip it.
   std::set<std::uint32_t> shards(wals->begin(), wals->end());
   for (const auto& [shard, checkpoint] : checkpoints_) shards.insert(shard);
+  for (const auto& [shard, progress] : progress_) shards.insert(shard);
   for (const std::uint32_t shard : shards)
     if (persist::IoResult outcome = read_shard_wal(shard); !outcome) return outcome;
   if (const std::optional<std::string> record = catalog_image_->find_undecodable()) return undecodable_error(*record);
@@ -210,6 +248,7 @@ persist::IoResult Recovery::read() {
   if (catalog_.feature_level() > kFeatureLevel)
     return IoError{persist::IoErrorKind::foreign,
                    "recovery: " + outdated_node_text("this node", kFeatureLevel, catalog_.feature_level())};
+  if (may_lack_definitions_) give_up_raft_log();
   recovered_shards_.resize(shards_);
   std::optional<std::vector<DivergentQueue>> divergent = read_divergent_queues(raft_state_);
   if (!divergent) return undecodable_error("the record of a queue with divergent messages");
@@ -224,13 +263,74 @@ persist::IoResult Recovery::read() {
       recovered_shards_[shard].wal.segments = tail.live.size();
       recovered_shards_[shard].tail = tail;
     }
+    if (shard < shards_) recovered_shards_[shard].wal.next_lsn = tail.next_lsn;
     // The WAL of a shard that does not exist any more.
     misplaced_ |= shard >= shards_ && !tail.live.empty();
   }
   contents_.take([this](broker::RecoveredQueue queue) { assign_to_shard(std::move(queue)); });
   if (persist::IoResult outcome = find_unused_bodies(); !outcome) return outcome;
   erase_garbage();
-  return Done{};
+  if (!undamaged_ || identity_.is_restored) mark_copies_damaged();
+  has_conclusions_ |= contents_.has_void_stamps();
+  return needs_checkpoint() ? Done{} : reset_progress();
+}
+
+// The node may have lost votes and acknowledged entries, and its catalog may have holes that no later entry fills.
+// Without its state it takes a new member id and gets a snapshot. Its catalog stays for the addresses of its peers.
+void Recovery::give_up_raft_log() {
+  const bool has_peers = catalog_.node_count() > 1 || identity_.has_had_peers;
+  if (!has_peers || is_only_voter(raft_state_, identity_.self)) return;
+  const auto write = [this](broker::DefinitionWrite change) {
+    change.erased ? void(raft_state_.erase(change.key)) : void(raft_state_[change.key] = change.value);
+    definitions_[change.key] = change;
+  };
+  std::vector<broker::DefinitionWrite> erases = cluster::raft_state_erases(1, 0);
+  for (const auto& [key, value] : raft_state_)
+    if (cluster::is_entry_key(key)) erases.push_back({key, {}, true});
+  std::ranges::for_each(erases, write);
+  // It keeps the founder of a cluster from founding it again.
+  if (const broker::DefinitionWrite known = cluster::generation_write({identity_.generation, {}});
+      !raft_state_.contains(known.key))
+    write(known);
+  has_conclusions_ = true;
+  log_.emplace_back("recovery: definitions may be missing; this node waits for them from its peers, or for force_boot");
+}
+
+// A node that has never had a peer has no copies, and its damage is reported until the WAL has passed it.
+void Recovery::mark_copies_damaged() {
+  if (catalog_.counters().node <= NodeId(1) && !has_other_members(raft_state_)) return;
+  for (RecoveredShard& shard : recovered_shards_)
+    for (broker::RecoveredQueue& queue : shard.queues) {
+      damaged_through_ = std::max(damaged_through_, queue.meta.queue);
+      queue.copy.trust = broker::Trust::damaged;
+    }
+  // With an incomplete catalog, any queue may have had a copy here.
+  (void)definition_of(QueueId(catalog_.counters().queue.value + 1));
+  const QueueId last = may_lack_definitions_ ? kAllQueues : next_catalog_->counters().queue;
+  damaged_through_ = std::max(damaged_through_, last);
+  has_conclusions_ = true;
+}
+
+WalProgress Recovery::progress_at_end(std::uint32_t shard, const persist::WalTail& tail) const {
+  const WalProgress& stored = progress_.at(shard);
+  return {shard, stored.synced_lsn, tail.next_lsn};
+}
+
+// The next process must not take messages that this one writes for stored ones because they have the LSNs of lost
+// writes, nor the stamps of this one for void because of an older hole.
+persist::IoResult Recovery::reset_progress() {
+  StoreJob job;
+  for (const auto& [shard, tail] : tails_)
+    if (contents_.has_holes() || progress_.at(shard).stored_lsn > tail.next_lsn)
+      job.progress.push_back(progress_at_end(shard, tail));
+  return job.empty() ? Done{} : run_store_job(job, store_);
+}
+
+bool Recovery::has_stopped_in_order() const {
+  return !tails_.empty() && std::ranges::all_of(tails_, [this](const auto& entry) {
+    const WalProgress& progress = progress_.at(entry.first);
+    return entry.first >= shards_ || (progress.is_final && progress.synced_lsn == entry.second.next_lsn);
+  });
 }
 
 void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
@@ -252,6 +352,7 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
     part.wal.ranges[id] = {queue.messages.front().position, queue.messages.back().position};
   else if (seen != wal_of_queue_.end())
     part.wal.ranges[id] = {};
+  if (seen != wal_of_queue_.end() && queue.copy != broker::CopyState{}) part.wal.ranges[id].copy = queue.copy;
   for (const broker::ChunkMeta& meta : queue.chunks) add_body_references(meta.bodies, shard);
   part.queues.push_back(std::move(queue));
 }
@@ -273,8 +374,10 @@ const broker::QueueDefinition* Recovery::definition_of(QueueId queue) {
 // The stored catalog may be older than the queue. Or it has removed this node with all its queues, and a forced
 // recovery may undo that (CatalogReplica).
 bool Recovery::may_be_declared_later(QueueId queue) const {
-  const bool is_removed = self_ && catalog_.node_count() != 0 && catalog_.node(self_) == nullptr;
-  return is_removed || (queue > catalog_.counters().queue && has_other_members(raft_state_));
+  const bool is_removed = identity_.self && catalog_.node_count() != 0 && catalog_.node(identity_.self) == nullptr;
+  const bool is_incomplete = (may_lack_definitions_ || damaged_through_ == kAllQueues) &&
+                             !raft_state_.contains(raft::record_key(RaftStateTag::applied));
+  return is_removed || is_incomplete || (queue > catalog_.counters().queue && has_other_members(raft_state_));
 }
 
 // The other members send the queue's declaration again. Until then its shard is unknown, so its messages go to the
@@ -326,8 +429,11 @@ void Recovery::erase_garbage() {
   if (persist::IoResult outcome = run_store_job(garbage_, store_); !outcome) log_.push_back(outcome.error().message);
 }
 
-std::optional<RecoveredNode> Recovery::result() {
-  if (misplaced_) return std::nullopt;
+RecoveredNode Recovery::result() {
+  for (RecoveredShard& shard : recovered_shards_) {
+    shard.wal.damaged_through = damaged_through_;
+    shard.wal.has_stopped_in_order = has_stopped_in_order();
+  }
   for (auto& [key, write] : definitions_)
     recovered_shards_[kControllerShard].wal.definitions.push_back(std::move(write));
   recovered_shards_[kControllerShard].wal.definitions_seq = last_definitions_seq_;
@@ -344,7 +450,11 @@ persist::IoResult Recovery::move_wals_to_store() {
       move_to_store(job, bodies, std::move(recovered));
   }
   for (auto& [key, write] : definitions_) job.definitions.push_back(std::move(write));
-  for (const auto& [shard, tail] : tails_) job.checkpoints.push_back({shard, tail.next_segment, tail.next_lsn});
+  for (const auto& [shard, tail] : tails_) {
+    job.checkpoints.push_back({shard, tail.next_segment, tail.next_lsn});
+    job.progress.push_back(progress_at_end(shard, tail));
+  }
+  job.damaged_through = damaged_through_;
   return run_store_job(job, store_);
 }
 
@@ -359,6 +469,7 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
       type.make(definition != nullptr ? definition->ref : QueueRef{recovered.meta.queue, {}}, settings, now_);
   broker::QueueMessages& messages = queue->messages();
   std::vector<broker::ChunkMeta> chunks = recovered.chunks;
+  if (recovered.copy != broker::CopyState{}) job.copy_states.push_back({recovered.meta.queue, recovered.copy});
   messages.load(broker::load_contents(std::move(recovered), messages.levels(), now_));
   const std::size_t first = job.writes.size();
   while (!messages.flush_to_chunks(1, ~Position{0}, ~std::size_t{0}, settings_.chunk_bytes, now_, job.writes)) {}
@@ -384,22 +495,24 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
 }  // namespace
 
 Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
-                                       const StorageSettings& settings, const Now& now, NodeId self) {
+                                       const StorageSettings& settings, const Now& now,
+                                       const RecoveryIdentity& identity) {
   std::vector<std::string> log;
-  bool has_damaged_data = false;
-  for (int attempt = 0;; ++attempt) {
-    Recovery recovery(folder, store, shards, settings, now, self);
+  for (bool is_first = true;; is_first = false) {
+    Recovery recovery(folder, store, shards, settings, now, identity);
     if (persist::IoResult outcome = recovery.read(); !outcome) return std::move(outcome.error());
-    std::optional<RecoveredNode> recovered = recovery.result();
-    std::ranges::move(recovery.take_log(), std::back_inserter(log));
-    has_damaged_data |= recovery.has_found_damage();
-    if (recovered) {
-      recovered->shards[kControllerShard].wal.has_damaged_data = has_damaged_data;
-      recovered->log = std::move(log);
-      return *std::move(recovered);
+    // The store reports its own damage in each pass.
+    for (std::string& line : recovery.take_log())
+      if (is_first || std::ranges::count(log, line) == 0) log.push_back(std::move(line));
+    if (is_first && recovery.needs_checkpoint()) {
+      if (persist::IoResult outcome = recovery.move_wals_to_store(); !outcome) return std::move(outcome.error());
+      continue;
     }
-    if (attempt != 0) return IoError{persist::IoErrorKind::failed, "cannot move the contents of the WALs to the store"};
-    if (persist::IoResult outcome = recovery.move_wals_to_store(); !outcome) return std::move(outcome.error());
+    if (recovery.is_misplaced())
+      return IoError{persist::IoErrorKind::failed, "cannot move the contents of the WALs to the store"};
+    RecoveredNode recovered = recovery.result();
+    recovered.log = std::move(log);
+    return recovered;
   }
 }
 

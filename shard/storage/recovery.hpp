@@ -37,12 +37,24 @@ struct RecoveredNode {
   std::vector<std::string> log;  // for the operator, above all about damage
 };
 
+// The facts about the node that come from outside its store and WALs.
+struct RecoveryIdentity {
+  NodeId self = {};              // none: it has no id yet
+  std::uint64_t generation = 0;  // the one in which it has joined or founded its cluster
+  bool is_restored = false;      // the data is that of a backup
+  bool has_had_peers = false;
+};
+
 // Reads the store and the WALs. Can be interrupted at any point and repeated. If the number of shards has changed, or a
 // WAL of a former shard is left, the contents of all WALs are moved to the store first, and the WALs are dropped.
-// `self` is this node, or none if it has no id yet. If the catalog has removed it, the messages of deleted queues stay.
+// If the catalog has removed this node, the messages of deleted queues stay.
+// After damage, all copies of replicated queues are marked as damaged in the store, because it is unknown whose records
+// are missing. If definitions or Raft state may be missing, a node of a cluster gives up its Raft log, and so gets the
+// definitions from the leader.
 // Requires: no shard runs.
 // Errors: the disk cannot be read, or has an intact record that this version cannot decode. Damage is not an error.
 Result<RecoveredNode, persist::IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
-                                                const StorageSettings& settings, const Now& now, NodeId self = {});
+                                                const StorageSettings& settings, const Now& now,
+                                                const RecoveryIdentity& identity = {});
 
 }  // namespace warren::shard

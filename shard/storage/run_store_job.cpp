@@ -21,19 +21,30 @@ IoError corrupt_error(std::string_view what) { return {IoErrorKind::corrupt, std
 
 persist::IoResult run_store_job(const StoreJob& job, persist::Store& store) {
   persist::StoreBatch batch;
+  add_to_batch(job, batch);
+  return store.commit(batch);
+}
+
+void add_to_batch(const StoreJob& job, persist::StoreBatch& batch) {
   for (const broker::ChunkKey& key : job.erased_chunks) {
     batch.erases.push_back({StoreTable::chunks, chunk_key(key)});
     batch.erases.push_back({StoreTable::bodies, chunk_key(key)});
   }
-  for (const QueueId queue : job.erased_queues) batch.erases.push_back({StoreTable::queues, queue_meta_key(queue)});
+  for (const QueueId queue : job.erased_queues) {
+    batch.erases.push_back({StoreTable::queues, queue_meta_key(queue)});
+    batch.erases.push_back({StoreTable::queues, copy_state_key(queue)});
+  }
   for (const BodyId body : job.erased_bodies) batch.erases.push_back({StoreTable::bodies, body_key(body)});
   for (const BodyWrite& write : job.bodies) {
     ByteBuffer value;
     value.append(write.message->body());
     batch.puts.push_back({StoreTable::bodies, body_key(write.body), std::move(value)});
   }
-  for (const broker::ChunkWrite& write : job.writes)
-    batch.puts.push_back({StoreTable::bodies, chunk_key(write.key), encode(write.messages)});
+  for (const std::vector<broker::ChunkWrite>* writes : {&job.writes, &job.rewrites})
+    for (const broker::ChunkWrite& write : *writes)
+      batch.puts.push_back({StoreTable::bodies, chunk_key(write.key), encode(write.messages)});
+  for (const StoredCopyState& stored : job.copy_states)
+    batch.puts.push_back({StoreTable::queues, copy_state_key(stored.queue), encode(stored.state)});
   for (const broker::ChunkMeta& meta : job.chunk_metas)
     batch.puts.push_back({StoreTable::chunks, chunk_key(meta.key), encode(meta)});
   for (const broker::QueueMeta& meta : job.queue_metas)
@@ -49,7 +60,10 @@ persist::IoResult run_store_job(const StoreJob& job, persist::Store& store) {
   }
   for (const Checkpoint& checkpoint : job.checkpoints)
     batch.puts.push_back({StoreTable::meta, checkpoint_key(checkpoint.shard), encode(checkpoint)});
-  return store.commit(batch);
+  for (const WalProgress& progress : job.progress)
+    batch.puts.push_back({StoreTable::meta, progress_key(progress.shard), encode(progress)});
+  if (job.damaged_through)
+    batch.puts.push_back({StoreTable::meta, std::string(kDamageKey), encode_damage(job.damaged_through)});
 }
 
 ChunkReply read_chunk(const broker::ChunkRequest& load, persist::Store& store) {

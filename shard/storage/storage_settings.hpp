@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/time.hpp"
+
 namespace warren::shard {
 
 struct StorageSettings {
@@ -18,6 +20,8 @@ struct StorageSettings {
   std::size_t direct_bytes = 256 << 10;        // with this much that is not durable, a backlog bypasses the WAL
   std::uint64_t catch_up_max_bytes_per_s = 0;  // per mirror; 0: see mirror::Replicator
   std::uint32_t segments_kept = 2;             // full WAL segments before the oldest is flushed to the store
+  Instant scrub_interval_ms = 0;               // between the beginnings of two passes of the Scrubber; 0: it is off
+  std::uint64_t scrub_bytes_per_s = 2 << 20;   // not 0
 };
 
 }  // namespace warren::shard

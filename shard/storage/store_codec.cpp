@@ -28,6 +28,7 @@ void append_big(std::string& to, Number number) {
 constexpr std::size_t kQueueKeyBytes = 8;
 constexpr std::size_t kChunkKeyBytes = 17;
 constexpr std::size_t kBodyKeyBytes = 9;
+constexpr char kCopyStateSuffix = 's';
 
 // Ids are ascending and unique.
 bool read_bodies(VarintReader& reader, broker::ChunkMeta& meta) {
@@ -63,6 +64,18 @@ std::string checkpoint_key(std::uint32_t shard) {
   std::string key(kCheckpointPrefix);
   append_big(key, shard);
   return key;
+}
+
+std::string progress_key(std::uint32_t shard) {
+  std::string key(kProgressPrefix);
+  append_big(key, shard);
+  return key;
+}
+
+std::string copy_state_key(QueueId queue) { return queue_meta_key(queue) + kCopyStateSuffix; }
+
+bool is_copy_state_key(std::string_view key) {
+  return key.size() == kQueueKeyBytes + 1 && key.back() == kCopyStateSuffix;
 }
 
 std::string queue_meta_key(QueueId queue) {
@@ -101,6 +114,26 @@ ByteBuffer encode(const Checkpoint& checkpoint) {
   ByteBuffer value;
   append_varint(value, checkpoint.segment);
   append_varint(value, checkpoint.position);
+  return value;
+}
+
+ByteBuffer encode(const WalProgress& progress) {
+  ByteBuffer value;
+  append_varint(value, progress.synced_lsn);
+  append_varint(value, progress.stored_lsn);
+  append_varint(value, progress.is_final ? 1 : 0);
+  return value;
+}
+
+ByteBuffer encode(const broker::CopyState& state) {
+  ByteBuffer value;
+  broker::append_copy_state(value, state);
+  return value;
+}
+
+ByteBuffer encode_damage(QueueId damaged_through) {
+  ByteBuffer value;
+  append_varint(value, damaged_through.value);
   return value;
 }
 
@@ -172,6 +205,30 @@ std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_vi
   checkpoint.position = reader.varint();
   if (!reader.ok() || !reader.at_end()) return std::nullopt;
   return checkpoint;
+}
+
+std::optional<WalProgress> decode_progress(std::string_view key, std::string_view value) {
+  if (key.size() != kProgressPrefix.size() + 4 || !key.starts_with(kProgressPrefix)) return std::nullopt;
+  VarintReader reader(value);
+  const WalProgress progress{load_big<std::uint32_t>(key.data() + kProgressPrefix.size()), reader.varint(),
+                             reader.varint(), reader.varint() != 0};
+  if (!reader.ok() || !reader.at_end()) return std::nullopt;
+  return progress;
+}
+
+std::optional<StoredCopyState> decode_copy_state(std::string_view key, std::string_view value) {
+  if (!is_copy_state_key(key)) return std::nullopt;
+  VarintReader reader(value);
+  const StoredCopyState stored{QueueId(load_big<std::uint64_t>(key.data())), broker::read_copy_state(reader)};
+  if (!reader.ok() || !reader.at_end()) return std::nullopt;
+  return stored;
+}
+
+std::optional<QueueId> decode_damage(std::string_view value) {
+  VarintReader reader(value);
+  const QueueId through(reader.varint());
+  if (!reader.ok() || !reader.at_end()) return std::nullopt;
+  return through;
 }
 
 std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::string_view value) {

@@ -28,9 +28,16 @@
 namespace warren::shard {
 
 inline constexpr std::string_view kCheckpointPrefix = "checkpoint";
+inline constexpr std::string_view kProgressPrefix = "progress";
+// The key of StoreJob::damaged_through.
+inline constexpr std::string_view kDamageKey = "damage";
 
 std::string checkpoint_key(std::uint32_t shard);
+std::string progress_key(std::uint32_t shard);
 std::string queue_meta_key(QueueId queue);
+// In the table of queues too.
+std::string copy_state_key(QueueId queue);
+bool is_copy_state_key(std::string_view key);
 std::string chunk_key(const broker::ChunkKey& key);
 // Body keys are greater than all chunk keys.
 std::string body_key(BodyId body);
@@ -44,12 +51,18 @@ std::string encode_definitions_seq(std::uint64_t definitions_seq);
 std::optional<std::uint64_t> decode_definitions_seq(std::string_view value);
 
 ByteBuffer encode(const Checkpoint& checkpoint);
+ByteBuffer encode(const WalProgress& progress);
+ByteBuffer encode(const broker::CopyState& state);
+ByteBuffer encode_damage(QueueId damaged_through);
 ByteBuffer encode(const broker::QueueMeta& meta);
 ByteBuffer encode(const broker::ChunkMeta& meta);
 ByteBuffer encode(const std::vector<broker::StoredMessage>& messages);
 
 // Return nothing for bytes that encode() does not make.
 std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_view value);
+std::optional<WalProgress> decode_progress(std::string_view key, std::string_view value);
+std::optional<StoredCopyState> decode_copy_state(std::string_view key, std::string_view value);
+std::optional<QueueId> decode_damage(std::string_view value);
 std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::string_view value);
 std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::string_view value);
 std::optional<broker::ChunkKey> decode_chunk_key(std::string_view key);

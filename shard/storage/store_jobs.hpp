@@ -19,6 +19,23 @@ struct Checkpoint {
   std::uint64_t position = 0;  // LSN of the segment's start
 };
 
+// The store's record of how far a shard's WAL has come. The LSNs are those of the ends of batches.
+struct WalProgress {
+  std::uint32_t shard = 0;
+  // The WAL was durable up to here, so a shorter one is damaged. The store has all definitions up to here.
+  std::uint64_t synced_lsn = 0;
+  // The store has got the messages that bypassed the batches up to here (decision 59). It may exceed synced_lsn.
+  std::uint64_t stored_lsn = 0;
+  bool is_final = false;  // the process was stopping in order
+  friend bool operator==(const WalProgress&, const WalProgress&) = default;
+};
+
+// The state of a replicated queue as of the checkpoint of its shard.
+struct StoredCopyState {
+  QueueId queue;
+  broker::CopyState state;
+};
+
 // A body with a record of its own, for the chunks that refer to it.
 struct BodyWrite {
   BodyId body;
@@ -36,11 +53,17 @@ struct StoreJob {
   std::vector<QueueId> erased_queues;
   std::vector<broker::DefinitionWrite> definitions;
   std::vector<Checkpoint> checkpoints;  // of one shard, except in recovery
+  std::vector<WalProgress> progress;    // likewise
+  std::vector<StoredCopyState> copy_states;
+  // New bodies for damaged chunks, whose metadata stays. None has a shared body.
+  std::vector<broker::ChunkWrite> rewrites;
+  // Only in recovery. Replicated queues up to this id that have no record on this disk may have lost them all.
+  QueueId damaged_through;
 
   bool empty() const {
     return writes.empty() && chunk_metas.empty() && erased_chunks.empty() && queue_metas.empty() &&
            erased_queues.empty() && definitions.empty() && checkpoints.empty() && bodies.empty() &&
-           erased_bodies.empty();
+           erased_bodies.empty() && progress.empty() && copy_states.empty() && rewrites.empty() && !damaged_through;
   }
 };
 
@@ -50,7 +73,7 @@ struct StoreJobDone {
   std::optional<persist::IoError> error;
 };
 
-// The messages of a chunk. After a `corrupt` error the missing ones are lost for good.
+// The messages of a chunk. After a `corrupt` error this disk has lost the missing ones for good.
 struct ChunkReply {
   broker::ChunkRequest load;
   std::vector<broker::StoredMessage> messages;

@@ -20,6 +20,9 @@ constexpr Instant kDefinitionsWait_ms = 50;
 constexpr std::size_t kDefinitionsPerJob = 500;
 // While a segment is flushed, one job visits at most this number of its queues.
 constexpr std::size_t kQueuesPerJobMax = 5000;
+// The store learns of a sync of the WAL after this time at the latest. Until then, a crash followed by damage to the
+// last write looks like a write that was never finished.
+constexpr Instant kProgressWait_ms = 1000;
 constexpr Instant kRetry_ms = 250;
 constexpr Instant kReadRetry_ms = 100;
 
@@ -32,6 +35,7 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
     job_running_ = true;
     return std::exchange(failed_job_, std::nullopt);
   }
+  if (!progress_) progress_ = WalProgress{shard_, wal_tracker_.synced_lsn()};
   StoreJob job;
   // Confirms wait for these, and for the end of a job even if no message is left.
   const bool is_awaited = wal_tracker_.has_direct_writes();
@@ -39,6 +43,8 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
     host_.for_each_paged(run.queue, [&](auto& paged) { host_.paging().flush_direct(paged.messages, run, now, job); });
   if (flushing_segment_ || wal_tracker_.should_flush_segment()) flush_oldest_segment(now, job);
   page_out(now, job);
+  repairs_.take_rewrites(job.rewrites);
+  if (has_new_progress()) flush_ms_ = std::min(flush_ms_, now.instant_ms + (is_stopping_ ? 0 : kProgressWait_ms));
   if (!erased_chunks_.empty()) flush_ms_ = std::min(flush_ms_, now.instant_ms + kErasesWait_ms);
   if (wal_tracker_.definition_count() >= kDefinitionsPerJob) definitions_ms_ = now.instant_ms;
   if (wal_tracker_.has_definitions()) flush_ms_ = std::min(flush_ms_, std::max(now.instant_ms, definitions_ms_));
@@ -59,9 +65,15 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
   if (!job.definitions.empty()) definitions_ms_ = now.instant_ms + kDefinitionsWait_ms;
   paging_ = !job.writes.empty();
   if (mutant("free_before_stored")) host_.on_job_committed(job);
-  if (!is_awaited && job.empty()) return std::nullopt;
+  if (!is_awaited && job.empty() && !has_new_progress()) return std::nullopt;
+  progress_ = WalProgress{shard_, wal_tracker_.synced_lsn(), wal_tracker_.stored_lsn(), is_stopping_};
+  job.progress.push_back(*progress_);
   job_running_ = true;
   return job;
+}
+
+bool StoreScheduler::has_new_progress() const {
+  return progress_ && (progress_->synced_lsn != wal_tracker_.synced_lsn() || progress_->is_final != is_stopping_);
 }
 
 // Messages that the store has already leave memory without a job. A step handles a bounded part of them.

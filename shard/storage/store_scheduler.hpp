@@ -9,6 +9,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "shard/queues/queue_host.hpp"
+#include "shard/storage/chunk_repairs.hpp"
 #include "shard/storage/store_jobs.hpp"
 #include "shard/storage/wal_tracker.hpp"
 
@@ -17,8 +18,8 @@ namespace warren::shard {
 // Requires: the arguments outlive this.
 class StoreScheduler {
  public:
-  StoreScheduler(WalTracker& wal_tracker, QueueHost& host, ShardIndex shard)
-      : wal_tracker_(wal_tracker), host_(host), shard_(shard) {}
+  StoreScheduler(WalTracker& wal_tracker, QueueHost& host, ChunkRepairs& repairs, ShardIndex shard)
+      : wal_tracker_(wal_tracker), host_(host), repairs_(repairs), shard_(shard) {}
 
   // Chunks that are not needed any more.
   std::vector<broker::ChunkKey>& erased_chunks() { return erased_chunks_; }
@@ -41,13 +42,22 @@ class StoreScheduler {
   // Whether the last job failed.
   bool is_failing() const { return failing_; }
 
+  // The process stops in order: from now on the store learns of each sync at once.
+  void stop() { is_stopping_ = true; }
+  // Whether the store knows how far the WAL is durable, and of a stop.
+  bool is_up_to_date() const { return !job_running_ && !has_new_progress(); }
+
  private:
+  bool has_new_progress() const;
   void flush_oldest_segment(const Now& now, StoreJob& job);
   void page_out(const Now& now, StoreJob& job);
 
   WalTracker& wal_tracker_;
   QueueHost& host_;
+  ChunkRepairs& repairs_;
   ShardIndex shard_;
+  std::optional<WalProgress> progress_;  // as of the last job, or of the start; none: next() has not been called
+  bool is_stopping_ = false;
   bool job_running_ = false;
   bool failing_ = false;
   bool paging_ = false;
@@ -60,7 +70,7 @@ class StoreScheduler {
   std::vector<broker::ChunkRequest> chunk_requests_;
   std::vector<broker::ChunkRequest> failed_requests_;
   Instant page_out_ms_ = kNever;  // when more messages that the store has already can leave memory
-  Instant flush_ms_ = kNever;     // when a few erased chunks or new definitions are worth a job
+  Instant flush_ms_ = kNever;     // when a few erased chunks, new definitions or the progress are worth a job
   Instant definitions_ms_ = 0;    // when the next job with definitions may start
 };
 

@@ -22,7 +22,9 @@ void widen(SegmentRange& span, Position first, Position last) {
 
 void WalTracker::restore(RecoveredWal recovered) {
   definitions_seq_ = recovered.definitions_seq;
-  has_damaged_data_ = recovered.has_damaged_data;
+  next_lsn_ = synced_lsn_ = recovered.next_lsn;
+  damaged_through_ = recovered.damaged_through;
+  has_stopped_in_order_ = recovered.has_stopped_in_order;
   highest_epoch_ = recovered.highest_epoch;
   if (!recovered.has_segments) return;
   current_ranges_ = std::move(recovered.ranges);
@@ -55,11 +57,14 @@ std::optional<ByteBuffer> WalTracker::take_write() {
   ++last_write_;
   for (const broker::WalRecordWriter::TouchedQueue& touched : records_.touched())
     widen(current_ranges_[touched.queue], touched.first, touched.last);
+  for (const auto& [queue, state] : records_.stamps()) current_ranges_[queue].copy = state;
   std::size_t bytes = records_.bytes();
   for (const broker::WalRecordWriter::DirectRun& run : records_.direct_runs()) {
-    direct_writes_.push_back({last_write_, run});
+    direct_writes_.push_back({last_write_, next_lsn_, run});
     bytes += run.bytes;
   }
+  next_lsn_ += persist::batch_bytes(records_.bytes());
+  unsynced_lsns_.push_back(next_lsn_);
   pending_writes_.push_back({last_write_, bytes});
   unsynced_bytes_ += bytes;
   pending_confirms_.add(confirms_, last_write_);
@@ -68,6 +73,8 @@ std::optional<ByteBuffer> WalTracker::take_write() {
 
 void WalTracker::on_durable(WriteNumber write, std::vector<broker::AddressedEvent>& events) {
   synced_write_ = std::max(synced_write_, write);
+  while (!unsynced_lsns_.empty() && last_write_ - unsynced_lsns_.size() < synced_write_)
+    synced_lsn_ = unsynced_lsns_.pop_front();
   release_confirms(events);
   free_spare_buffers();
 }
@@ -80,6 +87,10 @@ std::vector<broker::WalRecordWriter::DirectRun> WalTracker::take_direct_runs() {
     if (std::ranges::none_of(runs, [&](auto& run) { return run.extend(next); })) runs.push_back(next);
   }
   return runs;
+}
+
+std::uint64_t WalTracker::stored_lsn() const {
+  return taken_direct_writes_ < direct_writes_.size() ? direct_writes_[taken_direct_writes_].first_lsn : next_lsn_;
 }
 
 void WalTracker::on_stored(std::vector<broker::AddressedEvent>& events) {

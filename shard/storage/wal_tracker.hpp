@@ -27,6 +27,7 @@ using WriteNumber = std::uint64_t;
 struct SegmentRange {
   Position first = 0;  // 0: no enqueue
   Position last = 0;
+  std::optional<broker::CopyState> copy = {};  // of its last stamp record in the segment
 };
 using SegmentRanges = FlatMap<QueueId, SegmentRange>;
 
@@ -38,7 +39,9 @@ struct RecoveredWal {
   std::vector<broker::DefinitionWrite> definitions;
   std::uint64_t definitions_seq = 0;  // of the last write with definitions
   Epoch highest_epoch = {};           // the highest epoch of a message on this disk; for the controller
-  bool has_damaged_data = false;      // anywhere on this disk; likewise
+  std::uint64_t next_lsn = 0;         // of the first write of this process
+  QueueId damaged_through = {};       // see StoreJob
+  bool has_stopped_in_order = false;  // the former process has, and no WAL has changed since
 };
 
 class WalTracker {
@@ -54,7 +57,8 @@ class WalTracker {
   void restore(RecoveredWal recovered);
   // See RecoveredWal.
   Epoch highest_epoch() const { return highest_epoch_; }
-  bool has_damaged_data() const { return has_damaged_data_; }
+  QueueId damaged_through() const { return damaged_through_; }
+  bool has_stopped_in_order() const { return has_stopped_in_order_; }
 
   // ---- writing ----
 
@@ -79,6 +83,10 @@ class WalTracker {
   WriteNumber durable_write() const { return pending_confirms_.durable_write(); }
   // Whether too much is written and not durable.
   bool is_full() const { return unsynced_bytes_ > settings_.unsynced_bytes_max; }
+  std::size_t unsynced_bytes() const { return unsynced_bytes_; }
+  // See WalProgress. The second one counts the runs that were taken as stored.
+  std::uint64_t synced_lsn() const { return synced_lsn_; }
+  std::uint64_t stored_lsn() const;
 
   // ---- messages that bypass the WAL (decision 59) ----
 
@@ -140,6 +148,7 @@ class WalTracker {
   };
   struct DirectWrite {
     WriteNumber write = 0;
+    std::uint64_t first_lsn = 0;  // of that write
     broker::WalRecordWriter::DirectRun run;
   };
 
@@ -151,6 +160,10 @@ class WalTracker {
   std::vector<ByteBuffer> buffers_;
   WriteNumber last_write_ = 0;
   WriteNumber synced_write_ = 0;
+  // The WAL writer gives a batch the same LSNs, because they count its bytes.
+  std::uint64_t next_lsn_ = 0;
+  std::uint64_t synced_lsn_ = 0;
+  Ring<std::uint64_t> unsynced_lsns_;  // the ends of the writes after synced_write_
   Ring<PendingWrite> pending_writes_;
   Ring<DirectWrite> direct_writes_;  // that the store does not have yet
   std::size_t taken_direct_writes_ = 0;
@@ -163,7 +176,8 @@ class WalTracker {
   std::size_t current_files_ = 1;
   std::size_t full_files_ = 0;  // of segments_; counts all recovered files, or short runs would grow the WAL forever
   std::uint64_t released_before_ = 0;
-  bool has_damaged_data_ = false;
+  QueueId damaged_through_;
+  bool has_stopped_in_order_ = false;
   Epoch highest_epoch_;
   std::uint64_t definitions_seq_ = 0;
   bool has_definitions_seq_ = true;       // the current write has no definitions, or has its number already

@@ -15,8 +15,8 @@ namespace {
 
 // Items for which memory is reserved before they are read.
 constexpr std::size_t kReservedMax = 1024;
-// No item is shorter: tag, receiver, a field.
-constexpr std::size_t kItemBytesMin = 4;
+// No item is shorter: a tag, and the two numbers of a queue.
+constexpr std::size_t kItemBytesMin = 3;
 
 void check_may_leave_node(const ShardBatch& batch) {
   WARREN_CHECK(batch.catalog_commands.empty() && batch.proposals.empty(),
@@ -90,6 +90,7 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
     case WireTag::get: return read_as<broker::Get>(reader, to, items);
     case WireTag::ack: return read_as<broker::Ack>(reader, to, items);
     case WireTag::reclaim: return read_as<broker::Reclaim>(reader, to, items);
+    case WireTag::reclaims_sent: return read_as<broker::ReclaimsSent>(reader, to, items);
     case WireTag::window_update: return read_as<broker::WindowUpdate>(reader, to, items);
     case WireTag::pause: return read_as<broker::Pause>(reader, to, items);
     case WireTag::inspect: return read_as<broker::Inspect>(reader, to, items);
@@ -135,6 +136,10 @@ bool read_item(BatchReader& reader, std::vector<mirror::ReplicationMessage>& ite
     case WireTag::replication_gap: return read_as<mirror::ReplicationGap>(reader, queue, items);
     case WireTag::positions_request: return read_as<mirror::PositionsRequest>(reader, queue, items);
     case WireTag::positions_response: return read_as<mirror::PositionsResponse>(reader, queue, items);
+    case WireTag::stamp_request: return read_as<mirror::StampRequest>(reader, queue, items);
+    case WireTag::stamp_response: return read_as<mirror::StampResponse>(reader, queue, items);
+    case WireTag::repair_request: return read_as<mirror::RepairRequest>(reader, queue, items);
+    case WireTag::repair_response: return read_as<mirror::RepairResponse>(reader, queue, items);
     case WireTag::digest_request: return read_as<mirror::DigestRequest>(reader, queue, items);
     case WireTag::digest_response: return read_as<mirror::DigestResponse>(reader, queue, items);
     default: return false;

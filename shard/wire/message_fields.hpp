@@ -27,6 +27,7 @@ enum class WireTag : std::uint8_t {
   claim = 13,
   routes_flushed = 14,
   reclaim = 16,
+  reclaims_sent = 17,
   delivery = 32,
   publish_confirmed = 33,
   publish_rejected = 34,
@@ -49,6 +50,10 @@ enum class WireTag : std::uint8_t {
   positions_response = 102,
   digest_request = 103,
   digest_response = 104,
+  stamp_request = 105,
+  stamp_response = 106,
+  repair_request = 107,
+  repair_response = 108,
   direct_reply = 64,
   reply_consumer_check = 65,
   reply_consumer_status = 66,
@@ -163,6 +168,13 @@ void message_fields(Of<broker::Claim> auto& item, auto& visit) {
   visit.number(item.consumer.value);
   visit.number(item.expected);
   visit.number(item.confirmed);
+}
+
+constexpr WireTag tag_of(const broker::ReclaimsSent&) { return WireTag::reclaims_sent; }
+void message_fields(Of<broker::ReclaimsSent> auto& item, auto& visit) {
+  visit.number(item.node.value);
+  visit.number(item.shard);
+  visit.number(item.shards);
 }
 
 constexpr WireTag tag_of(const broker::RoutesFlushed&) { return WireTag::routes_flushed; }
@@ -296,6 +308,7 @@ void message_fields(Of<mirror::ReplicationBatch> auto& item, auto& visit) {
   visit.number(item.number);
   visit.flag(item.completes);
   visit.number(item.missing);
+  visit.number(item.index);
   visit.bytes_or_none(item.records);
 }
 
@@ -314,7 +327,34 @@ void message_fields(Of<mirror::ReplicationAck> auto& item, auto& visit) {
 }
 
 constexpr WireTag tag_of(const mirror::ReplicationGap&) { return WireTag::replication_gap; }
-void message_fields(Of<mirror::ReplicationGap> auto& item, auto& visit) { visit.number(item.replication_id); }
+void message_fields(Of<mirror::ReplicationGap> auto& item, auto& visit) {
+  visit.number(item.replication_id);
+  visit.flag(item.is_disk_behind);
+}
+
+constexpr WireTag tag_of(const mirror::StampRequest&) { return WireTag::stamp_request; }
+void message_fields(Of<mirror::StampRequest> auto&, auto&) {}
+
+constexpr WireTag tag_of(const mirror::StampResponse&) { return WireTag::stamp_response; }
+void message_fields(Of<mirror::StampResponse> auto& item, auto& visit) {
+  visit.number(item.copy.stamp.epoch.value);
+  visit.number(item.copy.stamp.batch);
+  visit.choice(item.copy.trust, broker::Trust::damaged);
+  visit.flag(item.has_stopped_in_order);
+  visit.number(item.known_end);
+}
+
+constexpr WireTag tag_of(const mirror::RepairRequest&) { return WireTag::repair_request; }
+void message_fields(Of<mirror::RepairRequest> auto& item, auto& visit) {
+  visit.number(item.repair_id);
+  visit.ranges(item.ranges);
+}
+
+constexpr WireTag tag_of(const mirror::RepairResponse&) { return WireTag::repair_response; }
+void message_fields(Of<mirror::RepairResponse> auto& item, auto& visit) {
+  visit.number(item.repair_id);
+  visit.bytes_or_none(item.records);
+}
 
 constexpr WireTag tag_of(const mirror::PositionsRequest&) { return WireTag::positions_request; }
 void message_fields(Of<mirror::PositionsRequest> auto& item, auto& visit) {

@@ -8,6 +8,7 @@ manage_tests = files(
   'definitions/object_reader_test.cpp',
   'registry/registry_definitions_test.cpp',
   'doctor/cluster_report_test.cpp',
+  'doctor/health_rules_test.cpp',
   'doctor/problem_test.cpp',
   'doctor/process_rules_test.cpp',
   'http/access_test.cpp',

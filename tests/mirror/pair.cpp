@@ -174,7 +174,7 @@ bool MirroredQueue::deliver_to_owner() {
   if (auto* positions_part = std::get_if<MirrorPositions>(&one.content))
     more = replicator.on(kMirror, *positions_part, queue.messages());
   if (const auto* ack = std::get_if<ReplicationAck>(&one.content)) more = replicator.on(kMirror, *ack);
-  if (const auto* gap = std::get_if<ReplicationGap>(&one.content)) more = replicator.on(kMirror, *gap);
+  if (const auto* gap = std::get_if<ReplicationGap>(&one.content)) more = replicator.on(kMirror, *gap, now.instant_ms);
   if (verification != nullptr) {
     if (const auto* positions = std::get_if<PositionsResponse>(&one.content)) verification->on(kMirror, *positions);
     if (auto* digests = std::get_if<DigestResponse>(&one.content)) verification->on(kMirror, *digests);

@@ -40,16 +40,40 @@ TEST_CASE("an unreachable in-sync mirror delays confirms until the controller ha
   CHECK(pair.take_confirmed() == Sequences{1});
 }
 
-TEST_CASE("a queue with members confirms nothing until a majority is in sync") {
+TEST_CASE("a queue with members confirms when a majority has the message, whatever the in-sync set says") {
   MirroredQueue pair(false);
   pair.definition.type = broker::QueueType::quorum;
   pair.set_in_sync(false);
   pair.publish("a", 1);
   pair.finish_wal_writes();
-  pair.deliver_all();
+  pair.end_batch();
   CHECK(pair.take_confirmed().empty());
-  pair.set_in_sync(true);
+  pair.deliver_all();
   CHECK(pair.take_confirmed() == Sequences{1});
+}
+
+TEST_CASE("a mirror takes the stamp of its owner when it has caught up, and with each later batch") {
+  MirroredQueue pair(false);
+  pair.publish("a", 1);
+  pair.deliver_to_mirror();
+  CHECK(pair.mirror->copy() == broker::CopyState{});
+  pair.deliver_all();
+  CHECK(pair.mirror->copy() == broker::CopyState{{Epoch(1), 1}, broker::Trust::verified});
+  pair.publish("b", 2);
+  pair.deliver_all();
+  CHECK(pair.mirror->copy() == broker::CopyState{{Epoch(1), 2}, broker::Trust::verified});
+}
+
+TEST_CASE("a damaged mirror stays so until it has caught up again") {
+  MirroredQueue pair;
+  pair.deliver_all();
+  pair.mirror->mark_damaged(pair.mirror_wal);
+  pair.publish("a", 1);
+  pair.deliver_to_mirror();
+  CHECK(pair.mirror->copy().trust == broker::Trust::damaged);
+  pair.deliver_all();
+  CHECK(pair.mirror->copy().trust == broker::Trust::verified);
+  CHECK(pair.has_same_messages());
 }
 
 TEST_CASE("a queue with members takes back the message of a get if the majority stays silent") {
@@ -65,7 +89,8 @@ TEST_CASE("a queue with members takes back the message of a get if the majority 
   REQUIRE(pair.events.size() == 1);
   CHECK_FALSE(std::get<broker::Delivery>(pair.events[0].event).consumer);
   CHECK(pair.unacked_count() == 0);
-  CHECK(pair.last_proposal() == nullptr);
+  REQUIRE(pair.last_proposal() != nullptr);
+  CHECK_FALSE(pair.last_proposal()->in_sync);
 }
 
 TEST_CASE("a mirror that is not in sync delays no confirms, and is proposed as in sync when it has caught up") {

@@ -45,7 +45,8 @@ struct TwoMirrors {
     }
   }
   void end_batch() {
-    replicator.end_batch(source.queue.messages(), 0, 0, source.now, {outbound, proposals, events, loads, stalled});
+    replicator.end_batch(source.queue.messages(), 0, 0, source.now,
+                         {outbound, proposals, events, loads, stalled, overloaded});
     replicator.check_invariants(&definition);
   }
   void advance(Instant ms) {
@@ -105,6 +106,7 @@ struct TwoMirrors {
   std::vector<broker::AddressedEvent> events;
   std::vector<broker::ChunkRequest> loads;
   Nodes stalled;
+  Nodes overloaded;
 };
 
 // The queue has the messages 1 and 2, and only kFast has caught up.
@@ -195,12 +197,13 @@ TEST_CASE_FIXTURE(TwoMirrors, "a mirror is proposed as in sync only when it has 
   }
 }
 
-TEST_CASE_FIXTURE(TwoMirrors, "publishes are rejected after ten seconds without a majority in sync") {
+TEST_CASE_FIXTURE(TwoMirrors, "publishes are rejected after ten seconds without a majority") {
   start(QueueType::quorum, {});
   confirm();
-  advance(9999);
+  advance(5000);
+  advance(4999);
   CHECK(events.empty());
-  advance(600);
+  advance(1);
   CHECK(count_events<broker::PublishRejected>() == 1);
 }
 
@@ -266,6 +269,89 @@ TEST_CASE_FIXTURE(TwoMirrors, "a queue is durable only on an in-sync mirror that
   CHECK_FALSE(Replicator(kQueue, last_replication_id).is_durable_on(kFast));
   confirm();
   CHECK_FALSE(replicator.is_durable_on(kFast));
+}
+
+// ---- members ----
+
+TEST_CASE_FIXTURE(TwoMirrors, "confirms and events of a queue with members wait for the faster of two mirrors") {
+  start_caught_up(QueueType::quorum, {kFast, kSlow});
+  confirm();
+  reply();
+  CHECK(events.empty());
+  ack(kFast);
+  CHECK(events.size() == 2);
+}
+
+TEST_CASE_FIXTURE(TwoMirrors, "a member leaves the in-sync set when it has lacked a batch for five seconds") {
+  start_caught_up(QueueType::quorum, {kFast, kSlow});
+  confirm();
+  ack(kFast);
+  advance(MirrorProgress::kLagMax_ms - 1);
+  CHECK(proposals.empty());
+  advance(1);
+  CHECK(proposed(false) == Nodes{kSlow});
+  CHECK(replicator.deadline() == kNever);
+}
+
+TEST_CASE_FIXTURE(TwoMirrors, "publishes to a queue with members are rejected only if a majority is stalled") {
+  start_caught_up(QueueType::quorum, {kFast, kSlow});
+  stalled = {kSlow};
+  confirm();
+  CHECK(events.empty());
+  stalled = {kFast, kSlow};
+  end_batch();
+  CHECK(count_events<broker::PublishRejected>() == 1);
+}
+
+TEST_CASE_FIXTURE(TwoMirrors, "an overloaded member is left behind only if the rest is a majority") {
+  start_caught_up(QueueType::quorum, {kFast, kSlow});
+  outbound.clear();
+  overloaded = {kFast, kSlow};
+  confirm();
+  CHECK(count_sent<ReplicationBatch>(kSlow) == 1);
+  overloaded = {kSlow};
+  confirm();
+  CHECK(count_sent<ReplicationBatch>(kSlow) == 1);
+  CHECK(count_sent<StartReplication>(kSlow) == 0);
+  overloaded.clear();
+  end_batch();
+  CHECK(count_sent<StartReplication>(kSlow) == 1);
+}
+
+TEST_CASE_FIXTURE(TwoMirrors, "a mirror whose disk is behind is asked again only after a second") {
+  start_caught_up(QueueType::quorum, {kFast, kSlow});
+  outbound.clear();
+  REQUIRE(replicator.on(kSlow, ReplicationGap{progress(kSlow).current_replication_id, true}, source.now.instant_ms));
+  end_batch();
+  advance(999);
+  CHECK(count_sent<StartReplication>(kSlow) == 0);
+  advance(1);
+  CHECK(count_sent<StartReplication>(kSlow) == 1);
+}
+
+TEST_CASE_FIXTURE(TwoMirrors, "a candidate sends nothing to the mirrors until it is elected") {
+  replicator.await_election();
+  start(QueueType::quorum, {kFast, kSlow});
+  CHECK(outbound.empty());
+  replicator.on_elected(0);
+  end_batch();
+  CHECK(outbound.size() == 2);
+}
+
+TEST_CASE_FIXTURE(TwoMirrors, "an owner changes the members only when its own stamp is durable") {
+  definition.group.edit().joining = {kSlow};
+  replicator.await_election();
+  start(QueueType::quorum, {kFast});
+  replicator.on_elected(5);
+  end_batch();
+  report_no_messages(kSlow);
+  ack(kSlow);
+  CHECK(replicator.awaits_stamp());
+  CHECK(proposals.empty());
+  replicator.on_wal_durable(5, {outbound, proposals, events, loads});
+  end_batch();
+  REQUIRE(proposals.size() == 1);
+  CHECK(std::get<broker::ChangeMembers>(proposals.front().command).node == kSlow);
 }
 
 // ---- catch-up ----

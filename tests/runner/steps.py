@@ -112,6 +112,7 @@ def continuous():
 def remaining():
     tsan = f"tools/build tsan warren warrenctl {' '.join(THREADED_PROGRAMS)}"
     return [
+        Step("install-spin", "tools/install spin gcc", "install"),
         Step("install-rabbitmq", "tests/differential/install.sh", "install"),
         build("build-mutants", "mutants", SIMULATORS),
         Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
@@ -121,6 +122,7 @@ def remaining():
         # Not in CI: a bug that a new seed finds is older than the commit, and must be no reason to keep that back.
         seeds("fresh-seeds", "release", "build-simulators", share=4, first=first_fresh_seed()),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
+        Step("model", "tests/model/check.sh", "compute", ("install-spin",), limit_s=1800),
         seeds("seeds-asan", "asan", "build-simulators-asan", share=0.05),
         units("long-units-asan", "asan", "build-asan", only="--test-suite=long"),
         units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),

@@ -14,6 +14,7 @@ server_tests = files(
   'descriptor_limit_test.cpp',
   'disk/disk_calls_test.cpp',
   'disk/folder_checks_test.cpp',
+  'disk/store_writer_test.cpp',
   'event_loop_test.cpp',
   'registry/registry_server_test.cpp',
   'resources/heap_trimmer_test.cpp',

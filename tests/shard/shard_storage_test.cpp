@@ -196,13 +196,32 @@ TEST_CASE("publishers are blocked while the store fails, and continue afterwards
   REQUIRE_FALSE(node.log.empty());
   CHECK(node.log[0] == "no space");
   CHECK(node.log[1] ==
-        "disk resource limit alarm set on node warren@localhost: publishers are blocked until it clears");
+        "disk failure alarm set on node warren@localhost: publishers that need this disk are blocked until it clears");
   node.store.fail_commits(std::nullopt);
   node.advance(1000);
-  CHECK(node.log.back() == "disk resource limit alarm cleared across the cluster");
+  CHECK(node.log.back() == "disk failure alarm cleared on node warren@localhost");
   std::size_t count = 0;
   for (const char byte : node.get_all(client, "q")) count += byte == ' ';
   CHECK(count == 39);
+}
+
+TEST_CASE("a disk that hangs blocks only the publishers whose messages it must store") {
+  for (const ShardIndex index : {0, 1}) {
+    DiskNode node(2);
+    const SessionId blocked = node.connect(index), other = node.connect(index), consumer = node.connect(index);
+    node.send(consumer, "queue.declare queue='q' durable=1");
+    node.send(consumer, "queue.declare queue='transient'");
+    node.step(0, DiskMeasured{{0, 2000}});
+    for (const std::string_view body : {"1", "2"}) {
+      node.publish(blocked, "q", "persistent" + std::string(body));
+      node.publish(other, "q", body, false);
+      node.publish(other, "transient", body);
+    }
+    CHECK(node.get_all(consumer, "q") == "persistent1 1 2");
+    CHECK(node.get_all(consumer, "transient") == "1 2");
+    node.step(0, DiskMeasured{});
+    CHECK(node.get_all(consumer, "q") == "persistent2");
+  }
 }
 
 TEST_CASE("messages of a corrupt chunk are reported as lost, and all other messages are served") {

@@ -16,6 +16,7 @@ sim_sources = files(
   'workloads/run.cpp',
   'workloads/simulation.cpp',
   'workloads/topology.cpp',
+  'world/disk/damage.cpp',
   'world/disk/disk.cpp',
   'world/disk/sector_file.cpp',
   'world/disk/sim_file.cpp',

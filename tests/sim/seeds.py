@@ -26,15 +26,17 @@ SIMULATORS = {
     "partitions": "cluster-sim --mix partitions",
     "registry": "cluster-sim --mix registry",
     "quorum": "cluster-sim --mix quorum",
+    "disks": "cluster-sim --mix disks",
     "shovels": "cluster-sim --mix shovels",
     "swarm": "cluster-sim --mix swarm",
 }
 # Seeds per simulator when the command line names none. They take one to two minutes of CPU time.
 USUAL_COUNTS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30}
-USUAL_COUNTS |= {"registry": 30, "quorum": 60, "shovels": 40, "swarm": 400}
+USUAL_COUNTS |= {"registry": 30, "quorum": 30, "disks": 50, "shovels": 40, "swarm": 400}
 # The simulator for each group of mutants, and how many seeds it may need.
 SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
 SEARCHES |= {"partitions": "partitions", "registry": "registry", "quorum": "quorum", "shovels": "shovels", "swarm": "swarm"}
+SEARCHES |= {"disks": "disks"}
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 

@@ -93,6 +93,21 @@ def await_members(node, members, queue="m"):
     )
 
 
+def await_equal_copies(node, copies, queue="m"):
+    """Waits until this many copies of an idle queue are in sync, and can read the same messages."""
+
+    def are_equal():
+        try:
+            result = node.rows("verify_queue", queue)
+        except AssertionError:  # the copies differ, or the queue has no owner at present
+            return False
+        # A message in a damaged chunk is compared only by its position.
+        compared = [(mirror["state"], mirror.get("compared_by_content")) for mirror in result["mirrors"]]
+        return compared == [("same", result["messages"])] * (copies - 1)
+
+    wait_for(are_equal, what=f"{queue} has {copies} equal copies")
+
+
 def declared_quorum(members, queue="m", size=None):
     """Declares a quorum queue at the first of the nodes; without `size`, it has as many members."""
     arguments = {"x-queue-type": "quorum", "x-quorum-initial-group-size": size or len(members)}

@@ -51,6 +51,11 @@ std::string message_text(const broker::MessageParts& message, std::size_t quote_
   return words;
 }
 
+std::string copy_state_text(const broker::CopyState& state) {
+  return fmt::format("has the stamp of epoch {}, batch {}{}", state.stamp.epoch.value, state.stamp.batch,
+                     state.trust == broker::Trust::damaged ? ", and is damaged" : "");
+}
+
 std::string record_text(const broker::WalRecord& record, std::size_t quote_max) {
   using broker::RecordTag;
   if (record.tag == RecordTag::definition) return definition_text(record.key, record.value, record.erased);
@@ -68,6 +73,7 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
     }
     case RecordTag::clock:
       return fmt::format("{} clock: {} ms at {} ms since 1970", queue, record.clock.own_ms, record.clock.wall_ms);
+    case RecordTag::stamp: return fmt::format("{} {}", queue, copy_state_text(record.copy));
     case RecordTag::enqueue_direct: return fmt::format("{} position {}: written to the store", queue, record.first);
     case RecordTag::enqueue:
     case RecordTag::enqueue_same: {

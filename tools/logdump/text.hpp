@@ -34,5 +34,7 @@ std::string definition_text(std::string_view key, std::string_view value, bool e
 // is undecodable.
 bool print_value(persist::StoreTable table, std::string_view key, std::string_view value, std::size_t quote_max,
                  const Print& print);
+// The rest of a sentence about a queue.
+std::string copy_state_text(const broker::CopyState& state);
 
 }  // namespace warren::logdump

@@ -158,6 +158,15 @@ std::string erased_text(const DefinitionKey& key) {
 }
 
 bool print_meta(std::string_view key, std::string_view value, const Print& print) {
+  if (const auto progress = shard::decode_progress(key, value)) {
+    print(fmt::format("meta: WAL of shard {}: durable up to LSN {}, its backlog stored up to LSN {}{}", progress->shard,
+                      progress->synced_lsn, progress->stored_lsn, progress->is_final ? ", stopped in order" : ""));
+    return true;
+  }
+  if (const auto through = key == shard::kDamageKey ? shard::decode_damage(value) : std::nullopt) {
+    print(fmt::format("meta: damage may have erased copies of the queues up to {}", through->value));
+    return true;
+  }
   const auto checkpoint = shard::decode_checkpoint(key, value);
   if (!checkpoint) return false;
   print(fmt::format("meta: checkpoint of shard {}: segment {}, LSN {}", checkpoint->shard, checkpoint->segment,
@@ -166,6 +175,10 @@ bool print_meta(std::string_view key, std::string_view value, const Print& print
 }
 
 bool print_queue(std::string_view key, std::string_view value, const Print& print) {
+  if (const auto stored = shard::decode_copy_state(key, value)) {
+    print(fmt::format("queues: queue {} {}", stored->queue.value, copy_state_text(stored->state)));
+    return true;
+  }
   const auto meta = shard::decode_queue_meta(key, value);
   if (!meta) return false;
   std::string words = fmt::format("queues: queue {}, next position {}", meta->queue.value, meta->next_position);

@@ -98,15 +98,21 @@ void Catalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId from) {
 NodeId Catalog::preferred_owner(QueueId id) const {
   const QueueRecord* queue = topology_.queue(id);
   if (queue == nullptr || queue->definition.in_sync.empty()) return {};
-  if (const NodeId to = queue->definition.partitioning->destination; contains(queue->definition.in_sync, to)) return to;
-  if (queue->definition.has_members()) return successor_of_leaving_owner(*this, queue->definition);
+  if (const NodeId to = queue->definition.partitioning->destination;
+      contains(queue->definition.in_sync, to) && node(to)->health == NodeHealth::healthy)
+    return to;
+  const NodeDefinition* present = node(queue->definition.owner);
+  const bool is_sick = present != nullptr && present->health != NodeHealth::healthy;
+  const bool is_leaving = contains(queue->definition.group->leaving, queue->definition.owner);
+  if (is_sick || (is_leaving && !queue->definition.partitioning->destination))
+    return healthy_successor(*this, queue->definition);
   if (!has_mirror_policy(*queue)) return {};
   const MirrorSpec spec = mirror_spec(*this, policy_of(*queue));
   const NodeId owner = queue->definition.owner;
   if (spec.mode != MirrorSpec::Mode::nodes || contains(spec.nodes, owner)) return {};
   const NodeId next =
       Assigner::preferred_assignment(*this, queue->definition, spec, assignment_of(queue->definition)).owner;
-  return next == owner ? NodeId() : next;
+  return next == owner || node(next)->health != NodeHealth::healthy ? NodeId() : next;
 }
 
 QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, const QueueDefinition& queue,
@@ -148,8 +154,24 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   epoch = next_epoch(std::max(epoch, catalog_.counters_.epoch_floor), catalog_.counters_.epoch_offset);
   queue.definition.history.edit().epoch_revision = next_revision();
   ++queue.definition.mirrors_version;
-  const bool is_unsynced = to != from && !contains(queue.definition.in_sync, to);
+  // A member becomes the owner only after an election, which shows that it has every confirmed message.
+  const bool is_unsynced = to != from && !contains(queue.definition.in_sync, to) && !queue.definition.has_members();
   changes_.push_back(OwnerChanged{queue.definition.ref.id, from, to, is_unsynced});
+}
+
+void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
+  const NodeId from = queue.definition.owner;
+  if (!queue.definition.mirrored_by(to) || contains(queue.definition.group->joining, to) ||
+      !catalog_.node_running(to) || catalog_.node(to)->leaving != NodeExit::none)
+    return bump_epoch(queue, from);
+  MemberRoles roles(queue.definition);
+  roles.promote(to);
+  std::erase(roles.assignment.in_sync, from);
+  // The mirrors of a classic queue are in sync with an owner that has lacked messages.
+  if (!queue.definition.has_members()) roles.assignment.in_sync.clear();
+  const std::size_t first = changes_.size();
+  apply(queue, std::move(roles.assignment));
+  std::get<OwnerChanged>(changes_[first]).is_unsynced = false;
 }
 
 Revision Catalog::Assigner::next_revision() const { return Revision(catalog_.revision().value + 1); }
@@ -190,7 +212,7 @@ bool Catalog::Assigner::may_elect_unsynced(const QueueRecord& queue, NodeExit re
 void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit reason) {
   if (queue.definition.has_members()) {
     MemberRoles roles(queue.definition);
-    if (reason == NodeExit::removal) roles.forget(node);
+    if (reason == NodeExit::removal) roles.vacate(node);
     return MemberCommands(catalog_, changes_).apply(queue, std::move(roles));
   }
   QueueAssignment assignment = assignment_of(queue.definition);
@@ -214,6 +236,24 @@ void Catalog::Assigner::remove_mirrors(const std::vector<NodeId>& nodes) {
   }
 }
 
+std::vector<QueueRecord*> Catalog::Assigner::queues_to_relieve_of(const Catalog& catalog, NodeId node,
+                                                                  std::size_t count) {
+  return catalog.topology_.oldest_queues(count, [&](const QueueRecord& record) {
+    const QueueDefinition& queue = record.definition;
+    return queue.owner == node ? static_cast<bool>(healthy_successor(catalog, queue)) : contains(queue.in_sync, node);
+  });
+}
+
+void Catalog::Assigner::relieve_of_some_queues(NodeId node) {
+  if (are_members_suspended(catalog_)) return;
+  for (QueueRecord* queue : queues_to_relieve_of(catalog_, node, limits::kReassignedPerCommandMax)) {
+    MemberRoles roles(queue->definition);
+    if (roles.assignment.owner == node) roles.promote(healthy_successor(catalog_, queue->definition));
+    std::erase(roles.assignment.in_sync, node);
+    apply(*queue, std::move(roles.assignment));
+  }
+}
+
 // A queue that was ever mirrored keeps getting new epochs. Positions are derived from the epoch, so a stale mirror
 // cannot mistake new messages for those it has.
 void Catalog::Assigner::bump_epochs(NodeId node) {
@@ -223,7 +263,6 @@ void Catalog::Assigner::bump_epochs(NodeId node) {
   };
   for (QueueRecord* queue : queues(owned)) {
     bump_epoch(*queue, node);
-    if (queue->definition.has_members()) continue;
     QueueAssignment assignment = assignment_of(queue->definition);
     assignment.in_sync.clear();
     apply(*queue, std::move(assignment));

@@ -23,6 +23,9 @@ class Catalog::Assigner {
   void reassign_later(VhostDefinition& vhost, QueueId from);
   // Sets owner and mirrors. A new owner begins a new epoch.
   void apply(QueueRecord& queue, QueueAssignment assignment);
+  // The owner has found a better copy than its own on this mirror, which becomes the owner. If it cannot any
+  // more, the owner begins another election.
+  void concede(QueueRecord& queue, NodeId to);
   // Begins a new epoch with this owner.
   void bump_epoch(QueueRecord& queue, NodeId to);
 
@@ -35,6 +38,11 @@ class Catalog::Assigner {
   // The nodes are about to be removed together. None of them may take over a queue from another one: if they continue
   // in a partition of their own, only the owner is sure to have all messages of its epoch.
   void remove_mirrors(const std::vector<NodeId>& nodes);
+  // The node's disk has failed. For as many queues as one command may change, it leaves the in-sync set, and gives the
+  // ownership to a healthy in-sync mirror. It keeps its copies.
+  void relieve_of_some_queues(NodeId node);
+  // Returns at most `count` of the queues that this would change.
+  static std::vector<QueueRecord*> queues_to_relieve_of(const Catalog& catalog, NodeId node, std::size_t count);
   // Begins new epochs for the mirrored queues of the node, because another process of it owns them now.
   void bump_epochs(NodeId node);
   // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay.

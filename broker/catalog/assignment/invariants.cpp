@@ -33,11 +33,11 @@ void check_mirrors(const Catalog& catalog, const QueueDefinition& queue) {
 
 void check_members(const QueueDefinition& queue) {
   const MemberGroup& group = *queue.group;
-  if (group.joining.empty() && group.leaving.empty()) return;
+  if (group.joining.empty() && group.leaving.empty() && group.vacant_seats == 0) return;
   WARREN_CHECK(queue.has_members(), "nodes join or leave only a queue with members");
   WARREN_CHECK(is_subset(group.joining, queue.mirrors), "a joining node is a mirror");
-  for (const NodeId node : group.joining)
-    WARREN_CHECK(!contains(queue.in_sync, node), "a joining node becomes a member when it is in sync");
+  for (const NodeId node : group.joining) WARREN_CHECK(!contains(queue.in_sync, node), "only a member is in sync");
+  WARREN_CHECK(group.vacant_seats == 0 || !queue.mirrors.empty(), "the only copy needs no majority");
   std::vector<NodeId> copies = queue.mirrors;
   copies.push_back(queue.owner);
   WARREN_CHECK(is_subset(group.leaving, copies), "a leaving node has a copy");

@@ -1,5 +1,7 @@
 #include "broker/catalog/assignment/member_commands.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -59,7 +61,14 @@ CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queu
                    " queues, so it would lose '" + std::string(key) + "'; first set a policy with that key for them");
   bool is_down = false;
   for_each_partition(catalog, queue, [&](const QueueDefinition& one) { is_down |= !catalog.node_running(one.owner); });
-  return is_down ? CheckError(refusal("its owner is down")) : CheckError();
+  if (is_down) return refusal("its owner is down");
+  // Whenever an election may be lost, a member has left the in-sync set, and only a winner takes it back.
+  bool may_have_no_winner = false;
+  for_each_partition(catalog, queue, [&](const QueueDefinition& one) {
+    may_have_no_winner |= one.has_members() && 1 + one.in_sync.size() < seats_of(one);
+  });
+  if (may_have_no_winner) return refusal("not all of its members are in sync; wait for them, or remove them");
+  return {};
 }
 
 }  // namespace
@@ -84,13 +93,35 @@ CheckError Catalog::MemberCommands::execute(const SetMember& command) {
     if (!catalog_.node_running(node) || catalog_.node(node)->kind == NodeKind::witness)
       return precondition_failed("a new member of " + phrase + " must be a running node, and no witness");
     roles.assignment.mirrors.push_back(node);
-    (mutant("count_joining_member") ? roles.assignment.in_sync : roles.group.joining).push_back(node);
+    if (!mutant("count_joining_member")) roles.group.joining.push_back(node);
   } else if (contains(roles.group.joining, node)) {
     roles.forget(node);
   } else if (has_copy && !contains(roles.group.leaving, node)) {
     if (members_of(definition).size() <= roles.group.leaving.size() + 1)
       return precondition_failed("that node is the last member of " + phrase);
     roles.group.leaving.push_back(node);
+  }
+  apply(*queue, std::move(roles));
+  return {};
+}
+
+// The version shows that the owner has decided with the present definition.
+CheckError Catalog::MemberCommands::execute(const ChangeMembers& command) {
+  QueueRecord* queue = catalog_.topology_.queue(command.queue.id);
+  if (queue == nullptr || queue->definition.mirrors_version != command.mirrors_version) return {};
+  MemberRoles roles(queue->definition);
+  MemberGroup& group = roles.group;
+  switch (command.kind) {
+    case ChangeMembers::Kind::add:
+      if (std::erase(group.joining, command.node) == 0) return {};
+      roles.assignment.in_sync.push_back(command.node);
+      if (group.vacant_seats != 0) --group.vacant_seats;
+      break;
+    case ChangeMembers::Kind::remove:
+      if (!contains(group.leaving, command.node) || command.node == roles.assignment.owner) return {};
+      roles.forget(command.node);
+      break;
+    case ChangeMembers::Kind::remove_seats: group.vacant_seats = 0; break;
   }
   apply(*queue, std::move(roles));
   return {};
@@ -108,7 +139,7 @@ CheckError Catalog::MemberCommands::execute(const ConvertQueue& command) {
   return {};
 }
 
-// The owner and the in-sync mirrors have the confirmed messages under both types, so the epoch continues.
+// The owner has the confirmed messages under both types, so the epoch continues.
 void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
   const std::size_t first = changes_.size();
   QueueDefinition& definition = queue.definition;
@@ -121,15 +152,19 @@ void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
   if (definition.has_members()) {
     for (const NodeId node : further_members(catalog_, definition, members_of(definition)))
       next.mirrors.push_back(node);
-    roles.group.joining = next.mirrors;
+    std::ranges::copy_if(next.mirrors, std::back_inserter(roles.group.joining),
+                         [&](NodeId node) { return !contains(next.in_sync, node); });
     apply(queue, std::move(roles));
   } else {
-    for (std::vector<NodeId>* nodes : {&next.mirrors, &next.in_sync})
-      std::erase_if(*nodes, [this](NodeId node) { return !catalog_.node_running(node); });
+    std::erase_if(next.mirrors, [this](NodeId node) { return !catalog_.node_running(node); });
+    // An in-sync member may lack confirmed messages, which an in-sync mirror must not.
+    next.in_sync.clear();
     Assigner assigner(catalog_, changes_);
     assigner.apply(queue, std::move(next));
     assigner.reassign(queue);
   }
+  // A change of members that the owner has proposed under the former type must have no effect.
+  if (!definition.mirrors.empty()) ++definition.mirrors_version;
   report(definition, first);
   if (auto* change = std::get_if<MirrorsChanged>(&changes_.back())) change->has_new_type = true;
 }
@@ -140,6 +175,7 @@ void Catalog::MemberCommands::apply(QueueRecord& queue, MemberRoles roles) {
   Assigner(catalog_, changes_).apply(queue, std::move(roles.assignment));
   if (roles.group == *queue.definition.group) return;
   queue.definition.group.edit() = std::move(roles.group);
+  if (changes_.size() == first) ++queue.definition.mirrors_version;
   report(queue.definition, first);
 }
 
@@ -177,19 +213,9 @@ std::vector<QueueRecord*> Catalog::MemberCommands::queues_where(const Topology::
 void Catalog::MemberCommands::on_node_up(NodeId node) {
   if (!catalog_.counters_.has_had_members) return;
   const auto is_affected = [&](const QueueRecord& queue) {
-    return queue.definition.owner == node || contains(queue.definition.in_sync, node);
+    return queue.definition.owner == node || queue.definition.mirrored_by(node);
   };
   for (QueueRecord* queue : queues_where(is_affected)) update(*queue);
-}
-
-void Catalog::MemberCommands::on_data_damaged(NodeId node) {
-  for (QueueRecord* queue : shared_with(node)) {
-    if (queue->definition.in_sync.empty()) continue;
-    MemberRoles roles(queue->definition);
-    if (roles.assignment.owner == node) roles.promote(roles.assignment.in_sync.front());
-    std::erase(roles.assignment.in_sync, node);
-    apply(*queue, std::move(roles));
-  }
 }
 
 std::vector<QueueRecord*> Catalog::MemberCommands::shared_with(NodeId node) const {
@@ -205,6 +231,9 @@ void Catalog::MemberCommands::readmit(NodeId node, const std::vector<QueueId>& q
     if (queue == nullptr) continue;  // that of an auto-delete exchange
     MemberRoles roles(queue->definition);
     roles.assignment.mirrors.push_back(node);
+    // With one other copy, that one has all that is left. Then the new node counts at once, so that messages are not
+    // confirmed on a single disk.
+    if (roles.assignment.mirrors.size() > 1) roles.group.joining.push_back(node);
     apply(*queue, std::move(roles));
   }
 }

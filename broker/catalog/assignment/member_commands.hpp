@@ -15,6 +15,7 @@ class Catalog::MemberCommands {
   MemberCommands(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
   CheckError execute(const SetMember& command);
+  CheckError execute(const ChangeMembers& command);
   CheckError execute(const ConvertQueue& command);
 
   // Gives the queue these roles, after MemberRoles::update().
@@ -23,14 +24,11 @@ class Catalog::MemberCommands {
   void update(QueueRecord& queue);
   // Whether update() would change the queue because this node is down.
   bool loses(const QueueDefinition& queue, NodeId node) const;
-  // The node takes over the queues for which it is in sync, and whose owner is down.
+  // Names owners for the queues of which the node is a member, and whose owner is down.
   void on_node_up(NodeId node);
-  // The node leaves every in-sync set that has another member. As an owner it would remove from the mirrors what it
-  // lacks.
-  void on_data_damaged(NodeId node);
   // The queues of which this node and others have copies.
   std::vector<QueueRecord*> shared_with(NodeId node) const;
-  // A node that has lost its data is a member of these queues again, and must catch up.
+  // A node that has lost its data joins these queues again.
   void readmit(NodeId node, const std::vector<QueueId>& queues);
 
   // ---- forced recovery ----

@@ -6,7 +6,6 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/catalog.hpp"
 
 namespace warren::broker {
@@ -18,7 +17,8 @@ bool keeps_its_queues(const Catalog& catalog, NodeId id) {
 }
 
 bool is_good_owner(const Catalog& catalog, const MemberGroup& group, NodeId node) {
-  return keeps_its_queues(catalog, node) && !catalog.node(node)->draining && !contains(group.leaving, node);
+  return keeps_its_queues(catalog, node) && !catalog.node(node)->draining && !contains(group.leaving, node) &&
+         catalog.node(node)->health == NodeHealth::healthy;
 }
 
 template <class Wanted>
@@ -85,6 +85,8 @@ void choose_members(const Catalog& catalog, QueueDefinition& queue) {
   for (const NodeId node : queue.mirrors)
     (catalog.node(node)->incarnation == 0 ? queue.group.edit().joining : queue.in_sync).push_back(node);
   MemberRoles roles(queue);
+  if (const NodeDefinition* owner = catalog.node(queue.owner); owner != nullptr && owner->health != NodeHealth::healthy)
+    if (const NodeId next = healthy_successor(catalog, queue)) roles.promote(next);
   roles.update(catalog);
   queue.owner = roles.assignment.owner;
   queue.mirrors = std::move(roles.assignment.mirrors);
@@ -92,50 +94,55 @@ void choose_members(const Catalog& catalog, QueueDefinition& queue) {
   queue.mirrors_version = queue.mirrors.empty() ? 0 : 1;
 }
 
-NodeId successor_of_leaving_owner(const Catalog& catalog, const QueueDefinition& queue) {
-  if (!contains(queue.group->leaving, queue.owner) || queue.partitioning->destination) return {};
+NodeId healthy_successor(const Catalog& catalog, const QueueDefinition& queue) {
   return first_node(queue.in_sync, [&](NodeId node) { return is_good_owner(catalog, *queue.group, node); });
 }
 
 void MemberRoles::update(const Catalog& catalog) {
-  std::vector<NodeId>& in_sync = assignment.in_sync;
-  std::erase_if(group.joining, [&](NodeId node) { return contains(in_sync, node); });
   if (are_members_suspended(catalog)) return;
-  const auto runs = [&](NodeId node) { return keeps_its_queues(catalog, node); };
-  if (!runs(assignment.owner)) {
-    NodeId next = first_node(in_sync, [&](NodeId node) { return is_good_owner(catalog, group, node); });
-    if (!next) next = first_node(in_sync, runs);
-    if (!next) return;
-    promote(next);
-  }
-  for (const NodeId node : std::vector(group.leaving)) {
-    const std::size_t complete_copies = in_sync.size() + (contains(in_sync, node) ? 0 : 1);
-    if (node != assignment.owner && 2 * complete_copies > member_count() - 1) forget(node);
-  }
-  for (const NodeId node : std::vector(in_sync))
-    if (!runs(node)) leave_in_sync_set(node);
+  if (!keeps_its_queues(catalog, assignment.owner))
+    if (const NodeId candidate = choose_candidate(catalog)) promote(candidate);
+  std::erase_if(assignment.in_sync, [&](NodeId node) { return !keeps_its_queues(catalog, node); });
 }
 
-void MemberRoles::leave_in_sync_set(NodeId node) {
-  if (2 * assignment.in_sync.size() > member_count() || mutant("shrink_below_majority"))
-    std::erase(assignment.in_sync, node);
+NodeId MemberRoles::choose_candidate(const Catalog& catalog) const {
+  const auto runs = [&](NodeId node) { return keeps_its_queues(catalog, node); };
+  const auto is_good = [&](NodeId node) { return is_good_owner(catalog, group, node); };
+  if (const NodeId good = first_node(assignment.in_sync, is_good)) return good;
+  if (const NodeId running = first_node(assignment.in_sync, runs)) return running;
+  std::vector<NodeId> running = assignment.mirrors;
+  std::erase_if(running, [&](NodeId node) { return contains(group.joining, node) || !runs(node); });
+  // A member that is behind would only show clients its outdated copy while it cannot win.
+  const std::size_t seats = 1 + assignment.mirrors.size() - group.joining.size() + group.vacant_seats;
+  if (2 * running.size() <= seats) return {};
+  const NodeId good = first_node(running, is_good);
+  return good ? good : running.front();
 }
 
 void MemberRoles::forget(NodeId node) {
-  if (node == assignment.owner && !assignment.mirrors.empty())
-    promote(assignment.in_sync.empty() ? assignment.mirrors.front() : assignment.in_sync.front());
+  if (node == assignment.owner && !assignment.mirrors.empty()) {
+    const NodeId member = first_node(assignment.mirrors, [this](NodeId one) { return !contains(group.joining, one); });
+    promote(!assignment.in_sync.empty() ? assignment.in_sync.front() : member ? member : assignment.mirrors.front());
+  }
   for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync, &group.joining, &group.leaving})
     std::erase(*nodes, node);
   if (group.leaving.size() > assignment.mirrors.size()) std::erase(group.leaving, assignment.owner);
+  // The only copy has all that is left.
+  if (assignment.mirrors.empty()) group.vacant_seats = 0;
+}
+
+void MemberRoles::vacate(NodeId node) {
+  if (!contains(group.joining, node) && group.vacant_seats < limits::kNodesMax) ++group.vacant_seats;
+  forget(node);
 }
 
 void MemberRoles::reduce_to(NodeId node) {
-  WARREN_CHECK(node == assignment.owner || contains(assignment.in_sync, node),
-               "the last member has every confirmed message");
+  WARREN_CHECK(node == assignment.owner || contains(assignment.in_sync, node), "the last member is in sync");
   if (node != assignment.owner) promote(node);
   assignment.in_sync.clear();
   group.joining = assignment.mirrors;
   group.leaving.clear();
+  group.vacant_seats = 0;
 }
 
 void MemberRoles::promote(NodeId mirror) {

@@ -14,14 +14,12 @@ Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
   if (queue == nullptr) return applied;
   if (queue->definition.mirrors_version != command.mirrors_version && !mutant("apply_outdated_in_sync_set"))
     return applied;
-  MemberRoles roles(queue->definition);
-  QueueAssignment& assignment = roles.assignment;
-  if (!contains(assignment.mirrors, command.node) || contains(assignment.in_sync, command.node) == command.in_sync)
+  QueueAssignment assignment = assignment_of(queue->definition);
+  if (!contains(assignment.mirrors, command.node) || contains(assignment.in_sync, command.node) == command.in_sync ||
+      contains(queue->definition.group->joining, command.node))
     return applied;
   if (command.in_sync)
     assignment.in_sync.push_back(command.node);
-  else if (queue->definition.has_members() && !command.has_lost_messages)
-    roles.leave_in_sync_set(command.node);
   else
     std::erase(assignment.in_sync, command.node);
   // The owner waits for a new version, even if the member is down by now and leaves the set again.
@@ -36,14 +34,20 @@ Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
   const QueueDefinition& definition = queue->definition;
   const std::string phrase = describe_queue(definition.name, vhost(definition.vhost)->name);
+  if (command.is_conceded) {
+    Assigner(*this, applied.changes).concede(*queue, command.to);
+    return applied;
+  }
   if (!contains(definition.in_sync, command.to))
     return precondition_failed("that node is not an in-sync mirror of " + phrase);
-  // The former owner stays in sync: the new owner confirms nothing without it.
+  // The former owner of a classic queue stays in sync: the new owner confirms nothing without it.
   QueueAssignment assignment = assignment_of(definition);
   for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync}) {
     std::erase(*nodes, command.to);
     nodes->push_back(assignment.owner);
   }
+  // A member may lose its election. The former owner is in sync again when it has won, which a conversion relies on.
+  if (definition.has_members()) std::erase(assignment.in_sync, assignment.owner);
   assignment.owner = command.to;
   Assigner assigner(*this, applied.changes);
   assigner.apply(*queue, std::move(assignment));

@@ -166,7 +166,6 @@ void fields(IsCommand<NodeUp> auto& command, auto& visit) {
   visit.number(4, command.cluster_port);
   visit.number(5, command.last_epoch.value);
   visit.level(6, command.feature_level);
-  visit.flag(7, command.has_damaged_data);
 }
 
 void fields(IsCommand<NodeDown> auto& command, auto& visit) {
@@ -206,7 +205,20 @@ void fields(IsCommand<SetInSync> auto& command, auto& visit) {
   visit.number(3, command.node.value);
   visit.flag(4, command.in_sync);
   visit.number(5, command.mirrors_version);
-  visit.flag(6, command.has_lost_messages);
+}
+
+void fields(IsCommand<ChangeMembers> auto& command, auto& visit) {
+  visit.number(1, command.queue.id.value);
+  visit.number(2, command.queue.epoch.value);
+  visit.number(3, command.mirrors_version);
+  visit.choice(4, command.kind, ChangeMembers::Kind::remove_seats);
+  visit.number(5, command.node.value);
+}
+
+void fields(IsCommand<SetNodeHealth> auto& command, auto& visit) {
+  visit.number(1, command.node.value);
+  visit.number(2, command.incarnation);
+  visit.choice(3, command.health, NodeHealth::failed_disk);
 }
 
 void fields(IsCommand<SyncMirrors> auto& command, auto& visit) {
@@ -224,6 +236,7 @@ void fields(IsCommand<TransferOwner> auto& command, auto& visit) {
   visit.number(1, command.queue.value);
   visit.number(2, command.epoch.value);
   visit.number(3, command.to.value);
+  visit.flag(4, command.is_conceded);
 }
 
 void fields(IsCommand<SetPartitions> auto& command, auto& visit) {
@@ -308,6 +321,8 @@ constexpr CommandTag tag_of(const ClearTopicPermission&) { return CommandTag::cl
 constexpr CommandTag tag_of(const SetVhostLimits&) { return CommandTag::set_vhost_limits; }
 constexpr CommandTag tag_of(const SetPolicy&) { return CommandTag::set_policy; }
 constexpr CommandTag tag_of(const ClearPolicy&) { return CommandTag::clear_policy; }
+constexpr CommandTag tag_of(const ChangeMembers&) { return CommandTag::change_members; }
+constexpr CommandTag tag_of(const SetNodeHealth&) { return CommandTag::set_node_health; }
 constexpr CommandTag tag_of(const SetInSync&) { return CommandTag::set_in_sync; }
 constexpr CommandTag tag_of(const TransferOwner&) { return CommandTag::transfer_owner; }
 constexpr CommandTag tag_of(const ReassignMirrors&) { return CommandTag::reassign_mirrors; }

@@ -28,6 +28,7 @@ void fields(IsOne<NodeDefinition> auto& node, Visitor& visit) {
   visit.flag(9, node.may_return);
   visit.level(10, node.feature_level);
   visit.choice(11, node.leaving, NodeExit::shutdown);
+  visit.choice(12, node.health, NodeHealth::failed_disk);
 }
 
 template <class Visitor>
@@ -140,6 +141,7 @@ void fields(IsOne<MemberGroup> auto& group, Visitor& visit) {
   visit.numbers(29, group.leaving, limits::kNodesMax);
   visit.flag(30, group.is_converted);
   visit.number(31, group.initial_size);
+  visit.number(32, group.vacant_seats);
 }
 
 void sparse_fields(const auto& sparse, CatalogFieldWriter& visit) { fields(*sparse, visit); }

@@ -70,6 +70,7 @@ class Writer {
   void operator()(const NodeEnded& change) { put_node(change.node); }
   void operator()(const NodeLeaving& change) { put_node(change.node); }
   void operator()(const NodeDraining& change) { put_node(change.node); }
+  void operator()(const NodeHealthChanged& change) { put_node(change.node); }
   void operator()(const NodeRemoved& change) { erase(node_key(change.node.id)); }
   void operator()(const ClusterNameChanged&) {
     if (after_.cluster_name().empty())

@@ -154,6 +154,8 @@ class Catalog::Restorer {
       std::erase_if(queue.group.edit().joining, [&](NodeId node) { return !contains(mirrors, node); });
     if (mirrors == queue.mirrors && in_sync == queue.in_sync) return;
     add_warning(warnings_, "recovery: queue " + in_quotes(queue.name) + " had invalid mirrors, which were removed");
+    if (!queue.group->leaving.empty()) queue.group.edit().leaving.clear();
+    if (queue.group->vacant_seats != 0 && mirrors.empty()) queue.group.edit().vacant_seats = 0;
     queue.mirrors = std::move(mirrors);
     queue.in_sync = std::move(in_sync);
     changes_.push_back(MirrorsChanged{queue.ref.id});

@@ -23,12 +23,16 @@ void ClassicQueue::on(const Reclaim& reclaim, const Now&, QueueEffects&) {
   if (takeover() != nullptr) takeover()->on(reclaim, consumers_.get());
 }
 
+void ClassicQueue::on(const ReclaimsSent& sent, const Now&, QueueEffects&) {
+  if (takeover() != nullptr) takeover()->on(sent);
+}
+
 void ClassicQueue::end_quorum_batch(const Now& now, QueueEffects& effects) {
   has_requeued_ |= takeover() != nullptr || quorum_->returned.deadline() <= now.instant_ms;
   if (takeover() != nullptr) {
     auto early = takeover()->take_early_commands(now.instant_ms, effects.majority != Majority::lost);
     step(early, now, effects);
-    if (takeover()->is_over(now.instant_ms)) quorum_->end_takeover();
+    if (takeover()->is_over(now.instant_ms, effects.running_nodes)) quorum_->end_takeover();
   }
   quorum_->returned.release_due(now.instant_ms);
   advance_quorum(effects);

@@ -1,5 +1,6 @@
 #include "broker/queue/quorum/takeover.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -59,7 +60,23 @@ void Takeover::prepare(const Ack& ack) {
   if (ack.cause != RequeueCause::channel_end) (void)assign({&range, 1}, {ack.session, ack.channel}, {});
 }
 
+void Takeover::on(const ReclaimsSent& sent) {
+  const auto is_same = [&](const ReclaimsSent& one) { return one.node == sent.node && one.shard == sent.shard; };
+  if (std::ranges::none_of(done_, is_same)) done_.push_back(sent);
+}
+
+// A delivery that has ended with the former owner is never reclaimed.
+bool Takeover::is_over(Instant now, std::span<const NodeId> running_nodes) const {
+  if (is_reading_) return false;
+  if (unclaimed_.size() == 0 || deadline() <= now) return true;
+  return began_ != kNever && !running_nodes.empty() && std::ranges::all_of(running_nodes, [this](NodeId node) {
+           const auto first = std::ranges::find(done_, node, &ReclaimsSent::node);
+           return first != done_.end() && std::ranges::count(done_, node, &ReclaimsSent::node) >= first->shards;
+         });
+}
+
 void Takeover::on_node_down(NodeId node) {
+  std::erase_if(done_, [node](const ReclaimsSent& one) { return one.node == node; });
   std::erase_if(early_, [node](const AddressedCommand& one) {
     const auto* reclaim = std::get_if<Reclaim>(&one.command);
     return reclaim != nullptr && reclaim->session.node == node;

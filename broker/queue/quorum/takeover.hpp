@@ -14,7 +14,7 @@ namespace warren::broker {
 // those which no channel reclaims keep their order.
 class Takeover {
  public:
-  // Sessions reclaim within milliseconds, unless their node is down.
+  // The limit for a node that does not say that its sessions have reclaimed, which takes milliseconds.
   static constexpr Instant kWait_ms = 500;
   // The limit while messages are still being read from the store.
   static constexpr Instant kReadWait_ms = 2000;
@@ -37,12 +37,14 @@ class Takeover {
   void on(const Reclaim& reclaim, Consumers* consumers);
   // Gives the channel the unclaimed messages of an ack, which the queue applies next.
   void prepare(const Ack& ack);
+  void on(const ReclaimsSent& sent);
   void on_node_down(NodeId node);
 
   // Returns the commands that came before their messages were read, once. The queue must run them again, and then ask
   // is_over(). The time runs only while the queue has a majority.
   std::vector<AddressedCommand> take_early_commands(Instant now, bool has_majority);
-  bool is_over(Instant now) const { return !is_reading_ && (unclaimed_.size() == 0 || deadline() <= now); }
+  // `running_nodes`: those that may have sessions; empty: they are not known.
+  bool is_over(Instant now, std::span<const NodeId> running_nodes) const;
   Instant deadline() const { return began_ == kNever ? kNever : began_ + (is_reading_ ? kReadWait_ms : kWait_ms); }
   void check_invariants() const;
 
@@ -53,6 +55,7 @@ class Takeover {
   ClassicMessages& messages_;
   HeldBack unclaimed_;                   // only messages of former epochs
   std::vector<AddressedCommand> early_;  // see defer(); reading ends when there are kMessagesMax
+  std::vector<ReclaimsSent> done_;       // at most one for each shard
   std::size_t collected_ = 0;            // at least unclaimed_.size(), at most kMessagesMax
   Instant began_ = kNever;
   bool is_reading_ = false;    // never with is_collected_

@@ -29,6 +29,7 @@ StoredMessage to_stored_message(const QueuedMessage& queued, const Now& now) {
 QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const Now& now) {
   QueueContents contents;
   contents.next_position = recovered.meta.next_position;
+  contents.copy = recovered.copy;
   if (mutant("reuse_positions_after_restart"))
     contents.next_position = recovered.messages.empty() ? 1 : recovered.messages.back().position + 1;
   contents.storage = std::make_unique<QueueStorage>();

@@ -46,6 +46,7 @@ struct QueueContents {
   std::unique_ptr<QueueStorage> storage;     // null: nothing was ever stored
   Position next_position = 1;                // all positions in use are lower
   std::vector<QueuedMessage> messages = {};  // ascending; all messages that are in no stored chunk
+  CopyState copy = {};                       // only mirrors and the host of a queue keep it
 };
 
 // Converts a recovered queue with this number of levels.

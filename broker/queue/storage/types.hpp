@@ -11,6 +11,7 @@
 #include "base/time.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/storage/delay_clock.hpp"
+#include "broker/queue/storage/stamp.hpp"
 #include "broker/queue/stream/offset_map.hpp"
 
 namespace warren::broker {
@@ -76,6 +77,8 @@ struct ChunkRequest {
   std::uint64_t for_scan = 0;                        // the id of the MessageScan
   std::shared_ptr<const MessageFilter> filter = {};  // other messages are left out; null: none is
   WallMs due_until = kNever;                         // messages with a later deadline come without `message`
+  bool for_scrub = false;                            // only to find damage
+  std::uint64_t for_repair = 0;                      // the id of a repair on the node `for_mirror`
 };
 
 // The delivery count of the messages at first..last.
@@ -108,6 +111,7 @@ struct RecoveredQueue {
   QueueMeta meta;
   std::vector<ChunkMeta> chunks = {};        // ascending by level and first position
   std::vector<StoredMessage> messages = {};  // those in no chunk, ascending by position
+  CopyState copy = {};                       // never verified
 };
 
 }  // namespace warren::broker

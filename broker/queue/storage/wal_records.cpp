@@ -133,6 +133,13 @@ void WalRecordWriter::clock(QueueId queue, ClockReading reading) {
   append_reading(out_, reading);
 }
 
+void WalRecordWriter::stamp(QueueId queue, const CopyState& state) {
+  select_queue(queue, 0);
+  tag(RecordTag::stamp);
+  append_copy_state(out_, state);
+  stamps_.emplace_back(queue, state);
+}
+
 void WalRecordWriter::definition(std::string_view key, std::string_view value, bool erased) {
   tag(RecordTag::definition);
   *out_.extend(1) = erased ? 1 : 0;
@@ -169,6 +176,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       record_.first = record_.last = reader_.varint();
       return static_cast<bool>(record_.queue);
     case RecordTag::clock: record_.clock = read_reading(reader_); return static_cast<bool>(record_.queue);
+    case RecordTag::stamp: record_.copy = read_copy_state(reader_); return static_cast<bool>(record_.queue);
     case RecordTag::enqueue_direct:
       record_.first = record_.last = next_position_++;
       return record_.queue && record_.first != 0;

@@ -16,6 +16,7 @@
 //  12 offsets        size, the OffsetMap of a stream or its last run
 //  14 clock          a ClockReading: the time of the queue's deadlines, and that of the wall clock (only on disk)
 //  15 consumer_nodes their number, and the id of each (only for other nodes)
+//  16 stamp          a CopyState, which covers the queue's records before it (only on disk)
 //
 // Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
 // between nodes.
@@ -55,6 +56,7 @@ enum class RecordTag : std::uint8_t {
   offsets = 12,
   clock = 14,
   consumer_nodes = 15,
+  stamp = 16,
 };
 
 // The clock for to_wall() and to_instant() in records between nodes: a deadline is the time left, in milliseconds.
@@ -88,6 +90,7 @@ class WalRecordWriter {
     begin_ = out_.size();
     touched_.clear();
     direct_runs_.clear();
+    stamps_.clear();
   }
   bool begun() const { return out_.capacity() != 0; }
   bool empty() const { return out_.size() == begin_; }
@@ -101,6 +104,8 @@ class WalRecordWriter {
   // The runs since the last begin(). The records are durable only when the store has the messages that are left of
   // them.
   const std::vector<DirectRun>& direct_runs() const { return direct_runs_; }
+  // The stamp records since the last begin(), in order.
+  const std::vector<std::pair<QueueId, CopyState>>& stamps() const { return stamps_; }
   // From now on enqueue_backlog() leaves out messages that follow this many bytes for the same queue.
   void set_direct_after(std::size_t bytes) { direct_after_bytes_ = bytes; }
 
@@ -117,6 +122,7 @@ class WalRecordWriter {
   // that stay in the queue.
   void chunk_dropped(QueueId queue, Level level, Position first, Position last);
   void clock(QueueId queue, ClockReading reading);
+  void stamp(QueueId queue, const CopyState& state);
   void definition(std::string_view key, std::string_view value, bool erased);
   void senders(QueueId queue, const SenderTable& table);
   void consumer_nodes(QueueId queue, std::span<const NodeId> nodes);
@@ -137,6 +143,7 @@ class WalRecordWriter {
   MessageRef last_message_;  // the last message written, if other queues may need it too
   std::size_t last_message_offset_ = 0;
   std::vector<DirectRun> direct_runs_;
+  std::vector<std::pair<QueueId, CopyState>> stamps_;
   std::size_t direct_after_bytes_ = kNeverDirect;
   QueueId backlog_queue_;          // of the last enqueue_backlog()
   std::size_t backlog_bytes_ = 0;  // of the calls for it since one for another queue
@@ -152,6 +159,7 @@ struct WalRecord {
   Level level = 0;
   WallMs deadline = kNever;
   ClockReading clock;
+  CopyState copy;  // of stamp
   MessageSummary summary;
   std::string_view message;  // the encoded message of enqueue and enqueue_same
   bool erased = false;

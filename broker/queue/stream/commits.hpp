@@ -27,9 +27,10 @@ class StreamCommits {
   // No ticket of an earlier owner on this shard may be near `first_ticket`.
   explicit StreamCommits(std::uint64_t first_ticket) : next_ticket_(first_ticket) {}
 
-  // Whether all in-sync members have caught up with this owner, so that the messages which it took over are committed.
+  // Whether a majority of the members has caught up with this owner, so that the messages which it took over are
+  // committed.
   bool is_established() const { return committed_first_.has_value(); }
-  // Whether the messages below the log's first offset are removed. That happens when all in-sync members know it.
+  // Whether the messages below the log's first offset are removed. That happens when a majority knows it.
   bool has_removed(const StreamLog& log) const { return committed_first_ == log.offsets().first(); }
 
   // Asks for the commit of the log, if it has changed or the last request has failed.

@@ -22,7 +22,7 @@ class OffsetMap {
  public:
   // Retention has given up the messages below this offset. At most committed().
   Offset first() const { return first_; }
-  // The messages below this offset are durable on all in-sync members. A stored value may be too low.
+  // The messages below this offset are durable on a majority of the members. A stored value may be too low.
   Offset committed() const { return committed_; }
   // Requires: both only grow.
   void set_first(Offset first);

@@ -69,7 +69,7 @@ class StreamLog final : public QueueMessages {
   void append(MessageRef message, const Now& now, QueueEffects& effects);
   // Removes the messages at from..end-1.
   void remove(Position from, Position end);
-  // Records the offsets. `mirrors_have_map`: all in-sync mirrors have caught up with this owner.
+  // Records the offsets. `mirrors_have_map`: a majority of the members has caught up with this owner.
   void record_offsets(bool mirrors_have_map, QueueEffects& effects);
   // Writes the other records of this batch and the erased chunks to the effects.
   void flush(QueueEffects& effects);

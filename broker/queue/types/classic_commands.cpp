@@ -262,7 +262,8 @@ void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) 
   discard_expired(now.instant_ms, effects);
   const std::uint32_t ready = as_count(ready_count());
   const bool is_in_use = del.if_unused && (consumers() > 0 || (use_ != nullptr && !use_->nodes().empty()));
-  if (!is_in_use && !(del.if_empty && ready != 0)) return effects.accept_deletion(messages_.ref(), del, ready);
+  const bool may_have_messages = ready != 0 || effects.may_be_outdated;
+  if (!is_in_use && !(del.if_empty && may_have_messages)) return effects.accept_deletion(messages_.ref(), del, ready);
   // RabbitMQ reports "in use" before "not empty".
   effects.events.push_back(
       {del.session, DeleteReply{messages_.ref(), del.channel, is_in_use ? Status::in_use : Status::not_empty, ready}});

@@ -81,6 +81,7 @@ class ClassicQueue final : public Queue {
   void on(const Purge& purge, const Now& now, QueueEffects& effects);
   void on(const Delete& del, const Now& now, QueueEffects& effects);
   void on(const Claim& claim, const Now& now, QueueEffects& effects);
+  void on(const ReclaimsSent& sent, const Now& now, QueueEffects& effects);
   void on(const RoutesFlushed& flushed, const Now& now, QueueEffects& effects);
 
   // The number of unacked messages that no session has.

@@ -30,8 +30,7 @@ broker::NodeUp node_up(const ClusterView& view, Epoch epochs) {
           .host = self.host,
           .cluster_port = self.cluster_port,
           .last_epoch = epochs,
-          .feature_level = self.feature_level,
-          .has_damaged_data = self.has_damaged_data};
+          .feature_level = self.feature_level};
 }
 
 // Whether a failover in parts has begun, which ends with this node marked as down.
@@ -159,8 +158,9 @@ void Announcements::announce_down(const ClusterView& view, Instant now, StepEffe
 // Without a majority there is nothing to wait for. With one, the other voters may need this one to resign.
 bool Announcements::may_leave(const ClusterView& view, Instant now) const {
   if (!is_shutting_down_) return false;
-  if (now >= leave_by_ || !view.is_majority_reachable() || view.self() == nullptr) return true;
-  return !view.self()->running && !(view.is_voter() && plan_resignations(view));
+  if (now >= leave_by_ || !view.is_majority_reachable()) return true;
+  // A node that was removed from the catalog may still be a voter.
+  return (view.self() == nullptr || !view.self()->running) && !(view.is_voter() && plan_resignations(view));
 }
 
 bool Announcements::has_left(const ClusterView& view, Instant now) const {

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "broker/session/context.hpp"
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/controller/status/client_totals.hpp"
 
@@ -21,6 +22,7 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
   }
   own_status_.serves = view.is_serving && !view.is_shutting_down;
   own_status_.last_log = view.has_definitions() ? view.raft.last : raft::LogId{};
+  own_status_.generation = view.generation.id;
   own_status_.revision = view.catalog.revision();
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats)
@@ -193,6 +195,17 @@ std::uint8_t Liveness::peer_alarms(const broker::Catalog& catalog) const {
   for (const auto& [node, state] : peer_statuses_.all())
     if (state.alarms != 0 && status_of(node, catalog) != nullptr) alarms |= state.alarms;
   return alarms;
+}
+
+std::vector<NodeId> Liveness::failed_disks(const broker::Catalog& catalog) const {
+  const auto has_alarm = [](const NodeStatus& state) {
+    return (state.alarms & broker::session::kDiskFailureAlarm) != 0;
+  };
+  std::vector<NodeId> nodes;
+  if (has_alarm(own_status_)) nodes.push_back(self_);
+  for (const auto& [node, state] : peer_statuses_.all())
+    if (has_alarm(state) && status_of(node, catalog) != nullptr) nodes.push_back(node);
+  return nodes;
 }
 
 broker::session::ClientTotals Liveness::peer_connections(const broker::Catalog& catalog) const {

@@ -42,6 +42,9 @@ class Liveness {
 
   void step(const DetectorInput& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(Received<Heartbeat> heartbeat, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const Received<KeepAlive>& input, const ClusterView&, Instant, StepEffects&) {
+    peer_statuses_.on_disk_status(input.from, input.message.disk);
+  }
   void step(const SignOfLife& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const ProcessRefuses& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects& effects);
@@ -58,6 +61,7 @@ class Liveness {
 
   // The next heartbeat sends them.
   void set_alarms(std::uint8_t alarms) { own_status_.alarms = alarms; }
+  void set_disk_status(DiskStatus disk) { own_status_.disk = disk; }
   void set_listeners(std::vector<ListenerInfo> listeners) {
     listeners.resize(std::min(listeners.size(), kListenersMax));  // peers decode no more
     own_status_.listeners = std::move(listeners);
@@ -65,6 +69,7 @@ class Liveness {
   void set_connections(broker::session::ClientTotals counts) { own_status_.connections = std::move(counts); }
 
   const FailureDetector& detector() const { return detector_; }
+  const DiskStatus& own_disk() const { return own_status_.disk; }
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
@@ -75,6 +80,8 @@ class Liveness {
   const NodeStatus* status_of(NodeId node, const broker::Catalog& catalog) const;
   // Union of the alarms of all other running nodes.
   std::uint8_t peer_alarms(const broker::Catalog& catalog) const;
+  // The running nodes with the alarm of a failed disk, this one included.
+  std::vector<NodeId> failed_disks(const broker::Catalog& catalog) const;
   broker::session::ClientTotals peer_connections(const broker::Catalog& catalog) const;
 
  private:

@@ -46,15 +46,15 @@ raft::EntryType entry_type_of(const broker::Command& command) {
   using namespace broker;
   if (const auto* deletion = std::get_if<DeleteOwnedQueue>(&command))
     return deletion->cause == DeletionCause::request ? kDefinitions : kTopology;
-  const bool topology =
-      is_one_of<DeleteExclusiveQueues, SetInSync, TransferOwner, SyncMirrors, ReassignMirrors, EndHandOver>(command);
+  const bool topology = is_one_of<DeleteExclusiveQueues, SetInSync, ChangeMembers, TransferOwner, SyncMirrors,
+                                  ReassignMirrors, EndHandOver>(command);
   return topology ? kTopology : kDefinitions;
 }
 
 bool may_have_parts(const broker::Command& command) {
   using namespace broker;
   return is_one_of<DeleteExchange, DeleteQueue, DeleteOwnedQueue, DeleteExclusiveQueues, DeleteVhost, SetPolicy,
-                   ClearPolicy, ReassignMirrors, NodeUp, NodeDown, RemoveNode>(command);
+                   ClearPolicy, ReassignMirrors, NodeUp, NodeDown, RemoveNode, SetNodeHealth>(command);
 }
 
 }  // namespace warren::cluster

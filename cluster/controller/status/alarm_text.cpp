@@ -15,10 +15,11 @@ struct AlarmText {
   std::string_view title;
   std::string_view consequence;
 };
-constexpr std::array<AlarmText, 3> kAlarmTexts{{
+constexpr std::array<AlarmText, 4> kAlarmTexts{{
     {broker::session::kMemoryAlarm, "memory", "memory resource limit", "publishers are blocked"},
     {broker::session::kDiskAlarm, "disk", "disk resource limit", "publishers are blocked"},
     {broker::session::kDescriptorAlarm, "file_descriptor_limit", "file descriptor limit", "new clients are refused"},
+    {broker::session::kDiskFailureAlarm, "disk_failure", "disk failure", "publishers that need this disk are blocked"},
 }};
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "broker/session/connection_counts.hpp"
 #include "cluster/controller/status/client_totals.hpp"
+#include "cluster/controller/status/disk_status.hpp"
 #include "cluster/raft/types.hpp"
 
 namespace warren::cluster {
@@ -38,6 +39,8 @@ struct NodeStatus {
   bool is_stopping = false;                        // the process ends within seconds
   raft::LogId last_log = {};                       // end of its log; zero: it has no definitions
   Revision revision = {};                          // of its catalog; zero: it has none yet
+  DiskStatus disk = {};
+  std::uint64_t generation = 0;  // of its log
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -49,6 +52,8 @@ struct NodeStatus {
     visit.flag(6, self.is_stopping);
     visit.record(7, self.last_log);
     visit.number(8, self.revision.value);
+    visit.record(9, self.disk);
+    visit.number(10, self.generation);
   }
 };
 

@@ -25,6 +25,10 @@ std::uint8_t PeerStatuses::on_status(NodeId from, NodeStatus state) {
   return changed;
 }
 
+void PeerStatuses::on_disk_status(NodeId from, DiskStatus disk) {
+  if (const auto found = statuses_.find(from); found != statuses_.end()) found->second.disk = disk;
+}
+
 const NodeStatus* PeerStatuses::find(NodeId node) const {
   const auto found = statuses_.find(node);
   return found == statuses_.end() ? nullptr : &found->second;

@@ -13,6 +13,8 @@ class PeerStatuses {
  public:
   // Stores the status and returns the alarms that changed. Texts that are too long are dropped.
   std::uint8_t on_status(NodeId from, NodeStatus state);
+  // From a node that is blocked by its disk. The rest of its status stays.
+  void on_disk_status(NodeId from, DiskStatus disk);
   // Null if the node has not sent a status.
   const NodeStatus* find(NodeId node) const;
   const std::map<NodeId, NodeStatus>& all() const { return statuses_; }

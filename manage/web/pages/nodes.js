@@ -24,7 +24,12 @@ export function nodesTable(nodes) {
   /** @param {string} value @param {string} limit */
   const usage = (value, limit) => [value, m("span.muted.optional", ` ${limit}`)];
   /** @param {BrokerNode} node */
-  const alarms = (node) => [node.mem_alarm && badge("memory alarm", "critical"), node.disk_free_alarm && badge("disk alarm", "critical")];
+  const alarms = (node) => [
+    node.mem_alarm && badge("memory alarm", "critical"),
+    node.disk_free_alarm && badge("disk alarm", "critical"),
+    node.disk_failure_alarm && badge("disk failure alarm", "critical"),
+    node.health && node.health !== "healthy" && badge(node.health.replace("_", " "), node.health === "failed_disk" ? "critical" : "warning"),
+  ];
   return table([
     { title: "Name", cell: (node) => link("nodes", node.name) },
     { title: "State", cell: (node) => [stateBadge(!node.running ? "down" : node.being_drained ? "maintenance" : "running"), badge(node.type), alarms(node)] },
@@ -41,6 +46,20 @@ export function nodesPage() {
   return { title: "Nodes", load: async () => (nodes = await get("nodes")), view: () => m(".card", nodesTable(nodes)) };
 }
 
+/** @param {BrokerNode} node */
+function healthFacts({ health, sync_latency_us: latency, damage }) {
+  return facts({
+    Health: health?.replace("_", " "),
+    "Sync latency": latency && `${(latency / 1000).toFixed(2)} ms`,
+    "Damaged copies": count(damage?.damaged_copies),
+    "Repaired copies": count(damage?.repaired_copies),
+    "Damaged chunks found": count(damage?.damaged_chunks),
+    "Repaired chunks": count(damage?.repaired_chunks),
+    "Scrub passes": count(damage?.scrub_passes),
+    "Scrubbed chunks": count(damage?.scrubbed_chunks),
+  });
+}
+
 /** @param {string} nodeName @returns {Page} */
 export function nodePage(nodeName) {
   const range = new Range();
@@ -55,6 +74,7 @@ export function nodePage(nodeName) {
       m(".columns",
         chart("Memory", [levels("Resident", node.mem_used_details, node.mem_used)], bytes),
         chart("Disk", [levels("Free", node.disk_free_details, node.disk_free)], bytes)),
+      node.running && section("Health", healthFacts(node)),
       section("Details", facts({ Shards: count(node.processors), "Data directory": name(node.db_dir) })),
       log?.view(),
     ],

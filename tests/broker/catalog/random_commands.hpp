@@ -105,13 +105,15 @@ class RandomCommands {
   Command owner_command() {
     const QueueId queue(rng_.below(200));
     const Epoch epoch(1 + rng_.below(3));
-    if (rng_.one_in(3)) return TransferOwner{queue, epoch, node()};
+    if (rng_.one_in(3)) return TransferOwner{queue, epoch, node(), rng_.one_in(3)};
+    if (rng_.one_in(4))
+      return ChangeMembers{{queue, epoch}, rng_.below(4), static_cast<ChangeMembers::Kind>(rng_.below(3)), node()};
     return SetInSync{queue, epoch, rng_.below(4), node(), !rng_.one_in(3)};
   }
 
   // Removes nodes rarely, so that queues have an owner most of the time.
   Command node_command() {
-    switch (rng_.below(8)) {
+    switch (rng_.below(9)) {
       case 0:
         return AddNode{name("n", 4), rng_.one_in(8) ? NodeKind::ram : NodeKind::disc, name("host", 2), 1,
                        rng_.below(4)};
@@ -121,6 +123,7 @@ class RandomCommands {
       case 2: return SetClusterName{name("c", 3)};
       case 3:
       case 4: return NodeDown{node(), 1 + rng_.below(3), rng_.one_in(2), rng_.one_in(2)};
+      case 5: return SetNodeHealth{node(), 1 + rng_.below(3), static_cast<NodeHealth>(rng_.below(4))};
       default: return NodeUp{node(), 1 + rng_.below(3), name("host", 2), 2};
     }
   }

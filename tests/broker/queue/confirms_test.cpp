@@ -176,11 +176,10 @@ TEST_CASE("a confirm waits for its WAL write, for its batch on the mirrors, and 
 TEST_CASE("a mirror delays the first confirm only once the WAL write is durable") {
   PendingConfirms confirms;
   add(confirms, 1, 5, 2);
-  const TestMirror behind{1}, current{2};
-  CHECK_FALSE(confirms.is_delayed_by(behind));
+  CHECK_FALSE(confirms.waits_beyond(1));
   confirms.on_wal_durable(5);
-  CHECK(confirms.is_delayed_by(behind));
-  CHECK_FALSE(confirms.is_delayed_by(current));
+  CHECK(confirms.waits_beyond(1));
+  CHECK_FALSE(confirms.waits_beyond(2));
 }
 
 TEST_CASE("a batch is durable when every mirror that blocks confirms has it") {

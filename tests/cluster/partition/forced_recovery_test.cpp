@@ -117,7 +117,7 @@ TEST_CASE("one of two voters forces no recovery if the cluster has a third node 
   SUBCASE("it has not followed an operator's forced recovery yet") {}
   cluster.applied = cluster.raft.configuration = raft::Configuration(members);
   cluster.isolate();
-  ForcedRecovery recovery(cluster.generation);
+  ForcedRecovery recovery(cluster.generation, {});
   for (const Instant now : {5000, 9000}) {
     StepEffects effects(0);
     recovery.step(Update{}, cluster.view(), now, effects);
@@ -154,7 +154,7 @@ TEST_CASE("an isolated node of two recovers after a short time, unless its confi
     TestView cluster(2);
     cluster.isolate();
     if (!is_applied) cluster.applied = {};
-    ForcedRecovery recovery(cluster.generation);
+    ForcedRecovery recovery(cluster.generation, {});
     StepEffects early(0);
     recovery.step(Update{}, cluster.view(), 5000, early);
     CHECK_FALSE(early.forces_recovery);
@@ -173,7 +173,7 @@ TEST_CASE("one of two voters forces no recovery if a third has resigned, nor whi
     cluster.isolate();
     ClusterView view = cluster.view();
     view.is_shutting_down = nodes == 2;
-    ForcedRecovery recovery(cluster.generation);
+    ForcedRecovery recovery(cluster.generation, {});
     for (const Instant now : {5000, 9000}) {
       StepEffects effects(0);
       recovery.step(Update{}, view, now, effects);

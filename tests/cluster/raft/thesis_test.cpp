@@ -229,7 +229,7 @@ TEST_CASE("10.2.1: a leader sends entries while it writes them itself, and count
   CHECK(group.applied(1) == std::vector<std::string>{"a"});
 }
 
-TEST_CASE("10.2.1: entries may be committed before they are durable on the leader, which applies them only then") {
+TEST_CASE("10.2.1: entries may be committed and applied before they are durable on the leader") {
   FiveNodeGroup group;
   group.propose(1, EntryType::command, "a");
   for (int id : {2, 3, 4}) {
@@ -238,7 +238,7 @@ TEST_CASE("10.2.1: entries may be committed before they are durable on the leade
     group.deliver(id, 1);
   }
   CHECK(group.status(1).commit == 3);
-  CHECK(group.applied(1).empty());
+  CHECK(group.applied(1) == std::vector<std::string>{"a"});
   group.complete_writes(1);
   CHECK(group.applied(1) == std::vector<std::string>{"a"});
 }

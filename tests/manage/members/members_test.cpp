@@ -62,6 +62,21 @@ TEST_CASE("a member that is online but not in sync does not make another one spa
   CHECK(fixture.rules_for(queue) == "member_catching_up");
 }
 
+TEST_CASE("vacant seats are reported, and count for the majority") {
+  MemberFixture fixture;
+  broker::QueueDefinition queue = fixture.declare_quorum("q", 3);
+  queue.group.edit().vacant_seats = 2;
+  CHECK(fixture.rules_for(queue) == "vacant_seats");
+  CHECK(is_quorum_critical(fixture.catalog, queue, NodeId(1)));
+}
+
+TEST_CASE("a joining node that is in sync does not make a member spare") {
+  MemberFixture fixture;
+  broker::QueueDefinition queue = fixture.declare_quorum("q", 3);
+  queue.group.edit().joining = {NodeId(3)};
+  CHECK(is_quorum_critical(fixture.catalog, queue, NodeId(1)));
+}
+
 TEST_CASE("a queue is in the minority when too few of its members are reachable") {
   MemberFixture fixture;
   const QueueListing listing{fixture.catalog, fixture.declare_quorum("q", 3), nullptr};

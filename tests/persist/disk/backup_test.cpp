@@ -39,12 +39,12 @@ TEST_CASE_FIXTURE(BackupFixture, "neither a backup nor a restore overwrites data
 
 TEST_CASE_FIXTURE(BackupFixture, "nothing of a damaged backup is restored") {
   SUBCASE("a changed file") { std::ofstream(backup + "/journal/0.0") << "abcd"; }
-  SUBCASE("a cut manifest") { std::ofstream(backup + "/manifest") << "warren-backup 3\n"; }
+  SUBCASE("a cut manifest") { std::ofstream(backup + "/manifest") << "warren-backup 4\n"; }
   SUBCASE("a manifest without its lines") {
     const std::string text = read_file(backup + "/manifest");
-    std::ofstream(backup + "/manifest") << "warren-backup 3" << text.substr(text.rfind("\nend"));
+    std::ofstream(backup + "/manifest") << "warren-backup 4" << text.substr(text.rfind("\nend"));
   }
-  SUBCASE("a foreign file") { std::ofstream(backup + "/manifest") << "warren-backup 3\n../x 0 0\nend\n"; }
+  SUBCASE("a foreign file") { std::ofstream(backup + "/manifest") << "warren-backup 4\n../x 0 0\nend\n"; }
   CHECK(restore_backup(backup, target).error().kind == IoErrorKind::corrupt);
   CHECK_FALSE(std::filesystem::exists(target + "/journal"));
 }

@@ -4,10 +4,20 @@ import contextlib
 
 from tests.support.clients import confirming
 from tests.support.load import Consumer, History, Publisher
-from tests.support.mirrored import await_members, confirmed, declared_quorum, drained, fill, members_of, numbered
-from tests.support.waiting import wait_for
+from tests.support.mirrored import (
+    await_equal_copies,
+    await_members,
+    confirmed,
+    declared_quorum,
+    drained,
+    fill,
+    members_of,
+    numbered,
+)
+from tests.support.waiting import WITHIN, wait_for
 
 OLD = numbered(50, "old")
+ELECTION_WAIT = 30  # seconds that an election waits for a missing member after a crash
 
 
 def three(cluster):
@@ -136,6 +146,9 @@ def test_any_majority_has_all_messages_after_a_crash(cluster):
         node.kill()
     for node in [b.launch(), c.launch()]:
         node.await_serving()
+    wait_for(
+        lambda: "continues without a member" in b.log() + c.log(), ELECTION_WAIT + WITHIN, "the election ends without a"
+    )
     wait_for(lambda: c.queues(columns=("state",)) == ["running"], what="the queue has an owner")
     await_members(c, "bc")
     assert drained(c) == [*OLD, b"transient"], "the messages"
@@ -148,6 +161,7 @@ def test_force_boot_lets_one_member_serve(cluster):
     """After force_boot the only remaining member serves its copy, and the others join it when they return."""
     a, b, c = declared_quorum(three(cluster))
     fill(a, OLD)
+    await_equal_copies(a, 3)  # a confirm does not show that c has the message
     for node in (c, a, b):
         node.freeze()
     for node in (c, a, b):

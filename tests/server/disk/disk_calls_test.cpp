@@ -9,6 +9,7 @@
 namespace warren::disk_calls_test {
 
 using namespace warren::server;
+using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 namespace {
@@ -26,15 +27,16 @@ bool wait_until(const Condition& condition) {
 
 TEST_CASE("another thread works only during a disk call, which returns after the work is done") {
   DiskCalls calls;
+  const auto began_at = steady_clock::now();
   std::atomic<bool> working = false;
-  std::uint64_t number = 0;
-  CHECK_FALSE(calls.run_meanwhile([](std::uint64_t) {}));
+  milliseconds lasted{-1};
+  CHECK_FALSE(calls.run_meanwhile([](milliseconds) {}));
   std::thread other([&] {
-    (void)wait_until([&] { return calls.run_meanwhile([&](std::uint64_t call) { working = true, number = call; }); });
+    (void)wait_until([&] { return calls.run_meanwhile([&](milliseconds wait) { working = true, lasted = wait; }); });
   });
   CHECK(calls.run([&] { return wait_until([&] { return working.load(); }) ? 7 : 0; }) == 7);
-  CHECK(number == 1);
-  CHECK_FALSE(calls.run_meanwhile([](std::uint64_t) {}));
+  CHECK((lasted >= milliseconds(0) && lasted <= steady_clock::now() - began_at));
+  CHECK_FALSE(calls.run_meanwhile([](milliseconds) {}));
   other.join();
 }
 

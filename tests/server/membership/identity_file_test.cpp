@@ -129,8 +129,8 @@ TEST_CASE("a provisional identity can be given up and erased") {
 
 TEST_CASE("a data directory of another format is refused with instructions") {
   const TemporaryFolder folder;
-  for (const auto& [format, advice] :
-       {std::pair(1, "export_definitions"), std::pair(2, "export_definitions"), std::pair(1000, "the newer version")}) {
+  for (const auto& [format, advice] : {std::pair(1, "export_definitions"), std::pair(2, "export_definitions"),
+                                       std::pair(3, "export_definitions"), std::pair(1000, "the newer version")}) {
     const std::string text = fmt::format("format {}\nname one@host\nnode 1\n", format);
     put(folder.file("node"), fmt::format("{}sum {:08x}\n", text, persist::crc32c(0, text)));
     CHECK_THROWS_WITH(read_identity(folder.path()), doctest::Contains(advice));

@@ -73,7 +73,7 @@ TEST_CASE("an acceptor without the secret cannot echo the connector's proof") {
 TEST_CASE("a peer with another version or protocol gets our preamble and the reason") {
   const std::string newer = std::string(cluster::kLinkMagic) + std::string("\0\7", 2);
   Handshake::Step step = Handshake(kTwo).on_preamble(newer);
-  CHECK(step.error.starts_with("cluster protocol versions differ: this node has 5, the peer 7"));
+  CHECK(step.error.starts_with("cluster protocol versions differ: this node has 6, the peer 7"));
   CHECK(step.send == cluster::preamble() + frame(LinkFrame::rejection, step.error));
   step = Handshake(kTwo).on_preamble("AMQP\0\0\x09\x01");
   CHECK(step.error == "this port is only for nodes of a Warren cluster");

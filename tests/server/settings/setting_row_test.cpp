@@ -4,7 +4,6 @@
 
 namespace warren::setting_row_test {
 
-using namespace warren::cluster;
 using namespace warren::server;
 
 TEST_CASE("a setting is found by its name, and its placeholder by any text") {

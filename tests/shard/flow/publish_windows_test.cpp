@@ -89,4 +89,29 @@ TEST_CASE("a publish waits for a stalled owner, and for a stalled mirror only if
   CHECK_FALSE(windows.stalled_for(own, false));
 }
 
+TEST_CASE("a publish to a queue with members waits for stalled ones only if the rest is no majority") {
+  PublishWindows windows(kSelf, 1, kTimeout_ms);
+  broker::QueueDefinition own;
+  own.type = broker::QueueType::quorum;
+  own.owner = kSelf;
+  own.mirrors = own.in_sync = {kOther, NodeId(3)};
+  windows.charge(kRemoteShard, kStalledWindowBytes + 1);
+  windows.update(1);
+  CHECK_FALSE(windows.stalled_for(own, true));
+  own.group.edit().joining = {NodeId(3)};
+  CHECK(windows.stalled_for(own, true) == kOther);
+}
+
+TEST_CASE("a node is overloaded from far above its window until it has room again") {
+  PublishWindows windows(kSelf, 1, kTimeout_ms);
+  windows.charge(kRemoteShard, kOverloadedWindowBytes + 1);
+  windows.update(1);
+  CHECK(windows.overloaded() == Nodes{kOther});
+  windows.on_processed(kRemoteShard, kOverloadedWindowBytes + 1 - kOverWindowBytes);
+  CHECK(windows.update(2).relieved.empty());
+  windows.on_processed(kRemoteShard, 1);
+  CHECK(windows.update(3).relieved == Nodes{kOther});
+  CHECK(windows.overloaded().empty());
+}
+
 }  // namespace warren::publish_windows_test

@@ -5,7 +5,7 @@
 
 #include "shard/queues/queue_host.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
-#include "tests/shard/queues/host_fixture.hpp"
+#include "tests/shard/queues/mirrored_world.hpp"
 
 namespace warren::queue_host_replication_test {
 
@@ -54,6 +54,30 @@ struct ReplicationFixture : shard::testing::QueueHostFixture {
   }
 
   broker::QueueDefinition definition;
+};
+
+// This node has just been given a quorum queue of two members, and has not compared its copy yet.
+struct CandidateFixture : shard::testing::MirroredHostFixture {
+  CandidateFixture() {
+    wal.begin({});
+    broker::QueueDefinition queue;
+    queue.vhost = catalog.find_vhost("/")->id;
+    queue.name = "q";
+    queue.durable = true;
+    queue.type = broker::QueueType::quorum;
+    queue.owner = shard::testing::kPeerNode;
+    apply(broker::DeclareQueue{queue});
+    id = catalog.find_queue(queue.vhost, "q")->ref.id;
+    reconcile(id);
+    receive(id, mirror::StartReplication{5});
+    receive(id, mirror::ReplicationBatch{5, 1, nullptr, true, 0, 3});
+    apply(broker::TransferOwner{id, Epoch(1), kSelf});
+    outbound_replication.clear();
+    reconcile(id);
+  }
+  void answer(std::uint64_t batch) { receive(id, mirror::StampResponse{{{Epoch(1), batch}, broker::Trust::verified}}); }
+
+  QueueId id;
 };
 
 }  // namespace
@@ -194,6 +218,39 @@ TEST_CASE("a node that is marked as down keeps its queues, and drops them if the
     world.assign(kOther, {}, 2);
     CHECK_FALSE(world.host.has_any(QueueId(5)));
   }
+}
+
+TEST_CASE_FIXTURE(CandidateFixture, "a candidate serves and replicates only when it has won its election") {
+  run(id, broker::Enqueue{message("a"), kPublisherSession, kChannel, 1});
+  CHECK(host.is_candidate(id));
+  CHECK(host.queue(id).stats().ready == 0);
+  REQUIRE(outbound_replication.size() == 1);
+  CHECK(std::holds_alternative<mirror::StampRequest>(outbound_replication.front().message.content));
+  answer(3);
+  CHECK_FALSE(host.is_candidate(id));
+  CHECK(host.copy_state(id).value().stamp.epoch == catalog.queue(id)->ref.epoch);
+  CHECK(requeued_commands.size() == 1);
+  CHECK(last_sent<mirror::StartReplication>().replication_id != 0);
+}
+
+TEST_CASE_FIXTURE(CandidateFixture, "a candidate that has lost keeps its stamp, and shows it to the winner") {
+  answer(4);
+  REQUIRE(proposals.size() == 1);
+  apply(proposals.front().command);
+  reconcile(id);
+  CHECK_FALSE(host.has(id));
+  receive(id, mirror::StampRequest{});
+  CHECK(last_sent<mirror::StampResponse>().copy.stamp == broker::Stamp{Epoch(1), 3});
+}
+
+TEST_CASE_FIXTURE(CandidateFixture, "a mirror does not answer a candidate of an epoch that it does not know yet") {
+  answer(4);
+  apply(proposals.at(0).command);
+  reconcile(id);
+  outbound_replication.clear();
+  mirror::ReplicationMessage early{{id, Epoch(catalog.queue(id)->ref.epoch.value + 1)}, mirror::StampRequest{}};
+  host.on_replication(kOther, early, now, effects);
+  CHECK(outbound_replication.empty());
 }
 
 }  // namespace warren::queue_host_replication_test

@@ -27,16 +27,24 @@ TEST_CASE("an alarm has one event and one log line when it begins and when it en
   CHECK(alarms.own() == kNoAlarm);
 }
 
-TEST_CASE("the disk alarm is set as long as any of its causes lasts") {
+TEST_CASE("the alarm of a failed disk is set as long as any of its causes lasts, and does not block all publishers") {
   Alarms alarms;
-  alarms.causes.disk_space = alarms.causes.wal = alarms.causes.store = true;
-  for (bool* cause : {&alarms.causes.disk_space, &alarms.causes.wal, &alarms.causes.store}) {
+  alarms.causes.node_disk = alarms.causes.wal = alarms.causes.store = true;
+  for (bool* cause : {&alarms.causes.node_disk, &alarms.causes.wal, &alarms.causes.store}) {
     alarms.update("a@h");
-    CHECK(alarms.own() == kDiskAlarm);
+    CHECK(alarms.own() == kDiskFailureAlarm);
+    CHECK(alarms.blocking() == kNoAlarm);
     *cause = false;
   }
   alarms.update("a@h");
   CHECK(alarms.own() == kNoAlarm);
+}
+
+TEST_CASE("a lack of disk space blocks all publishers") {
+  Alarms alarms;
+  alarms.causes.disk_space = true;
+  alarms.update("a@h");
+  CHECK(alarms.blocking() == kDiskAlarm);
 }
 
 TEST_CASE("alarms of other nodes block publishers; a lack of file descriptors does not") {

@@ -296,4 +296,24 @@ TEST_CASE("delivery counts are recovered from a checkpoint and the later records
         std::vector<CountRun>{{2, 2, 1}, {3, 3, 2}});
 }
 
+TEST_CASE("a stamp is void if it covers messages that bypassed the WAL and never reached the store") {
+  for (const bool is_stored : {true, false}) {
+    shard::RecoveredQueues queues;
+    broker::WalRecord stamp, direct;
+    stamp.tag = broker::RecordTag::stamp;
+    direct.tag = broker::RecordTag::enqueue_direct;
+    stamp.queue = direct.queue = QueueId(1);
+    direct.first = direct.last = 1;
+    stamp.copy.stamp = {Epoch(1), 1};
+    REQUIRE(queues.apply(stamp));
+    REQUIRE(queues.apply(direct, is_stored));
+    stamp.copy.stamp.batch = 2;
+    REQUIRE(queues.apply(stamp, is_stored));
+    CHECK(queues.has_void_stamps() != is_stored);
+    std::uint64_t batch = 0;
+    queues.take([&](const broker::RecoveredQueue& queue) { batch = queue.copy.stamp.batch; });
+    CHECK(batch == (is_stored ? 2 : 1));
+  }
+}
+
 }  // namespace warren::recovered_queues_test

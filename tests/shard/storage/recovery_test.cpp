@@ -287,4 +287,62 @@ TEST_CASE("a WAL that has lost its end does not undo what the store has") {
   CHECK(broker::catalog_snapshot(catalog) == broker::catalog_snapshot(node.shard(0).catalog()));
 }
 
+TEST_CASE("a WAL that lacks writes of which the store knows is reported as damaged, and takes new writes") {
+  DiskNode node(1);
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  node.publish(client, "q", "first");
+  node.publish(client, "q", "second");
+  node.advance(1000);
+  const auto has_messages = [](const auto& file) { return file.second->synced.find("second") != std::string::npos; };
+  const auto file = std::ranges::find_if(node.folder.files, has_messages);
+  REQUIRE(file != node.folder.files.end());
+  std::string& bytes = file->second->synced;
+  std::string left = "first new";
+  SUBCASE("its last write is damaged") { bytes[bytes.find("second")] = 'S'; }
+  SUBCASE("it is cut short") { bytes.resize(bytes.find("second")); }
+  SUBCASE("it is zeroed") {
+    std::ranges::fill(bytes, '\0');
+    left = "new";
+  }
+  SUBCASE("it is missing") {
+    node.folder.files.erase(file);
+    left = "new";
+  }
+  node.restart(1);
+  CHECK_FALSE(node.log.empty());
+  node.publish(node.connect(0), "q", "new");
+  node.restart(1);
+  CHECK(take_bodies(node, "q") == left);
+}
+
+TEST_CASE("a write that a crash has cut off is no damage") {
+  DiskNode node(1);
+  const SessionId client = node.connect(0);
+  node.send(client, "queue.declare queue='q' durable=1");
+  node.publish(client, "q", "first");
+  node.hold_syncs(true);
+  node.publish(client, "q", "second");
+  node.advance(1000);
+  persist::MemoryFolder folder = node.folder.copy();
+  folder.lose_power();
+  const Result<RecoveredNode, persist::IoError> recovered = recover(folder, node.store, 1, small_storage(), kNow);
+  REQUIRE(recovered.ok());
+  CHECK(recovered->log.empty());
+  CHECK(recovered->shards[0].queues.at(0).messages.size() == 1);
+}
+
+TEST_CASE("recovery knows whether all shards have stopped in order") {
+  for (const ShardIndex stopped : {0, 1, 2}) {
+    DiskNode node(2);
+    fill_queues(node);
+    node.advance(1000);
+    for (ShardIndex index = 0; index < stopped; ++index) node.step(index, Shutdown{});
+    const Result<RecoveredNode, persist::IoError> recovered =
+        recover(node.folder, node.store, 2, small_storage(), kNow);
+    REQUIRE(recovered.ok());
+    CHECK(recovered->shards[0].wal.has_stopped_in_order == (stopped == 2));
+  }
+}
+
 }  // namespace warren::recovery_test

@@ -165,4 +165,24 @@ TEST_CASE("random bytes are rejected, or decoded within bounds") {
   }
 }
 
+TEST_CASE("the progress of a WAL, the state of a copy and the mark of damage keep their format") {
+  const WalProgress progress{258, 300, 5, true};
+  CHECK(progress_key(258) == literal("progress\x00\x00\x01\x02"));
+  CHECK(encoded(progress) == literal("\xac\x02\x05\x01"));
+  CHECK(decode_progress(progress_key(258), encoded(progress)) == progress);
+  CHECK_FALSE(decode_progress(progress_key(258), encoded(progress) + "x"));
+  const broker::CopyState damaged{{Epoch(2), 300}, broker::Trust::damaged};
+  CHECK(copy_state_key(QueueId(1)) == kQueueKey + "s");
+  CHECK(encoded(damaged) == literal("\x02\xac\x02\x01"));
+  CHECK(decode_copy_state(copy_state_key(QueueId(1)), encoded(damaged)).value().state == damaged);
+  CHECK_FALSE(decode_copy_state(kQueueKey, encoded(damaged)));
+  CHECK(decode_damage(encode_damage(QueueId(300)).view()) == QueueId(300));
+}
+
+TEST_CASE("a copy that comes from the store is not verified") {
+  const broker::CopyState verified{{Epoch(2), 300}, broker::Trust::verified};
+  CHECK(decode_copy_state(copy_state_key(QueueId(1)), encoded(verified)).value().state ==
+        broker::CopyState{verified.stamp, broker::Trust::unverified});
+}
+
 }  // namespace warren::store_codec_test

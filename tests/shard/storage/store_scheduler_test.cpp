@@ -70,7 +70,8 @@ struct SchedulerFixture : shard::testing::QueueHostFixture {
   }
 
   WalTracker wal_tracker{storage};
-  StoreScheduler scheduler{wal_tracker, host, 3};
+  ChunkRepairs repairs{catalog, host, NodeId(1), 0};
+  StoreScheduler scheduler{wal_tracker, host, repairs, 3};
 };
 
 }  // namespace
@@ -277,6 +278,29 @@ TEST_CASE("records of a deleted queue are erased") {
   CHECK(job->writes.empty());
   CHECK(job->erased_queues == std::vector<QueueId>{queue.id});
   CHECK(job->checkpoints.size() == 1);
+}
+
+TEST_CASE("the store learns of a sync after a second, or at once during a stop") {
+  SchedulerFixture world;
+  world.publish(world.create_queue("q"), 1);
+  CHECK_FALSE(world.scheduler.next(world.now));
+  world.wal_tracker.on_durable(1, world.session_events);
+  CHECK_FALSE(world.scheduler.next(world.now));
+  CHECK(world.scheduler.deadline(world.now.instant_ms) == world.now.instant_ms + 1000);
+  bool stops = false;
+  SUBCASE("a second") { world.now.instant_ms += 1000; }
+  SUBCASE("a stop") { stops = true; }
+  if (stops) world.scheduler.stop();
+  std::optional<StoreJob> job = world.scheduler.next(world.now);
+  REQUIRE(job);
+  const std::uint64_t end = world.wal_tracker.synced_lsn();
+  CHECK(end != 0);
+  CHECK(job->progress == std::vector{WalProgress{3, end, end, stops}});
+  CHECK_FALSE(world.scheduler.is_up_to_date());
+  world.finish_job(*std::move(job));
+  CHECK(world.scheduler.is_up_to_date());
+  CHECK_FALSE(world.scheduler.next(world.now));
+  CHECK(world.scheduler.deadline(world.now.instant_ms) == kNever);
 }
 
 }  // namespace warren::store_scheduler_test

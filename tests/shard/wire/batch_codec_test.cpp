@@ -148,10 +148,10 @@ TEST_CASE("ranges that do not ascend and missing records are rejected") {
   CHECK(is_valid(head + literal("\x62\x01\x01\x05\x01\x01\x03\x00")));        // one position, 3
   CHECK_FALSE(is_valid(head + literal("\x62\x01\x01\x05\x01\x01\x00\x00")));  // there is no position 0
   CHECK_FALSE(
-      is_valid(head + literal("\x62\x01\x01\x05\x01\xff\xff\x03\x03")));        // more ranges than one message may have
-  CHECK(is_valid(head + literal("\x61\x01\x01\x05\x01\x00\x00\x02\x41\x42")));  // two bytes of records
+      is_valid(head + literal("\x62\x01\x01\x05\x01\xff\xff\x03\x03")));  // more ranges than one message may have
+  CHECK(is_valid(head + literal("\x61\x01\x01\x05\x01\x00\x00\x00\x02\x41\x42")));  // two bytes of records
   CHECK_FALSE(
-      is_valid(head + literal("\x61\x01\x01\x05\x01\x00\x00\x03\x41\x42")));  // three bytes, but only two are there
+      is_valid(head + literal("\x61\x01\x01\x05\x01\x00\x00\x00\x03\x41\x42")));  // three bytes, but only two are there
 }
 
 TEST_CASE("digests that do not ascend or are too many are rejected") {

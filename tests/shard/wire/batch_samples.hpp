@@ -124,6 +124,7 @@ inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId cons
           Ack{kSession, kChannel, 8, 1ull << 40, AckOutcome::undelivered},
           Ack{kSession, kChannel, 8, 9, AckOutcome::requeued, RequeueCause::reject},
           Reclaim{kSession, kChannel, consumer, {{1, 2}, {7, 7}}},
+          ReclaimsSent{NodeId(7), 3, 4},
           WindowUpdate{slot, -300},
           Pause{slot, true, 300},
           Inspect{kSession, kChannel, true},
@@ -166,15 +167,19 @@ inline ShardBatch sample_batch() {
   auto records = std::make_shared<ByteBuffer>();
   records->append("records");
   batch.replication.push_back({kQueue, mirror::StartReplication{5}});
-  batch.replication.push_back({kQueue, mirror::ReplicationBatch{5, 1, std::move(records), false}});
-  batch.replication.push_back({kQueue, mirror::ReplicationBatch{5, 2, nullptr, true}});
+  batch.replication.push_back({kQueue, mirror::ReplicationBatch{5, 1, records, false}});
+  batch.replication.push_back({kQueue, mirror::ReplicationBatch{5, 2, nullptr, true, 9, 300}});
   batch.replication.push_back({kQueue, mirror::MirrorPositions{5, {{1, 1}, {3, 1ull << 45}}, true}});
   batch.replication.push_back({kQueue, mirror::ReplicationAck{5, 300}});
-  batch.replication.push_back({kQueue, mirror::ReplicationGap{5}});
+  batch.replication.push_back({kQueue, mirror::ReplicationGap{5, true}});
   batch.replication.push_back({kQueue, mirror::PositionsRequest{8, 5, 301}});
   batch.replication.push_back({kQueue, mirror::PositionsResponse{8, false, {{2, 2}, {4, 1ull << 45}}, false}});
   batch.replication.push_back({kQueue, mirror::DigestRequest{8, 2, 1ull << 45}});
   batch.replication.push_back({kQueue, mirror::DigestResponse{8, 2, {{2, ~0ull}, {1ull << 45, 1}}}});
+  batch.replication.push_back({kQueue, mirror::StampRequest{}});
+  batch.replication.push_back({kQueue, mirror::StampResponse{{{Epoch(67), 300}, Trust::damaged}, true, 1ull << 45}});
+  batch.replication.push_back({kQueue, mirror::RepairRequest{9, {{2, 2}, {4, 1ull << 45}}}});
+  batch.replication.push_back({kQueue, mirror::RepairResponse{9, records}});
   return batch;
 }
 

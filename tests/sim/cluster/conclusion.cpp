@@ -41,6 +41,8 @@ void World::check_end() {
   if (swarm_) return swarm_->check_end();
   mirrors_.allow_nacks();
   if (mix_ != Mix::membership && rng_.one_in(3) && !restart_in_order()) return;
+  if (disks_) disks_->check_repairs();
+  if (sim_.failed()) return;
   std::string why;
   check_new_definitions();
   if (!sim_.failed()) check_operators_answered();

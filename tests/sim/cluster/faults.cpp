@@ -42,7 +42,7 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
       burst_rng_(seed),
       thread_rng_(Rng(~seed).next()),
       restart_rng_(Rng(seed).next()),
-      mix_(mix == Mix::failovers || mix == Mix::quorum ? Mix::mirrors : mix),
+      mix_(mix == Mix::failovers || mix == Mix::quorum || mix == Mix::disks ? Mix::mirrors : mix),
       with_story_(with_story),
       sim_(with_story),
       checks_(sim_),
@@ -65,16 +65,25 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   plan_triggered_faults();
   if (mix_ == Mix::mirrors) plan_mirror_faults();
   if (mix == Mix::failovers) scenario_ = Scenario::failovers;
-  if (mix == Mix::quorum) quorum_.emplace(*this, rng_.next());
-  if (mix == Mix::quorum) delays_.emplace(*this, broker::hash_number(~seed));
-  if (mix == Mix::quorum) streams_.emplace(*this, seed ^ 0x5712);
+  if (mix == Mix::quorum || mix == Mix::disks) {
+    quorum_.emplace(*this, rng_.next());
+    delays_.emplace(*this, broker::hash_number(~seed));
+    streams_.emplace(*this, seed ^ 0x5712);
+  }
+  if (mix == Mix::disks) {
+    disks_.emplace(*this, rng_.next());
+    if (scenario_ == Scenario::split) scenario_ = Scenario::none;
+    storage_plan_.node.scrub_interval_ms = 2000;
+    storage_plan_.node.scrub_bytes_per_s = 1 << 30;
+  }
   if (mix == Mix::shovels) links_.emplace(*this, rng_.next());
   if (mix == Mix::swarm) plan_paging();
   if (mix == Mix::swarm) swarm_.emplace(*this, rng_.next());
   const bool two = scenario_ == Scenario::split;
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
-  if (!is_for_counting)
+  if (disks_) nodes = 3 + rng_.below(2) * rng_.below(3);
+  if (!is_for_counting && !disks_)
     nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(quorum_ || links_ || swarm_ ? 4 : 6);
   create_members(nodes);
   if (is_for_counting) return;
@@ -138,7 +147,7 @@ void World::form_by_operator() {
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
     const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers ||
-                           ((mix_ == Mix::partitions || swarm_) && member->index < 3);
+                           ((mix_ == Mix::partitions || swarm_ || disks_) && member->index < 3);
     if (member->member || (!is_needed && rng_.one_in(5))) continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
             {.joiner = member->index});
@@ -154,15 +163,17 @@ void World::form_by_operator() {
 void World::start(Member& member) {
   if (member.up() || !member.member) return;
   choose_shards(member);
-  std::optional<shard::RecoveredNode> recovered = member.storage->start(clock(member), member.identity.self);
+  std::optional<shard::RecoveredNode> recovered = member.storage->start(
+      clock(member), {member.identity.self, member.identity.generation, false, !member.identity.known_nodes.empty()});
   if (!recovered) return sim_.fail("a disk without faults can be recovered", "{}", member.identity.name);
   if (with_story_) sim_.log("{} finds on its disk:\n{}", member.identity.name, describe(*recovered));
   restarts_.starts(member, *recovered);
-  if (!member.disc()) checks_.check_disk_of_ram_node(member, *recovered);
+  // Damage may take any record of a manifest, also one that erases another.
+  if (!member.disc() && !member.storage->has_damage()) checks_.check_disk_of_ram_node(member, *recovered);
   member.identity.incarnation = ++processes_ + 5000;
   shard::ShardSettings settings;
   settings.identity = member.identity;
-  if (mix_ != Mix::membership) settings.identity.bootstraps = member.index == 0 && member.identity.self == NodeId(1);
+  if (mix_ != Mix::membership) settings.identity.bootstraps = member.identity.known_nodes.empty();
   settings.controller = group_;
   settings.stalled_after_ms = timeouts_.publish_ms;
   settings.seed = rng_.next();
@@ -196,6 +207,7 @@ void World::start(Member& member) {
   member.frozen_until = 0;
   member.leaving = member.serving = false;
   member.watched = {};
+  member.reported_disk = {};
   member.rejects_since = -1;
   feed_all_shards(member, shard::ResourceUsage{0, 1ull << 40});
 }
@@ -287,6 +299,7 @@ void World::one_fault(Member& member) {
   if (scenario_ == Scenario::failovers) return;
   if (scenario_ == Scenario::split) return split_in_two();
   if (scenario_ == Scenario::restarts) return restart_some_nodes();
+  if (disks_ && rng_.one_in(2)) return disks_->inject_fault(member);
   const CrashKind kind = rng_.one_in(3) ? CrashKind::power : CrashKind::process;
   const std::uint64_t choice = rng_.below(16);
   // Other operations than in the other mixes change the members and their state.
@@ -312,6 +325,7 @@ void World::one_fault(Member& member) {
       if (Member* at = any_up()) add_node(*at);
       return;
     case 12:
+      if (disks_ && disks_->has_victim()) return;
       if (Member* at = any_up(); at != nullptr && !links_ && rng_.one_in(3)) remove_node(*at);
       return;
     case 13:

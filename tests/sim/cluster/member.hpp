@@ -59,6 +59,7 @@ struct Member {
   std::map<NodeId, std::string> peers;  // their names
   std::map<NodeId, Micros> heard_at;    // of the last control message of each peer
   std::uint64_t sessions_given = 0;
+  cluster::DiskStatus reported_disk;  // to its controller shard
   // State at the last ClusterChecks::observe().
   Revision seen_revision;
   std::uint64_t seen_generation = 0;

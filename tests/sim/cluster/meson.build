@@ -5,6 +5,8 @@ sim_sources += files(
   'dead_letters.cpp',
   'delayed/delay_client.cpp',
   'delayed/delay_work.cpp',
+  'disks/disk_work.cpp',
+  'disks/sick_disks.cpp',
   'faults.cpp',
   'cluster_client.cpp',
   'cluster_checks.cpp',

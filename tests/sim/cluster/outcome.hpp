@@ -11,7 +11,8 @@
 namespace warren::sim::multi_node {
 
 // The main subject of the workload.
-// `failovers` is `mirrors` with the scenario of that name, and `quorum` is `mirrors` with QuorumWork.
+// `failovers` is `mirrors` with the scenario of that name, `quorum` is `mirrors` with QuorumWork, and
+// `disks` is `quorum` with DiskWork.
 enum class Mix : std::uint8_t {
   definitions,
   mirrors,
@@ -20,6 +21,7 @@ enum class Mix : std::uint8_t {
   partitions,
   registry,
   quorum,
+  disks,
   shovels,
   swarm
 };

@@ -144,6 +144,11 @@ void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects&
   for (const LogLine& line : effects.log) on_log_line(member, line.text);
   if (effects.peers) {
     member.peers.clear();
+    // As server::write_first_peers() does.
+    if (member.identity.known_nodes.empty() && !effects.peers->empty()) {
+      member.identity.known_nodes = *effects.peers;
+      member.identity.bootstraps = false;
+    }
     std::string names;
     for (const broker::NodeDefinition& peer : *effects.peers) {
       member.peers.emplace(peer.id, peer.name);

@@ -18,6 +18,7 @@
 #include "tests/sim/cluster/cluster_checks.hpp"
 #include "tests/sim/cluster/cluster_client.hpp"
 #include "tests/sim/cluster/delayed/delay_work.hpp"
+#include "tests/sim/cluster/disks/disk_work.hpp"
 #include "tests/sim/cluster/links/link_work.hpp"
 #include "tests/sim/cluster/membership/node_process.hpp"
 #include "tests/sim/cluster/mirrors/mirror_checks.hpp"
@@ -46,6 +47,7 @@ class World {
 
  private:
   friend class DelayWork;
+  friend class DiskWork;
   friend class LinkWork;
   friend class QuorumWork;
   friend class RegistryWork;
@@ -145,6 +147,11 @@ class World {
   // `observer` finds that the port of this process refuses connections, after the messages that are on their way.
   void report_refusal(const Member& refusing, Member& observer);
   void excuse_if_refusal_lasts(const Member& refusing, Member& observer);
+
+  // disks/sick_disks.cpp
+  // For a while the syncs of this node hang, fail or are slow, or those of all nodes are slow.
+  void sicken_disk(Member& member);
+  void report_disks();
 
   // orderly_stops.cpp
   void stop_several();
@@ -331,6 +338,7 @@ class World {
   std::optional<RegistryWork> registry_;
   std::optional<LinkWork> links_;
   std::optional<QuorumWork> quorum_;
+  std::optional<DiskWork> disks_;
   std::optional<StreamWork> streams_;
   std::optional<SwarmWork> swarm_;
   std::multimap<Micros, ScheduledEvent> schedule_;

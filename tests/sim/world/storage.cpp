@@ -2,13 +2,20 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "shard/storage/run_store_job.hpp"
+#include "tests/sim/world/disk/damage.hpp"
 
 namespace warren::sim {
 namespace {
 
 constexpr std::string_view kFolder = "journal";
 constexpr Micros kRetry = 50 * kMilli;
+
+cluster::DiskMeter::Writer writer_of(EventKind kind, std::uint32_t shard) {
+  return 2 * shard + (kind == EventKind::job);
+}
 
 }  // namespace
 
@@ -19,6 +26,12 @@ Storage::Storage(SimContext& sim, EventQueue& events, std::uint64_t seed, const 
 
 void Storage::plan(EventKind kind, std::uint32_t shard, Micros more) {
   events_.add(sim_.now + disk_.latency() + more, kind, shard);
+}
+
+// `kind`: a sync of the WAL, or a job of the store.
+void Storage::plan_sync(EventKind kind, std::uint32_t shard) {
+  meter_.begin(writer_of(kind, shard), 0, sim_.now);
+  plan(kind, shard, disk_.settings().sync_delay + std::max<Micros>(0, disk_.settings().hangs_until - sim_.now));
 }
 
 // ---- effects ----
@@ -36,7 +49,7 @@ void Storage::apply_effects(std::uint32_t number, shard::ShardEffects& effects, 
     if (shard.job) sim_.fail("one job at a time", "shard {} asks for a job while another is under way", number);
     shard.job = std::move(job);
     if (rng_.one_in(2)) shard.job_done = shard::run_store_job(*shard.job, *store_);
-    plan(EventKind::job, number);
+    plan_sync(EventKind::job, number);
   }
   for (const broker::ChunkRequest& load : effects.loads) {
     shard.loads.push_back(load);
@@ -62,15 +75,19 @@ void Storage::update_writer(std::uint32_t number, Inputs& inputs) {
   if (disk_.crashed()) return;
   if (writer.error()) {
     failed_ = true;
+    if (!shard.sync) {
+      meter_.begin(writer_of(EventKind::sync, number), 0, sim_.now);
+      meter_.end(writer_of(EventKind::sync, number), false, true, sim_.now);
+    }
+    if (!std::exchange(shard.is_retry_planned, true)) plan(EventKind::wal_retry, number, kRetry);
     if (!std::exchange(shard.wal_healthy, false)) return;
     sim_.marks.hit(Mark::wal_failed);
-    inputs.push_back(shard::WalHealth{false, writer.error()->message});
-    return plan(EventKind::wal_retry, number, kRetry);
+    return inputs.push_back(shard::WalHealth{false, writer.error()->message});
   }
   if (writer.has_unsynced() && !shard.sync) {
     shard.sync = writer.begin_sync();
     if (rng_.one_in(2)) shard.synced = shard.sync->run();
-    plan(EventKind::sync, number);
+    plan_sync(EventKind::sync, number);
   }
   if (shard.preallocation) return;
   shard.preallocation = writer.preallocation();
@@ -83,7 +100,7 @@ void Storage::on_event(EventKind kind, std::uint32_t number, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
   switch (kind) {
     case EventKind::sync: end_sync(number, inputs); break;
-    case EventKind::wal_retry: retry(number, inputs); break;
+    case EventKind::wal_retry: retry(number); break;
     case EventKind::job: end_job(number, inputs); break;
     case EventKind::load: end_load(number, inputs); break;
     default: shard.writer->add_preallocated(std::exchange(shard.preallocation, std::nullopt)->create(*folder_)); break;
@@ -95,7 +112,9 @@ void Storage::end_sync(std::uint32_t number, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
   if (!shard.synced) shard.synced = shard.sync->run();
   if (!*shard.synced) failed_ = true;
+  meter_.end(writer_of(EventKind::sync, number), shard.synced->ok(), true, sim_.now);
   shard.writer->finish_sync(*std::exchange(shard.sync, std::nullopt), *std::exchange(shard.synced, std::nullopt));
+  if (!shard.writer->error() && !std::exchange(shard.wal_healthy, true)) inputs.push_back(shard::WalHealth{});
   shard::WriteNumber durable = 0;
   while (!shard.pending_writes.empty() && shard.pending_writes.front().second <= shard.writer->durable_lsn())
     durable = shard.pending_writes.pop_front().first;
@@ -105,16 +124,17 @@ void Storage::end_sync(std::uint32_t number, Inputs& inputs) {
   inputs.push_back(std::move(news));
 }
 
-void Storage::retry(std::uint32_t number, Inputs& inputs) {
+// The WAL is healthy again after the sync that follows.
+void Storage::retry(std::uint32_t number) {
   ShardStorage& shard = shards_[number];
   if (shard.sync || !shard.writer->retry()) return plan(EventKind::wal_retry, number, kRetry);
-  shard.wal_healthy = true;
-  inputs.push_back(shard::WalHealth{});
+  shard.is_retry_planned = false;
 }
 
 void Storage::end_job(std::uint32_t number, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
   if (!shard.job_done) shard.job_done = shard::run_store_job(*shard.job, *store_);
+  meter_.end(writer_of(EventKind::job, number), shard.job_done->ok(), false, sim_.now);
   shard::StoreJobDone done{*std::exchange(shard.job, std::nullopt), {}};
   sim_.log("store: shard {} has written {} chunks, erased {}, {} definitions, {} checkpoints{}", number,
            done.job.writes.size(), done.job.erased_chunks.size(), done.job.definitions.size(),
@@ -145,6 +165,7 @@ void Storage::crash(CrashKind kind) {
     shard = {};
   }
   disk_.crash(kind);
+  meter_ = {};
   failed_ = false;
 }
 
@@ -154,12 +175,12 @@ std::string Storage::dry_run_recovery(const Now& now) const {
   copy.set({});
   const auto folder = copy.folder(kFolder);
   const auto store = copy.store();
-  auto recovered = shard::recover(*folder, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now, self_);
+  auto recovered = shard::recover(*folder, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now, identity_);
   return recovered ? describe(*recovered) : "nothing: " + recovered.error().message;
 }
 
-std::optional<shard::RecoveredNode> Storage::start(const Now& now, NodeId self) {
-  self_ = self;
+std::optional<shard::RecoveredNode> Storage::start(const Now& now, const shard::RecoveryIdentity& identity) {
+  identity_ = identity;
   if (plan_.interrupt_each == 0) return read(now);
   const std::string expected = dry_run_recovery(now);
   sim_.log("the disk contains:\n{}", expected);
@@ -184,17 +205,19 @@ std::optional<shard::RecoveredNode> Storage::start(const Now& now, NodeId self) 
 std::optional<shard::RecoveredNode> Storage::read(const Now& now) {
   folder_ = disk_.folder(kFolder);
   store_ = disk_.store();
-  auto recovered = shard::recover(*folder_, *store_, static_cast<ShardIndex>(shards_.size()), plan_.node, now, self_);
+  auto recovered =
+      shard::recover(*folder_, *store_, static_cast<ShardIndex>(shards_.size()), plan_.node, now, identity_);
   if (!recovered) {
     sim_.log("recovery fails: {}", recovered.error().message);
     return std::nullopt;
   }
   const DiskSettings& disk = disk_.settings();
-  const bool honest = disk_.flips() == 0 && disk.write_error_each + disk.commit_error_each == 0;
+  const bool honest = !has_damage_ && disk_.flips() == 0 && disk.write_error_each + disk.commit_error_each == 0;
   for (const std::string& line : recovered->log) {
     sim_.log("recovery logs: {}", line);
     if (honest && !disk_.crashed()) sim_.fail("recovery reports only real corruption", "{}", line);
   }
+  rebuild_index(disk_);
   if (!open(*recovered)) return std::nullopt;
   return std::move(*recovered);
 }

@@ -10,6 +10,7 @@
 
 #include "base/ring.hpp"
 #include "base/rng.hpp"
+#include "cluster/controller/status/disk_status.hpp"
 #include "persist/wal/writer.hpp"
 #include "shard/shard_io.hpp"
 #include "shard/storage/recovery.hpp"
@@ -34,7 +35,7 @@ class Storage {
   Storage(SimContext& sim, EventQueue& events, std::uint64_t seed, const StoragePlan& plan, ShardIndex shards);
 
   // Runs recovery; simulated crashes may interrupt and repeat it. Returns nothing if the disk fails: try again later.
-  std::optional<shard::RecoveredNode> start(const Now& now, NodeId self = {});
+  std::optional<shard::RecoveredNode> start(const Now& now, const shard::RecoveryIdentity& identity = {});
   // Sets the number of shards for the next start. Requires: the node is down.
   void set_shards(ShardIndex shards) {
     shards_.clear();
@@ -57,6 +58,11 @@ class Storage {
   bool has_job(std::uint32_t shard) const { return shards_[shard].job.has_value(); }
   // Whether a disk operation has failed since the last start.
   bool failed() const { return failed_; }
+  // As the server's DiskMonitor reports it.
+  cluster::DiskStatus status() const { return meter_.status(sim_.now); }
+  // The simulation has damaged the data, so recoveries may report that.
+  void expect_damage() { has_damage_ = true; }
+  bool has_damage() const { return has_damage_; }
 
  private:
   struct ShardStorage {
@@ -70,16 +76,18 @@ class Storage {
     Ring<broker::ChunkRequest> loads;
     std::optional<persist::Preallocation> preallocation;
     bool wal_healthy = true;
+    bool is_retry_planned = false;
   };
 
   std::optional<shard::RecoveredNode> read(const Now& now);
   bool open(shard::RecoveredNode& recovered);
   std::string dry_run_recovery(const Now& now) const;
   void plan(EventKind kind, std::uint32_t shard, Micros more = 0);
+  void plan_sync(EventKind kind, std::uint32_t shard);
   void append(std::uint32_t number, ByteBuffer chunk, Inputs& inputs);
   void update_writer(std::uint32_t number, Inputs& inputs);
   void end_sync(std::uint32_t number, Inputs& inputs);
-  void retry(std::uint32_t number, Inputs& inputs);
+  void retry(std::uint32_t number);
   void end_job(std::uint32_t number, Inputs& inputs);
   void end_load(std::uint32_t number, Inputs& inputs);
 
@@ -87,12 +95,14 @@ class Storage {
   EventQueue& events_;
   Rng rng_;
   StoragePlan plan_;
-  NodeId self_;  // of the node, at its last start
+  shard::RecoveryIdentity identity_;  // at the last start
   Disk disk_;
   std::unique_ptr<persist::Folder> folder_;
   std::unique_ptr<persist::Store> store_;
   std::vector<ShardStorage> shards_;
+  cluster::DiskMeter meter_;
   bool failed_ = false;
+  bool has_damage_ = false;
 };
 
 // Returns the recovered state as text, to compare two recoveries.

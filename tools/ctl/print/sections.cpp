@@ -99,6 +99,34 @@ Lines maintenance(const JsonMap& status_of_nodes) {
 
 std::int64_t number_of(const JsonMap& map, std::string_view name) { return manage::integer_of(map, name).value_or(0); }
 
+std::string sync_latency(const JsonMap& cells) {
+  const std::int64_t latency_us = number_of(cells, "sync_latency_us");
+  return latency_us == 0 ? "no recent syncs" : fmt::format("{:.2f} ms", static_cast<double>(latency_us) / 1000);
+}
+
+Lines cluster_health(const JsonMap& health_of_nodes) {
+  Lines lines;
+  for (const auto& [node, value] : health_of_nodes)
+    if (const JsonMap* map = value.if_object())
+      lines.push_back(fmt::format("Node: {}, health: {}, sync latency: {}", std::string_view(node),
+                                  text_of(*map, "health"), sync_latency(*map)));
+  return lines;
+}
+
+Lines node_health(const JsonMap& cells) {
+  Lines lines{fmt::format("Health: {}", text_of(cells, "health")),
+              fmt::format("Sync latency: {}", sync_latency(cells))};
+  const JsonMap& damage = map_of(cells, "damage");
+  if (damage.empty()) return lines;
+  lines.push_back(fmt::format("Damaged copies: {}, repaired: {}", number_of(damage, "damaged_copies"),
+                              number_of(damage, "repaired_copies")));
+  lines.push_back(fmt::format("Damaged chunks found: {}, repaired: {}", number_of(damage, "damaged_chunks"),
+                              number_of(damage, "repaired_chunks")));
+  lines.push_back(fmt::format("Scrub passes: {}, chunks: {}", number_of(damage, "scrub_passes"),
+                              number_of(damage, "scrubbed_chunks")));
+  return lines;
+}
+
 Lines runtime(const JsonMap& cells) {
   return {fmt::format("OS PID: {}", number_of(cells, "pid")),
           fmt::format("Uptime (seconds): {}", number_of(cells, "uptime")),
@@ -144,6 +172,7 @@ std::string print_cluster_status(const JsonMap& cells) {
   if (const JsonList& missing = list_of(cells, "missing_nodes"); !missing.empty())
     sections.add("Missing Nodes", texts(missing));
   sections.add("Versions", versions(map_of(cells, "versions")));
+  sections.add_or_none("Health", cluster_health(map_of(cells, "health")));
   sections.add("Maintenance status", maintenance(map_of(cells, "maintenance_status")));
   sections.add_or_none("Alarms", alarms(cells));
   sections.add_or_none("Network Partitions", partitions(map_of(cells, "partitions")));
@@ -165,6 +194,7 @@ std::string print_status(const JsonMap& cells, std::string_view unit) {
   sections.add("Free Disk Space",
                {fmt::format("Low free disk space watermark: {}", size_text(number_of(cells, "disk_free_limit"), unit)),
                 fmt::format("Free disk space: {}", size_text(number_of(cells, "disk_free"), unit))});
+  sections.add("Health", node_health(cells));
   sections.add("Totals", totals(cells));
   Lines listeners;
   for (const JsonValue& one : list_of(cells, "listeners"))

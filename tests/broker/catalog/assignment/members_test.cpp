@@ -49,6 +49,15 @@ struct MembersFixture {
   void set_in_sync(char node, bool on = true) {
     apply(SetInSync{queue().ref.id, queue().ref.epoch, queue().mirrors_version, node_id(node), on});
   }
+  void change(ChangeMembers::Kind kind, NodeId node = {}) {
+    apply(ChangeMembers{queue().ref, queue().mirrors_version, kind, node});
+  }
+  void admit(char node) { change(ChangeMembers::Kind::add, node_id(node)); }
+  void dismiss(char node) { change(ChangeMembers::Kind::remove, node_id(node)); }
+  void concede_to(char node) { apply(TransferOwner{queue().ref.id, queue().ref.epoch, node_id(node), true}); }
+  void set_health(char node, NodeHealth health) {
+    apply(SetNodeHealth{node_id(node), catalog.node(node_id(node))->incarnation, health});
+  }
   SetMember member(char node, bool on) const { return {queue().ref.id, node_id(node), on}; }
   void recover_on_c(bool is_by_operator) {
     catalog.start_generation({.founder = node_id('c'),
@@ -76,12 +85,11 @@ struct MembersFixture {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(MembersFixture, "the in-sync set of members never shrinks below a majority") {
+TEST_CASE_FIXTURE(MembersFixture, "members that are down leave the in-sync set, and any majority serves") {
   kill('c');
   CHECK(roles() == "a:Bc");
-  set_in_sync('b', false);
   kill('b');
-  CHECK(roles() == "a:Bc");
+  CHECK(roles() == "a:bc");
   CHECK_FALSE(serves());
   start('c');
   CHECK(serves());
@@ -89,12 +97,12 @@ TEST_CASE_FIXTURE(MembersFixture, "the in-sync set of members never shrinks belo
   CHECK(roles() == "a:bC");
 }
 
-TEST_CASE_FIXTURE(MembersFixture, "a member that has missed messages waits for one that has them") {
+TEST_CASE_FIXTURE(MembersFixture, "a member that is not in sync becomes a candidate only when a majority runs") {
   for (const char node : std::string_view("cba")) kill(node);
   start('c');
-  CHECK(roles() == "a:Bc");
+  CHECK(roles() == "a:bc");
   start('b');
-  CHECK(roles() == "b:Ac");
+  CHECK((roles() == "b:ac" || roles() == "c:ab"));
   CHECK(serves());
 }
 
@@ -106,31 +114,89 @@ TEST_CASE_FIXTURE(MembersFixture, "a member that is down when it joins the in-sy
   CHECK(queue().mirrors_version > before);
 }
 
-TEST_CASE_FIXTURE(MembersFixture, "an owner that starts with damaged data waits for another in-sync member") {
-  for (const char node : std::string_view("cba")) kill(node);
-  apply(NodeUp{node_id('a'), ++last_incarnation, "h", 1, {}, kFeatureLevel, true});
-  CHECK(roles() == "b:ac");
+TEST_CASE_FIXTURE(MembersFixture, "a candidate concedes to a member that need not be in sync, and leaves the set") {
+  set_in_sync('c', false);
+  const Epoch before = queue().ref.epoch;
+  CHECK_FALSE(catalog.apply(TransferOwner{queue().ref.id, before, node_id('c')}).ok());
+  concede_to('c');
+  CHECK(roles() == "c:aB");
+  CHECK(queue().ref.epoch > before);
 }
 
-TEST_CASE("a new member counts once it is in sync, and the last one cannot leave") {
+TEST_CASE_FIXTURE(MembersFixture, "a candidate that concedes to a member that is down begins another election") {
+  kill('c');
+  const Epoch before = queue().ref.epoch;
+  concede_to('c');
+  CHECK(roles() == "a:Bc");
+  CHECK(queue().ref.epoch > before);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a node whose disk has failed stays a member, but neither the owner nor in sync") {
+  set_health('b', NodeHealth::failed_disk);
+  CHECK(roles() == "a:bC");
+  set_health('a', NodeHealth::failed_disk);
+  CHECK(roles() == "c:ab");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "an owner whose disk has failed keeps its queue if no healthy member is in sync") {
+  set_in_sync('b', false);
+  set_health('c', NodeHealth::slow_disk);
+  set_health('a', NodeHealth::failed_disk);
+  CHECK(roles() == "a:bC");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "an owner with a slow disk is asked to transfer its queue, and gets no new one") {
+  set_health('b', NodeHealth::partly_reachable);
+  set_health('a', NodeHealth::slow_disk);
+  CHECK(roles() == "a:BC");
+  CHECK(catalog.preferred_owner(queue().ref.id) == node_id('c'));
+  CHECK(declare("new", [](QueueDefinition&) {}).owner == node_id('c'));
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "the health of a node ends with its process") {
+  const SetNodeHealth verdict{node_id('c'), catalog.node(node_id('c'))->incarnation, NodeHealth::slow_disk};
+  apply(verdict);
+  start('c');
+  CHECK(catalog.node(node_id('c'))->health == NodeHealth::healthy);
+  apply(verdict);
+  CHECK(catalog.node(node_id('c'))->health == NodeHealth::healthy);
+}
+
+TEST_CASE("a new member counts once the owner has admitted it, and the last one cannot leave") {
   MembersFixture world(QueueType::quorum, 1);
   world.apply(world.member('b', true));
   CHECK(majority_of(world.queue()) == 1);
   CHECK_FALSE(world.catalog.apply(world.member('a', false)).ok());
   world.set_in_sync('b');
+  CHECK(world.roles() == "a:b+");
+  world.admit('b');
   CHECK(majority_of(world.queue()) == 2);
   world.apply(world.member('a', false));
   REQUIRE(world.catalog.preferred_owner(world.queue().ref.id) == node_id('b'));
   world.apply(TransferOwner{world.queue().ref.id, world.queue().ref.epoch, node_id('b')});
+  CHECK(world.roles() == "b:a");
+  world.dismiss('a');
   CHECK(world.roles() == "b:");
 }
 
-TEST_CASE_FIXTURE(MembersFixture, "a member leaves only when a majority of the rest is in sync") {
-  set_in_sync('c', false);
+TEST_CASE_FIXTURE(MembersFixture, "a member leaves only when the owner proposes that with the present version") {
+  dismiss('b');
+  CHECK(roles() == "a:BC");
+  const ChangeMembers outdated{queue().ref, queue().mirrors_version, ChangeMembers::Kind::remove, node_id('b')};
   apply(member('b', false));
-  CHECK(roles() == "a:Bc");
-  set_in_sync('c');
+  apply(outdated);
+  CHECK(roles() == "a:BC");
+  dismiss('b');
   CHECK(roles() == "a:C");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "the seat of a removed node counts until the owner gives it up") {
+  kill('c');
+  apply(RemoveNode{node_id('c')});
+  CHECK(roles() == "a:B");
+  CHECK(seats_of(queue()) == 3);
+  change(ChangeMembers::Kind::remove_seats);
+  CHECK(seats_of(queue()) == 2);
 }
 
 TEST_CASE_FIXTURE(MembersFixture, "a member that is down is not replaced, and one with a new disk must catch up") {
@@ -141,7 +207,12 @@ TEST_CASE_FIXTURE(MembersFixture, "a member that is down is not replaced, and on
   }
   SUBCASE("the same name") {
     apply(AddNode{"c", NodeKind::disc, "h", 1, catalog.node(node_id('c'))->incarnation, kFeatureLevel});
-    CHECK(roles() == "a:Bd");
+    CHECK(roles() == "a:Bd+");
+    CHECK(seats_of(queue()) == 3);
+    start('d');
+    admit('d');
+    CHECK(roles() == "a:BD");
+    CHECK(seats_of(queue()) == 3);
   }
 }
 
@@ -150,7 +221,7 @@ TEST_CASE_FIXTURE(MembersFixture, "after a forced recovery the members stay unti
   CHECK(roles() == "a:BC");
   CHECK_FALSE(catalog.apply(member('a', false)).ok());
   start('a');
-  CHECK(roles() == "a:bC");
+  CHECK(roles() == "a:bc");
   CHECK(serves());
 }
 
@@ -159,7 +230,7 @@ TEST_CASE_FIXTURE(MembersFixture, "force_boot lets a member continue alone only 
   SUBCASE("in sync") {}
   SUBCASE("behind") { set_in_sync('c', is_in_sync = false); }
   recover_on_c(true);
-  CHECK(roles() == (is_in_sync ? "c:a+b+" : "a:Bc"));
+  CHECK(roles() == (is_in_sync ? "c:a+b+" : "a:bc"));
   CHECK(serves() == is_in_sync);
 }
 
@@ -171,6 +242,14 @@ TEST_CASE("a conversion keeps owner and epoch") {
   world.apply(ConvertQueue{before.id, QueueType::classic});
   CHECK(world.roles() == "a:");
   CHECK(world.queue().ref == before);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a quorum queue is converted only while all its members are in sync") {
+  const ConvertQueue convert{queue().ref.id, QueueType::classic};
+  set_in_sync('c', false);
+  CHECK_FALSE(catalog.apply(convert).ok());
+  set_in_sync('c');
+  CHECK(catalog.apply(convert).ok());
 }
 
 TEST_CASE("a queue with an argument that the other type lacks is not converted") {
@@ -268,8 +347,9 @@ TEST_CASE("a partition that moves to a node without a copy leaves its former own
   MembersFixture world(QueueType::quorum, 1, table({{"x-partitions", std::int64_t{2}}}));
   const QueueId id = world.queue().ref.id;
   world.apply(MovePartitions{{id}, {node_id('c')}});
-  world.set_in_sync('c');
+  world.admit('c');
   world.apply(TransferOwner{id, world.queue().ref.epoch, node_id('c')});
+  world.dismiss('a');
   CHECK(world.roles() == "c:");
 }
 

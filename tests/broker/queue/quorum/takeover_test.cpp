@@ -67,4 +67,18 @@ TEST_CASE("the time for reclaims runs only while the queue has a majority") {
   CHECK(q.take_deliveries() == "d e");
 }
 
+TEST_CASE("the time for reclaims ends when every shard of every running node has sent its own") {
+  NewOwner q;
+  const std::vector<NodeId> running{NodeId(1), NodeId(2)};
+  q.effects.running_nodes = running;
+  q.consume(1);
+  q.reclaim(2, 2);
+  q.run(ReclaimsSent{NodeId(1), 0, 1});
+  q.run(ReclaimsSent{NodeId(2), 1, 2});
+  q.run(ReclaimsSent{NodeId(2), 1, 2});
+  CHECK(q.take_deliveries().empty());
+  q.run(ReclaimsSent{NodeId(2), 0, 2});
+  CHECK(q.take_deliveries() == "a* c* d e");
+}
+
 }  // namespace warren::takeover_test

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "shard/storage/store_codec.hpp"
 #include "tests/sim/cluster/mirrors/restart_check.hpp"
 #include "tests/sim/cluster/quorum/quorum_work.hpp"
 
@@ -51,6 +52,15 @@ std::string to_text(const std::vector<NodeId>& nodes) {
 }
 
 }  // namespace
+
+bool has_corrupt_chunk(const Member& member, const broker::QueueDefinition& queue) {
+  const broker::ChunkIndex* chunks = member.host_of(queue).messages_of(queue.ref.id)->chunks();
+  return chunks != nullptr && std::ranges::any_of(member.storage->disk().values(), [&](const auto& entry) {
+           const std::optional<broker::ChunkKey> key =
+               entry.second.damaged ? shard::decode_chunk_key(entry.first.second) : std::nullopt;
+           return key && key->queue == queue.ref.id && chunks->live_count(key->level, key->first) != 0;
+         });
+}
 
 const broker::QueueDefinition* MirrorChecks::find(const broker::Catalog& catalog, const Entity& entity) {
   const broker::VhostDefinition* vhost = catalog.find_vhost("/");
@@ -351,6 +361,8 @@ bool MirrorChecks::equal(const broker::QueueDefinition& queue, const std::string
     const Position other = find_difference(owner->host_of(queue).queue(id).messages(), *copy);
     if (other != 0) return *why = fmt::format("{} has another message at {:x} of {}", node.value, other, name), false;
     if (copied.ranges() == has.ranges()) continue;
+    // No mirror can get the messages that were damaged while the owner had the only copy.
+    if (copied.without(has).empty() && has_corrupt_chunk(*owner, queue)) continue;
     *why = fmt::format("{} has{} at node {} and{} at node {}", name, to_text(has), queue.owner.value, to_text(copied),
                        node.value);
     return false;
@@ -365,7 +377,7 @@ void MirrorChecks::note_contents(const broker::Catalog& catalog) {
     const bool lasts = !entity.dead_letters && !entity.gets_dead_letters && !entity.is_converted;
     const broker::QueueDefinition* queue = entity.of_client && lasts ? find(catalog, entity) : nullptr;
     const Member* owner = queue == nullptr ? nullptr : running(queue->owner);
-    if (owner != nullptr && !queue->in_sync.empty())
+    if (owner != nullptr && !queue->in_sync.empty() && !has_corrupt_chunk(*owner, *queue))
       contents_[number] = owner->host_of(*queue).queue(queue->ref.id).messages().positions();
   }
 }

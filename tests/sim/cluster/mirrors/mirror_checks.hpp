@@ -26,6 +26,9 @@ struct Trigger {
   std::size_t publish = 0;
 };
 
+// Whether a chunk of the copy on this node is unreadable and has messages. Requires: the node has a copy.
+bool has_corrupt_chunk(const Member& member, const broker::QueueDefinition& queue);
+
 // Watches the client queues in the mix of mirrored queues.
 class MirrorChecks {
  public:
@@ -41,6 +44,8 @@ class MirrorChecks {
   void observe(const Member& member, ShardIndex index);
   // The process is about to end. `power`: it loses everything that is not durable.
   void on_crash(const Member& member, bool power);
+  // Damage may have hit the only copy of the queue that has all messages so far.
+  void on_only_copy_damaged(std::size_t entity) { allow_loss_of_all(entity); }
   // The message is about to be sent.
   void published(std::size_t publish, const Member& server);
   void confirmed(std::size_t publish, const Member& server);

@@ -11,10 +11,10 @@
 namespace warren::sim::multi_node {
 namespace {
 
-constexpr ChannelNumber kChannel = 1;
+constexpr ChannelNumber kKeyChannel = 1;
 constexpr std::string_view kConsumerTag = "c";
 // So that messages are paged out.
-constexpr std::uint64_t kPaddingMax = 200;
+constexpr std::uint64_t kKeyPaddingMax = 200;
 
 }  // namespace
 
@@ -51,7 +51,7 @@ std::string KeyClient::take_output() {
 template <class Method>
 void KeyClient::request(const Method& method) {
   state_ = State::waiting;
-  wire_->send(kChannel, method);
+  wire_->send(kKeyChannel, method);
 }
 
 void KeyClient::act(const Member&) {
@@ -82,8 +82,8 @@ void KeyClient::publish() {
   ByteBuffer encoded;
   amqp::encode_properties(properties, encoded);
   sim_.log("g{} publishes {} of key {} (slot {})", number_, message, key, broker::key_slot(key));
-  wire_->publish(kChannel, {.exchange = "", .routing_key = kKeyedQueue}, encoded.view(),
-                 fmt::format("{}{}", message, std::string(rng_.below(kPaddingMax), '.')));
+  wire_->publish(kKeyChannel, {.exchange = "", .routing_key = kKeyedQueue}, encoded.view(),
+                 fmt::format("{}{}", message, std::string(rng_.below(kKeyPaddingMax), '.')));
 }
 
 void KeyClient::toggle_consumer() {
@@ -102,14 +102,14 @@ void KeyClient::release(std::uint64_t tag, bool multiple, bool is_acked) {
     checks_.on_released(at->second.message, at->second.receiver, is_acked);
     at = unacked_.erase(at);
   }
-  if (is_acked) return wire_->send(kChannel, amqp::BasicAck{.delivery_tag = tag, .multiple = multiple});
-  wire_->send(kChannel, amqp::BasicNack{.delivery_tag = tag, .multiple = multiple, .requeue = true});
+  if (is_acked) return wire_->send(kKeyChannel, amqp::BasicAck{.delivery_tag = tag, .multiple = multiple});
+  wire_->send(kKeyChannel, amqp::BasicNack{.delivery_tag = tag, .multiple = multiple, .requeue = true});
 }
 
 // ---- replies ----
 
 void KeyClient::handshake(const amqp::Method& method) {
-  if (wire_->continue_opening(method, kChannel)) start_channel();
+  if (wire_->continue_opening(method, kKeyChannel)) start_channel();
 }
 
 void KeyClient::start_channel() {
@@ -117,7 +117,7 @@ void KeyClient::start_channel() {
   channel_ = checks_.new_party();
   prefetch_ = kPrefetches[rng_.below(std::size(kPrefetches))];
   is_transactional_ = !is_draining_ && rng_.one_in(8);
-  is_transactional_ ? wire_->send(kChannel, amqp::TxSelect{}) : wire_->send(kChannel, amqp::ConfirmSelect{});
+  is_transactional_ ? wire_->send(kKeyChannel, amqp::TxSelect{}) : wire_->send(kKeyChannel, amqp::ConfirmSelect{});
   request(amqp::BasicQos{.prefetch_count = prefetch_, .global = rng_.one_in(4)});
 }
 
@@ -133,11 +133,11 @@ void KeyClient::on_method(ChannelNumber, const amqp::Method& method) {
   if (close != nullptr) {
     sim_.log("g{} is refused: {}", number_, close->reply_text);
     on_confirm(published_, true, false);
-    wire_->send(kChannel, ChannelCloseOk{});
+    wire_->send(kKeyChannel, ChannelCloseOk{});
   }
   if (close != nullptr || std::holds_alternative<ChannelCloseOk>(method)) {
     forget_channel();
-    return wire_->send(kChannel, ChannelOpen{});
+    return wire_->send(kKeyChannel, ChannelOpen{});
   }
   if (!std::holds_alternative<TxSelectOk>(method) && !std::holds_alternative<ConfirmSelectOk>(method))
     state_ = State::idle;

@@ -69,12 +69,12 @@ void QuorumWork::observe(const Member& member, ShardIndex index, const shard::Sh
     for (const broker::ChunkWrite& chunk : job.writes)
       for (const broker::StoredMessage& stored : chunk.messages) on_written(member, *stored.message);
   if (index == shard::kControllerShard && member.shard->catalog().revision() != member.seen_revision)
-    check_catalog(member.shard->catalog());
+    on_new_catalog(member.shard->catalog());
 }
 
 void QuorumWork::on_removal(const Member& at, NodeId node) {
   for (const broker::QueueDefinition* queue : all_queues(at.shard->catalog())) {
-    if (queue->owner != node || !queue->in_sync.empty()) continue;
+    if (!queue->has_members() || broker::members_of(*queue) != std::vector{node}) continue;
     if (queue->type == broker::QueueType::stream) world_.streams_->excuse();
     if (queue->name.starts_with(kDelayExchange)) world_.delays_->excuse();
   }
@@ -84,34 +84,51 @@ void QuorumWork::on_written(const Member& member, const broker::Message& message
   if (!message.routing_key().starts_with(kQuorumPrefix)) return;
   std::size_t publish = 0;
   std::from_chars(message.body().begin(), message.body().end(), publish);
-  disks_[publish].insert(member.index);
+  nodes_[publish].insert(member.identity.self);
 }
 
-void QuorumWork::check_catalog(const broker::Catalog& catalog) {
-  // A removed node takes its copies with it.
-  const bool has_all_nodes = catalog.node_count() == catalog.counters().node.value;
+void QuorumWork::on_new_catalog(const broker::Catalog& catalog) {
+  if (world_.disks_) world_.disks_->allow_losses();
+  // A forced recovery chooses members without regard to what they have.
+  has_forked_ |= !catalog.counters().generations.ids.empty();
   for (const broker::QueueDefinition* queue : all_queues(catalog)) {
-    if (!queue->has_members()) continue;
-    const std::size_t members = broker::members_of(*queue).size();
-    std::size_t& smallest = smallest_majority_.try_emplace(queue->name, members).first->second;
-    smallest = std::min(smallest, members / 2 + 1);
-    // So does a member that has set divergent messages aside, and joins again.
-    const bool may_rejoin = !queue->group->joining.empty() && !catalog.counters().generations.ids.empty();
-    if (has_all_nodes && !may_rejoin && 2 * (queue->in_sync.size() + 1) <= members)
-      world_.sim_.fail("a majority of the members is in sync", "{} has {} of {}", queue->name,
-                       queue->in_sync.size() + 1, members);
+    if (!queue->name.starts_with(kQuorumPrefix)) continue;
+    Group& group = groups_[queue->name];
+    const std::pair version{queue->ref.epoch, queue->mirrors_version};
+    if (version <= group.version) continue;
+    group.version = version;
+    const std::vector<NodeId> members = broker::members_of(*queue);
+    const bool has_changed = !std::ranges::is_permutation(members, std::exchange(group.members, members));
+    group.needed_copies =
+        broker::majority_of(*queue) - std::min<std::size_t>(queue->group->vacant_seats, broker::majority_of(*queue));
+    if (has_changed)
+      for (const std::size_t number : group.confirmed) check_majority(number);
   }
+}
+
+void QuorumWork::check_majority(std::size_t number) {
+  const Publish& publish = world_.checks_.publishes()[number];
+  const std::string& queue = world_.checks_.entities()[publish.queue].name;
+  const Group& group = groups_[queue];
+  // A member that catches up does not get the messages that have left the queue meanwhile.
+  if (has_forked_ || publish.acked || publish.may_be_lost) return;
+  const auto has_it = [&](NodeId node) { return nodes_[number].contains(node); };
+  const auto copies = static_cast<std::size_t>(std::ranges::count_if(group.members, has_it));
+  if (copies < group.needed_copies)
+    world_.sim_.fail("a confirmed message is on a majority of the members", "message {} of {} is on {} of {}", number,
+                     queue, copies, group.members.size());
 }
 
 void QuorumWork::on_confirmed(std::size_t number) {
   const Publish& publish = world_.checks_.publishes()[number];
   const Entity& queue = world_.checks_.entities()[publish.queue];
-  // A member that catches up does not get the messages that have left the queue meanwhile.
-  if (!queue.name.starts_with(kQuorumPrefix) || queue.dead_letters || publish.acked || !publish.epoch) return;
+  if (!queue.name.starts_with(kQuorumPrefix) || queue.dead_letters || !publish.epoch) return;
   ++world_.checks_.counts["confirms by a majority"];
-  if (disks_[number].size() < smallest_majority_[queue.name])
-    world_.sim_.fail("a confirmed message is on a majority of disks", "message {} of {} is on {}", number, queue.name,
-                     disks_[number].size());
+  Group& group = groups_[queue.name];
+  group.confirmed.push_back(number);
+  check_majority(number);
+  if (world_.disks_ && nodes_[number].size() < group.members.size())
+    world_.disks_->on_confirmed_by_some(nodes_[number]);
 }
 
 }  // namespace warren::sim::multi_node

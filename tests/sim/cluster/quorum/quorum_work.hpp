@@ -6,6 +6,8 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/rng.hpp"
 #include "tests/sim/cluster/member.hpp"
@@ -25,21 +27,31 @@ class QuorumWork {
   // One action of an operator.
   void operate(Member& at);
   // Call after every step, before its effects are carried out. Notes which disks get which messages, and checks that
-  // every in-sync set is a majority.
+  // a majority of new members has every confirmed one.
   void observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
-  // Checks that a majority of disks has got the message.
+  // Checks that a majority of the members has got the message.
   void on_confirmed(std::size_t publish);
   // An operator asks that node to remove another one, which may have the only complete copy of a queue.
   void on_removal(const Member& at, NodeId node);
 
  private:
+  // A quorum queue, by the newest catalog that any node has seen.
+  struct Group {
+    std::pair<Epoch, std::uint64_t> version;  // with that of its mirrors
+    std::vector<NodeId> members;
+    std::size_t needed_copies = 0;       // a majority, less the copies that removed nodes may have taken with them
+    std::vector<std::size_t> confirmed;  // publishes
+  };
+
   void on_written(const Member& member, const broker::Message& message);
-  void check_catalog(const broker::Catalog& catalog);
+  void on_new_catalog(const broker::Catalog& catalog);
+  void check_majority(std::size_t publish);
 
   World& world_;
   Rng rng_;
-  std::map<std::size_t, std::set<MemberIndex>> disks_;    // by publish
-  std::map<std::string, std::size_t> smallest_majority_;  // by queue, of all catalogs so far
+  std::map<std::size_t, std::set<NodeId>> nodes_;  // by publish: those that have written it
+  std::map<std::string, Group> groups_;            // by name
+  bool has_forked_ = false;
 };
 
 }  // namespace warren::sim::multi_node

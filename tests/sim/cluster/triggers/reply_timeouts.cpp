@@ -20,6 +20,8 @@ void World::on_event(Member&, CheckTimeouts& event) {
   check_commands_answered();
   reset_abandoned_nodes();
   declare_awaited_queues();
+  report_disks();
+  if (disks_) disks_->take_snapshots(), disks_->allow_losses();
   // While the links of the scenario are slow, no other event may end it.
   if (target_ && sim_.now > target_->until) release_target();
   for (const auto& member : members_) {

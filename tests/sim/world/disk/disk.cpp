@@ -73,6 +73,18 @@ void Disk::crash(CrashKind kind) {
   if (settings_.flip_each != 0 && rng_.one_in(settings_.flip_each)) flip();
 }
 
+void Disk::write_back() {
+  for (auto& [name, files] : folders_)
+    for (auto& [file_name, file] : files.present) file->sync();
+}
+
+void Disk::restore(const Disk& snapshot) {
+  Disk copy(snapshot);
+  for (auto& [name, files] : folders_) files = std::move(copy.folders_[name]);
+  values_ = std::move(copy.values_);
+  crash(CrashKind::power);
+}
+
 bool Disk::flip() {
   std::vector<SectorFile*> files;
   for (const auto& [name, folder] : folders_)

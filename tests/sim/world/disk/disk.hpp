@@ -62,6 +62,10 @@ class Disk {
   std::uint64_t flips() const { return flips_; }
   // Flips a bit of a file, or corrupts a body in the store. Returns false if there is none.
   bool flip();
+  // The kernel writes its page cache: everything written so far is durable.
+  void write_back();
+  // Replaces the contents with those of another disk. Requires: no process runs.
+  void restore(const Disk& snapshot);
   const SimValues& values() const { return values_; }
   const std::map<std::string, SimFiles, std::less<>>& folders() const { return folders_; }
 
@@ -78,6 +82,7 @@ class Disk {
   }
   Rng& rng() { return rng_; }
   SimValues& mutable_values() { return values_; }
+  std::map<std::string, SimFiles, std::less<>>& mutable_folders() { return folders_; }
 
  private:
   Rng rng_;

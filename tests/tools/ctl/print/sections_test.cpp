@@ -15,6 +15,7 @@ TEST_CASE("the status of a cluster is printed in sections") {
   facts.members[0].version = "0.1.0";
   facts.members[0].listeners = {{"[::]", 5672, "amqp", "AMQP 0-9-1"}};
   facts.members[0].cannot_see = {"b@h"};
+  facts.members[0].sync_latency_us = 1250;
   facts.members[1].name = "b@h";
   facts.members[1].kind = "ram";
   const manage::JsonValue value = manage::value_of(facts);
@@ -25,6 +26,7 @@ TEST_CASE("the status of a cluster is printed in sections") {
         "Running Nodes\n\na@h\n\n"
         "Missing Nodes\n\nb@h\n\n"
         "Versions\n\na@h: Warren 0.1.0\n\n"
+        "Health\n\nNode: a@h, health: healthy, sync latency: 1.25 ms\n\n"
         "Maintenance status\n\nNode: a@h, status: not under maintenance\nNode: b@h, status: unknown\n\n"
         "Alarms\n\n(none)\n\n"
         "Network Partitions\n\nNode a@h cannot communicate with b@h\n\n"

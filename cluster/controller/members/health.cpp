@@ -1,0 +1,119 @@
+#include "cluster/controller/members/health.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "cluster/controller/members/resignation.hpp"
+#include "cluster/partition/partial_partition.hpp"
+
+namespace warren::cluster {
+
+using broker::NodeHealth;
+
+namespace {
+
+// A disk is sick only if it takes this many times as long as those of the other nodes.
+constexpr std::uint64_t kTimesSlower = 5;
+// A faster disk does not hold up a queue by much, however fast the other disks are.
+constexpr std::uint64_t kSlowSync_us = 10'000;
+constexpr Instant kSlowFor_ms = 3000;
+constexpr Instant kBetterFor_ms = 10'000;
+constexpr Instant kHandOverEach_ms = 2000;
+
+struct NodeDisk {
+  NodeId node;
+  DiskStatus status;
+};
+
+// Returns the disks of the running nodes that keep messages, and whose status is current.
+std::vector<NodeDisk> known_disks(const DiskStatus& own, const ClusterView& view) {
+  std::vector<NodeDisk> disks;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (!node.running || node.kind == broker::NodeKind::witness || !view.reaches(node.id)) return;
+    if (node.id == view.identity.self) return disks.push_back({node.id, own});
+    if (const NodeStatus* status = view.peer_statuses.find(node.id)) disks.push_back({node.id, status->disk});
+  });
+  return disks;
+}
+
+// Whether the value is far above most of the other values.
+bool stands_out(std::uint64_t value, std::vector<std::uint64_t> others) {
+  std::ranges::sort(others);
+  return !others.empty() && value >= kTimesSlower * others[others.size() / 2];
+}
+
+NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const DetectorSettings& settings) {
+  const auto own = std::ranges::find(disks, node, &NodeDisk::node);
+  if (own == disks.end()) return NodeHealth::healthy;
+  std::vector<std::uint64_t> waits_us;
+  std::vector<std::uint64_t> syncs_us;
+  for (const auto& [other, status] : disks) {
+    if (other == node) continue;
+    waits_us.push_back(std::max(std::uint64_t{status.wait_ms} * 1000, std::uint64_t{status.sync_us}));
+    if (status.sync_us != 0) syncs_us.push_back(status.sync_us);
+  }
+  const auto [sync_us, wait_ms] = own->status;
+  if (wait_ms >= settings.give_up_after_ms() && stands_out(std::uint64_t{wait_ms} * 1000, waits_us))
+    return NodeHealth::failed_disk;
+  return sync_us >= kSlowSync_us && stands_out(sync_us, syncs_us) ? NodeHealth::slow_disk : NodeHealth::healthy;
+}
+
+// Whether this node and another running one do not reach each other, while a third one reaches both.
+bool has_broken_link(NodeId node, const ClusterView& view) {
+  const auto is = [&](NodeId observer, NodeId target, Reachability wanted) {
+    return view.detector.reachability(observer, target) == wanted;
+  };
+  bool found = false;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& other) {
+    if (!other.running || other.kind == broker::NodeKind::witness) return;
+    if (!is(node, other.id, Reachability::unreachable) && !is(other.id, node, Reachability::unreachable)) return;
+    view.catalog.for_each_node([&](const broker::NodeDefinition& third) {
+      found |= third.id != node && third.id != other.id && is(third.id, node, Reachability::reachable) &&
+               is(third.id, other.id, Reachability::reachable);
+    });
+  });
+  return found;
+}
+
+}  // namespace
+
+void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Instant now, StepEffects& effects) {
+  if (!view.is_leader() || view.is_recovering || !view.has_peers) return dissents_.clear();
+  const std::vector<NodeDisk> disks = known_disks(input.own_disk, view);
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (!node.running || node.kind == broker::NodeKind::witness) return void(dissents_.erase(node.id));
+    NodeHealth seen = disk_health(node.id, disks, view.detector.settings());
+    if (seen == NodeHealth::healthy && has_broken_link(node.id, view)) seen = NodeHealth::partly_reachable;
+    judge(node, seen, view, now, effects);
+  });
+  hand_over_leadership(view, now, effects);
+}
+
+void HealthMonitor::judge(const broker::NodeDefinition& node, NodeHealth seen, const ClusterView& view, Instant now,
+                          StepEffects& effects) {
+  if (seen == node.health) return void(dissents_.erase(node.id));
+  const bool is_worse = seen > node.health;
+  Dissent& dissent = dissents_.try_emplace(node.id, Dissent{is_worse, now}).first->second;
+  if (dissent.is_worse != is_worse) dissent = {is_worse, now};
+  const Instant must_last_ms = !is_worse                         ? kBetterFor_ms
+                               : seen == NodeHealth::failed_disk ? 0
+                               : seen == NodeHealth::slow_disk   ? kSlowFor_ms
+                                                                 : partial_for_ms(view.detector.settings());
+  if (now < dissent.since + must_last_ms || view.proposals.is_unapplied(proposal_)) return;
+  proposal_ = effects.propose({broker::SetNodeHealth{node.id, node.incarnation, seen}});
+}
+
+// The log would otherwise depend on the disks of all followers, or not reach one of them.
+void HealthMonitor::hand_over_leadership(const ClusterView& view, Instant now, StepEffects& effects) {
+  if (view.self() == nullptr || view.self()->health == NodeHealth::healthy || now < next_hand_over_at_) return;
+  if (view.proposals.is_unapplied(proposal_)) return;
+  for (const raft::Member& member : view.raft.configuration.members()) {
+    const broker::NodeDefinition* node = view.catalog.node(member.id);
+    if (node == nullptr || node->health != NodeHealth::healthy || !is_staying_disc_voter(member, view)) continue;
+    next_hand_over_at_ = now + kHandOverEach_ms;
+    return void(effects.raft_inputs.emplace_back(raft::TransferLeadership{0, member.id}));
+  }
+}
+
+}  // namespace warren::cluster

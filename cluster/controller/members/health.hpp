@@ -1,0 +1,40 @@
+// Finds nodes that run but are sick, and moves the leadership away from them (decision 73).
+//
+// The leader judges, because a node whose disk hangs may be unable to. A disk is always compared with those of the
+// other nodes, so nothing moves when all are slow. A node counts as healthy again only after a while, and no queue
+// returns to it by itself, so one that is sick now and then causes one move.
+#pragma once
+
+#include <map>
+
+#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/status/disk_status.hpp"
+
+namespace warren::cluster {
+
+struct CheckHealth {
+  DiskStatus own_disk;
+};
+
+class HealthMonitor {
+ public:
+  void step(const CheckHealth& input, const ClusterView& view, Instant now, StepEffects& effects);
+
+ private:
+  // A difference between what the leader sees and what the catalog says.
+  struct Dissent {
+    bool is_worse = false;
+    Instant since = 0;
+  };
+
+  void judge(const broker::NodeDefinition& node, broker::NodeHealth seen, const ClusterView& view, Instant now,
+             StepEffects& effects);
+  void hand_over_leadership(const ClusterView& view, Instant now, StepEffects& effects);
+
+  std::map<NodeId, Dissent> dissents_;  // empty unless this node leads
+  ProposalSeq proposal_ = 0;            // the last one
+  Instant next_hand_over_at_ = 0;
+};
+
+}  // namespace warren::cluster

@@ -1,0 +1,210 @@
+#include "mirror/election.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/mutants.hpp"
+#include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/assignment/members.hpp"
+
+namespace warren::mirror {
+
+using broker::Trust;
+
+namespace {
+
+// A request or a proposal is repeated after this time.
+constexpr Instant kRepeatAfter_ms = 1000;
+// A candidate that could still win with the answer of a running member waits this long before it concedes, which costs
+// another entry in the controller's log.
+constexpr Instant kAwaitVote_ms = 200;
+
+bool is_damaged(const StampResponse& state) {
+  return state.copy.trust == Trust::damaged && !mutant("trust_damaged_copy");
+}
+
+bool is_verified(const StampResponse& state) {
+  return state.copy.trust == Trust::verified || (!is_damaged(state) && mutant("trust_unverified_copy"));
+}
+
+bool is_healthy(const broker::Catalog& catalog, NodeId id) {
+  const broker::NodeDefinition* node = catalog.node(id);
+  return node != nullptr && node->health == broker::NodeHealth::healthy && !node->draining;
+}
+
+// The nodes that may have had a mirror before they went away.
+std::vector<NodeId> absent_nodes(const broker::Catalog& catalog, NodeId self) {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    const bool may_have_copy = node.id != self && node.kind != broker::NodeKind::witness && node.incarnation != 0;
+    if (may_have_copy && !catalog.node_reachable(node.id)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+}  // namespace
+
+bool Election::is_needed(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Trust trust) {
+  if (queue.ref.epoch == broker::kFirstEpoch || mutant("skip_election")) return false;
+  if (queue.has_members()) return broker::seats_of(queue) > 1;
+  if (trust == Trust::verified || !queue.survives_restart()) return false;
+  return !queue.mirrors.empty() || (catalog.node_count() > 1 && catalog.has_mirror_policy(queue.ref.id));
+}
+
+// ---- commands ----
+
+bool Election::hold(std::span<broker::AddressedCommand> commands) {
+  if (holds_commands_) held_.add(commands);
+  return holds_commands_;
+}
+
+void Election::release(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& requeued_commands) {
+  holds_commands_ = false;
+  held_.release(catalog, requeued_commands);
+}
+
+// ---- the comparison ----
+
+void Election::on_peer_changed(NodeId node) {
+  answers_.erase(node);
+  asked_at_.erase(node);
+}
+
+Election::Outcome Election::step(const Candidacy& candidacy, Instant now, ElectionEffects effects) {
+  const broker::QueueDefinition& queue = candidacy.queue;
+  deadline_ = kNever;
+  const bool lacks_majority = queue.has_members() && !broker::has_majority(candidacy.catalog, queue);
+  if (holds_commands_ && (lacks_majority || has_come(began_at_ + kHoldFor_ms, now)))
+    release(candidacy.catalog, effects.requeued_commands);
+  // The stamps of two generations cannot be compared.
+  if (queue.has_members() && broker::are_members_suspended(candidacy.catalog)) return Outcome::open;
+
+  Outcome outcome = Outcome::open;
+  if (!winner_) {
+    std::vector<NodeId> others = queue.mirrors;
+    std::erase_if(others, [&](NodeId node) { return contains(queue.group->joining, node); });
+    const std::vector<Copy> copies = copies_of(candidacy, others);
+    std::erase_if(others, [this](NodeId node) { return answers_.contains(node); });
+    has_given_up_waiting_ = false;
+    const NodeId chosen = queue.has_members() ? choose_member(candidacy, copies, others, now)
+                                              : choose_mirror(candidacy, copies, others, now);
+    if (!chosen) ask(candidacy, others, now, effects);
+    if (!chosen) return Outcome::open;
+    if (chosen == queue.owner) {
+      release(candidacy.catalog, effects.requeued_commands);
+      if (is_damaged(candidacy.own)) return Outcome::won_with_damage;
+      return has_given_up_waiting_ ? Outcome::won_without_all : Outcome::won;
+    }
+    winner_ = chosen;
+    outcome = Outcome::conceded;
+  }
+  // The result is final, because the proposal may be committed at any later time.
+  if (conceded_at_ == kNever || has_come(conceded_at_ + Election::kLongWait_ms, now)) {
+    conceded_at_ = now;
+    deadline_ = std::min(deadline_, now + Election::kLongWait_ms);
+    effects.proposals.add(broker::TransferOwner{queue.ref.id, queue.ref.epoch, winner_, true});
+  }
+  return outcome;
+}
+
+void Election::ask(const Candidacy& candidacy, const std::vector<NodeId>& others, Instant now,
+                   ElectionEffects& effects) {
+  for (const NodeId node : others) {
+    if (!candidacy.catalog.node_reachable(node)) continue;
+    const auto [asked, is_first] = asked_at_.try_emplace(node, now);
+    if (is_first || now >= asked->second + kRepeatAfter_ms) {
+      asked->second = now;
+      effects.outbound_replication.push_back({node, {candidacy.queue.ref, StampRequest{}}});
+    }
+    deadline_ = std::min(deadline_, asked->second + kRepeatAfter_ms);
+  }
+}
+
+std::vector<Election::Copy> Election::copies_of(const Candidacy& candidacy, const std::vector<NodeId>& others) const {
+  std::vector<Copy> copies{{candidacy.queue.owner, candidacy.own}};
+  for (const NodeId node : others)
+    if (const auto answer = answers_.find(node); answer != answers_.end()) copies.push_back({node, answer->second});
+  // No owner of this log has given such a stamp, so it comes from a discarded one.
+  for (Copy& one : copies)
+    if (one.state.copy.stamp.epoch >= candidacy.queue.ref.epoch) one.state.copy = broker::kDroppedCopy;
+  return copies;
+}
+
+NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Copy>& copies,
+                               const std::vector<NodeId>& silent, Instant now) {
+  const broker::Catalog& catalog = candidacy.catalog;
+  const NodeId self = candidacy.queue.owner;
+  const auto is_majority = [&](const auto& wanted) {
+    return static_cast<std::size_t>(std::ranges::count_if(copies, wanted)) >= broker::majority_of(candidacy.queue);
+  };
+  const auto has_everything = [&](const Copy& copy) {
+    return !is_damaged(copy.state) && is_majority([&](const Copy& other) {
+      return is_verified(other.state) && other.state.copy.stamp <= copy.state.copy.stamp;
+    });
+  };
+  if (has_everything(copies.front())) return self;
+
+  // Rule 1, for another member. A sick one often has the highest stamp, because it was the last owner.
+  const Copy* proven = nullptr;
+  for (const Copy& copy : copies)
+    if (has_everything(copy) && (proven == nullptr || !is_healthy(catalog, proven->node))) proven = &copy;
+  const bool may_get_vote = std::ranges::any_of(silent, [&](NodeId node) { return catalog.node_reachable(node); });
+  if (proven != nullptr) return !may_get_vote || has_come(began_at_ + kAwaitVote_ms, now) ? proven->node : NodeId();
+
+  if (!silent.empty()) {
+    const auto has_last_writes = [](const Copy& one) {
+      return is_verified(one.state) || (!is_damaged(one.state) && one.state.has_stopped_in_order);
+    };
+    if (!is_majority([](const Copy& one) { return !is_damaged(one.state); })) return {};
+    const bool is_short = is_majority(has_last_writes);
+    if (!has_waited_for(candidacy, silent, is_short ? kShortWait_ms : kLongWait_ms, now)) return {};
+    has_given_up_waiting_ = !is_short;
+  }
+  // Rule 2. If a whole majority is damaged or gone, no intact copy need have the last messages, and the most recent
+  // copy is the best guess.
+  const auto damaged = std::ranges::count_if(copies, [](const Copy& one) { return is_damaged(one.state); });
+  const bool is_beyond_repair =
+      static_cast<std::size_t>(damaged) + candidacy.queue.group->vacant_seats >= broker::majority_of(candidacy.queue);
+  const auto rank = [&](const Copy& one) {
+    return std::tuple(is_beyond_repair || !is_damaged(one.state), one.state.copy.stamp, !is_damaged(one.state));
+  };
+  // The first of equal ones, so that the candidate wins a tie.
+  return std::ranges::max_element(copies, {}, rank)->node;
+}
+
+NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Copy>& copies,
+                               const std::vector<NodeId>& silent, Instant now) {
+  const Copy& own = copies.front();
+  if (is_verified(own.state)) return own.node;
+  const bool has_damage = is_damaged(own.state);
+  if (!has_waited_for(candidacy, silent, kLongWait_ms, now)) return {};
+  // A mirror that is not in sync may lack the latest messages. They must not be given up for older ones.
+  const broker::PositionSet positions = has_damage ? candidacy.messages.positions() : broker::PositionSet();
+  const Position last = positions.empty() ? 0 : positions.ranges().back().last;
+  const Copy* best = nullptr;
+  for (const Copy& copy : std::span(copies).subspan(1)) {
+    const broker::Stamp& stamp = copy.state.copy.stamp;
+    const bool is_better = has_damage ? stamp.epoch && last < copy.state.known_end : stamp > own.state.copy.stamp;
+    if (is_better && !is_damaged(copy.state) && (best == nullptr || stamp > best->state.copy.stamp)) best = &copy;
+  }
+  // A node that is still away may have a later copy than all these.
+  const Instant wait_ms = has_damage && best == nullptr ? kLongWait_ms : kShortWait_ms;
+  if (!has_waited_for(candidacy, absent_nodes(candidacy.catalog, own.node), wait_ms, now)) return {};
+  return best == nullptr ? own.node : best->node;
+}
+
+bool Election::has_come(Instant time, Instant now) {
+  if (time > now) deadline_ = std::min(deadline_, time);
+  return time <= now;
+}
+
+bool Election::has_waited_for(const Candidacy& candidacy, const std::vector<NodeId>& nodes, Instant wait_ms,
+                              Instant now) {
+  Instant until = now;
+  for (const NodeId node : nodes)
+    until = std::max(until, candidacy.catalog.node_reachable(node) ? began_at_ + kLongWait_ms
+                                                                   : candidacy.absences.since(node) + wait_ms);
+  return has_come(until, now);
+}
+
+}  // namespace warren::mirror

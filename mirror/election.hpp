@@ -1,0 +1,138 @@
+// The comparison by which the node that the catalog names as the owner of a queue finds out whether it has every
+// confirmed message (decision 72). Until then it is a *candidate*. This is the view change of Viewstamped Replication:
+// the controller chooses the view, and a copy answers only when it ignores the former owner. `tests/model` checks it.
+//
+// With members, a confirmed batch is on a majority. So a copy has all of them if
+//
+//   1. a majority of verified copies has no higher stamp, or
+//   2. all members have answered, and no undamaged copy has a higher stamp.
+//
+// A member that stays away must not stop the queue for good, so after a wait a majority of undamaged copies decides.
+//
+// The owner of a classic queue was in sync, so it compares only if its copy comes from the disk, and gives way only to
+// a mirror that proves this copy to be outdated or is a whole replacement for a damaged one.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/owner_proposals.hpp"
+#include "broker/queue/storage/queue_messages.hpp"
+#include "mirror/held_commands.hpp"
+#include "mirror/messages.hpp"
+
+namespace warren::mirror {
+
+// Since when other nodes have been away, as far as this process knows.
+class Absences {
+ public:
+  // The process starts its queues: nodes that are away count from now.
+  void start(Instant now) { started_at_ = now; }
+  void on_lost(NodeId node, Instant now) { lost_at_.try_emplace(node, now); }
+  void on_found(NodeId node) { lost_at_.erase(node); }
+  // Requires: the node is away.
+  Instant since(NodeId node) const {
+    const auto found = lost_at_.find(node);
+    return found == lost_at_.end() ? started_at_ : found->second;
+  }
+
+ private:
+  Instant started_at_ = 0;
+  std::map<NodeId, Instant> lost_at_;
+};
+
+// The local state of a candidate. Requires: the referenced objects outlive the call.
+struct Candidacy {
+  const broker::Catalog& catalog;
+  const broker::QueueDefinition& queue;  // its owner is this node
+  const broker::QueueMessages& messages;
+  StampResponse own;
+  const Absences& absences;
+};
+
+// Requires: the referenced objects outlive the call.
+struct ElectionEffects {
+  std::vector<OutboundReplication>& outbound_replication;
+  std::vector<broker::AddressedCommand>& requeued_commands;
+  broker::OwnerProposals proposals;
+};
+
+class Election {
+ public:
+  // The wait for a node that is away, if a copy that answers may have lost writes in a crash, or is damaged.
+  static constexpr Instant kLongWait_ms = 30'000;
+  // The wait otherwise. It covers nodes that are started together, one of them perhaps from an old snapshot.
+  static constexpr Instant kShortWait_ms = 1500;
+  // Commands wait this long for the result. Later ones find a queue without a majority.
+  static constexpr Instant kHoldFor_ms = 2000;
+
+  enum class Outcome : std::uint8_t {
+    open,
+    won,
+    won_without_all,  // the wait has ended for a node that may have a better copy
+    won_with_damage,  // no better copy exists, so the messages that this one lacks are lost
+    conceded,         // returned once; the election then stays open until the epoch ends
+  };
+
+  // Whether the new owner of a queue must hold an election before it relies on this copy.
+  static bool is_needed(const broker::Catalog& catalog, const broker::QueueDefinition& queue, broker::Trust trust);
+
+  explicit Election(Instant now) : began_at_(now), deadline_(now) {}
+
+  // Keeps the commands while the result is near. Returns whether it does.
+  bool hold(std::span<broker::AddressedCommand> commands);
+  // Delivers the waiting commands again, and keeps no further ones. Must precede the end of this object.
+  void release(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& requeued_commands);
+  // Instead of step(), while the catalog does not have the queue in this epoch.
+  void rest(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& requeued_commands) {
+    release(catalog, requeued_commands);
+    deadline_ = kNever;
+  }
+
+  void on(NodeId from, const StampResponse& response) { answers_[from] = response; }
+  // Messages from and to this node were lost, or it may run another process now.
+  void on_peer_changed(NodeId node);
+  // Asks the other copies, and decides if it can. Must follow every input, and every change of the definition.
+  Outcome step(const Candidacy& candidacy, Instant now, ElectionEffects effects);
+  // When step() is due without input.
+  Instant deadline() const { return deadline_; }
+  // The node that has got the queue, after Outcome::conceded.
+  NodeId winner() const { return winner_; }
+
+ private:
+  struct Copy {
+    NodeId node;
+    StampResponse state;
+  };
+
+  void ask(const Candidacy& candidacy, const std::vector<NodeId>& others, Instant now, ElectionEffects& effects);
+  // The candidate's own copy comes first.
+  std::vector<Copy> copies_of(const Candidacy& candidacy, const std::vector<NodeId>& others) const;
+  // These return the node that should own the queue, or none while that is open. `silent`: the `others` without answer.
+  NodeId choose_member(const Candidacy& candidacy, const std::vector<Copy>& copies, const std::vector<NodeId>& silent,
+                       Instant now);
+  NodeId choose_mirror(const Candidacy& candidacy, const std::vector<Copy>& copies, const std::vector<NodeId>& silent,
+                       Instant now);
+  // Returns whether that time has come, and otherwise makes sure of a step() then.
+  bool has_come(Instant time, Instant now);
+  // Whether each of the nodes has been away, or silent in this election, for that long.
+  bool has_waited_for(const Candidacy& candidacy, const std::vector<NodeId>& nodes, Instant wait_ms, Instant now);
+
+  Instant began_at_;
+  Instant deadline_;
+  std::map<NodeId, StampResponse> answers_;
+  std::map<NodeId, Instant> asked_at_;
+  bool has_given_up_waiting_ = false;  // in the last choice
+  NodeId winner_;                      // another node; final
+  Instant conceded_at_ = kNever;       // of the last proposal
+  bool holds_commands_ = true;
+  HeldCommands held_;  // empty unless holds_commands_
+};
+
+}  // namespace warren::mirror

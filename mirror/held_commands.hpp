@@ -1,0 +1,24 @@
+// Commands that wait because their queue may be about to get another owner.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/queue_protocol.hpp"
+
+namespace warren::mirror {
+
+class HeldCommands {
+ public:
+  bool empty() const { return commands_.empty(); }
+  // Moves the commands here.
+  void add(std::span<broker::AddressedCommand> commands);
+  // Puts all commands before those in `commands`, to be delivered again, here or to the new owner.
+  void release(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& commands);
+
+ private:
+  std::vector<broker::AddressedCommand> commands_;
+};
+
+}  // namespace warren::mirror

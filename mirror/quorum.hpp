@@ -1,0 +1,73 @@
+// The owner's count of the members of a queue: how far a majority has come, and when the members may change.
+//
+// Members change one at a time. From before the owner proposes a change until it learns the result, a batch needs a
+// majority of the old members and one of the new members (joint consensus; Raft paper, 6). The owner proposes when a
+// majority of the new members also has everything from before. So whichever members the next election asks, a majority
+// of them has every confirmed message.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "broker/catalog/commands.hpp"
+#include "broker/catalog/definitions.hpp"
+#include "mirror/mirror_progress.hpp"
+
+namespace warren::mirror {
+
+// In all functions, `mirrors` are those of the definition. The owner counts as a member that has every batch.
+class Quorum {
+ public:
+  using Mirrors = std::span<const MirrorProgress>;
+
+  // A new version of the definition ends the present change, whether it was committed or not.
+  void set_members(const broker::QueueDefinition& definition);
+  // False for a classic queue. The other functions require true.
+  bool has_members() const { return seats_ != 0; }
+
+  // The last batch that a majority has on disk, or has received; 0 if no majority has caught up. `last_index`: the
+  // index of the owner's last batch.
+  std::uint64_t durable_batch(Mirrors mirrors, std::uint64_t last_index) const;
+  std::uint64_t received_batch(Mirrors mirrors, std::uint64_t last_index) const;
+  // Whether the owner and the members for which wanted(progress) is true are a majority.
+  template <class Wanted>
+  bool is_majority(Mirrors mirrors, const Wanted& wanted) const {
+    return is_majority_after(std::nullopt, mirrors, wanted) &&
+           (!change_ || is_majority_after(change_, mirrors, wanted));
+  }
+
+  // Chooses the next change that the definition asks for, unless one is proposed. It takes none that would make
+  // confirms wait for a mirror that is behind.
+  void plan_change(Mirrors mirrors);
+  bool is_changing() const { return change_.has_value(); }
+  // Returns the planned change once, as soon as it is safe. `confirmed_index`: the last batch with a confirm. Requires:
+  // the owner has that batch and its stamp on disk.
+  std::optional<broker::ChangeMembers> take_proposal(Mirrors mirrors, std::uint64_t confirmed_index);
+
+ private:
+  using Change = std::optional<broker::ChangeMembers>;
+
+  std::size_t seats_after(const Change& change) const;
+  static bool is_member_after(const Change& change, const MirrorProgress& progress);
+  template <class Wanted>
+  bool is_majority_after(const Change& change, Mirrors mirrors, const Wanted& wanted) const {
+    std::size_t copies = 1;
+    for (const MirrorProgress& progress : mirrors) copies += is_member_after(change, progress) && wanted(progress);
+    return 2 * copies > seats_after(change);
+  }
+  using BatchOf = std::uint64_t (MirrorProgress::*)() const;
+  std::uint64_t reached_by_majority(const Change& change, Mirrors mirrors, std::uint64_t last_index,
+                                    BatchOf batch_of) const;
+  std::uint64_t reached_by_both(Mirrors mirrors, std::uint64_t last_index, BatchOf batch_of) const;
+
+  QueueRef queue_;
+  std::uint64_t mirrors_version_ = 0;
+  std::uint8_t seats_ = 0;         // members, with the owner and the vacant seats; 0: a classic queue
+  std::uint8_t vacant_seats_ = 0;  // below seats_
+  bool is_proposed_ = false;       // only with change_
+  Change change_;
+};
+
+}  // namespace warren::mirror

@@ -1,0 +1,43 @@
+// Commits the jobs of all shards to the store.
+#pragma once
+
+#include <functional>
+#include <mutex>
+#include <vector>
+
+#include "persist/store.hpp"
+#include "server/disk/disk_monitor.hpp"
+#include "server/disk/disk_thread.hpp"
+#include "shard/storage/store_jobs.hpp"
+
+namespace warren::server {
+
+// The store has one writer, and a commit takes up to three syncs. So the jobs that arrive during a commit share the
+// next one; otherwise more shards would make each of them slower.
+class StoreWriter {
+ public:
+  using OnDone = std::function<void(shard::StoreJobDone)>;
+
+  // Requires: the arguments outlive it, and the thread has finished all work before its destruction.
+  StoreWriter(persist::Store& store, DiskThread& thread, DiskMonitor& monitor)
+      : store_(store), thread_(thread), monitor_(monitor) {}
+
+  // Callable from any thread. `on_done` runs on the disk thread. Requires: no other job of that shard is open.
+  void post(shard::StoreJob job, OnDone on_done);
+
+ private:
+  struct Waiting {
+    shard::StoreJob job;
+    OnDone on_done;
+  };
+
+  void commit_waiting();
+
+  persist::Store& store_;
+  DiskThread& thread_;
+  DiskMonitor& monitor_;
+  std::mutex mutex_;
+  std::vector<Waiting> waiting_;  // while it is not empty, a call of commit_waiting() is posted
+};
+
+}  // namespace warren::server

@@ -1,0 +1,213 @@
+#include "shard/storage/chunk_repairs.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <memory>
+#include <variant>
+
+#include "base/mutants.hpp"
+#include "broker/queue/storage/message_codec.hpp"
+
+namespace warren::shard {
+namespace {
+
+// A request may be lost with a link, and a member that was away may be back.
+constexpr Instant kAskAgain_ms = 500;
+// A repair for which no reader waits ends after this time. The next read or scrub finds the damage again.
+constexpr Instant kUnawaitedRepairFor_ms = 10'000;
+// No further such repair begins, because each keeps the messages of a chunk in memory.
+constexpr std::size_t kUnawaitedRepairsMax = 64;
+
+// Whether messages would be given up if this read lacked them. The other readers only look.
+bool needs_all_messages(const broker::ChunkRequest& load) {
+  return !load.for_digest && !load.for_replay && load.for_scan == 0 && !load.for_scrub && load.for_repair == 0;
+}
+
+const broker::ChunkIndex* index_with(const broker::QueueMessages* messages, const broker::ChunkKey& key) {
+  const broker::ChunkIndex* chunks = messages == nullptr ? nullptr : messages->chunks();
+  const bool has_chunk = chunks != nullptr && chunks->find_spanning(key.level, key.first) == key.first &&
+                         chunks->is_stored(key.level, key.first);
+  return has_chunk ? chunks : nullptr;
+}
+
+}  // namespace
+
+// ---- chunks of this node ----
+
+bool ChunkRepairs::on_damaged(ChunkReply& reply) {
+  const broker::ChunkKey key{reply.load.queue.id, reply.load.level, reply.load.first};
+  // A chunk may have been erased while it was read.
+  if (index_with(host_.messages_of(key.queue), key) == nullptr || mutant("skip_chunk_repair")) return false;
+  const bool waits = needs_all_messages(reply.load);
+  if (!waits && !repairs_.contains(key) && repairs_.size() >= kUnawaitedRepairsMax) return false;
+  const auto [at, is_new] = repairs_.try_emplace(key, Repair{last_id_ + 1, *reply.error});
+  last_id_ += is_new;
+  counts_.damaged_chunks += is_new;
+  // If only a shared body is damaged, the other messages were read.
+  for (broker::StoredMessage one : reply.messages) {
+    one.shared_body = {};
+    if (one.message) at->second.found.emplace(Position{one.position}, std::move(one));
+  }
+  if (waits) at->second.waiting.push_back(reply.load);
+  return waits;
+}
+
+void ChunkRepairs::step(const Now& now, RepairEffects effects) {
+  deadline_ = kNever;
+  for (auto at = repairs_.begin(); at != repairs_.end();)
+    at = step(at->first, at->second, now, effects) ? repairs_.erase(at) : std::next(at);
+}
+
+bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& now, RepairEffects& effects) {
+  const broker::QueueDefinition* queue = catalog_.queue(key.queue);
+  const std::optional<broker::PositionSet> missing = missing_of(key, repair);
+  if (queue == nullptr || !missing) return reply_to_waiting(repair, false), true;
+  const auto line = [&](const std::string& result) {
+    return fmt::format("store: queue '{}': {}; {}", queue->name, repair.error.message, result);
+  };
+  if (missing->empty()) {
+    reply_to_waiting(repair, true);
+    if (std::exchange(repair.is_complete, true)) return false;
+    ++counts_.repaired_chunks;
+    effects.log.push_back({line("repaired from another copy"), LogLevel::warning});
+    return false;
+  }
+
+  // The mirrors of a classic queue all run. A member that is away may be the last one with these messages.
+  std::vector<NodeId> silent = queue->mirrors;
+  silent.push_back(queue->owner);
+  std::erase_if(silent, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
+  std::erase_if(silent,
+                [&](NodeId node) { return !catalog_.node_reachable(node) && contains(queue->group->joining, node); });
+  repair.began_at = std::min(repair.began_at, now.instant_ms);
+  const bool is_given_up = repair.waiting.empty() && now.instant_ms >= repair.began_at + kUnawaitedRepairFor_ms;
+  if (silent.empty() || is_given_up) {
+    // A reader that loses messages reports that itself.
+    if (repair.waiting.empty() && silent.empty())
+      effects.log.push_back(fault_line(LastingFault::data_damaged,
+                                       line(fmt::format("no other copy has {} of its messages", missing->count()))));
+    return reply_to_waiting(repair, false), true;
+  }
+  if (repair.asked_at == kNever || now.instant_ms >= repair.asked_at + kAskAgain_ms) {
+    repair.asked_at = now.instant_ms;
+    std::vector<broker::PositionRange> ranges = missing->ranges();
+    // A few more messages than needed do no harm.
+    if (ranges.size() > mirror::kRangesPerPart) ranges = {{ranges.front().first, ranges.back().last}};
+    for (const NodeId node : silent)
+      if (catalog_.node_reachable(node))
+        effects.outbound_replication.push_back({node, {queue->ref, mirror::RepairRequest{repair.id, ranges}}});
+  }
+  deadline_ = std::min(deadline_, repair.asked_at + kAskAgain_ms);
+  return false;
+}
+
+std::optional<broker::PositionSet> ChunkRepairs::missing_of(const broker::ChunkKey& key, const Repair& repair) const {
+  const broker::ChunkIndex* chunks = index_with(host_.messages_of(key.queue), key);
+  if (chunks == nullptr) return std::nullopt;
+  broker::PositionSet missing;
+  for (Position position = key.first, last = chunks->last_of(key.level, key.first); position <= last; ++position)
+    if (chunks->find_holding(key.level, position) && !repair.found.contains(position))
+      missing.append(position, position);
+  return missing;
+}
+
+void ChunkRepairs::reply_to_waiting(Repair& repair, bool is_repaired) {
+  for (broker::ChunkRequest& load : std::exchange(repair.waiting, {})) {
+    ChunkReply& reply = replies_.emplace_back(ChunkReply{std::move(load), {}, {}});
+    for (const auto& [position, one] : repair.found) reply.messages.push_back(one);
+    if (!is_repaired) reply.error = repair.error;
+  }
+}
+
+void ChunkRepairs::take_rewrites(std::vector<broker::ChunkWrite>& rewrites) {
+  std::erase_if(repairs_, [&](const auto& entry) {
+    const auto& [key, repair] = entry;
+    if (!repair.is_complete || !repair.waiting.empty()) return false;
+    const std::optional<broker::PositionSet> missing = missing_of(key, repair);
+    if (!missing || !missing->empty()) return true;
+    const broker::ChunkIndex& chunks = *host_.messages_of(key.queue)->chunks();
+    broker::ChunkWrite& write = rewrites.emplace_back(broker::ChunkWrite{key, {}});
+    for (const auto& [position, one] : repair.found)
+      if (chunks.find_holding(key.level, position) == key.first) write.messages.push_back(one);
+    return true;
+  });
+}
+
+// ---- messages between nodes ----
+
+bool ChunkRepairs::on_replication(NodeId from, const mirror::ReplicationMessage& message, const Now& now,
+                                  RepairEffects effects) {
+  if (const auto* request = std::get_if<mirror::RepairRequest>(&message.content))
+    return on(from, message.queue, *request, now, effects), true;
+  const auto* response = std::get_if<mirror::RepairResponse>(&message.content);
+  if (response != nullptr) on(from, message.queue.id, *response, now);
+  return response != nullptr;
+}
+
+void ChunkRepairs::on(NodeId from, QueueId queue, const mirror::RepairResponse& response, const Now& now) {
+  const broker::QueueMessages* messages = host_.messages_of(queue);
+  const auto at = std::ranges::find_if(
+      repairs_, [&](const auto& entry) { return entry.first.queue == queue && entry.second.id == response.repair_id; });
+  if (at == repairs_.end() || messages == nullptr) return;
+  Repair& repair = at->second;
+  if (!contains(repair.answered, from)) repair.answered.push_back(from);
+  broker::WalRecordReader reader(response.records == nullptr ? std::string_view() : response.records->view());
+  while (const broker::WalRecord* record = reader.next()) {
+    if (record->tag != broker::RecordTag::enqueue && record->tag != broker::RecordTag::enqueue_same) continue;
+    broker::VarintReader bytes(record->message);
+    broker::MessageRef message = broker::read_message(bytes);
+    if (!message || broker::level_of(*message, messages->levels()) != at->first.level) continue;
+    const Instant deadline = to_instant(record->deadline, broker::time_left_at(now));
+    repair.found.emplace(record->first, broker::StoredMessage{std::move(message), record->first,
+                                                              to_wall(deadline, messages->stored_time(now))});
+  }
+}
+
+// ---- chunks of other nodes ----
+
+void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& request, const Now& now,
+                      RepairEffects& effects) {
+  const SupplyKey key{from, request.repair_id};
+  if (supplies_.contains(key)) return;
+  Supply supply{queue, broker::PositionSet::from_ranges(request.ranges)};
+  supply.records.begin({});
+  const broker::QueueMessages* messages = host_.messages_of(queue.id);
+  if (messages == nullptr) return send_supply(key, supply, effects);
+  messages->for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
+    if (supply.wanted.contains(queued.position))
+      supply.records.enqueue(queue.id, queued.position, queued.message,
+                             to_wall(queued.deadline, broker::time_left_at(now)));
+  });
+  if (const broker::ChunkIndex* chunks = messages->chunks())
+    chunks->for_each([&](broker::Level level, Position first, const broker::ChunkIndex::Chunk& chunk) {
+      if (!chunk.stored || !supply.wanted.intersects(first, chunk.last)) return;
+      ++supply.reads;
+      effects.loads.push_back(
+          {.queue = queue, .level = level, .first = first, .for_mirror = from, .for_repair = request.repair_id});
+    });
+  if (supply.reads == 0) return send_supply(key, supply, effects);
+  supplies_.emplace(key, std::move(supply));
+}
+
+void ChunkRepairs::on_chunk_loaded(const ChunkReply& reply, const Now& now, RepairEffects effects) {
+  const auto at = supplies_.find({reply.load.for_mirror, reply.load.for_repair});
+  if (at == supplies_.end()) return;
+  Supply& supply = at->second;
+  if (const broker::QueueMessages* messages = host_.messages_of(supply.queue.id))
+    for (const broker::StoredMessage& one : reply.messages)
+      if (supply.wanted.contains(one.position))
+        supply.records.enqueue(
+            supply.queue.id, one.position, one.message,
+            to_wall(to_instant(one.deadline, messages->stored_time(now)), broker::time_left_at(now)));
+  if (--supply.reads != 0) return;
+  send_supply(at->first, supply, effects);
+  supplies_.erase(at);
+}
+
+void ChunkRepairs::send_supply(const SupplyKey& key, Supply& supply, RepairEffects& effects) {
+  const auto records = supply.records.empty() ? nullptr : std::make_shared<const ByteBuffer>(supply.records.take());
+  effects.outbound_replication.push_back({key.first, {supply.queue, mirror::RepairResponse{key.second, records}}});
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,103 @@
+// Repairs damaged chunks of the queues and mirrors of one shard with messages from the other copies (decision 74).
+//
+// A position names the same message on every node and in every epoch, so any copy that has it may supply it. The queue
+// does not notice a repair: the reply to its read comes later.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/log_line.hpp"
+#include "base/time.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "mirror/messages.hpp"
+#include "shard/queues/queue_host.hpp"
+#include "shard/storage/store_jobs.hpp"
+
+namespace warren::shard {
+
+// Since the process started.
+struct RepairCounts {
+  std::uint64_t damaged_chunks = 0;  // one that cannot be repaired counts again at a later read
+  std::uint64_t repaired_chunks = 0;
+};
+
+// Requires: the referenced objects outlive the call. The receiver only appends to them.
+struct RepairEffects {
+  std::vector<mirror::OutboundReplication>& outbound_replication;
+  std::vector<broker::ChunkRequest>& loads;
+  LogLines& log;
+};
+
+class ChunkRepairs {
+ public:
+  // `first_id` must be random, so that no answer to a former process or another shard fits a repair. Requires: the
+  // references outlive this.
+  ChunkRepairs(const broker::Catalog& catalog, const QueueHost& host, NodeId self, std::uint32_t first_id)
+      : catalog_(catalog), host_(host), self_(self), last_id_(first_id) {}
+
+  // A read has found a corrupt chunk. Returns whether it has taken the reply, which take_replies() then returns with as
+  // many messages as there are. Otherwise the reader continues with what it has got; a repair may still begin.
+  bool on_damaged(ChunkReply& reply);
+  // Handles a RepairRequest or RepairResponse. Returns false for any other message.
+  bool on_replication(NodeId from, const mirror::ReplicationMessage& message, const Now& now, RepairEffects effects);
+  // A chunk that was read with ChunkRequest::for_repair.
+  void on_chunk_loaded(const ChunkReply& reply, const Now& now, RepairEffects effects);
+
+  // Asks other copies, and ends the repairs that have their result. Must be called in every step unless idle().
+  void step(const Now& now, RepairEffects effects);
+  bool idle() const { return repairs_.empty(); }
+  // When step() is due without input.
+  Instant deadline() const { return idle() ? kNever : deadline_; }
+  // The replies that have waited. One that still has an error lacks messages that no copy has.
+  std::vector<ChunkReply> take_replies() { return std::exchange(replies_, {}); }
+  // Appends the new bodies of chunks. Requires: they go into the next job of the store, after its other writes were
+  // chosen.
+  void take_rewrites(std::vector<broker::ChunkWrite>& rewrites);
+  const RepairCounts& counts() const { return counts_; }
+
+ private:
+  struct Repair {
+    std::uint64_t id = 0;
+    persist::IoError error;
+    Instant began_at = kNever;  // kNever: before the first step()
+    Instant asked_at = kNever;  // likewise
+    std::vector<NodeId> answered = {};
+    std::map<Position, broker::StoredMessage> found = {};
+    std::vector<broker::ChunkRequest> waiting = {};
+    bool is_complete = false;  // `found` has every message of the chunk, and waits for the store
+  };
+  // The answer to another node while its chunks are being read.
+  struct Supply {
+    QueueRef queue;
+    broker::PositionSet wanted;
+    std::size_t reads = 0;  // open ones; not 0
+    broker::WalRecordWriter records = {};
+  };
+  using SupplyKey = std::pair<NodeId, std::uint64_t>;  // the node and the id of its repair
+
+  // Returns whether the repair is over.
+  bool step(const broker::ChunkKey& key, Repair& repair, const Now& now, RepairEffects& effects);
+  // The messages of the chunk that the repair lacks. None: the queue has no such stored chunk any more.
+  std::optional<broker::PositionSet> missing_of(const broker::ChunkKey& key, const Repair& repair) const;
+  void reply_to_waiting(Repair& repair, bool is_repaired);
+  void on(NodeId from, QueueRef queue, const mirror::RepairRequest& request, const Now& now, RepairEffects& effects);
+  void on(NodeId from, QueueId queue, const mirror::RepairResponse& response, const Now& now);
+  void send_supply(const SupplyKey& key, Supply& supply, RepairEffects& effects);
+
+  const broker::Catalog& catalog_;
+  const QueueHost& host_;
+  NodeId self_;
+  std::map<broker::ChunkKey, Repair> repairs_;  // at most one for each read in progress, and a few more
+  std::map<SupplyKey, Supply> supplies_;
+  std::vector<ChunkReply> replies_;
+  std::uint64_t last_id_;
+  Instant deadline_ = kNever;
+  RepairCounts counts_;
+};
+
+}  // namespace warren::shard

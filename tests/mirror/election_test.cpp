@@ -1,0 +1,225 @@
+#include "mirror/election.hpp"
+
+#include <doctest/doctest.h>
+
+#include <variant>
+#include <vector>
+
+#include "tests/broker/queue/queue_fixture.hpp"
+#include "tests/broker/session/surroundings.hpp"
+
+namespace warren::election_test {
+
+using namespace warren::mirror;
+using broker::Trust;
+using Outcome = Election::Outcome;
+
+namespace {
+
+constexpr NodeId kSecond{2};
+constexpr NodeId kThird{3};
+
+StampResponse copy_at(std::uint64_t batch, Trust trust = Trust::verified, std::uint64_t epoch = 2) {
+  return {{{Epoch(epoch), batch}, trust}};
+}
+
+// Node 1 of three is the candidate for a quorum queue in epoch 5.
+struct Candidate : broker::session::testing::SessionFixture {
+  Candidate() {
+    add_node("b@h");
+    add_node("c@h");
+    queue.ref = {QueueId(7), Epoch(5)};
+    queue.type = broker::QueueType::quorum;
+    queue.durable = true;
+    queue.owner = NodeId(1);
+    queue.mirrors = {kSecond, kThird};
+    absences.start(now.instant_ms);
+  }
+
+  Outcome step() {
+    return election.step({catalog, queue, source.queue.messages(), own, absences}, now.instant_ms,
+                         {outbound, queue_commands, proposals});
+  }
+  Outcome answer(NodeId from, const StampResponse& response) {
+    election.on(from, response);
+    return step();
+  }
+  // Requires: the election is open, and asks for a step within that time.
+  Outcome wait(Instant ms) {
+    now.instant_ms += ms - 1;
+    REQUIRE(step() == Outcome::open);
+    CHECK(election.deadline() == ++now.instant_ms);
+    return step();
+  }
+  // The node to which the queue was conceded, or none.
+  NodeId successor() const {
+    if (proposals.empty()) return {};
+    const auto& transfer = std::get<broker::TransferOwner>(proposals.back().command);
+    CHECK((transfer.is_conceded && transfer.epoch == queue.ref.epoch));
+    return transfer.to;
+  }
+
+  broker::testing::QueueFixture source;
+  broker::QueueDefinition queue;
+  StampResponse own = copy_at(10);
+  Absences absences;
+  Election election{now.instant_ms};
+  std::vector<OutboundReplication> outbound;
+};
+
+struct ClassicCandidate : Candidate {
+  ClassicCandidate() {
+    queue.type = broker::QueueType::classic;
+    own = copy_at(10, Trust::unverified);
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Candidate, "an election is needed after the first epoch, if another copy may be better") {
+  CHECK(Election::is_needed(catalog, queue, Trust::verified));
+  SUBCASE("the first epoch") { queue.ref.epoch = Epoch(1); }
+  SUBCASE("the only member") { queue.mirrors.clear(); }
+  SUBCASE("a classic queue, unless its copy comes from the disk") {
+    queue.type = broker::QueueType::classic;
+    CHECK(Election::is_needed(catalog, queue, Trust::unverified));
+  }
+  CHECK_FALSE(Election::is_needed(catalog, queue, Trust::verified));
+}
+
+TEST_CASE_FIXTURE(Candidate, "a candidate asks every member, and again each one that stays silent") {
+  CHECK(step() == Outcome::open);
+  CHECK(outbound.size() == 2);
+  answer(kSecond, copy_at(10, Trust::unverified));
+  CHECK(outbound.size() == 2);
+  CHECK(wait(1000) == Outcome::open);
+  REQUIRE(outbound.size() == 3);
+  CHECK(outbound.back().to == kThird);
+}
+
+TEST_CASE_FIXTURE(Candidate, "a candidate wins when a majority of verified copies has no higher stamp") {
+  CHECK(answer(kSecond, copy_at(10)) == Outcome::won);
+  CHECK(proposals.empty());
+}
+
+TEST_CASE_FIXTURE(Candidate, "a later epoch outweighs more batches") {
+  CHECK(answer(kSecond, copy_at(99, Trust::verified, 1)) == Outcome::won);
+}
+
+TEST_CASE_FIXTURE(Candidate, "a candidate that is behind one member waits briefly for the vote of the other") {
+  CHECK(answer(kSecond, copy_at(11)) == Outcome::open);
+  SUBCASE("which lets it win") { CHECK(answer(kThird, copy_at(9)) == Outcome::won); }
+  SUBCASE("and then concedes for good") {
+    CHECK(wait(200) == Outcome::conceded);
+    CHECK(successor() == kSecond);
+    CHECK(answer(kThird, copy_at(9)) == Outcome::open);
+    CHECK(proposals.size() == 1);
+  }
+}
+
+TEST_CASE_FIXTURE(Candidate, "a candidate concedes to a healthy member rather than to a sick one") {
+  apply(broker::SetNodeHealth{kSecond, 1, broker::NodeHealth::failed_disk});
+  election.on(kSecond, copy_at(12));
+  CHECK(answer(kThird, copy_at(11)) == Outcome::conceded);
+  CHECK(successor() == kThird);
+}
+
+TEST_CASE_FIXTURE(Candidate, "a node that joins has no vote") {
+  queue.group.edit().joining = {kThird};
+  CHECK(answer(kThird, copy_at(9)) == Outcome::open);
+}
+
+TEST_CASE_FIXTURE(Candidate, "an answer does not outlast the process that gave it") {
+  election.on(kSecond, copy_at(9));
+  election.on_peer_changed(kSecond);
+  CHECK(step() == Outcome::open);
+}
+
+TEST_CASE_FIXTURE(Candidate, "with copies from disks, all members answer and the highest stamp wins") {
+  own = copy_at(10, Trust::unverified);
+  CHECK(answer(kSecond, copy_at(9, Trust::unverified)) == Outcome::open);
+  SUBCASE("a tie") { CHECK(answer(kThird, copy_at(10, Trust::unverified)) == Outcome::won); }
+  SUBCASE("a stamp of a discarded generation") {
+    CHECK(answer(kThird, copy_at(1, Trust::verified, 5)) == Outcome::won);
+  }
+  SUBCASE("a better copy") {
+    CHECK(answer(kThird, copy_at(11, Trust::unverified)) == Outcome::conceded);
+    CHECK(successor() == kThird);
+  }
+}
+
+TEST_CASE_FIXTURE(Candidate, "a member that stays away is awaited longer after a crash than after an orderly stop") {
+  catalog.set_unreachable({kThird});
+  own = copy_at(10, Trust::unverified);
+  SUBCASE("a crash") {
+    election.on(kSecond, own);
+    CHECK(wait(Election::kLongWait_ms) == Outcome::won_without_all);
+  }
+  SUBCASE("an orderly stop") {
+    own.has_stopped_in_order = true;
+    election.on(kSecond, own);
+    CHECK(wait(Election::kShortWait_ms) == Outcome::won);
+  }
+}
+
+TEST_CASE_FIXTURE(Candidate, "a damaged copy never completes a majority") {
+  catalog.set_unreachable({kThird});
+  election.on(kSecond, copy_at(9, Trust::damaged));
+  now.instant_ms += 100 * Election::kLongWait_ms;
+  CHECK(step() == Outcome::open);
+}
+
+TEST_CASE_FIXTURE(Candidate, "a damaged candidate concedes to an intact copy with a lower stamp") {
+  own = copy_at(10, Trust::damaged);
+  election.on(kSecond, copy_at(8, Trust::unverified));
+  CHECK(answer(kThird, copy_at(9, Trust::unverified)) == Outcome::conceded);
+  CHECK(successor() == kThird);
+}
+
+TEST_CASE_FIXTURE(Candidate, "the most recent copy wins if a majority is damaged") {
+  own = copy_at(10, Trust::damaged);
+  election.on(kSecond, copy_at(9, Trust::damaged));
+  CHECK(answer(kThird, copy_at(2)) == Outcome::won_with_damage);
+}
+
+TEST_CASE_FIXTURE(Candidate, "commands wait for the result, but not for long and not without a majority") {
+  std::vector<broker::AddressedCommand> commands{{queue.ref, broker::Inspect{}}};
+  REQUIRE(election.hold(commands));
+  step();
+  CHECK(queue_commands.empty());
+  SUBCASE("the result") { answer(kSecond, copy_at(10)); }
+  SUBCASE("the time limit") { wait(Election::kHoldFor_ms); }
+  SUBCASE("no majority") {
+    catalog.set_unreachable({kSecond, kThird});
+    step();
+  }
+  CHECK(queue_commands.size() == 1);
+  CHECK_FALSE(election.hold(commands));
+}
+
+TEST_CASE_FIXTURE(ClassicCandidate,
+                  "the owner of a classic queue gives way only to an intact mirror with a higher stamp") {
+  CHECK(answer(kSecond, copy_at(12, Trust::damaged)) == Outcome::open);
+  SUBCASE("the same stamp") { CHECK(answer(kThird, copy_at(10)) == Outcome::won); }
+  SUBCASE("a higher one") {
+    CHECK(answer(kThird, copy_at(11)) == Outcome::conceded);
+    CHECK(successor() == kThird);
+  }
+}
+
+TEST_CASE_FIXTURE(ClassicCandidate,
+                  "a damaged classic queue gives way only to a mirror that has had its last message") {
+  source.publish_all({"a", "b", "c"});
+  own.copy.trust = Trust::damaged;
+  StampResponse mirror = copy_at(9);
+  mirror.known_end = 3;
+  election.on(kSecond, mirror);
+  SUBCASE("none has") { CHECK(answer(kThird, mirror) == Outcome::won_with_damage); }
+  SUBCASE("one has") {
+    mirror.known_end = 4;
+    CHECK(answer(kThird, mirror) == Outcome::conceded);
+    CHECK(successor() == kThird);
+  }
+}
+
+}  // namespace warren::election_test

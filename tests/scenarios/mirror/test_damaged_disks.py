@@ -1,0 +1,231 @@
+"""Damage to the files of one node: the other copies of its queues repair it."""
+
+import os
+import random
+import shutil
+import subprocess
+
+import pytest
+
+from tests.support.backlogs import PAGED
+from tests.support.mirrored import await_equal_copies, declared, declared_quorum, drained, fill, numbered
+from tests.support.waiting import WITHIN, wait_for
+
+ROUNDS = int(os.environ.get("WARREN_DAMAGE_ROUNDS", "3"))
+SEED = int(os.environ.get("WARREN_DAMAGE_SEED", "1"))
+MIRRORED, QUORUM, STREAM = QUEUES = ("m", "q", "s")
+SCRUBBED = PAGED + "scrub.interval = 200\nscrub.max_throughput = 64MiB\n"
+REPAIRED = "repaired from another copy"
+BLOCK = 4096
+OLD, NEW = numbered(20, "old message "), numbered(20, "new message ")
+
+
+def with_queues(cluster, settings=""):
+    """Starts three nodes. The first one owns a mirrored queue, a quorum queue and a stream."""
+    config = cluster.folder / "damage.conf"
+    config.write_text(settings)
+    nodes = cluster.form("disc", "disc", "disc", options=("--config", str(config), "--shards", "2"))
+    declared(nodes, MIRRORED)
+    declared_quorum(nodes, QUORUM)
+    nodes[0].declare(queue=STREAM, durable=True, arguments={"x-queue-type": "stream"})
+    await_repair(cluster, nodes)
+    return nodes
+
+
+def padded(count, prefix):
+    """Returns bodies that are large enough to be paged out, and of which none contains another."""
+    return [body.ljust(1000, b".") for body in numbered(count, prefix)]
+
+
+def fill_all(node, bodies):
+    for queue in QUEUES:
+        fill(node, bodies, queue)
+
+
+def await_repair(cluster, nodes):
+    cluster.await_running(*nodes)
+    for queue in QUEUES:
+        await_equal_copies(nodes[0], len(nodes), queue)
+
+
+def check_contents(node, bodies):
+    for queue in (MIRRORED, QUORUM):
+        assert drained(node, queue) == bodies, f"the messages of {queue}"
+    channel = node.channel()
+    channel.call("basic.qos", prefetch_count=1000)
+    channel.consume(STREAM, arguments={"x-stream-offset": "first"})
+    for body in bodies:
+        delivery = channel.expect("basic.deliver")
+        assert delivery.body == body, "the next message of the stream"
+        channel.send("basic.ack", delivery_tag=delivery.delivery_tag)
+
+
+def crash_all(nodes):
+    """No node notices the end of another one, so the queues keep their owner."""
+    for node in nodes:
+        node.freeze()
+    for node in nodes:
+        node.kill()
+
+
+def start_and_await_repair(cluster, nodes):
+    for node in [node.launch() for node in nodes if not node.alive()]:
+        node.await_serving()
+    await_repair(cluster, nodes)
+
+
+# Damage
+
+
+def wal_files(node):
+    return sorted((node.folder / "data/journal").glob("[0-9]*.[0-9]*"))
+
+
+def overwrite(path, offset, data):
+    with open(path, "r+b") as file:
+        file.seek(offset)
+        file.write(data)
+
+
+def zero_wal_headers(node):
+    assert wal_files(node), "the node has no WAL"
+    for path in wal_files(node):
+        overwrite(path, 0, bytes(BLOCK))
+
+
+def cut_wal(node):
+    """Cuts off the new messages."""
+    cuts = {path: offset for path in wal_files(node) if (offset := path.read_bytes().find(NEW[0])) >= 0}
+    assert cuts, "no WAL has the new messages"
+    for path, offset in cuts.items():
+        os.truncate(path, offset)
+
+
+def take_snapshot(node):
+    subprocess.run(["cp", "-a", "--sparse=always", node.folder / "data", node.folder / "snapshot"], check=True)
+
+
+def return_to_snapshot(node):
+    shutil.rmtree(node.folder / "data")
+    (node.folder / "snapshot").rename(node.folder / "data")
+
+
+def corrupt_stored_message(node, body):
+    """Waits until the message is paged out, and changes one byte of it."""
+    path = node.folder / "data/store/bodies"
+    wait_for(lambda: body in path.read_bytes(), what=f"{node.short} has paged the message out")
+    data, offset = path.read_bytes(), -1
+    while (offset := data.find(body, offset + 1)) >= 0:
+        overwrite(path, offset, b"?")
+
+
+def damage_a_file(node, choose):
+    """Damages the written part of a WAL, of the file of chunks or of an index. Returns what it has done."""
+    store = node.folder / "data/store"
+    kinds = [wal_files(node), list(store.glob("bodies")), sorted(store.glob("index-*.mdb"))]
+    choose.shuffle(kinds)
+    for path in (path for kind in kinds for path in choose.sample(kind, len(kind))):
+        if written := len(path.read_bytes().rstrip(b"\0")):
+            break
+    how, offset = choose.choice(["wrong bytes", "zeroed block", "truncation", "removal"]), choose.randrange(written)
+    if how == "wrong bytes":
+        overwrite(path, offset, choose.randbytes(choose.randint(1, 64)))
+    elif how == "zeroed block":
+        overwrite(path, offset - offset % BLOCK, bytes(BLOCK))
+    elif how == "truncation":
+        os.truncate(path, offset)
+    else:
+        path.unlink()
+    return f"{how}: {path.relative_to(node.folder)} at {offset} of {written}"
+
+
+# Tests
+
+
+@pytest.mark.parametrize("damage", [zero_wal_headers, cut_wal])
+def test_a_damaged_wal_of_the_owner_loses_nothing(cluster, damage):
+    """All nodes crash, and the owner's WAL loses its header or its end; the replicated queues keep all messages."""
+    a, b, _ = nodes = with_queues(cluster)
+    fill_all(a, OLD)
+    fill_all(a, NEW)
+    crash_all(nodes)
+    damage(a)
+    start_and_await_repair(cluster, nodes)
+    check_contents(b, OLD + NEW)
+
+
+def test_an_old_snapshot_of_the_owner_loses_nothing(cluster):
+    """All nodes crash, and the owner returns with an old copy of its files; the replicated queues keep all messages."""
+    a, b, _ = nodes = with_queues(cluster)
+    fill_all(a, OLD)
+    crash_all(nodes)
+    take_snapshot(a)
+    start_and_await_repair(cluster, nodes)
+    for queue in QUEUES:
+        if dict(a.queues(columns=("name", "node")))[queue] != a.name:
+            a.ctl("transfer_queue", queue, a.name)
+    fill_all(a, NEW)
+    await_repair(cluster, nodes)
+    crash_all(nodes)
+    return_to_snapshot(a)
+    start_and_await_repair(cluster, nodes)
+    check_contents(b, OLD + NEW)
+
+
+def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):
+    """An owner that cannot read a chunk gets its messages from another copy, and its consumer misses none."""
+    a, _, _ = with_queues(cluster, PAGED)
+    for repairs, queue in enumerate((MIRRORED, QUORUM)):
+        bodies = padded(1000, f"{queue} ")
+        fill(a, bodies, queue)
+        corrupt_stored_message(a, bodies[500])
+        assert drained(a, queue) == bodies, f"the messages of {queue}"
+        assert a.log().count(REPAIRED) > repairs, "the repair is not logged"
+
+
+def test_the_scrub_repairs_a_chunk_that_no_client_reads(cluster):
+    """A mirror finds its corrupt chunk by itself, and repairs it."""
+    a, b, _ = nodes = with_queues(cluster, SCRUBBED)
+    bodies = padded(1000, "stored ")
+    fill(a, bodies, MIRRORED)
+    corrupt_stored_message(b, bodies[500])
+    wait_for(lambda: REPAIRED in b.log(), what="the mirror repairs its chunk")
+    await_repair(cluster, nodes)
+
+
+def test_a_single_node_reports_a_short_wal(cluster):
+    """A node whose WAL has lost its end says so, and serves the messages before the cut."""
+    node = cluster.node("a").start()
+    node.declare(queue="m", durable=True)
+    fill(node, OLD)
+    fill(node, NEW)
+    node.stop()
+    assert "corrupt" not in node.log()
+    cut_wal(node)
+    assert drained(node.start()) == OLD, "the messages"
+    assert "corrupt bytes" in node.log(), node.log()
+
+
+@pytest.mark.timeout(600 + ROUNDS * WITHIN)
+def test_random_damage_to_one_node_at_a_time_loses_nothing(cluster):
+    """Rounds of random damage to the files of one node, with a repair after each, lose no replicated message."""
+    nodes, choose, confirmed = with_queues(cluster, SCRUBBED), random.Random(SEED), []
+    for number in range(ROUNDS):
+        victim, end = choose.choice(nodes), choose.choice(["kill", "stop"])
+        uses_snapshot = choose.random() < 0.2
+        if uses_snapshot:
+            getattr(victim, end)()
+            take_snapshot(victim)
+            start_and_await_repair(cluster, nodes)
+        bodies = padded(100, f"round {number}, message ")
+        fill_all(choose.choice(nodes), bodies)
+        confirmed += bodies
+        getattr(victim, end)()
+        if uses_snapshot:
+            return_to_snapshot(victim)
+            done = ["old snapshot"]
+        else:
+            done = [damage_a_file(victim, choose) for _ in range(choose.randint(1, 2))]
+        print(f"seed {SEED}, round {number}: {end} {victim.short}; {'; '.join(done)}", flush=True)
+        start_and_await_repair(cluster, nodes)
+    check_contents(nodes[0], confirmed)

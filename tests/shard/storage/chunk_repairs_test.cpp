@@ -1,0 +1,153 @@
+#include "shard/storage/chunk_repairs.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/shard/queues/mirrored_world.hpp"
+
+namespace warren::chunk_repairs_test {
+
+using namespace warren::shard;
+using shard::testing::kLocalNode;
+using shard::testing::kPeerNode;
+
+namespace {
+
+// A node with a copy of a mirrored queue, whose messages have the letters of `keys` as their routing keys.
+struct Copy : shard::testing::MirroredHostFixture {
+  explicit Copy(std::string_view keys) {
+    storage.enabled = true;
+    storage.chunk_bytes = 5000;
+    wal.begin({});
+    queue = catalog.queue(host_queue("q"))->ref;
+    for (const char key : keys)
+      run(queue.id, broker::Enqueue{broker::testing::message(std::string(1, key), 900),
+                                    broker::testing::kPublisherSession, broker::testing::kChannel});
+  }
+  void page_out() {
+    host.paging().page_out(1 << 20, now, job);
+    host.on_job_committed(job);
+    REQUIRE(job.writes.size() == 1);
+  }
+  RepairEffects repair_effects() { return {sent, loads, log}; }
+  void step() { repairs.step(now, repair_effects()); }
+  // Handles what the other node has sent, with the reads that this needs.
+  void receive_from(Copy& other) {
+    for (const mirror::OutboundReplication& one : std::exchange(other.sent, {}))
+      CHECK(repairs.on_replication(kPeerNode, one.message, now, repair_effects()));
+    for (const broker::ChunkRequest& load : std::exchange(loads, {}))
+      repairs.on_chunk_loaded({load, job.writes.at(0).messages, {}}, now, repair_effects());
+    step();
+  }
+
+  QueueRef queue;
+  StoreJob job;
+  ChunkRepairs repairs{catalog, host, kLocalNode, 100};
+  std::vector<mirror::OutboundReplication> sent;
+};
+
+// The first message stays in memory. The chunk with the other two is corrupt.
+struct DamagedCopy : Copy {
+  DamagedCopy() : Copy("abc") {
+    page_out();
+    REQUIRE(job.writes.front().messages.size() == 2);
+  }
+
+  // Returns whether the reader waits.
+  bool read(bool for_scrub = false) {
+    ChunkReply reply{{.queue = queue, .level = 0, .first = job.writes.front().key.first, .for_scrub = for_scrub},
+                     {},
+                     persist::IoError{persist::IoErrorKind::corrupt, "corrupt"}};
+    const bool waits = repairs.on_damaged(reply);
+    step();
+    return waits;
+  }
+  void ask(Copy& other) {
+    other.receive_from(*this);
+    receive_from(other);
+  }
+  std::vector<broker::ChunkWrite> take_rewrites() {
+    std::vector<broker::ChunkWrite> rewrites;
+    repairs.take_rewrites(rewrites);
+    return rewrites;
+  }
+};
+
+std::string keys_of(const std::vector<broker::StoredMessage>& messages) {
+  std::string keys;
+  for (const broker::StoredMessage& one : messages) keys += one.message->routing_key();
+  return keys;
+}
+
+}  // namespace
+
+TEST_CASE_FIXTURE(DamagedCopy,
+                  "the reader of a damaged chunk gets the messages of another copy, and so does the store") {
+  Copy other("abcd");
+  SUBCASE("from its memory") {}
+  SUBCASE("from its store") { other.page_out(); }
+  CHECK(read());
+  CHECK(repairs.take_replies().empty());
+  ask(other);
+  const std::vector<ChunkReply> replies = repairs.take_replies();
+  REQUIRE(replies.size() == 1);
+  CHECK_FALSE(replies.front().error);
+  CHECK(keys_of(replies.front().messages) == "bc");
+  CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
+  CHECK(repairs.counts().repaired_chunks == 1);
+  CHECK(repairs.idle());
+}
+
+TEST_CASE_FIXTURE(DamagedCopy, "only the messages that no copy has are lost") {
+  Copy other("ab");
+  read();
+  ask(other);
+  const std::vector<ChunkReply> replies = repairs.take_replies();
+  REQUIRE(replies.size() == 1);
+  CHECK(replies.front().error);
+  CHECK(keys_of(replies.front().messages) == "b");
+  CHECK(repairs.counts().repaired_chunks == 0);
+  CHECK(repairs.idle());
+}
+
+TEST_CASE_FIXTURE(DamagedCopy, "a reader waits for a copy that does not answer, which is asked again") {
+  read();
+  step();
+  CHECK(sent.size() == 1);
+  now.instant_ms = repairs.deadline();
+  step();
+  CHECK(sent.size() == 2);
+  now.instant_ms += 600'000;
+  step();
+  CHECK(repairs.take_replies().empty());
+  CHECK_FALSE(repairs.idle());
+}
+
+TEST_CASE_FIXTURE(DamagedCopy, "a scrub starts a repair without waiting for it") {
+  CHECK_FALSE(read(true));
+  SUBCASE("which succeeds") {
+    Copy other("abc");
+    ask(other);
+    CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
+  }
+  SUBCASE("which ends if no copy answers") {
+    now.instant_ms += 10'000;
+    step();
+  }
+  CHECK(repairs.take_replies().empty());
+  CHECK(repairs.idle());
+}
+
+TEST_CASE_FIXTURE(DamagedCopy, "a chunk whose messages have left during its repair is not written again") {
+  Copy other("abc");
+  read(true);
+  ask(other);
+  run(queue.id, broker::Purge{broker::testing::kConsumerSession, broker::testing::kChannel});
+  CHECK(take_rewrites().empty());
+  CHECK(repairs.idle());
+}
+
+}  // namespace warren::chunk_repairs_test

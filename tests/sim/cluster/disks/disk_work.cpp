@@ -1,0 +1,191 @@
+#include "tests/sim/cluster/disks/disk_work.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "broker/catalog/assignment/members.hpp"
+#include "tests/sim/cluster/world.hpp"
+#include "tests/sim/world/disk/damage.hpp"
+
+namespace warren::sim::multi_node {
+namespace {
+
+constexpr Micros kVictimAwayMax = 1500 * kMilli;
+constexpr Micros kRepairMax = 90 * kSecond;
+constexpr Micros kQuietLogWithin = 5 * kSecond;
+
+std::vector<const broker::QueueDefinition*> queues_of(const broker::Catalog& catalog) {
+  std::vector<const broker::QueueDefinition*> queues;
+  if (const broker::VhostDefinition* vhost = catalog.find_vhost("/"))
+    catalog.for_each_queue_and_partition(vhost->id,
+                                         [&](const broker::QueueDefinition& one) { queues.push_back(&one); });
+  return queues;
+}
+
+}  // namespace
+
+// ---- damage ----
+
+void DiskWork::inject_fault(Member& member) {
+  if (rng_.one_in(3) && can_damage(member)) return damage(member, false);
+  world_.sicken_disk(member);
+}
+
+// The other members would elect one that lacks the message, if they trusted the victim.
+void DiskWork::on_confirmed_by_some(const std::set<NodeId>& holders) {
+  if (has_victim() || world_.faults_off_ || world_.is_healing_ || holders.size() != 2 || !rng_.one_in(4)) return;
+  const bool takes_first = rng_.one_in(2);
+  Member* first = world_.running(takes_first ? *holders.begin() : *holders.rbegin());
+  Member* second = world_.running(takes_first ? *holders.rbegin() : *holders.begin());
+  if (first == nullptr || second == nullptr) return;
+  const auto strike = [this, &victim = *first, &other = *second] {
+    if (world_.faults_off_ || !can_damage(victim)) return;
+    ++world_.checks_.counts["damage after a confirm"];
+    damage(victim, true);
+    world_.crash(other, CrashKind::process, kSecond + world_.random_duration(2 * kSecond));
+  };
+  world_.schedule(0, 0, Deferred{0, strike});
+}
+
+void DiskWork::take_snapshots() {
+  for (const auto& member : world_.members_) {
+    if (!member->up() || member.get() == victim_ || !rng_.one_in(can_restore(*member) ? 20 : 3)) continue;
+    snapshots_[member->index] = {std::make_unique<Disk>(member->storage->disk()), member->identity.self,
+                                 member->controller()->generation().id, member->controller()->status().configuration};
+  }
+}
+
+// Whether the controller can do without what this node has stored.
+bool DiskWork::can_damage(const Member& member) const {
+  if (has_victim() || !member.up() || member.leaving || world_.scenario_ == Scenario::restarts) return false;
+  const raft::Status& own = member.controller()->status();
+  std::size_t voters = 0;
+  bool has_disc_node = false;
+  for (const auto& other : world_.members_) {
+    if (other->retiring) return false;
+    if (!other->member || other.get() == &member) continue;
+    if (!other->up() || other->leaving || other->storage->failed()) return false;
+    const raft::Status& status = other->controller()->status();
+    if (other->controller()->generation().id != member.controller()->generation().id || status.term != own.term ||
+        status.last < own.last || status.last.term != own.term || status.configuration != own.configuration)
+      return false;
+    if (!own.configuration.is_voter(other->identity.self, status.member_id)) return false;
+    ++voters;
+    has_disc_node |= other->disc();
+  }
+  return voters >= 2 && has_disc_node && voters + 1 == own.configuration.members().size();
+}
+
+bool DiskWork::can_restore(const Member& member) const {
+  const auto found = snapshots_.find(member.index);
+  return found != snapshots_.end() && found->second.node == member.identity.self &&
+         found->second.generation == member.controller()->generation().id &&
+         found->second.voters == member.controller()->status().configuration;
+}
+
+void DiskWork::damage(Member& member, bool prefers_snapshot) {
+  for (const auto& other : world_.members_)
+    if (other->up()) other->storage->disk().write_back();
+  victim_ = &member;
+  allow_losses();
+  Disk& disk = member.storage->disk();
+  member.storage->expect_damage();
+  const auto report = [&](const char* kind, const std::string& text) {
+    if (text.empty()) return false;
+    ++world_.checks_.counts[fmt::format("damage to {}", kind)];
+    world_.sim_.log("damage at {}: {}", member.identity.name, text);
+    return true;
+  };
+  if (!prefers_snapshot && rng_.one_in(3) && report("chunks", damage_chunks(disk, rng_)) && !rng_.one_in(4)) return;
+  const bool restores = can_restore(member) && rng_.one_in(prefers_snapshot ? 2 : 4);
+  const Micros away = world_.random_duration(rng_.one_in(2) ? kVictimAwayMax : kVictimAwayMax / 10);
+  // For the checks, a node that loses what it had written has lost power.
+  world_.crash(member, CrashKind::power, away);
+  if (restores) {
+    disk.restore(*snapshots_[member.index].disk);
+    report("the whole disk", "the disk is an old snapshot");
+  } else if (!rng_.one_in(5) || !report("the index", damage_index(disk, rng_))) {
+    for (std::uint64_t left = 1 + rng_.below(3); left > 0; --left) report("the WAL", damage_files(disk, rng_));
+  }
+}
+
+// ---- what may be lost ----
+
+// A classic queue chooses its owner without a majority, so damage and another fault together may be too much for it.
+bool DiskWork::is_protected(const broker::QueueDefinition& queue) const {
+  if (queue.has_members() && queue.name.starts_with(kQuorumPrefix)) return broker::members_of(queue).size() >= 2;
+  if (queue.type == broker::QueueType::stream || queue.name.starts_with(kDelayExchange))
+    return broker::members_of(queue).size() >= 2;
+  const NodeId victim = victim_->identity.self;
+  if (!is_only_fault_) return false;
+  return queue.owner != victim || !queue.in_sync.empty();
+}
+
+void DiskWork::allow_losses() {
+  if (!has_victim()) return;
+  for (const auto& member : world_.members_) {
+    if (!member->up() || member.get() == victim_ || member->controller()->status().applied == 0) continue;
+    for (const broker::QueueDefinition* queue : queues_of(member->shard->catalog()))
+      if (!is_protected(*queue)) allow_loss(*queue);
+  }
+}
+
+void DiskWork::allow_loss(const broker::QueueDefinition& queue) {
+  if (queue.type == broker::QueueType::stream) world_.streams_->excuse();
+  if (queue.name.starts_with(kDelayExchange) || std::ranges::count(kDelayTargets, queue.name) != 0)
+    world_.delays_->excuse();
+  const std::vector<Entity>& entities = world_.checks_.entities();
+  const auto entity = std::ranges::find(entities, queue.name, &Entity::name);
+  if (entity != entities.end() && entity->of_client)
+    world_.mirrors_.on_only_copy_damaged(static_cast<std::size_t>(entity - entities.begin()));
+}
+
+// ---- repairs ----
+
+std::string DiskWork::find_unrepaired() const {
+  std::string why;
+  if (world_.sim_.failed() || !world_.has_converged(&why)) return why;
+  for (const broker::QueueDefinition* queue : queues_of(world_.leader()->shard->catalog())) {
+    // Mirrors that are synchronised by hand never catch up.
+    const std::vector<NodeId> nodes = queue->has_members() ? broker::members_of(*queue) : [&] {
+      std::vector<NodeId> holders = queue->in_sync;
+      holders.push_back(queue->owner);
+      return holders;
+    }();
+    for (const NodeId node : nodes) {
+      const Member* member = world_.running(node);
+      if (member == nullptr || nodes.size() < 2) continue;
+      const std::optional<broker::CopyState> copy = member->host_of(*queue).copy_state(queue->ref.id);
+      if (!copy || copy->trust != broker::Trust::verified)
+        return fmt::format("the copy of {} at {} is not verified", queue->name, member->identity.name);
+      if (is_only_fault_ && has_corrupt_chunk(*member, *queue))
+        return fmt::format("{} has a corrupt chunk of {}", member->identity.name, queue->name);
+    }
+  }
+  return {};
+}
+
+bool DiskWork::await_repair() {
+  if (world_.wait_for(kRepairMax, [this] { return find_unrepaired().empty(); })) return !world_.sim_.failed();
+  if (!world_.sim_.failed()) world_.sim_.fail("damage is repaired", "{}", find_unrepaired());
+  return false;
+}
+
+void DiskWork::check_repairs() {
+  if (!await_repair()) return;
+  const auto is_damaged = [](const auto& entry) { return entry.second.damaged; };
+  for (int round = 0; round < 2; ++round) {
+    // Chunks that no other copy had stay corrupt, and a mirror would need them.
+    if (has_victim() && std::ranges::any_of(victim_->storage->disk().values(), is_damaged)) return;
+    victim_ = nullptr;
+    is_only_fault_ = true;
+    Member& member = world_.any();
+    if (!world_.wait_for(kQuietLogWithin, [&] { return can_damage(member); })) continue;
+    ++world_.checks_.counts["damage as the only fault"];
+    damage(member, false);
+    world_.run_until(world_.sim_.now + kSecond);
+    if (!await_repair()) return;
+  }
+}
+
+}  // namespace warren::sim::multi_node
