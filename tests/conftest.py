@@ -1,6 +1,9 @@
 """The options and fixtures that all tests share."""
 
+import fcntl
+import os
 import signal
+import tempfile
 import threading
 
 import pytest
@@ -35,6 +38,15 @@ def pytest_pycollect_makemodule(module_path, parent):
     if module_path.name.startswith("test_"):
         return ModuleWithOptionalImports.from_parent(parent, path=module_path)
     return None
+
+
+@pytest.fixture
+def default_ports():
+    """Keeps other tests from the default ports, which `--port auto` tries first. Must precede the fixture `cluster`."""
+    folder = os.open(tempfile.gettempdir(), os.O_RDONLY)
+    fcntl.flock(folder, fcntl.LOCK_EX)
+    yield
+    os.close(folder)
 
 
 @pytest.fixture

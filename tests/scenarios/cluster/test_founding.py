@@ -105,7 +105,7 @@ def await_port(node):
     return node
 
 
-def test_nodes_with_one_cluster_name_form_a_cluster(cluster):
+def test_nodes_with_one_cluster_name_form_a_cluster(default_ports, cluster):
     """Three nodes with one cluster name and automatic ports form a cluster within 1.5 seconds."""
     began = time.monotonic()
     nodes = [named(cluster, name) for name in ("n1", "n2", "n3")]
@@ -122,7 +122,7 @@ def test_nodes_with_one_cluster_name_form_a_cluster(cluster):
     check_speed("forming the cluster", took, FORMED_WITHIN)
 
 
-def test_founder_is_a_disc_node(cluster):
+def test_founder_is_a_disc_node(default_ports, cluster):
     """The node that founds a cluster is a disc node, whatever its configured type; later nodes get their configured
     type."""
     first = await_port(named(cluster, "n1", "--node-type", "ram"))
@@ -132,7 +132,7 @@ def test_founder_is_a_disc_node(cluster):
     assert (first.members("disk_nodes"), first.members("ram_nodes")) == ("n1", "n2"), "the disc and ram nodes"
 
 
-def test_nodes_with_one_cluster_name_rejoin(cluster):
+def test_nodes_with_one_cluster_name_rejoin(default_ports, cluster):
     """Nodes that found each other by cluster name rejoin the same cluster after a restart."""
     nodes = [named(cluster, name) for name in ("n1", "n2", "n3")]
     for node in nodes:

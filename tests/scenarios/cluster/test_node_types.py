@@ -122,6 +122,8 @@ def test_ram_node_stores_no_definitions(cluster):
     assert channel.get("own-queue", no_ack=False).body == b"first", "the first message"
     channel.send("basic.reject", delivery_tag=1, requeue=False)
     wait_for(lambda: a.channel().ready("beforejoin-queue") == 1, what="the queue has its dead-letter exchange again")
+    # The message stays until its dead letter is confirmed, which happens before the confirm of a later publish.
+    confirming(b.channel()).publish_confirmed("beforejoin-queue", b"later", delivery_mode=2)
     b.stop()
     check_disk_lacks(b, secrets)
     a.stop()

@@ -204,7 +204,7 @@ def test_node_has_a_default_name(cluster):
     assert node.status()["running_nodes"] == [node.name], "the node's name"
 
 
-def test_automatic_ports_are_listed(cluster):
+def test_automatic_ports_are_listed(default_ports, cluster):
     """A node with automatic ports lists the ports at which it listens."""
     nodes = [cluster.node(name) for name in "ab"]
     for node in nodes:

@@ -13,7 +13,10 @@ using namespace warren::shard::testing;
 namespace {
 
 struct ReconcilerFixture : MirroredHostFixture {
-  ReconcilerFixture() { shard_settings.identity.self = kLocalNode; }
+  ReconcilerFixture() {
+    shard_settings.identity.self = kLocalNode;
+    shard_settings.identity.incarnation = catalog.node(kLocalNode)->incarnation;
+  }
 
   // Returns whether the queue is here.
   template <class Action>
