@@ -32,6 +32,7 @@ class SecureNode:
         }
         path.write_text("".join(f"{key} = {value}\n" for key, value in rows.items()))
         self.node = cluster.node("a", "--config", str(path)).start()
+        wait_for(lambda: "Server startup complete" in self.node.log(), what="the node has opened all its ports")
 
     def dial(self):
         """Returns a connection in plain text to the port for TLS."""
