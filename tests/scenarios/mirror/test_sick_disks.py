@@ -1,0 +1,38 @@
+"""The syncs of one node of three hang or fail. Clients of a quorum queue continue."""
+
+import pytest
+
+from tests.support.mirrored import await_equal_copies, await_owner, declared_quorum, drained, fill, numbered
+from tests.support.sick_disk import FAILS, HANGS, SickDisks
+
+BEFORE, DURING = numbered(10, "before "), numbered(10, "during ")
+
+
+@pytest.fixture
+def disks(cluster):
+    disks = SickDisks(cluster.folder)
+    cluster.environment |= disks.environment
+    return disks
+
+
+@pytest.mark.parametrize("fault", [HANGS, FAILS], ids=["hang", "fail"])
+def test_a_member_with_a_sick_disk_stops_no_publisher(cluster, disks, fault):
+    """The two other members confirm, and the sick one catches up when its disk is well."""
+    a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
+    fill(a, BEFORE)
+    disks.set(c.process.pid, fault)
+    fill(b, DURING)
+    disks.set(c.process.pid, 0)
+    await_equal_copies(a, 3)
+    assert drained(b) == BEFORE + DURING, "the messages"
+
+
+def test_an_owner_whose_syncs_hang_is_replaced(cluster, disks):
+    """The publishes that wait for its disk are confirmed by the next owner, once each."""
+    a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
+    fill(b, BEFORE)
+    await_equal_copies(a, 3)
+    disks.set(a.process.pid, HANGS)
+    fill(b, DURING)
+    await_owner(b, b, c)
+    assert drained(c) == BEFORE + DURING, "the messages"
