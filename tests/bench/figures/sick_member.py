@@ -25,11 +25,12 @@ def member_row(name, start_node, disks, options):
             disks.set(owner.members[-1].pid, delay_ms)
             return owner.load(f"{duration} {arguments}")
 
+        # First, because the gigabytes of the other measurements keep the disk of all three nodes busy for a while.
+        p99_us = measure(SLOW_MS, "--confirms 10000 --rate 1000")["latency_us"]["p99"]
         rates = [
             [measure(delay_ms, "--confirms 100")["confirmed_per_s"] for delay_ms in (0, SLOW_MS)]
             for _ in range(options.reps)
         ]
-        p99_us = measure(SLOW_MS, "--confirms 10000 --rate 1000")["latency_us"]["p99"]
     healthy, slow = (statistics.median(column) for column in zip(*rates))
     print(f"| {name} | {healthy:,.0f} | {slow:,.0f} | {p99_us / 1000:.1f} |", flush=True)
 
