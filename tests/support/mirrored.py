@@ -105,7 +105,15 @@ def await_equal_copies(node, copies, queue="m"):
         compared = [(mirror["state"], mirror.get("compared_by_content")) for mirror in result["mirrors"]]
         return compared == [("same", result["messages"])] * (copies - 1)
 
-    wait_for(are_equal, what=f"{queue} has {copies} equal copies")
+    def are_in_sync():
+        # A copy is compared as soon as it has caught up. The controller adds it to the in-sync set later.
+        columns = ("name", "type", "synchronised_slave_pids")
+        (row,) = (row for row in node.rows("list_queues", *columns) if row["name"] == queue)
+        if row["type"] == "classic":
+            return len(short_names(row["synchronised_slave_pids"])) == copies - 1
+        return len(members_of(node, queue)) == copies
+
+    wait_for(lambda: are_equal() and are_in_sync(), what=f"{queue} has {copies} equal copies")
 
 
 def declared_quorum(members, queue="m", size=None):
