@@ -67,6 +67,23 @@ void Raft::send_entries(NodeId to, Peer& peer, bool heartbeat) {
   } else if (!heartbeat) {
     return;
   }
+  const bool is_window_closed = append.entries.empty() && !progress.can_send();
+  send(to, std::move(append));
+  if (is_window_closed) send_beyond_window(to, progress);
+}
+
+// A member whose disk hangs answers nothing, so its window stays closed. It can still apply committed entries, and
+// needs them: they say which nodes have taken over its queues. So it gets each of them once.
+void Raft::send_beyond_window(NodeId to, Progress& progress) {
+  const Index previous = progress.last_sent();
+  const std::optional<Term> term = log().term_at(previous);
+  if (!term || previous >= commit_ || progress.bytes_beyond_window() >= limits::kBytesBeyondWindowMax) return;
+  AppendEntries append{{*term, previous}, commit_, {}};
+  append.entries = log().slice(previous + 1, limits::kBytesBeyondWindowMax - progress.bytes_beyond_window(),
+                               std::min<std::size_t>(commit_ - previous, limits::kAppendEntriesMax));
+  std::size_t bytes = 0;
+  for (const Entry& entry : append.entries) bytes += entry.command.size() + limits::kEntryOverheadBytes;
+  progress.on_sent_beyond_window(append.entries.back().id.index, bytes);
   send(to, std::move(append));
 }
 

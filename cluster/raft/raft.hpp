@@ -130,6 +130,7 @@ class Raft {
   std::optional<ProposalError> rejection_reason(bool is_guarded, std::size_t bytes) const;
   Index append_new(EntryType type, std::string command);
   void send_entries(NodeId to, Peer& peer, bool heartbeat);
+  void send_beyond_window(NodeId to, Progress& progress);
   void send_to_all(bool heartbeat);
   void handle(const MessageHeader& header, AppendResponse& response);
   Peer* on_response(const MessageHeader& header);

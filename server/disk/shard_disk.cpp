@@ -17,8 +17,8 @@ using std::chrono::steady_clock;
 
 namespace {
 
-// A short sync runs on the shard's thread, because waking another thread and being woken costs more. With more bytes or
-// a slow disk, another thread syncs while the shard continues.
+// A short sync may run on the shard's thread, because waking another thread and being woken costs more. With more bytes
+// or a slow disk, another thread syncs while the shard continues.
 constexpr std::uint64_t kInlineSyncBytesMax = 64 << 10;
 constexpr microseconds kInlineSyncTimeMax{1500};
 constexpr milliseconds kWalRetryDelay{200};
@@ -27,6 +27,7 @@ constexpr milliseconds kLateSyncDelay{50};
 constexpr std::uint64_t kLateSyncBytes = 256 << 10;
 // After this many syncs of one write each, the next write is expected to come alone too.
 constexpr std::size_t kSingleWriteSyncs = 4;
+constexpr microseconds kChainedSyncPauseMax{1000};
 
 // After an error the file is still usable.
 void prepare_for_short_syncs(persist::File& file, std::uint64_t bytes) {
@@ -61,7 +62,7 @@ void ShardDisk::append(ByteBuffer write, bool needs_sync) {
   const persist::AppendResult result = calls_.run([&] { return wal_.append(std::move(write)); });
   // Starts the writeback of a lone write early, so that the sync is shorter. With several writes it would be longer:
   // the next write to the same page waits for the writeback, and the page is written twice.
-  if (single_write_syncs_ >= kSingleWriteSyncs && unsynced_writes_ == 1 && short_sync() && has_unsynced())
+  if (single_write_syncs_ >= kSingleWriteSyncs && unsynced_writes_ == 1 && syncs_inline() && has_unsynced())
     calls_.run([&] { wal_.start_writeback(); });
   pending_writes_.push_back({++last_write_, result.location.lsn});
   if (result.new_segment)
@@ -72,7 +73,7 @@ void ShardDisk::append(ByteBuffer write, bool needs_sync) {
 
 void ShardDisk::sync_now() {
   if (!has_unsynced()) return;
-  if (!short_sync()) return sync_on_thread();
+  if (!syncs_inline()) return sync_on_thread();
   const std::uint64_t bytes = unsynced_bytes_;
   persist::SyncTask task = begin_sync();
   const auto begin = steady_clock::now();
@@ -94,6 +95,12 @@ void ShardDisk::sync_later() {
 
 bool ShardDisk::short_sync() const {
   return unsynced_bytes_ <= kInlineSyncBytesMax && sync_time_ <= kInlineSyncTimeMax;
+}
+
+bool ShardDisk::syncs_inline() const {
+  if (!short_sync() || inline_syncs_ == InlineSyncs::none) return false;
+  return inline_syncs_ == InlineSyncs::all ||
+         (single_write_syncs_ >= kSingleWriteSyncs && steady_clock::now() - synced_at_ <= kChainedSyncPauseMax);
 }
 
 persist::SyncTask ShardDisk::begin_sync() {
@@ -126,6 +133,7 @@ void ShardDisk::sync_on_thread() {
 
 void ShardDisk::finish_sync(persist::SyncTask task, persist::IoResult outcome) {
   wal_.finish_sync(std::move(task), std::move(outcome));
+  synced_at_ = steady_clock::now();
   shard::WalDurable durable;
   while (!pending_writes_.empty() && pending_writes_.front().end_lsn <= wal_.durable_lsn()) {
     durable.write = pending_writes_.pop_front().write;

@@ -24,6 +24,7 @@ bool Progress::can_send() const {
 }
 
 void Progress::on_sent(Index last) {
+  last_sent_ = std::max(last_sent_, last);
   if (state_ != State::replicate) {
     paused_ = true;
     return;
@@ -32,11 +33,17 @@ void Progress::on_sent(Index last) {
   in_flight_.push_back(last);
 }
 
+void Progress::on_sent_beyond_window(Index last, std::size_t bytes) {
+  last_sent_ = last;
+  bytes_beyond_window_ += bytes;
+}
+
 bool Progress::on_match(Index index) {
   while (!in_flight_.empty() && in_flight_.front() <= index) in_flight_.pop_front();
   paused_ = false;
   const bool has_advanced = index > match_;
   match_ = std::max(match_, index);
+  if (has_advanced) bytes_beyond_window_ = 0;
   next_ = std::max(next_, match_ + 1);
   if (state_ == State::probe) {
     state_ = State::replicate;
@@ -54,6 +61,7 @@ bool Progress::on_reject(Index rejected, Index hint) {
   state_ = State::probe;
   next_ = std::max(std::min(rejected, hint + 1), match_ + 1);
   in_flight_.clear();
+  last_sent_ = 0;
   paused_ = false;
   return true;
 }

@@ -1,6 +1,7 @@
 // The leader's view of one member's log (Raft thesis, 10.2.1; the states are those of etcd).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
 #include <vector>
@@ -34,6 +35,12 @@ class Progress {
   bool can_send() const;
   // Entries up to `last` were sent. In `probe` and `snapshot` nothing more is sent until the response.
   void on_sent(Index last);
+  // The last entry that was sent, within the window or beyond it.
+  Index last_sent() const { return std::max(last_sent_, next_ - 1); }
+  // Size of the entries that were sent beyond the window since the last acknowledgement.
+  std::size_t bytes_beyond_window() const { return bytes_beyond_window_; }
+  // Entries up to `last` were sent although can_send() is false. They are sent again when it is true.
+  void on_sent_beyond_window(Index last, std::size_t bytes);
   // The member has all entries up to `index`. Returns whether `match` has grown.
   bool on_match(Index index);
   // The member does not have the entry `rejected`; the logs may match at `hint`. Returns false for an outdated
@@ -55,6 +62,8 @@ class Progress {
   Index match_ = 0;
   Index next_ = 0;
   std::deque<Index> in_flight_;  // last index of each unacknowledged AppendEntries
+  Index last_sent_ = 0;          // 0: nothing since the last rejection
+  std::size_t bytes_beyond_window_ = 0;
   bool paused_ = false;
   bool active_ = false;
   bool has_responded_ = false;  // at least one response has arrived

@@ -7,6 +7,8 @@
 #include <sstream>
 #include <string>
 
+#include "cluster/raft/limits.hpp"
+#include "tests/cluster/raft/group.hpp"
 #include "tests/cluster/raft/sim/world.hpp"
 #include "tests/cluster/raft/transcript.hpp"
 
@@ -26,6 +28,32 @@ TEST_CASE("groups behave as their transcripts say") {
     CHECK(testing::rerun_transcript(text.str()) == text.str());
   }
   CHECK(transcripts > 4);
+}
+
+TEST_CASE("a member whose disk hangs learns the committed entries of a new leader, up to a limit") {
+  testing::RaftGroup group({kDisc, kDisc, kDisc});
+  // Member 3 gets every message, but completes no write.
+  const auto run_with_hung_member = [&] {
+    do {
+      for (const int id : {1, 2}) group.complete_writes(id);
+      const testing::InFlightMessage* next = group.in_flight().empty() ? nullptr : &group.in_flight().front();
+      if (next != nullptr) group.deliver(static_cast<int>(next->from.value), static_cast<int>(next->to.value));
+    } while (!group.in_flight().empty() || !group.node(1).pending_writes.empty() ||
+             !group.node(2).pending_writes.empty());
+  };
+  group.campaign(1);
+  run_with_hung_member();
+  REQUIRE(group.status(1).role == Role::leader);
+
+  const std::string command(limits::kBytesBeyondWindowMax / 4, 'x');
+  for (std::size_t count = 1; count <= 6; ++count) {
+    group.propose(1, EntryType::command, command);
+    run_with_hung_member();
+    CHECK(group.applied(2).size() == count);
+    CHECK(group.applied(3).size() == std::min<std::size_t>(count, 4));
+  }
+  group.run_until_idle();
+  CHECK(group.applied(3).size() == 6);
 }
 
 TEST_CASE("a wrong transcript is detected") {

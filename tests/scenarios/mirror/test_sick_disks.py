@@ -36,3 +36,16 @@ def test_an_owner_whose_syncs_hang_is_replaced(cluster, disks):
     fill(b, DURING)
     await_owner(b, b, c)
     assert drained(c) == BEFORE + DURING, "the messages"
+
+
+def test_clients_of_a_leader_whose_syncs_hang_reach_the_next_owner(cluster, disks):
+    """The node cannot answer the controller's next leader, and still learns who has taken over its queue."""
+    a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
+    fill(b, BEFORE)
+    await_equal_copies(a, 3)
+    disks.set(a.process.pid, HANGS)
+    fill(b, DURING)
+    await_owner(a, b, c)
+    after = numbered(10, "after ")
+    fill(a, after)
+    assert drained(a) == BEFORE + DURING + after, "the messages"
