@@ -20,6 +20,8 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
     report(found, view, now, effects);
     update_quorum(view, now, effects);
   }
+  // The detector forgets a node that stops being a peer, and does not report it as reachable if it becomes one again.
+  std::erase_if(unreachable_since_, [this](const auto& entry) { return !detector_.is_unreachable(entry.first); });
   own_status_.serves = view.is_serving && !view.is_shutting_down;
   own_status_.last_log = view.has_definitions() ? view.raft.last : raft::LogId{};
   own_status_.generation = view.generation.id;
