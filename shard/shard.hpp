@@ -120,6 +120,7 @@ class Shard {
   // These require: all commands are for the same queue.
   void deliver_outgoing(std::span<broker::AddressedCommand> commands);
   void deliver_or_forward(std::span<broker::AddressedCommand> commands);
+  void forward(broker::AddressedCommand& command);
   void deliver_session_events();
   bool deliver_internally(SessionId to, const broker::QueueEvent& event);
   void store_history();

@@ -142,7 +142,20 @@ void Shard::deliver_or_forward(std::span<broker::AddressedCommand> commands) {
     if (is_here)
       flow_.pause_for_mirrors(command);
     else
-      forwarder_.forward(command);
+      forward(command);
+}
+
+// A publish of a client of this shard has no number if it has waited here while its queue moved away. The client's
+// next ones get numbers, and are sent straight to any further owner. Without a number this one would be overtaken then.
+void Shard::forward(broker::AddressedCommand& command) {
+  auto* publish = std::get_if<broker::Enqueue>(&command.command);
+  const bool is_of_own_client = publish != nullptr && publish->publisher.id &&
+                                publish->publisher.id < broker::kFirstInternalSession &&
+                                shard_sender_.is_local({publish->publisher.node, publish->publisher.shard});
+  const broker::QueueDefinition* queue = is_of_own_client ? resender_.find_target(command.to.id) : nullptr;
+  if (queue == nullptr || queue->owner == settings_.identity.self) return forwarder_.forward(command);
+  const ShardAddress owner = resender_.number(*publish, *queue);
+  shard_sender_.send(owner, std::move(command));
 }
 
 void Shard::deliver_session_events() {

@@ -40,6 +40,7 @@ class ShardSender {
   ShardAddress address_of(const broker::QueueDefinition& queue, NodeId node) const {
     return {node, node == node_ ? shard_of(queue) : queue.declared_on};
   }
+  NodeId node() const { return node_; }
   bool is_local(ShardAddress address) const { return address == ShardAddress{node_, self_}; }
 
   // Requires: the address is another shard's.

@@ -54,10 +54,11 @@ std::optional<ShardAddress> OrderBarriers::start(const broker::OwnerChanged& mov
   if (queue == nullptr) return std::nullopt;
   if (move.from != move.to) on_owner_change(move.to, now);
   const ShardAddress former = sender.address_of(*queue, move.from);
-  // A shard that waits for a failed disk answers nothing. Its queues have moved without it, and it forwards no publish
-  // of a client: those are numbered, and their sender repeats them.
+  // A node that waits for a failed disk may answer nothing. Its queues have moved without it, and it forwards no
+  // publish of another node's client: those are numbered, and their sender repeats them.
   const bool answers =
-      catalog.node_reachable(move.from) && catalog.node(move.from)->health != broker::NodeHealth::failed_disk;
+      catalog.node_reachable(move.from) &&
+      (move.from == sender.node() || catalog.node(move.from)->health != broker::NodeHealth::failed_disk);
   const bool by_former = move.from != move.to && answers && !sender.is_local(former);
   return start(queue->ref, move.to, by_former ? std::optional(former) : std::nullopt, now);
 }
