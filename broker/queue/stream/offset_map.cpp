@@ -27,10 +27,12 @@ void OffsetMap::append(Run run) {
 }
 
 Position OffsetMap::take_over(const PositionSet& present, Position next) {
-  const Position tail = runs_.empty()          ? 1
-                        : committed_ == first_ ? position_of(first_)
-                                               : position_of(committed_ - 1) + 1;
+  // The stored committed() may be too low. If this copy has messages of the last owner, it has had all earlier ones
+  // that this owner could read. A hole among those is damage, and that owner may have committed the offsets behind it.
   Offset offset = committed_;
+  if (!runs_.empty() && !present.empty() && present.ranges().back().last >= runs_.back().position)
+    offset = std::max(offset, runs_.back().offset);
+  const Position tail = runs_.empty() ? 1 : offset == first_ ? position_of(first_) : position_of(offset - 1) + 1;
   for (const PositionRange& range : present.ranges()) {
     if (range.last < tail) continue;
     const Position first = std::max(range.first, tail);
