@@ -227,6 +227,13 @@ RestoreReport CatalogImage::restore(Catalog& catalog) const {
   for (const auto& [key, value] : records_) reader.read(key, value);
   const CatalogChanges repaired = catalog.restore(reader.finish(records_.empty()), report.warnings);
   definition_writes(catalog, repaired, report.writes);
+  if (report.warnings.empty()) return report;
+  // A skipped record would come back to life at a later start, once a peer has supplied what it depends on. The
+  // counters keep its identity from being used again.
+  const std::vector<DefinitionWrite> restored = all_definition_writes(catalog);
+  for (const auto& [key, value] : records_)
+    if (!std::ranges::binary_search(restored, key, {}, &DefinitionWrite::key)) report.writes.push_back({key, {}, true});
+  report.writes.push_back(counters_write(catalog));
   return report;
 }
 

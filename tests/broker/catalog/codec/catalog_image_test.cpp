@@ -132,7 +132,7 @@ TEST_CASE("no identity is reused, whether its object was deleted, is corrupt or 
   }
 }
 
-TEST_CASE("corrupt records and those that depend on them are skipped with a warning") {
+TEST_CASE("corrupt records and those that depend on them are skipped with a warning, and erased") {
   StoredCatalog stored;
   const QueueId lost = stored.queue("lost");
   stored.queue("kept");
@@ -146,9 +146,12 @@ TEST_CASE("corrupt records and those that depend on them are skipped with a warn
         Names{"recovery: stored record of queue 1 skipped: corrupt",
               "recovery: skipped a stored definition with an unknown key",
               "recovery: binding 1 of exchange 2 to queue 1 skipped: its source or destination is missing"});
-  CHECK(restored.writes.empty());
   CHECK(catalog.queue_count() == 1);
   CHECK(catalog.binding_count() == 1);
+  for (const DefinitionWrite& write : restored.writes) stored.image.apply(write);
+  Catalog repaired;
+  CHECK(stored.image.restore(repaired).warnings.empty());
+  CHECK(repaired.queue_count() == 1);
 }
 
 TEST_CASE("the first node gets id 1 even if definitions were stored before") {
