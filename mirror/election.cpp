@@ -32,12 +32,27 @@ bool is_healthy(const broker::Catalog& catalog, NodeId id) {
   return node != nullptr && node->health == broker::NodeHealth::healthy && !node->draining;
 }
 
+bool may_have_copy(const broker::NodeDefinition& node, NodeId self) {
+  return node.id != self && node.kind != broker::NodeKind::witness && node.incarnation != 0;
+}
+
 // The nodes that may have had a mirror before they went away.
 std::vector<NodeId> absent_nodes(const broker::Catalog& catalog, NodeId self) {
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    const bool may_have_copy = node.id != self && node.kind != broker::NodeKind::witness && node.incarnation != 0;
-    if (may_have_copy && !catalog.node_reachable(node.id)) nodes.push_back(node.id);
+    if (may_have_copy(node, self) && !catalog.node_reachable(node.id)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+// The other nodes whose copies count.
+std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  std::vector<NodeId> nodes = queue.mirrors;
+  std::erase_if(nodes, [&](NodeId node) { return contains(queue.group->joining, node); });
+  if (queue.has_members()) return nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (may_have_copy(node, queue.owner) && catalog.node_reachable(node.id) && !contains(nodes, node.id))
+      nodes.push_back(node.id);
   });
   return nodes;
 }
@@ -81,8 +96,7 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
 
   Outcome outcome = Outcome::open;
   if (!winner_) {
-    std::vector<NodeId> others = queue.mirrors;
-    std::erase_if(others, [&](NodeId node) { return contains(queue.group->joining, node); });
+    std::vector<NodeId> others = voters_of(candidacy.catalog, queue);
     const std::vector<Copy> copies = copies_of(candidacy, others);
     std::erase_if(others, [this](NodeId node) { return answers_.contains(node); });
     has_given_up_waiting_ = false;
@@ -178,17 +192,25 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
   if (is_verified(own.state)) return own.node;
   const bool has_damage = is_damaged(own.state);
   if (!has_waited_for(candidacy, silent, kLongWait_ms, now)) return {};
-  // A mirror that is not in sync may lack the latest messages. They must not be given up for older ones.
   const broker::PositionSet positions = has_damage ? candidacy.messages.positions() : broker::PositionSet();
   const Position last = positions.empty() ? 0 : positions.ranges().back().last;
+  const auto has_last_message = [&](const Copy& copy) { return last < copy.state.known_end; };
+  // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack confirmed messages, which must not be
+  // given up for older ones. If the disk does not say which it is, a mirror of the last epoch is the better guess.
+  const auto was_in_sync = [&](const Copy& copy) {
+    return copy.state.copy.stamp.epoch >= own.state.copy.stamp.epoch &&
+           (candidacy.last_in_sync == nullptr || contains(*candidacy.last_in_sync, copy.node));
+  };
   const Copy* best = nullptr;
   for (const Copy& copy : std::span(copies).subspan(1)) {
     const broker::Stamp& stamp = copy.state.copy.stamp;
-    const bool is_better = has_damage ? stamp.epoch && last < copy.state.known_end : stamp > own.state.copy.stamp;
+    const bool is_better =
+        has_damage ? stamp.epoch && (has_last_message(copy) || was_in_sync(copy)) : stamp > own.state.copy.stamp;
     if (is_better && !is_damaged(copy.state) && (best == nullptr || stamp > best->state.copy.stamp)) best = &copy;
   }
   // A node that is still away may have a later copy than all these.
-  const Instant wait_ms = has_damage && best == nullptr ? kLongWait_ms : kShortWait_ms;
+  const bool is_repair_certain = best != nullptr && (has_last_message(*best) || candidacy.last_in_sync != nullptr);
+  const Instant wait_ms = has_damage && !is_repair_certain ? kLongWait_ms : kShortWait_ms;
   if (!has_waited_for(candidacy, absent_nodes(candidacy.catalog, own.node), wait_ms, now)) return {};
   return best == nullptr ? own.node : best->node;
 }

@@ -10,7 +10,8 @@
 // A member that stays away must not stop the queue for good, so after a wait a majority of undamaged copies decides.
 //
 // The owner of a classic queue was in sync, so it compares only if its copy comes from the disk, and gives way only to
-// a mirror that proves this copy to be outdated or is a whole replacement for a damaged one.
+// a copy that proves this one to be outdated or is a whole replacement for a damaged one. It asks all nodes, because a
+// mirror that restarts may lose its place to an empty one.
 #pragma once
 
 #include <cstdint>
@@ -54,6 +55,8 @@ struct Candidacy {
   const broker::QueueMessages& messages;
   StampResponse own;
   const Absences& absences;
+  // For a damaged copy of a classic queue: the in-sync set when the former process ended. Null: the disk does not say.
+  const std::vector<NodeId>* last_in_sync = nullptr;
 };
 
 // Requires: the referenced objects outlive the call.

@@ -21,7 +21,7 @@ void MirrorHost::add(const broker::QueueDefinition& definition, const broker::Qu
 
 void MirrorHost::drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved) {
   LocalMirror* hosted = find_local(id);
-  if (hosted != nullptr) on_dropped(id);
+  if (hosted != nullptr) dropped_.insert(id);
   if (catalog_.queue(id) == nullptr) dropped_.erase(id);
   if (hosted == nullptr) return;
   hosted->mirror.drop(effects.wal, effects.erased_chunks, reserved);
@@ -47,7 +47,13 @@ void MirrorHost::request_ack(LocalMirror& hosted) {
 void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, const Now& now,
                                 MirrorHostEffects effects, const broker::PositionSet& reserved) {
   LocalMirror* hosted = find_local(message.queue.id);
-  if (hosted == nullptr) return;
+  if (hosted == nullptr) {
+    // The candidate for a classic queue asks every node, and waits for the answer.
+    const broker::QueueDefinition* queue = catalog_.queue(message.queue.id);
+    if (std::holds_alternative<StampRequest>(message.content) && queue != nullptr && !queue->has_members())
+      effects.outbound_replication.push_back({from, {message.queue, StampResponse{broker::kDroppedCopy}}});
+    return;
+  }
   if (mutant("ignore_fence") && std::holds_alternative<StartReplication>(message.content))
     hosted->mirror.set_epoch(std::max(hosted->mirror.ref(), message.queue));
   const bool is_unfenced = mutant("ignore_fence") && std::holds_alternative<StampRequest>(message.content);

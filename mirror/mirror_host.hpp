@@ -38,8 +38,6 @@ class MirrorHost {
            broker::QueueContents contents);
   // Erases the mirror with its messages, if it is here. `reserved`: see MirrorEffects.
   void drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved = {});
-  // The WAL has removed the messages of a copy of this queue, which a later mirror may get again.
-  void on_dropped(QueueId id) { dropped_.insert(id); }
   // Moves the contents out and erases the mirror. Requires: it is here.
   broker::QueueContents take(QueueId id);
   // See StampResponse.
@@ -106,7 +104,8 @@ class MirrorHost {
   const broker::Catalog& catalog_;
   broker::PagingLists& paging_;
   FlatMap<QueueId, std::unique_ptr<LocalMirror>> mirrors_;
-  std::set<QueueId> dropped_;     // see on_dropped(); until the queue is deleted
+  // Existing queues of which the WAL has removed a copy. A later mirror may get the same messages again.
+  std::set<QueueId> dropped_;
   std::vector<QueueId> ack_due_;  // in this batch
   std::vector<QueueId> pending_;  // mirrors with acks that wait for the WAL
   bool has_stopped_in_order_ = false;

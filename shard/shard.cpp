@@ -30,6 +30,16 @@ LogLine loss_line(const broker::QueueDefinition* queue, std::uint32_t messages, 
   return fault_line(LastingFault::data_damaged, std::move(text), LogLevel::warning);
 }
 
+bool has_unverified_member(const QueueHost& queues, const broker::Catalog& catalog) {
+  bool is_found = false;
+  queues.for_each([&](QueueId id) {
+    const broker::QueueDefinition* queue = catalog.queue(id);
+    is_found |= queue != nullptr && queue->has_members() && !queue->mirrors.empty() &&
+                queues.copy_state(id)->trust == broker::Trust::unverified;
+  });
+  return is_found;
+}
+
 }  // namespace
 
 Shard::Shard(ShardSettings settings)
@@ -156,7 +166,10 @@ void Shard::on(ResourceUsage& input) {
 
 void Shard::on(Shutdown&) {
   is_stopping_ = true;
-  store_scheduler_.stop();
+  // An orderly stop shows the next process that no write is missing, so its elections wait less. That would be wrong
+  // for a copy that this process has got from a crash, and has not verified.
+  if (wal_tracker_.has_stopped_in_order() || (replica_.queues_run() && !has_unverified_member(queues_, catalog())))
+    store_scheduler_.stop();
   queues_.transfer_all(now_, host_effects());
   if (controller_) controller_->controller().shut_down(now_.instant_ms);
   sessions_.close_all(kShutdownReason);

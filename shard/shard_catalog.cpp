@@ -216,7 +216,8 @@ void Shard::execute(const PublishChanges& action) {
   WorkBudget::spend_from_all(kChangeUnits * action.changes.changes.size());
   if (action.command) shard_sender_.broadcast(*action.command);
   publishers_.history().apply_changes(action.changes);
-  pending_.add_log(change_log_lines(catalog(), action.changes, settings_.identity.self));
+  // Entries from before the queues run are history, and would read as if it happened now.
+  if (replica_.queues_run()) pending_.add_log(change_log_lines(catalog(), action.changes, settings_.identity.self));
   if (serving()) queries_.timeline().add(catalog(), action.changes, now_);
   if (action.user) publishers_.events().emit(action.changes, *action.user, now_);
 }

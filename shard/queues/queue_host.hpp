@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -109,7 +110,9 @@ class QueueHost {
   }
 
   // Must precede the creation of the recovered queues. `has_stopped_in_order`: the former process of this node has.
-  void start(bool has_stopped_in_order, const Now& now) {
+  // `last_in_sync`: see RecoveredWal.
+  void start(bool has_stopped_in_order, std::map<QueueId, std::vector<NodeId>> last_in_sync, const Now& now) {
+    last_in_sync_ = std::move(last_in_sync);
     mirrors_.set_stopped_in_order(has_stopped_in_order);
     absences_.start(now.instant_ms);
   }
@@ -119,11 +122,9 @@ class QueueHost {
   // `contents`: those that this node already has.
   void create(const broker::QueueDefinition& definition, const Now& now,
               std::optional<broker::QueueContents> contents = {});
-  // Loads recovered contents into a queue or mirror that was just created. Requires: it is here, and the shared bodies
-  // are restored.
+  // Loads recovered contents into a queue or mirror that was just created, or else into a new mirror. Requires: the
+  // catalog has the queue, and the shared bodies are restored.
   void restore(broker::RecoveredQueue recovered, const Now& now);
-  // Erases recovered contents of a queue that this node neither owns nor mirrors any more.
-  void drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects);
   // Applies the settings of policies to as many queues as the step allows. Each other queue gets them before its next
   // input, or from a later call. end_batch must follow.
   void apply_policies(PolicyScope scope, const Now& now, HostEffects effects);
@@ -346,6 +347,7 @@ class QueueHost {
   std::vector<NodeId> running_nodes_;                       // likewise
   broker::CatalogVersion nodes_version_;
   mirror::Absences absences_;
+  std::map<QueueId, std::vector<NodeId>> last_in_sync_;
   std::size_t elections_ = 0;  // the queues that have one
   bool is_registered_ = true;
   LogLines log_;

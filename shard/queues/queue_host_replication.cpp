@@ -32,9 +32,17 @@ bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
   return node != nullptr && (!node->running || node->leaving != broker::NodeExit::none);
 }
 
-// The contents of a new mirror. One that is in sync from the declaration on knows that there were no publishes.
-broker::QueueContents first_contents(const broker::QueueDefinition& queue, NodeId self) {
-  if (queue.mirrors_version != 1 || !contains(queue.in_sync, self)) return {};
+// A mirror of a classic queue may lose its place to another node while it restarts. If the owner restarts too, it may
+// need this copy for its election. That is over at the latest when another mirror is in sync.
+bool may_be_needed(const mirror::Mirror& former, const broker::QueueDefinition& queue) {
+  return former.copy().trust == broker::Trust::unverified && former.copy().stamp.epoch && !queue.has_members() &&
+         !queue.mirrors.empty() && queue.in_sync.empty();
+}
+
+// The contents of a new mirror. One that is in sync from the declaration on knows that there were no publishes,
+// unless the declaration is from before this process was registered.
+broker::QueueContents first_contents(const broker::QueueDefinition& queue, NodeId self, bool is_registered) {
+  if (!is_registered || queue.mirrors_version != 1 || !contains(queue.in_sync, self)) return {};
   broker::QueueContents contents{std::make_unique<broker::QueueStorage>()};
   contents.storage->senders(queue.ref.epoch);
   contents.copy.trust = broker::Trust::verified;
@@ -58,13 +66,16 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
   if (definition.owner != self) {
     if (hosted != nullptr || (mirror == nullptr && (is_mirror || !is_registered_))) {
       broker::QueueContents contents =
-          hosted == nullptr ? first_contents(definition, self) : take_contents(*hosted, effects);
+          hosted == nullptr ? first_contents(definition, self, is_registered_) : take_contents(*hosted, effects);
       mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
                    std::move(contents));
-    } else if (mirror != nullptr && is_mirror && mirror->ref().epoch != definition.ref.epoch) {
+    } else if (mirror != nullptr && (is_mirror || may_be_needed(*mirror, definition)) &&
+               mirror->ref().epoch != definition.ref.epoch) {
       if (!mutant("ignore_fence")) mirror->set_epoch(definition.ref);
     }
-    if (!is_mirror && is_registered_ && !is_marked_down(catalog_, self))
+    mirror = mirrors_.find(id);
+    const bool is_kept = is_mirror || (mirror != nullptr && may_be_needed(*mirror, definition));
+    if (!is_kept && is_registered_ && !is_marked_down(catalog_, self))
       mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
     return;
   }
@@ -143,8 +154,14 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
   if (queue == nullptr || queue->ref != hosted.ref || !is_registered_)
     return hosted.election->rest(catalog_, effects.requeued_commands);
   const mirror::StampResponse own{hosted.copy, mirrors_.has_stopped_in_order()};
-  const Outcome outcome = hosted.election->step({catalog_, *queue, hosted.paged.messages, own, absences_},
-                                                now.instant_ms, effects.of_election());
+  const auto in_sync = last_in_sync_.find(hosted.ref.id);
+  const mirror::Candidacy candidacy{.catalog = catalog_,
+                                    .queue = *queue,
+                                    .messages = hosted.paged.messages,
+                                    .own = own,
+                                    .absences = absences_,
+                                    .last_in_sync = in_sync == last_in_sync_.end() ? nullptr : &in_sync->second};
+  const Outcome outcome = hosted.election->step(candidacy, now.instant_ms, effects.of_election());
   if (outcome == Outcome::open) return;
   if (outcome == Outcome::conceded) {
     // Under load, the stamps of the members differ at most failovers.

@@ -9,6 +9,8 @@ namespace warren::shard {
 void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   const QueueId id = recovered.meta.queue;
   for (const broker::ChunkMeta& meta : recovered.chunks) paging_.bodies().restore(meta);
+  if (const broker::QueueDefinition& queue = *catalog_.queue(id); !has_any(id))
+    mirrors_.add(queue, hosted_settings(catalog_, storage_, queue, catalog_.policy_of(id).get()), {});
   broker::PagedMessages& paged = *find_paged(id);
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
@@ -50,18 +52,6 @@ HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
     mirrors_.add(definition, settings, std::move(rest));
   }
   return divergent_.add(std::move(queue), settings, std::move(divergent));
-}
-
-void QueueHost::drop_recovered(const broker::RecoveredQueue& recovered, HostEffects effects) {
-  // A new mirror may be created here before the chunks are erased.
-  const QueueId id = recovered.meta.queue;
-  mirrors_.on_dropped(id);
-  if (recovered.copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
-  effects.wal.removed_below(id, recovered.meta.next_position, divergent_.reserved(id));
-  for (const broker::ChunkMeta& meta : recovered.chunks) {
-    paging_.bodies().restore(meta);
-    effects.erased_chunks.push_back(meta.key);
-  }
 }
 
 broker::PagedMessages* QueueHost::find_paged(QueueId id) {

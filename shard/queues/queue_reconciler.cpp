@@ -36,7 +36,7 @@ bool is_registered(const broker::Catalog& catalog, const cluster::NodeIdentity& 
 void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::RecoveredQueue> recovered,
                             std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
   const NodeId self = settings_.identity.self;
-  queues_.start(wal_tracker_.has_stopped_in_order(), now);
+  queues_.start(wal_tracker_.has_stopped_in_order(), wal_tracker_.take_last_in_sync(), now);
   queues_.set_registered(is_registered(catalog_, settings_.identity));
   add_lost_copies(recovered);
   for (const QueueId id : defined_queues()) {
@@ -48,18 +48,22 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
   for (DivergentQueue& queue : divergent) replay_.add(set_aside(std::move(queue), recovered, now), now, effects);
   for (broker::RecoveredQueue& queue : recovered) {
     const broker::QueueDefinition* definition = catalog_.queue(queue.meta.queue);
-    const bool belongs_here = definition != nullptr && is_on_this_shard(*definition);
-    // This node may become a mirror again when it registers, and have the best copy that is left.
-    if (belongs_here && !is_registered(catalog_, settings_.identity) && !queues_.has_any(queue.meta.queue))
-      queues_.reconcile(*definition, self, now, effects);
-    if (queues_.has_any(queue.meta.queue)) {
-      queues_.restore(std::move(queue), now);
-    } else if (belongs_here) {
-      // Other nodes have the queue, and this one is neither its owner nor a mirror any more.
-      wal_tracker_.mark_changed(queue.meta.queue);
-      queues_.drop_recovered(queue, effects);
-    }
+    const QueueId id = queue.meta.queue;
+    if (definition != nullptr && is_on_this_shard(*definition))
+      restore(std::move(queue), now, effects);
+    else if (definition == nullptr && !is_registered(catalog_, settings_.identity))
+      recovered_early_.emplace(id, std::move(queue));
   }
+}
+
+void QueueReconciler::restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects) {
+  const QueueId id = recovered.meta.queue;
+  const bool has_role = queues_.has_any(id);
+  queues_.restore(std::move(recovered), now);
+  if (has_role) return;
+  // This node is neither the owner nor a mirror any more. The copy is dropped unless it may still be needed.
+  wal_tracker_.mark_changed(id);
+  queues_.reconcile(*catalog_.queue(id), settings_.identity.self, now, effects);
 }
 
 // Damage may have taken every record of a copy, which then looks like one that has never had a message. So does a
@@ -110,6 +114,11 @@ void QueueReconciler::reconcile(QueueId id, const Now& now, HostEffects effects)
   if (queue->is_delayed() && settings_.storage.enabled) clocks_.add(id);
   if (queue->owner == self || queue->mirrored_by(self) || queues_.has_any(id))
     queues_.reconcile(*queue, self, now, effects);
+  if (auto early = recovered_early_.extract(id)) {
+    // Without the former definition, it is unknown whether the stamp is one of a discarded generation.
+    early.mapped().copy.trust = broker::Trust::damaged;
+    restore(std::move(early.mapped()), now, effects);
+  }
 }
 
 void QueueReconciler::drop(QueueId id, HostEffects effects) {

@@ -1,6 +1,7 @@
 // Makes the queues of a shard follow the catalog, also while the catalog changes to another generation.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -76,6 +77,8 @@ class QueueReconciler {
   // Makes this shard the owner or a mirror of the queue, or drops the queue, as the catalog says.
   void reconcile(QueueId id, const Now& now, HostEffects effects);
   HeldMessages& set_aside(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered, const Now& now);
+  // Gives the copy to its queue or mirror here, or drops it. Requires: the catalog has the queue on this shard.
+  void restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects);
   void drop(QueueId id, HostEffects effects);
   void add_lost_copies(std::vector<broker::RecoveredQueue>& recovered) const;
 
@@ -84,6 +87,9 @@ class QueueReconciler {
   QueueHost& queues_;
   WalTracker& wal_tracker_;
   std::optional<GenerationChange> change_;
+  // Recovered copies of queues that the catalog lacked at start(). That happens if the queues start before the catalog
+  // is complete, because it is about to be replaced by that of another generation.
+  std::map<QueueId, broker::RecoveredQueue> recovered_early_;
   DivergentReplay replay_;
   ClockRecorder clocks_;
 };

@@ -125,7 +125,13 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
   (void)next.restore(winner);
   const Epoch known = former.last_epoch();
   const Epoch last = std::max(known, stored_epoch);
-  Divergence found = compare_generations(counters, last, winner.counters().generations);
+  // Damage may have taken the counters, and with them the list of generations. The last epoch then shows whether this
+  // node has been in the winner's generation already.
+  const broker::CatalogCounters& of_winner = winner.counters();
+  const bool lacks_counters = counters.revision <= Revision(1);
+  if (lacks_counters && last > of_winner.generations.floor && broker::offset_of(last) == of_winner.epoch_offset)
+    return queues;
+  Divergence found = compare_generations(counters, last, of_winner.generations);
   // The power loss may have taken the beginning of a generation of this node, too.
   if (last > known) found.epochs.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {

@@ -60,6 +60,7 @@ class Recovery {
   persist::IoResult reset_progress();
   WalProgress progress_at_end(std::uint32_t shard, const persist::WalTail& tail) const;
   bool has_stopped_in_order() const;
+  void note_last_in_sync(RecoveredShard& shard) const;
   void read_definitions(std::vector<broker::DefinitionWrite> writes);
   void assign_to_shard(broker::RecoveredQueue queue);
   bool may_be_declared_later(QueueId queue) const;
@@ -298,7 +299,7 @@ void Recovery::give_up_raft_log() {
 
 // A node that has never had a peer has no copies, and its damage is reported until the WAL has passed it.
 void Recovery::mark_copies_damaged() {
-  if (catalog_.counters().node <= NodeId(1) && !has_other_members(raft_state_)) return;
+  if (catalog_.counters().node <= NodeId(1) && !has_other_members(raft_state_) && !identity_.has_had_peers) return;
   for (RecoveredShard& shard : recovered_shards_)
     for (broker::RecoveredQueue& queue : shard.queues) {
       damaged_through_ = std::max(damaged_through_, queue.meta.queue);
@@ -429,10 +430,22 @@ void Recovery::erase_garbage() {
   if (persist::IoResult outcome = run_store_job(garbage_, store_); !outcome) log_.push_back(outcome.error().message);
 }
 
+// Only a disc node that has kept its Raft log has a complete catalog.
+void Recovery::note_last_in_sync(RecoveredShard& shard) const {
+  if (!raft_state_.contains(raft::record_key(RaftStateTag::applied))) return;
+  for (const broker::RecoveredQueue& recovered : shard.queues) {
+    const broker::QueueDefinition* queue = catalog_.queue(recovered.meta.queue);
+    if (recovered.copy.trust == broker::Trust::damaged && queue != nullptr && !queue->has_members() &&
+        queue->owner == identity_.self && queue->ref.epoch == recovered.copy.stamp.epoch)
+      shard.wal.last_in_sync[queue->ref.id] = queue->in_sync;
+  }
+}
+
 RecoveredNode Recovery::result() {
   for (RecoveredShard& shard : recovered_shards_) {
     shard.wal.damaged_through = damaged_through_;
     shard.wal.has_stopped_in_order = has_stopped_in_order();
+    note_last_in_sync(shard);
   }
   for (auto& [key, write] : definitions_)
     recovered_shards_[kControllerShard].wal.definitions.push_back(std::move(write));
@@ -463,8 +476,9 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
   broker::QueueSettings settings;
   settings.durable = true;
   if (definition != nullptr) settings = broker::settings_of(*definition, nullptr);
-  const broker::QueueTypeInfo& type =
-      broker::queue_type_info(definition == nullptr ? broker::QueueType::unknown : definition->type);
+  // A delayed queue stores its deadlines by a clock of its own, also while its definition is missing.
+  const broker::QueueType assumed = recovered.meta.clock ? broker::QueueType::delayed : broker::QueueType::unknown;
+  const broker::QueueTypeInfo& type = broker::queue_type_info(definition == nullptr ? assumed : definition->type);
   const std::unique_ptr<broker::Queue> queue =
       type.make(definition != nullptr ? definition->ref : QueueRef{recovered.meta.queue, {}}, settings, now_);
   broker::QueueMessages& messages = queue->messages();

@@ -25,6 +25,7 @@ void WalTracker::restore(RecoveredWal recovered) {
   next_lsn_ = synced_lsn_ = recovered.next_lsn;
   damaged_through_ = recovered.damaged_through;
   has_stopped_in_order_ = recovered.has_stopped_in_order;
+  last_in_sync_ = std::move(recovered.last_in_sync);
   highest_epoch_ = recovered.highest_epoch;
   if (!recovered.has_segments) return;
   current_ranges_ = std::move(recovered.ranges);

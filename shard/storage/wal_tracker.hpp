@@ -42,6 +42,9 @@ struct RecoveredWal {
   std::uint64_t next_lsn = 0;         // of the first write of this process
   QueueId damaged_through = {};       // see StoreJob
   bool has_stopped_in_order = false;  // the former process has, and no WAL has changed since
+  // The in-sync sets that the former process knew last, of its classic queues whose copies are damaged now. A queue is
+  // missing if the stored catalog may be incomplete, or is of another epoch than the copy.
+  std::map<QueueId, std::vector<NodeId>> last_in_sync;
 };
 
 class WalTracker {
@@ -59,6 +62,7 @@ class WalTracker {
   Epoch highest_epoch() const { return highest_epoch_; }
   QueueId damaged_through() const { return damaged_through_; }
   bool has_stopped_in_order() const { return has_stopped_in_order_; }
+  std::map<QueueId, std::vector<NodeId>> take_last_in_sync() { return std::exchange(last_in_sync_, {}); }
 
   // ---- writing ----
 
@@ -178,6 +182,7 @@ class WalTracker {
   std::uint64_t released_before_ = 0;
   QueueId damaged_through_;
   bool has_stopped_in_order_ = false;
+  std::map<QueueId, std::vector<NodeId>> last_in_sync_;
   Epoch highest_epoch_;
   std::uint64_t definitions_seq_ = 0;
   bool has_definitions_seq_ = true;       // the current write has no definitions, or has its number already

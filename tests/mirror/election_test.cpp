@@ -37,7 +37,7 @@ struct Candidate : broker::session::testing::SessionFixture {
   }
 
   Outcome step() {
-    return election.step({catalog, queue, source.queue.messages(), own, absences}, now.instant_ms,
+    return election.step({catalog, queue, source.queue.messages(), own, absences, last_in_sync}, now.instant_ms,
                          {outbound, queue_commands, proposals});
   }
   Outcome answer(NodeId from, const StampResponse& response) {
@@ -63,6 +63,7 @@ struct Candidate : broker::session::testing::SessionFixture {
   broker::QueueDefinition queue;
   StampResponse own = copy_at(10);
   Absences absences;
+  const std::vector<NodeId>* last_in_sync = nullptr;
   Election election{now.instant_ms};
   std::vector<OutboundReplication> outbound;
 };
@@ -208,8 +209,10 @@ TEST_CASE_FIXTURE(ClassicCandidate,
 }
 
 TEST_CASE_FIXTURE(ClassicCandidate,
-                  "a damaged classic queue gives way only to a mirror that has had its last message") {
+                  "a damaged classic queue gives way only to a mirror that was in sync or has had its last message") {
   source.publish_all({"a", "b", "c"});
+  std::vector<NodeId> in_sync;
+  last_in_sync = &in_sync;
   own.copy.trust = Trust::damaged;
   StampResponse mirror = copy_at(9);
   mirror.known_end = 3;
@@ -220,6 +223,22 @@ TEST_CASE_FIXTURE(ClassicCandidate,
     CHECK(answer(kThird, mirror) == Outcome::conceded);
     CHECK(successor() == kThird);
   }
+  SUBCASE("one was in sync, so the last message was not confirmed") {
+    in_sync = {kThird};
+    CHECK(answer(kThird, mirror) == Outcome::conceded);
+    CHECK(successor() == kThird);
+  }
+  SUBCASE("the disk does not say which ones were in sync") {
+    last_in_sync = nullptr;
+    CHECK(answer(kThird, mirror) == Outcome::conceded);
+  }
+}
+
+TEST_CASE_FIXTURE(ClassicCandidate, "the owner of a classic queue also asks the nodes that are no mirrors any more") {
+  queue.mirrors = {kSecond};
+  CHECK(answer(kSecond, StampResponse{}) == Outcome::open);
+  CHECK(answer(kThird, copy_at(11, Trust::unverified)) == Outcome::conceded);
+  CHECK(successor() == kThird);
 }
 
 }  // namespace warren::election_test

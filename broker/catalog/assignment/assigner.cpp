@@ -70,7 +70,9 @@ void Catalog::Assigner::assign_new(QueueDefinition& definition, const EffectiveP
   if (!definition.exclusive() && is_mirrored(policy)) {
     const MirrorSpec spec = mirror_spec(catalog_, policy);
     assignment = preferred_assignment(catalog_, definition, spec, assignment);
-    assignment.in_sync = assignment.mirrors;
+    // Confirms would wait for a mirror that cannot write.
+    std::ranges::copy_if(assignment.mirrors, std::back_inserter(assignment.in_sync),
+                         [this](NodeId node) { return catalog_.node(node)->health != NodeHealth::failed_disk; });
     if (!catalog_.node_running(assignment.owner)) elect_owner(assignment, false);
     // The in-sync mirrors may replace an owner that the policy does not name.
     if (spec.mode == MirrorSpec::Mode::nodes) assignment = preferred_assignment(catalog_, definition, spec, assignment);
@@ -161,17 +163,23 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
 
 void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   const NodeId from = queue.definition.owner;
-  if (!queue.definition.mirrored_by(to) || contains(queue.definition.group->joining, to) ||
-      !catalog_.node_running(to) || catalog_.node(to)->leaving != NodeExit::none)
+  // The best copy of a classic queue may be that of a former mirror, which keeps it only while the queue has mirrors.
+  const bool is_mirror = queue.definition.mirrored_by(to);
+  const bool may_have_copy = is_mirror || (!queue.definition.has_members() && !queue.definition.mirrors.empty());
+  if (!may_have_copy || contains(queue.definition.group->joining, to) || !catalog_.node_running(to) ||
+      catalog_.node(to)->leaving != NodeExit::none)
     return bump_epoch(queue, from);
   MemberRoles roles(queue.definition);
   roles.promote(to);
   std::erase(roles.assignment.in_sync, from);
   // The mirrors of a classic queue are in sync with an owner that has lacked messages.
   if (!queue.definition.has_members()) roles.assignment.in_sync.clear();
+  // There is one mirror too many now, and the last one goes. The next election may need the copy of the former owner.
+  if (!is_mirror) std::ranges::rotate(roles.assignment.mirrors, roles.assignment.mirrors.end() - 1);
   const std::size_t first = changes_.size();
   apply(queue, std::move(roles.assignment));
   std::get<OwnerChanged>(changes_[first]).is_unsynced = false;
+  if (!is_mirror) reassign(queue);
 }
 
 Revision Catalog::Assigner::next_revision() const { return Revision(catalog_.revision().value + 1); }

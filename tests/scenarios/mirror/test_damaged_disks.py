@@ -8,7 +8,16 @@ import subprocess
 import pytest
 
 from tests.support.backlogs import PAGED
-from tests.support.mirrored import await_equal_copies, declared, declared_quorum, drained, fill, numbered
+from tests.support.clients import PERSISTENT
+from tests.support.mirrored import (
+    await_equal_copies,
+    declared,
+    declared_quorum,
+    drained,
+    fill,
+    numbered,
+    policy,
+)
 from tests.support.waiting import WITHIN, wait_for
 
 ROUNDS = int(os.environ.get("WARREN_DAMAGE_ROUNDS", "3"))
@@ -74,6 +83,12 @@ def start_and_await_repair(cluster, nodes):
     await_repair(cluster, nodes)
 
 
+def start_owner_last(nodes):
+    for node in [node.launch() for node in nodes[1:]]:
+        node.await_serving()
+    nodes[0].start()
+
+
 # Damage
 
 
@@ -99,6 +114,14 @@ def cut_wal(node):
     assert cuts, "no WAL has the new messages"
     for path, offset in cuts.items():
         os.truncate(path, offset)
+
+
+def corrupt_wal(node):
+    """Changes one byte of an old message."""
+    found = {path: offset for path in wal_files(node) if (offset := path.read_bytes().find(OLD[5])) >= 0}
+    assert found, "no WAL has the old messages"
+    for path, offset in found.items():
+        overwrite(path, offset, b"?")
 
 
 def take_snapshot(node):
@@ -170,6 +193,37 @@ def test_an_old_snapshot_of_the_owner_loses_nothing(cluster):
     return_to_snapshot(a)
     start_and_await_repair(cluster, nodes)
     check_contents(b, OLD + NEW)
+
+
+def test_a_damaged_owner_with_an_unconfirmed_message_gives_way_to_its_mirrors(cluster):
+    """The owner's copy reaches further than those of its in-sync mirrors, but lacks confirmed messages."""
+    a, b, c = nodes = declared(cluster.form("disc", "disc", "disc"))
+    fill(a, OLD)
+    fill(a, NEW)
+    channel = a.channel()
+    b.freeze()
+    c.freeze()
+    channel.publish(MIRRORED, b"unconfirmed", **PERSISTENT)
+    wait_for(lambda: any(b"unconfirmed" in path.read_bytes() for path in wal_files(a)), what="the owner has written")
+    crash_all(nodes)
+    corrupt_wal(a)
+    start_owner_last(nodes)
+    await_equal_copies(a, 3)
+    assert drained(b) == OLD + NEW, "the messages"
+
+
+def test_a_mirror_that_is_replaced_while_it_restarts_still_repairs_the_owner(cluster):
+    """With one mirror among three nodes, the third node takes the place of the mirror that has the only intact copy."""
+    a, b, _ = nodes = cluster.form("disc", "disc", "disc")
+    policy(a, "exactly", 2, ha_sync_mode="automatic")
+    a.declare(queue=MIRRORED, durable=True)
+    fill(a, OLD)
+    fill(a, NEW)
+    crash_all(nodes)
+    corrupt_wal(a)
+    start_owner_last(nodes)
+    await_equal_copies(a, 2)
+    assert drained(b) == OLD + NEW, "the messages"
 
 
 def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):

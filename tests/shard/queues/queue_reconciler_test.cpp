@@ -59,6 +59,18 @@ TEST_CASE_FIXTURE(ReconcilerFixture,
   CHECK_FALSE(host.has_any(queue));
 }
 
+TEST_CASE_FIXTURE(ReconcilerFixture,
+                  "a recovered copy waits for a definition that comes after the queues have started") {
+  ++shard_settings.identity.incarnation;
+  const QueueId queue(catalog.counters().queue.value + 1);
+  broker::RecoveredQueue recovered{.meta = {queue, 2}};
+  recovered.messages.push_back({.message = broker::testing::message("m"), .position = 1});
+  reconciler.start({}, {recovered}, {}, now, effects);
+  REQUIRE(declare_queue("q").id == queue);
+  REQUIRE(execute(ReconcileQueue{queue}, queue));
+  CHECK(host.queue(queue).stats().ready == 1);
+}
+
 TEST_CASE_FIXTURE(ReconcilerFixture, "divergent messages outlast their queue, whose consumers are cancelled") {
   apply(broker::ClearPolicy{"/", broker::PolicyKind::user, "ha"});
   const QueueId queue = host_queue("q");

@@ -4,6 +4,7 @@
 
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "broker/catalog/codec/definition_records.hpp"
 #include "tests/shard/queues/mirrored_world.hpp"
 
 namespace warren::divergent_queue_test {
@@ -51,6 +52,15 @@ struct ForkFixture : MirroredHostFixture {
 TEST_CASE_FIXTURE(ForkFixture, "a node that only follows a forced recovery has no divergent messages") {
   peer.start_generation({kPeerNode, 88});
   CHECK(follow_peer().empty());
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "a node that has lost its list of generations recognises its own by the epochs") {
+  peer.start_generation({kPeerNode, 88});
+  broker::CatalogImage damaged = image_of(peer);
+  damaged.erase(broker::counters_key());
+  broker::Catalog recovered;
+  damaged.restore(recovered);
+  CHECK(find_divergent_queues(recovered, image_of(peer), kLocalNode, {}).empty());
 }
 
 TEST_CASE_FIXTURE(ForkFixture, "the epochs of all discarded generations are divergent, and no others") {
