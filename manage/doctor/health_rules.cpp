@@ -17,8 +17,8 @@ void find_health_problems(const MemberStatus& member, ProblemList& problems) {
     problems.add("failed_disk", Severity::critical, [&] {
       return Problem{
           fmt::format("The writes of node {} fail or hang. Publishers that need its disk are blocked.", member.name),
-          {{"Repair the disk, or free space on it. The node's log has the errors. The node then continues by "
-            "itself."}}};
+          {{"Repair the disk, or free space on it. The node then continues by itself. Its log has the errors of failed "
+            "writes; those that hang show only in the log of the kernel."}}};
     });
   else if (member.health == "slow_disk")
     problems.add("slow_disk", Severity::warning, [&] {

@@ -21,7 +21,9 @@ struct FaultRule {
 
 constexpr FaultRule kFaultRules[] = {
     {LastingFault::data_damaged, "data_damaged", Severity::warning,
-     "Check the disk, and publish again what is missing. A restart of the node ends this report.", nullptr},
+     "Check the disk. Definitions and replicated queues are repaired from other nodes; publish again what other "
+     "queues of this node lack. A restart of the node ends this report.",
+     nullptr},
     {LastingFault::data_folder_temporary, "data_folder_temporary", Severity::warning,
      "Make a backup before the node stops, and restore it to a data folder outside of /tmp and /var/tmp.", nullptr},
     {LastingFault::index_repaired, "index_repaired", Severity::notice,

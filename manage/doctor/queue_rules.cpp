@@ -52,7 +52,12 @@ class QueueRules {
     const amqp::Value* mode = policy_ ? policy_->settings.find("ha-sync-mode") : nullptr;
     const bool syncs =
         queue_.syncing || queue_.partitioning->destination || (mode != nullptr && *mode == amqp::Value("automatic"));
-    if (queue_.in_sync.size() < queue_.mirrors.size() && !syncs && stats_.ready + stats_.unacked != 0)
+    // A node that is down or cannot write is a problem of its own, and its mirror could not catch up.
+    const bool can_sync = std::ranges::any_of(queue_.mirrors, [&](NodeId node) {
+      return !contains(queue_.in_sync, node) && catalog_.node_running(node) &&
+             catalog_.node(node)->health != broker::NodeHealth::failed_disk;
+    });
+    if (can_sync && !syncs && stats_.ready + stats_.unacked != 0)
       add("mirror_not_in_sync", Severity::warning, [&] {
         return Problem{
             fmt::format("has only {} of its {} mirrors in sync.", queue_.in_sync.size(), queue_.mirrors.size()),
