@@ -27,6 +27,7 @@ sim_sources += files(
   'partitions/key_client.cpp',
   'partitions/partition_work.cpp',
   'quorum/quorum_work.cpp',
+  'quorum/stamp_checks.cpp',
   'refusals.cpp',
   'restarts.cpp',
   'streams/stream_checks.cpp',

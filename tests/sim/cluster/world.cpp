@@ -121,6 +121,8 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   const broker::CatalogVersion version = catalog.version();
   const bool is_routine =
       std::holds_alternative<shard::ControlReceived>(input) || std::holds_alternative<shard::Tick>(input);
+  if (const auto* durable = std::get_if<shard::WalDurable>(&input); durable != nullptr && quorum_)
+    quorum_->on_durable(member, index, durable->write);
   member.threads[index].shard->step(std::move(input), clock(member), effects_);
   member.threads[index].shard->check_invariants();
   const bool has_controller = index == shard::kControllerShard;

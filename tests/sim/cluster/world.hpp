@@ -50,6 +50,7 @@ class World {
   friend class DiskWork;
   friend class LinkWork;
   friend class QuorumWork;
+  friend class StampChecks;
   friend class RegistryWork;
   friend class StreamWork;
   friend class SwarmWork;

@@ -31,7 +31,7 @@ void Storage::plan(EventKind kind, std::uint32_t shard, Micros more) {
 // `kind`: a sync of the WAL, or a job of the store.
 void Storage::plan_sync(EventKind kind, std::uint32_t shard) {
   meter_.begin(writer_of(kind, shard), 0, sim_.now);
-  plan(kind, shard, disk_.settings().sync_delay + std::max<Micros>(0, disk_.settings().hangs_until - sim_.now));
+  plan(kind, shard, disk_.settings().sync_delay);
 }
 
 // ---- effects ----
@@ -98,6 +98,9 @@ void Storage::update_writer(std::uint32_t number, Inputs& inputs) {
 
 void Storage::on_event(EventKind kind, std::uint32_t number, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
+  // The hang may be ended early, so its end is not planned in advance.
+  if ((kind == EventKind::sync || kind == EventKind::job) && sim_.now < disk_.settings().hangs_until)
+    return plan(kind, number, std::min(kRetry, disk_.settings().hangs_until - sim_.now));
   switch (kind) {
     case EventKind::sync: end_sync(number, inputs); break;
     case EventKind::wal_retry: retry(number); break;

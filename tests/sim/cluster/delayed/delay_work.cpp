@@ -66,11 +66,14 @@ void DelayWork::observe(const Member& member) {
   WallClock& clock = clocks_[member.index];
   const Micros step = std::max<Micros>(member.wall_offset - std::exchange(clock.offset, member.wall_offset), 0);
   clock.gain += step;
+  clock.all_gains += step;
   if (std::exchange(clock.process, member.identity.incarnation) != member.identity.incarnation)
     checks_.allow_clock_gain(std::exchange(clock.gain, 0));
   else if (!member.serving)
     checks_.allow_clock_gain(step);
 }
+
+void DelayWork::on_damage(const Member& member) { checks_.allow_clock_gain(clocks_[member.index].all_gains); }
 
 std::string DelayWork::unsettled() const {
   if (std::string missing = checks_.missing(); !missing.empty()) return missing;

@@ -19,6 +19,8 @@ class DelayWork {
   void start();
   // Call after every step. Notes steps of the node's wall clock, and its restarts.
   void observe(const Member& member);
+  // The node may lose the readings by which it knows of the steps of its wall clock.
+  void on_damage(const Member& member);
   // An operator has given up nodes, so confirmed messages may be lost.
   void excuse() { is_excused_ = true; }
   // Requires: the cluster has converged.
@@ -27,7 +29,8 @@ class DelayWork {
  private:
   struct WallClock {
     Micros offset = 0;
-    Micros gain = 0;  // the sum of its forward steps in this process
+    Micros gain = 0;       // the sum of its forward steps in this process
+    Micros all_gains = 0;  // of all processes
     std::uint64_t process = 0;
   };
 

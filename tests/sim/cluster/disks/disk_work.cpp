@@ -101,6 +101,7 @@ void DiskWork::damage(Member& member, bool prefers_snapshot) {
   const Micros away = world_.random_duration(rng_.one_in(2) ? kVictimAwayMax : kVictimAwayMax / 10);
   // For the checks, a node that loses what it had written has lost power.
   world_.crash(member, CrashKind::power, away);
+  world_.delays_->on_damage(member);
   if (restores) {
     disk.restore(*snapshots_[member.index].disk);
     report("the whole disk", "the disk is an old snapshot");
@@ -124,7 +125,9 @@ bool DiskWork::is_protected(const broker::QueueDefinition& queue) const {
 void DiskWork::allow_losses() {
   if (!has_victim()) return;
   for (const auto& member : world_.members_) {
-    if (!member->up() || member.get() == victim_ || member->controller()->status().applied == 0) continue;
+    if (!member->up() || member->controller()->status().applied == 0) continue;
+    // The victim's catalog may be from an old snapshot. As the leader, it is the first to know of a change.
+    if (member.get() == victim_ && victim_ != world_.leader()) continue;
     for (const broker::QueueDefinition* queue : queues_of(member->shard->catalog()))
       if (!is_protected(*queue)) allow_loss(*queue);
   }

@@ -194,7 +194,8 @@ void MirrorChecks::on_queue_changed(std::size_t number, const broker::QueueDefin
 }
 
 void MirrorChecks::on_crash(const Member& member, bool power) {
-  if (power) power_lost_.emplace(member.identity.self, member.identity.incarnation);
+  // Consumers continue while a disk fails, so the records of their deliveries may be in memory only.
+  if (power || member.storage->failed()) power_lost_.emplace(member.identity.self, member.identity.incarnation);
   for (auto& [entity, watched] : watched_) {
     watched.holders.erase({member.identity.self, member.identity.incarnation});
     // A member may stay in the in-sync set across a restart, without the transient messages from before a conversion.
@@ -262,7 +263,9 @@ void MirrorChecks::expect_redelivery(const std::set<std::size_t>& publishes, con
   for (const std::size_t number : publishes) {
     const broker::QueueDefinition* queue = find(catalog, checks_.entities()[checks_.publishes()[number].queue]);
     const auto got = got_in_.find(number);
-    if (queue != nullptr && got != got_in_.end() && got->second.in.epoch == queue->ref.epoch)
+    // Without mirrors a queue keeps its epoch over a restart, even if its disk has lost the record of the delivery.
+    if (queue != nullptr && got != got_in_.end() && got->second.in.epoch == queue->ref.epoch &&
+        !power_lost_.contains(got->second.by))
       expected_redelivered_.insert(number);
   }
 }

@@ -59,17 +59,41 @@ void QuorumWork::operate(Member& at) {
 }
 
 void QuorumWork::observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects) {
+  // The writes of a former process may have reached the disk without a sync.
+  for (auto& [shard, wal] : wals_) {
+    if (shard.first != member.index || wal.incarnation == member.identity.incarnation) continue;
+    on_synced(member, wal, wal.last_write);
+    wal = {.incarnation = member.identity.incarnation};
+  }
+  Wal& wal = wals_.try_emplace({member.index, index}, Wal{.incarnation = member.identity.incarnation}).first->second;
   for (const ByteBuffer& write : effects.wal_writes) {
+    ++wal.last_write;
     broker::WalRecordReader reader(write.view().substr(persist::kBatchHeaderBytes));
-    while (const broker::WalRecord* record = reader.next())
-      if (broker::VarintReader bytes(record->message); record->tag == broker::RecordTag::enqueue)
-        on_written(member, *broker::read_message(bytes));
+    while (const broker::WalRecord* record = reader.next()) {
+      if (record->tag == broker::RecordTag::stamp)
+        stamps_.on_stamp(member.identity.self, record->queue, record->copy.stamp);
+      if (record->tag != broker::RecordTag::enqueue) continue;
+      broker::VarintReader bytes(record->message);
+      if (const auto publish = on_written(member, *broker::read_message(bytes)))
+        wal.unsynced.emplace_back(wal.last_write, *publish);
+    }
   }
   for (const shard::StoreJob& job : effects.jobs)
     for (const broker::ChunkWrite& chunk : job.writes)
-      for (const broker::StoredMessage& stored : chunk.messages) on_written(member, *stored.message);
+      for (const broker::StoredMessage& stored : chunk.messages)
+        if (const auto publish = on_written(member, *stored.message)) synced_[*publish].insert(member.identity.self);
   if (index == shard::kControllerShard && member.shard->catalog().revision() != member.seen_revision)
     on_new_catalog(member.shard->catalog());
+  if (!has_forked_) stamps_.observe(member, index, effects);
+}
+
+void QuorumWork::on_durable(const Member& member, ShardIndex index, shard::WriteNumber write) {
+  on_synced(member, wals_[{member.index, index}], write);
+}
+
+void QuorumWork::on_synced(const Member& member, Wal& wal, shard::WriteNumber write) {
+  for (; !wal.unsynced.empty() && wal.unsynced.front().first <= write; wal.unsynced.pop_front())
+    synced_[wal.unsynced.front().second].insert(member.identity.self);
 }
 
 void QuorumWork::on_removal(const Member& at, NodeId node) {
@@ -80,11 +104,12 @@ void QuorumWork::on_removal(const Member& at, NodeId node) {
   }
 }
 
-void QuorumWork::on_written(const Member& member, const broker::Message& message) {
-  if (!message.routing_key().starts_with(kQuorumPrefix)) return;
+std::optional<std::size_t> QuorumWork::on_written(const Member& member, const broker::Message& message) {
+  if (!message.routing_key().starts_with(kQuorumPrefix)) return std::nullopt;
   std::size_t publish = 0;
   std::from_chars(message.body().begin(), message.body().end(), publish);
   nodes_[publish].insert(member.identity.self);
+  return publish;
 }
 
 void QuorumWork::on_new_catalog(const broker::Catalog& catalog) {
@@ -112,7 +137,7 @@ void QuorumWork::check_majority(std::size_t number) {
   const Group& group = groups_[queue];
   // A member that catches up does not get the messages that have left the queue meanwhile.
   if (has_forked_ || publish.acked || publish.may_be_lost) return;
-  const auto has_it = [&](NodeId node) { return nodes_[number].contains(node); };
+  const auto has_it = [&](NodeId node) { return synced_[number].contains(node); };
   const auto copies = static_cast<std::size_t>(std::ranges::count_if(group.members, has_it));
   if (copies < group.needed_copies)
     world_.sim_.fail("a confirmed message is on a majority of the members", "message {} of {} is on {} of {}", number,

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -11,6 +13,7 @@
 
 #include "base/rng.hpp"
 #include "tests/sim/cluster/member.hpp"
+#include "tests/sim/cluster/quorum/stamp_checks.hpp"
 
 namespace warren::sim::multi_node {
 
@@ -22,14 +25,16 @@ inline constexpr char kQuorumPrefix = 'q';
 class QuorumWork {
  public:
   // Requires: the world outlives it.
-  QuorumWork(World& world, std::uint64_t seed) : world_(world), rng_(seed) {}
+  QuorumWork(World& world, std::uint64_t seed) : world_(world), rng_(seed), stamps_(world) {}
 
   // One action of an operator.
   void operate(Member& at);
   // Call after every step, before its effects are carried out. Notes which disks get which messages, and checks that
   // a majority of new members has every confirmed one.
   void observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
-  // Checks that a majority of the members has got the message.
+  // Call before the shard learns that its WAL is durable up to this write.
+  void on_durable(const Member& member, ShardIndex index, shard::WriteNumber write);
+  // Checks that a majority of the members has the message on disk.
   void on_confirmed(std::size_t publish);
   // An operator asks that node to remove another one, which may have the only complete copy of a queue.
   void on_removal(const Member& at, NodeId node);
@@ -43,14 +48,26 @@ class QuorumWork {
     std::vector<std::size_t> confirmed;  // publishes
   };
 
-  void on_written(const Member& member, const broker::Message& message);
+  // The WAL of one shard of one process.
+  struct Wal {
+    std::uint64_t incarnation = 0;
+    shard::WriteNumber last_write = 0;
+    std::deque<std::pair<shard::WriteNumber, std::size_t>> unsynced = {};  // publishes, ascending by write
+  };
+
+  // Returns the number of the publish, if the message is one of a quorum queue.
+  std::optional<std::size_t> on_written(const Member& member, const broker::Message& message);
+  void on_synced(const Member& member, Wal& wal, shard::WriteNumber write);
   void on_new_catalog(const broker::Catalog& catalog);
   void check_majority(std::size_t publish);
 
   World& world_;
   Rng rng_;
-  std::map<std::size_t, std::set<NodeId>> nodes_;  // by publish: those that have written it
-  std::map<std::string, Group> groups_;            // by name
+  std::map<std::size_t, std::set<NodeId>> nodes_;   // by publish: those that have written it
+  std::map<std::size_t, std::set<NodeId>> synced_;  // those of them on which it may be durable
+  std::map<std::pair<MemberIndex, ShardIndex>, Wal> wals_;
+  StampChecks stamps_;
+  std::map<std::string, Group> groups_;  // by name
   bool has_forked_ = false;
 };
 

@@ -17,7 +17,11 @@ void QueueWatch::observe(const Member& member, ShardIndex index) {
   if (history_.has_forked) return;
   // Before a node has applied an entry, its catalog is from its disk, and that of a ram node is incomplete.
   const bool is_committed = index == shard::kControllerShard && member.controller()->status().applied != 0;
-  if (is_committed && catalog.revision() > newest_) advance(catalog);
+  if (is_committed && catalog.revision() > newest_) {
+    // The only voter commits without a message, so a consumer may leave in the same step that deletes its queue.
+    if (member.controller()->status().configuration.majority() == 1) forget_consumers(member);
+    advance(catalog);
+  }
   for (auto& [number, present] : present_) {
     const broker::QueueDefinition& queue = present.definition;
     if (queue.owner != member.identity.self || member.shard_of(queue) != index) continue;
@@ -30,8 +34,12 @@ void QueueWatch::observe(const Member& member, ShardIndex index) {
 
 void QueueWatch::on_process_end(const Member& member) {
   history_.last_process_end = sim_.now;
+  forget_consumers(member);
+}
+
+void QueueWatch::forget_consumers(const Member& owner) {
   for (auto& [number, present] : present_)
-    if (present.definition.owner == member.identity.self) present.consumers = 0;
+    if (present.definition.owner == owner.identity.self) present.consumers = 0;
 }
 
 void QueueWatch::advance(const broker::Catalog& catalog) {

@@ -36,6 +36,7 @@ class QueueWatch {
     std::uint64_t consumers = 0;  // after the last step of the owner of this epoch
   };
 
+  void forget_consumers(const Member& owner);
   void advance(const broker::Catalog& catalog);
   void update(std::size_t queue, const broker::QueueDefinition& definition, const broker::Catalog& catalog);
   DeletionCauses causes_of_deletion(QueueHistory& queue, const Present& last, const broker::Catalog& catalog) const;

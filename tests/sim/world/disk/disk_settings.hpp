@@ -20,7 +20,7 @@ struct DiskSettings {
   std::uint64_t capacity_bytes = kUnlimitedBytes;
   Micros latency_max = kMilli;  // of one operation
   Micros sync_delay = 0;        // each sync and commit takes this much longer
-  Micros hangs_until = 0;       // no sync or commit that begins earlier ends before this time
+  Micros hangs_until = 0;       // no sync or commit ends before this time
 };
 
 enum class CrashKind : std::uint8_t {
