@@ -176,6 +176,9 @@ void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   if (!queue.definition.has_members()) roles.assignment.in_sync.clear();
   // There is one mirror too many now, and the last one goes. The next election may need the copy of the former owner.
   if (!is_mirror) std::ranges::rotate(roles.assignment.mirrors, roles.assignment.mirrors.end() - 1);
+  // The candidate may have gone down since it has conceded.
+  if (!queue.definition.has_members())
+    std::erase_if(roles.assignment.mirrors, [this](NodeId node) { return !catalog_.node_running(node); });
   const std::size_t first = changes_.size();
   apply(queue, std::move(roles.assignment));
   std::get<OwnerChanged>(changes_[first]).is_unsynced = false;

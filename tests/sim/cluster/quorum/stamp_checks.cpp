@@ -44,12 +44,18 @@ void StampChecks::observe(const Member& member, ShardIndex index, const shard::S
       if (const broker::QueueDefinition* queue = find_with_members(catalog, id)) check_confirm(member, *queue);
     }
   }
+  // Last, because the batches to different nodes do not show whether an ack of this step came before the answer.
+  for (const shard::SendToPeer& send : effects.peer_batches)
+    for (const mirror::ReplicationMessage& message : send.batch.replication) {
+      if (!std::holds_alternative<mirror::StampResponse>(message.content)) continue;
+      Epoch& answered = answered_[{member.identity.self, member.identity.incarnation, message.queue.id}];
+      answered = std::max(answered, message.queue.epoch);
+    }
 }
 
 // Otherwise the former owner could confirm a message of which the candidate has not learned.
 void StampChecks::check_fence(const Member& member, const mirror::ReplicationMessage& sent) {
-  Epoch& answered = answered_[{member.identity.self, member.identity.incarnation, sent.queue.id}];
-  if (std::holds_alternative<mirror::StampResponse>(sent.content)) answered = std::max(answered, sent.queue.epoch);
+  const Epoch answered = answered_[{member.identity.self, member.identity.incarnation, sent.queue.id}];
   if (std::holds_alternative<mirror::ReplicationAck>(sent.content) && sent.queue.epoch < answered)
     world_.sim_.fail("a member that has answered a candidate ignores the former owner",
                      "{} acknowledges a batch of queue {} in epoch {}", member.identity.name, sent.queue.id.value,
