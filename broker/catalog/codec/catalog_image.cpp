@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "broker/catalog/codec/definition_records.hpp"
@@ -230,10 +231,12 @@ RestoreReport CatalogImage::restore(Catalog& catalog) const {
   if (report.warnings.empty()) return report;
   // A skipped record would come back to life at a later start, once a peer has supplied what it depends on. The
   // counters keep its identity from being used again.
-  const std::vector<DefinitionWrite> restored = all_definition_writes(catalog);
+  std::set<std::string> handled;
+  for (const DefinitionWrite& write : report.writes) handled.insert(write.key);
+  if (!handled.contains(counters_key())) report.writes.push_back(counters_write(catalog));
+  for (DefinitionWrite& write : all_definition_writes(catalog)) handled.insert(std::move(write.key));
   for (const auto& [key, value] : records_)
-    if (!std::ranges::binary_search(restored, key, {}, &DefinitionWrite::key)) report.writes.push_back({key, {}, true});
-  report.writes.push_back(counters_write(catalog));
+    if (!handled.contains(key)) report.writes.push_back({key, {}, true});
   return report;
 }
 
