@@ -123,6 +123,10 @@ Result<LoadedIndex, IoError> load_index(Folder& folder, const std::string& path)
 
   LoadedIndex loaded;
   const bool is_new = !first.file && !first.error && !second.file && !second.error;
+  // The files of a new index are copies of this environment. If a crash comes before their first commit, they must have
+  // a summary already: a file without one counts as damaged.
+  if (is_new)
+    if (auto summarised = (*environment)->commit({}, 0); !summarised) return std::move(summarised.error());
   const bool prefers_second =
       second.state.is_intact && (!first.state.is_intact || second.sequence() > first.sequence());
   if (!is_new && (prefers_second || !first.state.is_intact)) {

@@ -117,6 +117,24 @@ TEST_CASE("after errors, crashes and power failures the store has exactly the su
   }
 }
 
+TEST_CASE("a crash during the first commit of a new store is not reported as damage") {
+  std::vector<StoreFiles> crashes;
+  StoreFolder folder;
+  folder.fails = [&](auto, auto) {
+    crashes.push_back(folder.files());
+    return false;
+  };
+  REQUIRE(folder.open_store()->commit(batch_of({{{StoreTable::meta, "a"}, "b"}})).ok());
+  REQUIRE(crashes.size() > 4);
+  for (const StoreFiles& files : crashes) {
+    StoreFolder restarted(files);
+    const auto store = restarted.open_store();
+    const auto damaged = store->scan(StoreTable::meta, "", [](auto, auto) { return true; });
+    CHECK(*damaged == 0);
+    for (const auto& [name, bytes] : restarted.files()) CHECK_FALSE(name.starts_with("damaged"));
+  }
+}
+
 TEST_CASE("a commit syncs each file once, and a start of an intact store writes nothing") {
   StoreFolder folder;
   const StoreBatch batch = batch_of({{{StoreTable::meta, "a"}, "b"}, {{StoreTable::bodies, "a"}, "b"}});
