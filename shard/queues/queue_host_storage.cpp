@@ -9,8 +9,10 @@ namespace warren::shard {
 void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   const QueueId id = recovered.meta.queue;
   for (const broker::ChunkMeta& meta : recovered.chunks) paging_.bodies().restore(meta);
-  if (const broker::QueueDefinition& queue = *catalog_.queue(id); !has_any(id))
+  if (!has_any(id)) {
+    const broker::QueueDefinition& queue = *catalog_.queue(id);
     mirrors_.add(queue, hosted_settings(catalog_, storage_, queue, catalog_.policy_of(id).get()), {});
+  }
   broker::PagedMessages& paged = *find_paged(id);
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
