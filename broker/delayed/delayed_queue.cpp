@@ -86,10 +86,7 @@ class DelayedQueue final : public Queue {
   // The totals of vhosts and nodes do not count held messages.
   QueueDepth depth() const override { return {}; }
   QueueStats stats() const override { return {.ready = messages_.size(), .overdue_ms = messages_.overdue_ms()}; }
-  const Message* next_message() const override { return nullptr; }
   MessageBreakdown breakdown() const override { return {}; }
-  bool can_deliver() const override { return false; }
-  const QueueConsumer* active_consumer() const override { return nullptr; }
 
  private:
   void on(Enqueue& enqueue, const Now& now, QueueEffects& effects);

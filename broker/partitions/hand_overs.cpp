@@ -5,6 +5,7 @@
 
 #include "base/check.hpp"
 #include "base/mutants.hpp"
+#include "broker/queue/fifo/held_back.hpp"
 
 namespace warren::broker {
 namespace {
@@ -108,7 +109,7 @@ std::optional<std::vector<Slot>> HandOvers::busy_slots(const HandOver& hand_over
   std::vector<Slot> busy;
   bool is_known = true;
   unacked.for_each([&](const UnackedMessage& one) {
-    if (!is_known || one.queued.position >= hand_over.fence || one.channel == kParkingChannel) return;
+    if (!is_known || one.queued.position >= hand_over.fence || hold_reason(one) == HoldReason::hand_over) return;
     if (!one.queued.message) return void(is_known = false);
     const std::optional<Slot> slot = message_slot(role_->queue_name, *one.queued.message);
     if (!slot || std::ranges::count(busy, *slot) != 0 || mutant("release_fence_early")) return;

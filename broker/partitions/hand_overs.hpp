@@ -62,7 +62,4 @@ class HandOvers {
   Instant deadline_ = kNever;
 };
 
-// Has the messages of slots that wait for a hand-over, as if they were unacked. No client has this channel.
-inline constexpr ConsumerChannel kParkingChannel{};
-
 }  // namespace warren::broker

@@ -1,8 +1,8 @@
 #include "broker/partitions/partition.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
+#include <variant>
 
 #include "base/check.hpp"
 #include "base/hash.hpp"
@@ -12,8 +12,9 @@
 namespace warren::broker {
 namespace {
 
-// Sessions subscribe again within milliseconds, unless their node is down.
+// See Partition::await_claim_until_. Sessions subscribe again within milliseconds, unless their node is down.
 constexpr Instant kAwaitClaim_ms = 1000;
+// A slot counts as hot only after this many messages. At the maximum the votes are halved, so that old ones fade.
 constexpr std::uint32_t kVotesMin = 512;
 constexpr std::uint32_t kVotesMax = 4096;
 
@@ -24,79 +25,111 @@ ConsumerIdentity active_identity(const Consumers* consumers) {
 
 }  // namespace
 
-void Partition::set_role(std::shared_ptr<const PartitionRole> role, const Now& now) {
-  role_ = std::move(role);
+Partition::Partition(ClassicMessages& messages, HeldBack& held_back, const Now& now)
+    : messages_(messages),
+      parked_(held_back.group(HoldReason::hand_over)),
+      await_claim_until_(now.instant_ms + kAwaitClaim_ms) {}
+
+bool Partition::apply_settings(const QueueSettings& settings, const Now& now) {
+  // With another slot map, any hand-over may have ended. prepare_head() parks the messages again that must still wait.
+  const bool releases = parked_.size() != 0 && settings.partition->slots != role_->slots;
+  if (releases) release_all();
+  role_ = settings.partition;
   hand_overs_.set_role(*role_, now);
   has_arriving_slots_ = std::ranges::any_of(role_->slots->ranges,
                                             [&](const SlotRange& range) { return range.is_arriving(role_->number); });
+  return releases;
+}
+
+bool Partition::intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) {
+  if (const auto* claim = std::get_if<Claim>(&command)) on(*claim, consumers, now, effects);
+  if (const auto* flushed = std::get_if<RoutesFlushed>(&command)) hand_overs_.on(*flushed);
+  return false;
 }
 
 // ---- messages ----
 
-bool Partition::accepts(const Enqueue& publish) {
+bool Partition::admit(const Enqueue& publish) {
   const std::optional<Slot> slot = message_slot(role_->queue_name, *publish.message);
   if (!slot) return true;
   recent_slots_.add(*slot);
-  // Other publishes of the broker would be lost, or repeated to the same partition for ever.
+  // Clients get a nack, and confirmed dead letters are routed again. Other publishes of the broker would be lost, or
+  // repeated to the same partition for ever, so they are accepted even out of order.
   const SessionId publisher = publish.publisher.id;
   const bool may_reject = publish.is_numbered() || (publisher && publisher < kFirstInternalSession) ||
                           (publisher == kDeadLetterSession && publish.channel != kAtMostOnceChannel);
   return !may_reject || hand_overs_.accepts(role_->slots->range_of(*slot));
 }
 
-bool Partition::may_serve(const ConsumerChannel& channel, ConsumerSlot slot) const {
-  return messages_.unacked().size() == parked_ || receiver_ == Receiver{channel, slot} || mutant("share_partition");
+bool Partition::prepare_limits(QueueLimits& limits, const Message& added) {
+  const ReadyMessages& ready = messages_.ready();
+  const UnackedMessages& unacked = messages_.unacked();
+  const std::size_t count = ready.size() + parked_.size();
+  const std::uint64_t bytes = ready.body_bytes() + parked_.body_bytes();
+  // The share must have room for unacked messages too, which may be requeued. Their size is not known, so a limit of
+  // bytes is shared only when clients have none.
+  if (limits.awaits_share() && (unacked.size() == parked_.size() || !limits.limits_bytes()))
+    limits.apply_share(ready.size() + unacked.size(), bytes);
+  const bool is_at_limit =
+      limits.rejects(added, count, bytes) || limits.is_over_limit(count + 1, bytes + added.body_bytes());
+  if (!is_at_limit || parked_.size() == 0) return false;
+  release_all();
+  return true;
 }
 
-bool Partition::park_waiting() {
+bool Partition::prepare_head() {
   ReadyMessages& ready = messages_.ready();
   while (has_arriving_slots_ && ready.available()) {
     const std::optional<Slot> slot = message_slot(role_->queue_name, *ready.head().message);
     const SlotRange* range = slot ? &role_->slots->range_of(*slot) : nullptr;
     if (range == nullptr || !range->is_arriving(role_->number)) break;
-    // Otherwise two partitions that exchange slots could wait for each other.
-    if (parked_ >= kParkedMax && !hand_overs_.needs(ready, range->hand_over)) return false;
-    parked_bytes_ += ready.head().message->body_bytes();
-    messages_.unacked().add({ready.pop(), {}, kParkingChannel});
-    ++parked_;
+    // The limit gives way if a hand-over from this partition waits for messages further back in the line. Otherwise
+    // two partitions that exchange slots could each block the line that the other one waits for.
+    if (parked_.size() >= kParkedMax && !hand_overs_.needs(ready, range->hand_over)) return false;
+    parked_.add({ready.pop(), {}, {}});
   }
   return true;
 }
 
-bool Partition::return_parked() {
-  if (std::exchange(parked_, 0) == 0) return false;
-  parked_bytes_ = 0;
-  messages_.unacked().take(0, std::numeric_limits<Position>::max(), kParkingChannel, [&](UnackedMessage&& parked) {
-    const Level level = parked.queued.message ? messages_.level_of(parked.queued) : parked.level;
-    messages_.ready().requeue(level, {std::move(parked.queued), parked.body_bytes});
-  });
+// ---- consumers ----
+
+bool Partition::may_serve(const Receiver& receiver) const {
+  return messages_.unacked().size() == parked_.size() || receiver_ == receiver || mutant("share_partition");
+}
+
+bool Partition::may_serve(const Consumers& consumers) const {
+  const QueueConsumer* active = consumers.active();
+  return active != nullptr && may_serve(Receiver{{active->session, active->channel}, active->slot});
+}
+
+void Partition::on_consumer_added(const Consume& consume, Consumers& consumers, bool awaits_reclaims, const Now& now,
+                                  QueueEffects& effects) {
+  elect(&consumers, awaits_reclaims, now);
+  announce_to(*std::as_const(consumers).find(consume.session, consume.channel, consume.consumer), consumers, effects);
+}
+
+void Partition::end_requeue(RequeueCause, bool may_be_in_use, const Now& now) {
+  if (may_be_in_use) await_claim_until_ = now.instant_ms + kAwaitClaim_ms;
+}
+
+// Claims and acks of this batch may have opened the way for the active consumer, so the queue always tries to deliver.
+bool Partition::begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now, const QueueEffects&) {
+  elect(consumers, awaits_reclaims, now);
   return true;
 }
 
-bool Partition::prepare_limits(QueueLimits& limits, const Message& added) {
-  const ReadyMessages& ready = messages_.ready();
-  const UnackedMessages& unacked = messages_.unacked();
-  // The size of unacked messages is not known.
-  if (limits.awaits_share() && (unacked.size() == parked_ || !limits.limits_bytes()))
-    limits.apply_share(ready.size() + unacked.size(), ready.body_bytes() + parked_bytes_);
-  const std::size_t count = ready.size() + parked_;
-  const std::uint64_t bytes = ready.body_bytes() + parked_bytes_;
-  return (limits.rejects(added, count, bytes) || limits.is_over_limit(count + 1, bytes + added.body_bytes())) &&
-         return_parked();
-}
-
-// ---- consumers ----
-
-void Partition::await_former_consumer(const Now& now) { await_claim_until_ = now.instant_ms + kAwaitClaim_ms; }
-
-void Partition::elect(Consumers* consumers, const Now& now, bool awaits_reclaims) {
+void Partition::elect(Consumers* consumers, bool awaits_reclaims, const Now& now) {
   elect_at_ = kNever;
   if (consumers == nullptr || consumers->size() == 0 || consumers->active() != nullptr) return;
+  // A head that is paged out may be a redelivered one too.
   const ReadyMessages& ready = messages_.ready();
   const bool may_be_in_use =
       (!ready.empty() && (!ready.available() || ready.head().redelivered != 0)) || awaits_reclaims;
-  if (may_be_in_use && now.instant_ms < await_claim_until_) return void(elect_at_ = await_claim_until_);
-  // Rendezvous hashing spreads the partitions of a consumer that has left.
+  if (may_be_in_use && now.instant_ms < await_claim_until_) {
+    elect_at_ = await_claim_until_;
+    return;
+  }
+  // Rendezvous hashing: each partition prefers another consumer, so those of a consumer that has left are spread.
   std::pair<std::uint64_t, ConsumerSlot> best;
   consumers->for_each([&](const QueueConsumer& one) {
     best = std::max(best, std::pair(hash_number(one.identity + role_->number), one.slot));
@@ -116,7 +149,7 @@ void Partition::activate(Consumers& consumers, ConsumerSlot slot, const Now& now
 }
 
 bool Partition::has_all_unacked(const QueueConsumer& consumer) const {
-  std::size_t count = parked_;
+  std::size_t count = parked_.size();
   messages_.unacked().for_each([&](const UnackedMessage& one) { count += one.consumer == consumer.slot ? 1 : 0; });
   return count == messages_.unacked().size();
 }
@@ -154,7 +187,7 @@ void Partition::end_batch(const Consumers* consumers, const Now& now, QueueEffec
 
 void Partition::MajorityVote::add(Slot slot) {
   if (lead == 0) candidate = slot;
-  slot == candidate ? ++lead : --lead;
+  lead = slot == candidate ? lead + 1 : lead - 1;
   if (++votes < kVotesMax) return;
   votes /= 2;
   lead /= 2;
@@ -167,19 +200,11 @@ std::optional<Slot> Partition::hot_slot() const {
 
 void Partition::check_invariants() const {
   hand_overs_.check_invariants(messages_.next_position());
-  std::size_t parked = 0;
-  std::uint64_t parked_bytes = 0;
   messages_.unacked().for_each([&](const UnackedMessage& one) {
-    if (one.channel == kParkingChannel) {
-      ++parked;
-      parked_bytes += one.queued.message ? one.queued.message->body_bytes() : one.body_bytes;
-    } else if (one.channel.session.id) {
-      WARREN_CHECK(receiver_ == Receiver{} || (receiver_ == Receiver{one.channel, one.consumer}),
-                   "one receiver has all unacked messages of a partition");
-    }
+    WARREN_CHECK(hold_reason(one) || receiver_ == Receiver{} || (receiver_ == Receiver{one.channel, one.consumer}),
+                 "one receiver has all unacked messages of a partition");
   });
-  WARREN_CHECK(parked == parked_ && parked_bytes == parked_bytes_, "parked messages are counted");
-  WARREN_CHECK(parked_ == 0 || has_arriving_slots_, "messages are parked only during a hand-over");
+  WARREN_CHECK(parked_.size() == 0 || has_arriving_slots_, "messages are parked only during a hand-over");
 }
 
 }  // namespace warren::broker

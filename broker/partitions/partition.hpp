@@ -1,5 +1,11 @@
-// The rules that make a queue a partition (decision 61). Only one consumer or channel has unacked messages at a time,
-// and messages of a slot are not delivered while another partition has older ones.
+// The delivery rule that makes a FIFO queue one partition of a partitioned queue (decision 61).
+//
+// A partitioned queue promises that the messages of one key are processed in order. A partition keeps that promise with
+// two restrictions:
+//   - One receiver at a time. While a consumer, or a channel that has called basic.get, has unacked messages, no other
+//     one gets any. The consumers of the whole queue share its partitions by claiming them (session/channel/shares.hpp).
+//   - No overtaking during a hand-over. When a slot arrives from another partition, that one may still have older
+//     messages of its keys. The new ones are *parked* until it has none (docs/internals/slot-hand-over.md).
 #pragma once
 
 #include <cstddef>
@@ -8,82 +14,63 @@
 #include <optional>
 
 #include "broker/partitions/hand_overs.hpp"
-#include "broker/queue/effects.hpp"
-#include "broker/queue/state/consumers.hpp"
-#include "broker/queue/state/queue_limits.hpp"
+#include "broker/queue/fifo/delivery_rule.hpp"
 
 namespace warren::broker {
 
-// A part of its queue, which calls it at the steps below. Requires: the messages outlive this, and `consumers` is null
-// only if the queue has never had one.
-class Partition {
+class Partition final : public DeliveryRule {
  public:
-  // Messages of arriving slots leave the line, so that other keys can pass. Beyond this number they block it.
+  // Parked messages leave the line, so that other keys can pass. Beyond this number they stay in it and block it.
   static constexpr std::size_t kParkedMax = 65'536;
 
-  Partition(ClassicMessages& messages, const Now& now) : messages_(messages) { await_former_consumer(now); }
+  // Requires: the first two arguments outlive this.
+  Partition(ClassicMessages& messages, HeldBack& held_back, const Now& now);
 
-  // Requires: the parked messages were returned, if the slot map is another one.
-  void set_role(std::shared_ptr<const PartitionRole> role, const Now& now);
-  const PartitionRole& role() const { return *role_; }
+  bool apply_settings(const QueueSettings& settings, const Now& now) override;
+  void release_all() override { parked_.release_all(); }
 
-  // ---- messages ----
+  bool intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) override;
+  // Rejects a message that was routed by an old slot map, if its publisher will learn of that.
+  bool admit(const Enqueue& publish) override;
+  // Applies this partition's share of the limits, and releases the parked messages if a limit is reached.
+  bool prepare_limits(QueueLimits& limits, const Message& added) override;
 
-  // Whether the message belongs here. If not, it was routed by an old slot map.
-  bool accepts(const Enqueue& publish);
-  // Whether the active consumer may get a message that has just arrived, whatever its slot.
-  bool is_open(const Consumers& consumers) const { return !has_arriving_slots_ && may_serve(consumers.active()); }
-  // Whether the consumer, or the channel with basic.get, may get a message: no other has an unacked one.
-  bool may_serve(const QueueConsumer* consumer) const {
-    return consumer != nullptr && may_serve({consumer->session, consumer->channel}, consumer->slot);
-  }
-  bool may_serve(const ConsumerChannel& channel, ConsumerSlot slot) const;
-  // Must be called for each delivery. `slot`: none for basic.get.
-  void on_delivered(const ConsumerChannel& channel, ConsumerSlot slot) { receiver_ = {channel, slot}; }
-  // Parks the next messages while they wait for a hand-over. False: the next one waits, and cannot be parked.
-  bool park_waiting();
-  // Makes the parked messages ready again. Returns whether there were any.
-  bool return_parked();
-  // Must be called before the length limits are checked for a new message. Applies the partition's share of them, and
-  // returns the parked messages if they matter. Returns whether it has.
-  bool prepare_limits(QueueLimits& limits, const Message& added);
-  // These count as unacked in ClassicMessages, but are ready to clients.
-  std::size_t parked() const { return parked_; }
+  bool chooses_active_consumer() const override { return true; }
+  void on_consumer_added(const Consume& consume, Consumers& consumers, bool awaits_reclaims, const Now& now,
+                         QueueEffects& effects) override;
+  bool may_serve(const Consumers& consumers) const override;
+  bool may_serve_get(const ConsumerChannel& channel) const override { return may_serve(Receiver{channel, {}}); }
 
-  // ---- consumers ----
+  bool may_skip_line(const Consumers& consumers) const override { return !has_arriving_slots_ && may_serve(consumers); }
+  // Parks the first messages while their slots are arriving.
+  bool prepare_head() override;
+  void on_delivered(const ConsumerChannel& channel, ConsumerSlot slot) override { receiver_ = {channel, slot}; }
+  void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now) override;
 
-  // Messages may have been requeued while their consumer still processes them. For a short time only a consumer that
-  // claims the partition becomes active, so that they do not go to another one.
-  void await_former_consumer(const Now& now);
-  // Activates a consumer if none is active. The consumers then even out their shares with claims. `awaits_reclaims`:
-  // see Takeover.
-  void elect(Consumers* consumers, const Now& now, bool awaits_reclaims);
-  void on(const Claim& claim, Consumers* consumers, const Now& now, QueueEffects& effects);
-  // Names the active consumer to this one.
-  void announce_to(const QueueConsumer& consumer, const Consumers& consumers, QueueEffects& effects) const;
+  bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
+                             const QueueEffects& effects) override;
+  // Announces another active consumer, and continues the hand-overs.
+  void end_batch(const Consumers* consumers, const Now& now, QueueEffects& effects) override;
+  Instant deadline() const override { return std::min(hand_overs_.deadline(), elect_at_); }
 
-  // ---- hand-overs ----
-
-  void on(const RoutesFlushed& flushed) { hand_overs_.on(flushed); }
-  // Announces another active consumer, and continues the hand-overs. Must follow the deliveries of a batch.
-  void end_batch(const Consumers* consumers, const Now& now, QueueEffects& effects);
-  // When elect() and end_batch() are due.
-  Instant deadline() const { return std::min(hand_overs_.deadline(), elect_at_); }
+  void describe(QueueDescription& description) const override { description.partition = this; }
+  std::size_t footprint_bytes() const override { return sizeof(Partition); }
+  void check_invariants() const override;
 
   // ---- for operators ----
 
+  const PartitionRole& role() const { return *role_; }
   const HandOvers& hand_overs() const { return hand_overs_; }
+  std::size_t parked() const { return parked_.size(); }
   // When the active consumer became active.
   WallSeconds active_since_s() const { return active_since_s_; }
   // The slot of clearly more than half of the recent messages, if there were many.
   std::optional<Slot> hot_slot() const;
 
-  void check_invariants() const;
-
  private:
   struct Receiver {
     ConsumerChannel channel;
-    ConsumerSlot slot;
+    ConsumerSlot slot;  // none: the channel calls basic.get
     friend bool operator==(const Receiver&, const Receiver&) = default;
   };
   // Finds a majority in constant memory (Boyer and Moore, 1981).
@@ -95,20 +82,29 @@ class Partition {
     void add(Slot slot);
   };
 
+  // Whether no other receiver has an unacked message.
+  bool may_serve(const Receiver& receiver) const;
   bool has_all_unacked(const QueueConsumer& consumer) const;
+  // Activates a consumer if none is active. The consumers then even out their shares with claims.
+  void elect(Consumers* consumers, bool awaits_reclaims, const Now& now);
   void activate(Consumers& consumers, ConsumerSlot slot, const Now& now);
+  void on(const Claim& claim, Consumers* consumers, const Now& now, QueueEffects& effects);
+  // Names the active consumer to this one.
+  void announce_to(const QueueConsumer& consumer, const Consumers& consumers, QueueEffects& effects) const;
 
   ClassicMessages& messages_;
-  std::shared_ptr<const PartitionRole> role_;
+  HeldGroup& parked_;                          // empty unless has_arriving_slots_
+  std::shared_ptr<const PartitionRole> role_;  // null only before the first apply_settings()
   HandOvers hand_overs_;
-  Receiver receiver_;               // has all unacked messages, except parked ones; empty: several may have some
-  std::size_t parked_ = 0;          // unacked messages on kParkingChannel; 0 unless has_arriving_slots_
-  std::uint64_t parked_bytes_ = 0;  // of their bodies
-  std::uint32_t activations_ = 0;
+  Receiver receiver_;              // has all messages that clients have; empty: several may have some
+  std::uint32_t activations_ = 0;  // counts the changes of the active consumer
   bool has_arriving_slots_ = false;
-  ConsumerIdentity announced_ = 0;  // to all consumers
+  ConsumerIdentity announced_ = 0;  // the active consumer that was last named to all consumers
   bool is_unannounced_ = true;      // some of them may know another one
-  Instant await_claim_until_ = 0;
+  // After a failover or a broken link, messages are ready again although their consumer may still be processing them.
+  // Until this time only a consumer that claims the partition becomes active, which gives the former one the chance to
+  // return before its messages go to another one.
+  Instant await_claim_until_;
   Instant elect_at_ = kNever;  // never, unless consumers wait for that time
   WallSeconds active_since_s_ = 0;
   MajorityVote recent_slots_;

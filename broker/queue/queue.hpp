@@ -21,7 +21,7 @@ namespace warren::broker {
 
 struct QueueConsumer;
 class Partition;
-class StreamQueue;
+class StreamLog;
 
 struct QueueStats {
   std::uint64_t ready = 0;
@@ -40,6 +40,15 @@ struct MessageBreakdown {
   std::uint64_t unacked_in_memory = 0;
   std::uint64_t unacked_body_bytes = 0;
   std::uint64_t persistent = 0;  // includes all paged-out messages of a durable queue
+};
+
+// What operators can see of a queue besides its counts. The pointers are valid until the queue's next input.
+struct QueueDescription {
+  const Message* next_message = nullptr;           // null: no message is ready, or the first one is paged out
+  bool can_deliver = false;                        // a consumer can receive now
+  const QueueConsumer* active_consumer = nullptr;  // null unless the queue has a single active consumer
+  const Partition* partition = nullptr;            // null unless the queue is a partition
+  const StreamLog* stream_log = nullptr;           // null unless the queue is a stream
 };
 
 // The caller passes the commands of a batch to step() in runs, then calls end_batch() once, and tick() when
@@ -98,18 +107,9 @@ class Queue {
   // Cheaper than stats().
   virtual QueueDepth depth() const = 0;
   virtual QueueStats stats() const = 0;
-  // Null: the queue has no ready message, or the first one is paged out.
-  virtual const Message* next_message() const = 0;
   // Visits each unacked message.
   virtual MessageBreakdown breakdown() const = 0;
-  // Whether a consumer can receive now.
-  virtual bool can_deliver() const = 0;
-  // The consumer that receives, if the queue has a single active consumer; otherwise null.
-  virtual const QueueConsumer* active_consumer() const = 0;
-  // Null: the queue is not a partition.
-  virtual const Partition* partition() const { return nullptr; }
-  // Null: the queue is not a stream.
-  virtual const StreamQueue* stream() const { return nullptr; }
+  virtual QueueDescription describe() const { return {}; }
 
   // See Shard::check_invariants().
   virtual void check_invariants() const {}

@@ -11,6 +11,31 @@
 namespace warren::broker {
 namespace {
 
+// Arguments of basic.consume that are valid only for streams.
+constexpr std::string_view kStreamArguments[] = {
+    "x-stream-offset",
+    "x-stream-filter",
+    "x-stream-match-unfiltered",
+};
+
+std::unique_ptr<Queue> make_fifo_queue(QueueRef ref, const QueueSettings& settings, const Now& now) {
+  return std::make_unique<ClassicQueue>(ref, settings, now);
+}
+
+const QueueTypeInfo kClassicQueue{.erlang_name = "rabbit_classic_queue",
+                                  .arguments = argument_specs(),
+                                  .not_arguments = non_classic_arguments(),
+                                  .not_consumer_arguments = kStreamArguments,
+                                  .make = make_fifo_queue};
+
+// The same class. The settings give it the quorum rule (delivery_rules.cpp), so a queue can change between the two types
+// while it runs.
+const QueueTypeInfo kQuorumQueue{.erlang_name = "rabbit_quorum_queue",
+                                 .arguments = quorum_argument_specs(),
+                                 .not_arguments = non_quorum_arguments(),
+                                 .not_consumer_arguments = kStreamArguments,
+                                 .make = make_fifo_queue};
+
 struct QueueTypeRow {
   QueueType type;
   std::string_view name;

@@ -40,7 +40,7 @@ class PartitionRules {
 
   void examine_hand_overs(const broker::Partition& partition) {
     const std::vector<broker::HandOvers::HandOver>& open = partition.hand_overs().open();
-    const broker::QueueConsumer* active = examined_.queue.active_consumer();
+    const broker::QueueConsumer* active = examined_.queue.describe().active_consumer;
     const bool are_slots_stuck = !open.empty() && is_long_ago(open.front().since_s);
     if (are_slots_stuck ||
         (active != nullptr && !partition.may_serve(active) && is_long_ago(partition.active_since_s())))
@@ -104,7 +104,7 @@ std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefini
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems) {
   PartitionRules rules(examined, problems);
   rules.examine_policy();
-  const broker::Partition* partition = examined.queue.partition();
+  const broker::Partition* partition = examined.queue.describe().partition;
   if (partition == nullptr) return;
   rules.examine_hand_overs(*partition);
   rules.examine_keys(*partition);

@@ -77,7 +77,7 @@ class QueueRules {
             fmt::format("has reached its limit of {} messages, and rejects new ones.", *settings_.max_length),
             {{"Add consumers."}, purge()}};
       });
-    if (stats_.ready != 0 && stats_.consumers != 0 && !examined_.queue.can_deliver() && is_stalled())
+    if (stats_.ready != 0 && stats_.consumers != 0 && !examined_.queue.describe().can_deliver && is_stalled())
       add("consumers_stalled", Severity::warning, [&] {
         return Problem{fmt::format("has ready messages, but its consumers have taken none for {} s.",
                                    kStalledIntervals * broker::kStatsInterval_s),
@@ -85,7 +85,7 @@ class QueueRules {
       });
     // Messages in a queue for delayed retries wait on purpose.
     if (stats_.consumers != 0 || examined_.queue.next_deadline() != kNever || settings_.message_ttl_ms) return;
-    const broker::Message* next = examined_.queue.next_message();
+    const broker::Message* next = examined_.queue.describe().next_message;
     if (next != nullptr && next->traits().dead_lettered)
       add("dead_letters_waiting", Severity::notice, [&] {
         return Problem{"has dead letters and no consumer.",
@@ -282,7 +282,7 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   if (examined.definition.is_delayed()) return find_delayed_problems(examined, problems);
   QueueRules rules(examined, problems);
   rules.examine_mirrors();
-  examined.queue.stream() != nullptr ? rules.examine_retention() : rules.examine_consumers();
+  examined.queue.describe().stream_log != nullptr ? rules.examine_retention() : rules.examine_consumers();
   rules.examine_losses();
   if (!examined.definition.is_hidden()) rules.examine_dead_letter_target();
   find_partition_problems(examined, problems);

@@ -61,12 +61,12 @@ std::int64_t partition_of(const Row& row) { return integer_of(row.cells, kPartit
 }  // namespace
 
 JsonValue active_identity(const QueueListing& listing) {
-  const broker::QueueConsumer* active = listing.queue == nullptr ? nullptr : listing.queue->active_consumer();
+  const broker::QueueConsumer* active = listing.queue == nullptr ? nullptr : listing.queue->describe().active_consumer;
   return active == nullptr ? JsonValue() : JsonValue(std::to_string(active->identity));
 }
 
 JsonValue partition_waits(const QueueListing& listing) {
-  const broker::Partition* partition = listing.queue == nullptr ? nullptr : listing.queue->partition();
+  const broker::Partition* partition = listing.queue == nullptr ? nullptr : listing.queue->describe().partition;
   JsonList waits;
   if (partition == nullptr) return waits;
   const broker::PartitionRole& role = partition->role();
@@ -77,7 +77,7 @@ JsonValue partition_waits(const QueueListing& listing) {
     waits.emplace_back(fmt::format("{}, to hand over slots {}, since {}", wait_text(one.wait),
                                    slots_text(*role.slots, is_leaving), time_text(one.since_s)));
   }
-  const broker::QueueConsumer* active = listing.queue->active_consumer();
+  const broker::QueueConsumer* active = listing.queue->describe().active_consumer;
   if (active != nullptr && !partition->may_serve(active))
     waits.emplace_back("acks of a former consumer, since " + time_text(partition->active_since_s()));
   return waits;

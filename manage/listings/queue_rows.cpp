@@ -38,7 +38,7 @@ JsonValue depth(const QueueListing& listing) {
 
 // Null while the first message is paged out, too.
 JsonValue head_timestamp(const QueueListing& listing) {
-  const broker::Message* const message = listing.queue == nullptr ? nullptr : listing.queue->next_message();
+  const broker::Message* const message = listing.queue == nullptr ? nullptr : listing.queue->describe().next_message;
   amqp::PropertiesView properties;
   if (message == nullptr || !amqp::scan_properties(message->properties(), properties) ||
       !properties.has(amqp::Property::timestamp))
@@ -85,11 +85,11 @@ constexpr std::string_view kOfBreakdown[] = {
 
 // RabbitMQ shows the share of time in which the queue can deliver at once. This is its value at this moment.
 JsonValue consumer_capacity(const QueueListing& listing) {
-  return listing.queue == nullptr ? JsonValue() : JsonValue(listing.queue->can_deliver() ? 1.0 : 0.0);
+  return listing.queue == nullptr ? JsonValue() : JsonValue(listing.queue->describe().can_deliver ? 1.0 : 0.0);
 }
 
 JsonValue active_consumer(const QueueListing& listing) {
-  const broker::QueueConsumer* const active = listing.queue == nullptr ? nullptr : listing.queue->active_consumer();
+  const broker::QueueConsumer* const active = listing.queue == nullptr ? nullptr : listing.queue->describe().active_consumer;
   return active == nullptr ? JsonValue() : JsonValue(consumer_key(active->session, active->channel.number, active->id));
 }
 

@@ -29,16 +29,16 @@ WallMs arrived_since(const manage::MessageQuery& query) { return static_cast<Wal
 
 broker::ScanCursor browsing_start(const manage::MessageQuery& query, const broker::Queue& queue, const Now& now) {
   if (query.after_position != 0) return {query.after_level, query.after_position};
-  if (queue.stream() == nullptr) return {};
-  const broker::StreamLog& log = queue.stream()->log();
+  if (queue.describe().stream_log == nullptr) return {};
+  const broker::StreamLog& log = *queue.describe().stream_log;
   return {0, std::max(log.offsets().position_of(query.from_offset), log.seek(arrived_since(query), now)) - 1};
 }
 
 // The offset and arrival of a stream's message; empty for other queues. None: the query does not want the message.
 std::optional<manage::JsonMap> stream_cells(const manage::MessageQuery& query, const broker::Queue& queue,
                                             const broker::FoundMessage& found, const Now& now) {
-  if (queue.stream() == nullptr) return manage::JsonMap();
-  const std::optional<broker::Offset> offset = queue.stream()->log().offsets().offset_of(found.place.position);
+  if (queue.describe().stream_log == nullptr) return manage::JsonMap();
+  const std::optional<broker::Offset> offset = queue.describe().stream_log->offsets().offset_of(found.place.position);
   const WallMs arrival = broker::arrival_of(std::min(to_wall(found.deadline, now), found.stored_deadline));
   if (!offset || arrival < arrived_since(query)) return std::nullopt;
   return manage::JsonMap{{"offset", *offset}, {"arrived_ms", arrival}};

@@ -269,7 +269,7 @@ void QueueHost::on_wal_durable(HostEffects effects) {
 void QueueHost::on_commit_reply(const broker::QueueEvent& event, const Now& now) {
   const broker::CommitReply reply = broker::to_commit_reply(event);
   LocalQueue* hosted = find(reply.stream);
-  if (hosted == nullptr || hosted->queue->stream() == nullptr) return;
+  if (hosted == nullptr || hosted->queue->describe().stream_log == nullptr) return;
   static_cast<broker::StreamQueue&>(*hosted->queue).on_commit(reply, now);
   mark_dirty(*hosted);
 }

@@ -112,9 +112,7 @@ void ReturnedMessages::release_all() {
 void ReturnedMessages::check_invariants() const {
   WARREN_CHECK(added_.empty() && spent_.empty(), "a returned message is requeued or discarded at once");
   if (messages_.delivery_counts() != nullptr) messages_.delivery_counts()->check_invariants();
-  tail_.check_invariants();
-  delayed_.check_invariants();
-  if (tail_.size() + delayed_.size() == 0) return;
+  if (empty()) return;
   WARREN_CHECK(!keeps_order_, "a partition returns every message to its head");
   WARREN_CHECK(tail_.size() <= tail_order_.size() && delayed_.size() <= due_.size(),
                "a message that is held back will be released");

@@ -1,5 +1,15 @@
-// Handles the messages that clients return to a quorum queue: counts their deliveries, and puts them at its
-// head or its tail, delays them, or gives them up (decision 64).
+// Decides where a message goes that a client has requeued to a quorum queue (decision 64).
+//
+// Each requeue raises the message's delivery count. Then the first of these that applies takes place:
+//   - the count exceeds the delivery limit: the message is *spent*, and the queue discards it;
+//   - the queue has a retry delay: the message waits for that time, and then goes to the head;
+//   - the queue has no delivery limit: the message goes to the tail, so that one which always fails does not block the
+//     rest. This does not apply to the messages of a channel that has closed;
+//   - otherwise it goes to the head, as in a classic queue.
+// A partition must keep the order of each key, so it has neither delay nor tail.
+//
+// A message never changes its position, because the WAL, the chunks and the mirrors know it by that. "At the tail" means
+// that it is held back until the messages that were ready at its requeue have left the queue.
 #pragma once
 
 #include <cstddef>
@@ -12,29 +22,31 @@
 #include <vector>
 
 #include "base/ring.hpp"
-#include "broker/queue/quorum/held_back.hpp"
+#include "broker/queue/fifo/held_back.hpp"
 
 namespace warren::broker {
 
-// A part of its queue. After advance() the queue has a ready message as long as one waits behind the tail.
+// Invariant after advance(): while a message waits behind the tail, the queue has a ready one.
 class ReturnedMessages {
  public:
-  // Requires: the messages outlive this.
-  explicit ReturnedMessages(ClassicMessages& messages)
+  // Requires: both arguments outlive this.
+  ReturnedMessages(ClassicMessages& messages, HeldBack& held_back)
       : messages_(messages),
-        tail_(messages, HeldBack::Reason::behind_tail),
-        delayed_(messages, HeldBack::Reason::retry_delay) {}
+        tail_(held_back.group(HoldReason::behind_tail)),
+        delayed_(held_back.group(HoldReason::retry_delay)) {}
 
   // Requires: they are those of a quorum queue.
   void apply_settings(const QueueSettings& settings);
   // The value of x-delivery-count. Zero: no header.
   std::uint32_t delivery_count(const QueuedMessage& queued) const;
 
-  // Takes a message while UnackedMessages visits it. Requires: requeue() follows the visit.
+  // Takes a requeued message. It cannot be held back yet, because the caller is still iterating over the unacked
+  // messages. Requires: requeue() follows the iteration.
   void add(UnackedMessage&& message) { added_.push_back(std::move(message)); }
-  // Requires: advance() follows.
+  // Counts the added messages, and sends each one on its way. Requires: advance() follows.
   void requeue(RequeueCause cause, Instant now);
-  // A client has rejected the message for good. If its dead letter may wait long, later owners must know that.
+  // A client has rejected the message for good. It stays in the queue until its dead letter is confirmed, which may take
+  // long. A special count marks it, so that a later owner dead-letters it again instead of delivering it.
   void on_rejected(Position position);
 
   struct Spent {
@@ -44,16 +56,16 @@ class ReturnedMessages {
   // Makes the messages ready whose turn has come. Returns a message that the queue must discard, and must then be
   // called again. Requires: called whenever the head of the queue has changed.
   std::optional<Spent> advance();
-  // Whether advance() needs the head of the queue in memory.
+  // Whether the head of the queue may be spent, which advance() can see only if it is in memory.
   bool needs_head() const { return (settings_.delivery_limit >= 0 || keeps_letters_) && next_counted(0) != 0; }
-  // Ends some of the delays that are over.
+  // Releases a bounded number of the messages whose delay has passed. deadline() stays in the past if more are left.
   void release_due(Instant now);
   Instant deadline() const { return due_.empty() ? kNever : due_.top().first; }
   // Puts all messages at the head.
   void release_all();
 
-  const HeldBack& tail() const { return tail_; }
-  const HeldBack& delayed() const { return delayed_; }
+  // Whether no message is held back.
+  bool empty() const { return tail_.size() + delayed_.size() == 0; }
   void check_invariants() const;
 
   // ---- for operators ----
@@ -82,15 +94,15 @@ class ReturnedMessages {
   ClassicMessages& messages_;
   QuorumSettings settings_;
   // The messages of both have a delivery count. Both are empty if keeps_order_.
-  HeldBack tail_;
-  HeldBack delayed_;
+  HeldGroup& tail_;
+  HeldGroup& delayed_;
   // An entry for each message of tail_ and of delayed_. Both may also have messages that an operator has removed.
   Ring<TailEntry> tail_order_;
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
   Ring<UnackedMessage> added_;  // empty after requeue()
   Ring<QueuedMessage> spent_;   // beyond the limit; empty when advance() returns none
   bool keeps_order_ = false;    // a partition: every message returns to the head
-  bool keeps_letters_ = false;  // see DeadLetterTarget::is_mandatory
+  bool keeps_letters_ = false;  // dead messages stay until a queue takes them (DeadLetterTarget::is_mandatory)
 };
 
 }  // namespace warren::broker

@@ -9,7 +9,7 @@
 namespace warren::broker {
 namespace {
 
-// A lower bound if the message is paged out. Requires: the level is not empty.
+// Returns the position of the first message, or a lower bound if it is paged out. Requires: the level is not empty.
 Position head_position(const PriorityLevel& level) {
   if (level.requeued() != nullptr) return level.requeued()->head().queued.position;
   return level.available() ? Position{level.head().position} : level.cold().front().first;
@@ -19,11 +19,15 @@ Position head_position(const PriorityLevel& level) {
 
 void Takeover::collect() {
   ReadyMessages& ready = messages_.ready();
-  // Sessions give up the deliveries of a queue without mirrors.
+  // A queue without mirrors gets a new epoch only by a restart. Sessions give up its deliveries then, so no Reclaim
+  // would come. Messages are delivered in order, so the first one that was not ends the search.
   for (; !is_collected_ && messages_.is_mirrored() && !ready.empty() && collected_ < kMessagesMax; ++collected_) {
     const Position head = head_position(ready.level(0));
     if (!messages_.was_delivered(head) || epoch_of(head) >= messages_.ref().epoch) break;
-    if (!ready.available()) return void(is_reading_ = true);
+    if (!ready.available()) {
+      is_reading_ = true;
+      return;
+    }
     unclaimed_.add({ready.pop(), {}, {}});
   }
   is_collected_ = true;
@@ -65,7 +69,8 @@ void Takeover::on(const ReclaimsSent& sent) {
   if (std::ranges::none_of(done_, is_same)) done_.push_back(sent);
 }
 
-// A delivery that has ended with the former owner is never reclaimed.
+// Some messages are never reclaimed: their ack was lost with the former owner, or their channel has closed. So the
+// takeover also ends when every shard of every running node has said that it has sent all its Reclaims.
 bool Takeover::is_over(Instant now, std::span<const NodeId> running_nodes) const {
   if (is_reading_) return false;
   if (unclaimed_.size() == 0 || deadline() <= now) return true;
@@ -91,7 +96,6 @@ std::vector<AddressedCommand> Takeover::take_early_commands(Instant now, bool ha
 }
 
 void Takeover::check_invariants() const {
-  unclaimed_.check_invariants();
   WARREN_CHECK(unclaimed_.size() <= collected_ && collected_ <= kMessagesMax, "a takeover holds a bounded number");
   WARREN_CHECK(!is_reading_ || !is_collected_, "a takeover reads chunks only while it collects");
   messages_.unacked().for_each([this](const UnackedMessage& one) {

@@ -1,47 +1,61 @@
-// The first moments of a quorum queue in a new epoch, in which channels reclaim their unacked messages (decision 64).
+// The first moments of a quorum queue under a new owner, in which channels reclaim their unacked messages (decision 64,
+// docs/internals/failover.md).
+//
+// The copy of the new owner says which messages were delivered, but not to whom: channels are not replicated. If it
+// simply requeued them, every failover would redeliver the messages that consumers are working on. So it holds them
+// back, and each channel reports the ones that it has in a Reclaim.
+//
+// Example: the former owner has delivered positions 5 to 9. The channel with 5 to 7 reclaims them, and can ack them as
+// if nothing had happened. The channel with 8 and 9 was on the failed node. When all running nodes have reported, these
+// two return to the head of the queue.
 #pragma once
 
 #include <cstddef>
 #include <span>
 #include <vector>
 
-#include "broker/queue/quorum/held_back.hpp"
+#include "broker/queue/fifo/held_back.hpp"
 #include "broker/queue/state/consumers.hpp"
 
 namespace warren::broker {
 
-// Holds back the messages that a former owner has delivered. The queue must deliver nothing while this exists, so that
-// those which no channel reclaims keep their order.
+// The queue must deliver nothing while this exists. Otherwise position 10 of the example would overtake 8 and 9.
 class Takeover {
  public:
-  // The limit for a node that does not say that its sessions have reclaimed, which takes milliseconds.
+  // The takeover ends after this time even if a running node has not sent ReclaimsSent. Normally that takes
+  // milliseconds.
   static constexpr Instant kWait_ms = 500;
-  // The limit while messages are still being read from the store.
+  // The same limit while delivered messages are still being read from the store.
   static constexpr Instant kReadWait_ms = 2000;
-  // Later messages are redelivered.
+  // At most this many messages are held back. Further ones cannot be reclaimed, and are redelivered.
   static constexpr std::size_t kMessagesMax = 65'536;
 
-  // Requires: the messages outlive this.
-  explicit Takeover(ClassicMessages& messages)
-      : messages_(messages), unclaimed_(messages, HeldBack::Reason::unclaimed) {}
+  // Requires: both arguments outlive this.
+  Takeover(ClassicMessages& messages, HeldBack& held_back)
+      : messages_(messages), unclaimed_(held_back.group(HoldReason::unclaimed)) {}
 
-  // Takes delivered messages from the head. Must be called before anything else removes ready messages.
+  // Holds back the messages at the head of the queue that a former owner has delivered. If some are paged out, it
+  // stops there, and continues at the next call. Requires: called before anything else removes ready messages.
   void collect();
   // Whether collect() waits for a chunk.
   bool is_reading() const { return is_reading_; }
-  HeldBack& unclaimed() { return unclaimed_; }
+  bool has_unclaimed() const { return unclaimed_.size() != 0; }
+  // Makes the messages ready that no channel has reclaimed. No call may follow.
+  void release_unclaimed() { unclaimed_.release_all(); }
 
-  // Keeps a command that depends on the delivered messages while these are being read. Returns whether it has.
+  // Keeps a copy of a command that refers to delivered messages, while collect() has not reached them all. Returns
+  // whether it has.
   bool defer(const QueueCommand& command);
-  // `consumers`: null if the queue has never had one.
+  // Gives the channel the messages that it names. `consumers`: null if the queue has never had one.
   void on(const Reclaim& reclaim, Consumers* consumers);
-  // Gives the channel the unclaimed messages of an ack, which the queue applies next.
+  // An ack proves that its channel has the messages, even if it was sent before the Reclaim. So the channel gets those
+  // that are unclaimed, and the queue then finds them when it applies the ack.
   void prepare(const Ack& ack);
   void on(const ReclaimsSent& sent);
   void on_node_down(NodeId node);
 
-  // Returns the commands that came before their messages were read, once. The queue must run them again, and then ask
-  // is_over(). The time runs only while the queue has a majority.
+  // Returns the deferred commands when their messages have been read. The queue must run them again, and then ask
+  // is_over(). The time limit runs only while the queue has a majority.
   std::vector<AddressedCommand> take_early_commands(Instant now, bool has_majority);
   // `running_nodes`: those that may have sessions; empty: they are not known.
   bool is_over(Instant now, std::span<const NodeId> running_nodes) const;
@@ -53,11 +67,11 @@ class Takeover {
   std::size_t assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerSlot slot);
 
   ClassicMessages& messages_;
-  HeldBack unclaimed_;                   // only messages of former epochs
+  HeldGroup& unclaimed_;                 // only messages of former epochs
   std::vector<AddressedCommand> early_;  // see defer(); reading ends when there are kMessagesMax
   std::vector<ReclaimsSent> done_;       // at most one for each shard
   std::size_t collected_ = 0;            // at least unclaimed_.size(), at most kMessagesMax
-  Instant began_ = kNever;
+  Instant began_ = kNever;  // since when the queue has a majority; kNever: it has none
   bool is_reading_ = false;    // never with is_collected_
   bool is_collected_ = false;  // collect() has ended for good
 };

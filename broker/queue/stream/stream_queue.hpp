@@ -42,11 +42,10 @@ class StreamQueue final : public Queue {
 
   QueueDepth depth() const override { return {log_.end() - log_.offsets().first(), 0}; }
   QueueStats stats() const override;
-  const Message* next_message() const override { return nullptr; }
   MessageBreakdown breakdown() const override;
-  bool can_deliver() const override { return readers_ != nullptr && readers_->can_receive(); }
-  const QueueConsumer* active_consumer() const override { return nullptr; }
-  const StreamQueue* stream() const override { return this; }
+  QueueDescription describe() const override {
+    return {.can_deliver = readers_ != nullptr && readers_->can_receive(), .stream_log = &log_};
+  }
   void check_invariants() const override;
 
  private:

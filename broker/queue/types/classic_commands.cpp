@@ -1,4 +1,4 @@
-// The commands of a classic queue, and deliveries to its consumers.
+// The commands of a FIFO queue, and deliveries to its consumers.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -16,61 +16,22 @@ constexpr Position kLostRequeuedEvery = 16;
 
 std::uint32_t as_count(std::size_t size) { return static_cast<std::uint32_t>(size); }
 
-// Whether the queue must reject the message. Dead letters that wait for a target count, or they would have no bound.
-bool is_full_for(const Message& message, const QueueLimits& limits, const ClassicMessages& messages,
-                 const QuorumParts* quorum, const DeadLettering& dead_lettering) {
-  std::size_t count = messages.ready().size();
-  std::uint64_t bytes = messages.ready().body_bytes();
-  if (quorum != nullptr) {
-    count += quorum->held_back();
-    bytes += quorum->held_back_bytes();
-  }
-  if (const DeadMessages* dead = dead_lettering.is_mandatory() ? messages.dead() : nullptr) {
-    count += dead->size();
-    bytes += dead->waiting_bytes() + dead->sent_bytes();
-  }
-  return limits.rejects(message, count, bytes);
-}
-
-// `event`: Delivery or GetReply. `quorum`: null for a classic queue.
-void set_delivery_count(auto& event, const QueuedMessage& queued, const QuorumParts* quorum) {
-  if (queued.redelivered == 0 || quorum == nullptr) [[likely]]
-    return;
-  event.counter = quorum->returned.delivery_count(queued);
-  if (event.counter != 0) event.counter_kind = CounterKind::delivery_count;
-}
-
 }  // namespace
+
+// ---- publishes ----
 
 void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (enqueue.is_numbered() &&
       !confirms_.admit(enqueue, messages_.track_senders(), messages_.ref(), messages_.is_durable(), effects))
     return;
-  if (partition_ != nullptr && !partition_->accepts(enqueue)) return nack(enqueue);
-  std::int64_t ttl_ms = kUnlimited;
-  bool is_dead_lettered = false;
-  if (limits_ != nullptr) {
-    ttl_ms = limits_->message_ttl_ms();
-    if (partition_ != nullptr) has_requeued_ |= partition_->prepare_limits(*limits_, *enqueue.message);
-    discard_expired(now.instant_ms, effects);
-    if (!limits_->admit(*enqueue.message, enqueue.is_migrated, messages_.ready().size(),
-                        messages_.ready().body_bytes()))
-      return nack(enqueue);
-    if (is_full_for(*enqueue.message, *limits_, messages_, quorum_.get(), dead_lettering_)) {
-      // The dead-letter session repeats rejected publishes, and each time there would be another dead letter. So the
-      // queue accepts the message and dead-letters it.
-      is_dead_lettered = enqueue.publisher.id == kDeadLetterSession && dead_lettering_.has_target() &&
-                         limits_->dead_letters_rejected();
-      if (!is_dead_lettered) return reject_publish(enqueue, effects);
-    }
-  }
+  if (!every_rule(&DeliveryRule::admit, enqueue)) return nack(enqueue);
+  const Admission admission = limits_ == nullptr ? Admission::accepted : check_limits(enqueue, now, effects);
+  if (admission == Admission::rejected) return;
+  const bool is_dead_lettered = admission == Admission::dead_lettered;
+  const std::int64_t ttl_ms = limits_ == nullptr ? kUnlimited : limits_->message_ttl_ms();
   const Instant deadline = message_deadline(*enqueue.message, ttl_ms, now.instant_ms);
   if (consumers_ != nullptr) consumers_->begin_deliveries(now.instant_ms);
-  QueueConsumer* const consumer = messages_.ready().empty() && !has_requeued_ && consumers_ != nullptr &&
-                                          !is_dead_lettered &&
-                                          (partition_ == nullptr || partition_->is_open(*consumers_))
-                                      ? consumers_->next(effects.deferred_consumers, messages_.ref().id)
-                                      : nullptr;
+  QueueConsumer* const consumer = is_dead_lettered ? nullptr : find_waiting_consumer(effects);
   // A no-ack delivery is final, so the message needs neither the WAL nor a mirror, unless a majority must agree.
   const bool is_final = consumer != nullptr && consumer->no_ack && effects.majority == Majority::not_needed;
   const bool is_recorded = (messages_.needs_wal(*enqueue.message) || messages_.is_mirrored()) && !is_final;
@@ -97,16 +58,50 @@ void ClassicQueue::nack(const Enqueue& enqueue) {
   if (enqueue.is_numbered()) messages_.track_senders().on_rejected(enqueue);
 }
 
-void ClassicQueue::reject_publish(Enqueue& enqueue, QueueEffects& effects) {
+ClassicQueue::Admission ClassicQueue::check_limits(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
+  for (DeliveryRule* rule : rules())
+    if (rule->prepare_limits(*limits_, *enqueue.message)) blocked_by_ = Blocker::requeue_in_batch;
+  discard_expired(now.instant_ms, effects);
+  if (!limits_->admit(*enqueue.message, enqueue.is_migrated, messages_.ready().size(),
+                      messages_.ready().body_bytes())) {
+    nack(enqueue);
+    return Admission::rejected;
+  }
+  if (!is_full_for(*enqueue.message)) return Admission::accepted;
+  const bool becomes_dead_letter = dead_lettering_.has_target() && limits_->dead_letters_rejected();
+  // The dead-letter session repeats rejected publishes, and each time there would be another dead letter. So the queue
+  // accepts the message and dead-letters it.
+  if (becomes_dead_letter && enqueue.publisher.id == kDeadLetterSession) return Admission::dead_lettered;
   nack(enqueue);
-  if (!dead_lettering_.has_target() || !limits_->dead_letters_rejected()) return;
-  effects.count_dead(DeathReason::maxlen, DeadLetterStrategy::at_most_once);
-  effects.dead_letters.push_back({std::move(enqueue.message), messages_.ref().id, DeathReason::maxlen});
+  if (becomes_dead_letter) {
+    effects.count_dead(DeathReason::maxlen, DeadLetterStrategy::at_most_once);
+    effects.dead_letters.push_back({std::move(enqueue.message), messages_.ref().id, DeathReason::maxlen});
+  }
+  return Admission::rejected;
 }
+
+bool ClassicQueue::is_full_for(const Message& message) const {
+  std::size_t count = ready_count();
+  std::uint64_t bytes = ready_body_bytes();
+  // Dead messages that wait for a target count too, or they would have no bound.
+  if (const DeadMessages* dead = dead_lettering_.is_mandatory() ? messages_.dead() : nullptr) {
+    count += dead->size();
+    bytes += dead->waiting_bytes() + dead->sent_bytes();
+  }
+  return limits_->rejects(message, count, bytes);
+}
+
+QueueConsumer* ClassicQueue::find_waiting_consumer(QueueEffects& effects) {
+  if (!messages_.ready().empty() || blocked_by_ != Blocker::none || consumers_ == nullptr) return nullptr;
+  if (!every_rule(&DeliveryRule::may_skip_line, *consumers_)) return nullptr;
+  return consumers_->next(effects.deferred_consumers, messages_.ref().id);
+}
+
+// ---- consumers ----
 
 void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effects) {
   if (consumers_ == nullptr) consumers_ = std::make_unique<Consumers>(single_active_, first_slot_serial_);
-  if (partition_ != nullptr) consumers_->set_chosen_outside(true);
+  if (any_rule(&DeliveryRule::chooses_active_consumer)) consumers_->set_chosen_outside(true);
   if (!consumers_->can_add(consume.exclusive)) {
     effects.events.push_back({consume.session, ConsumeRefused{messages_.ref(), consume.channel, consume.consumer}});
     return;
@@ -114,11 +109,8 @@ void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effe
   const ConsumerSlot slot = consumers_->add(consume);
   if (use_ != nullptr) use_->add_consumer(consume.session.node);
   effects.events.push_back({consume.session, ConsumeOk{messages_.ref(), consume.channel, consume.consumer, slot}});
-  if (partition_ != nullptr) {
-    partition_->elect(consumers_.get(), now, takeover() != nullptr);
-    partition_->announce_to(*consumers_->find(consume.session, consume.channel, consume.consumer), *consumers_,
-                            effects);
-  }
+  for (DeliveryRule* rule : rules())
+    rule->on_consumer_added(consume, *consumers_, any_rule(&DeliveryRule::awaits_reclaims), now, effects);
   deliver_ready(now, effects);
 }
 
@@ -142,6 +134,8 @@ void ClassicQueue::on_consumers_removed(const Now& now, QueueEffects& effects) {
   if (messages_.ready().empty()) messages_.ready().clear();  // Frees the capacity for a backlog.
 }
 
+// ---- basic.get ----
+
 void ClassicQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
   touch(now.instant_ms);
   discard_expired(now.instant_ms, effects);
@@ -152,9 +146,19 @@ void ClassicQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
 }
 
 bool ClassicQueue::must_get_wait(const QueueEffects& effects) {
-  if (takeover() != nullptr) return effects.majority != Majority::lost;
-  if (partition_ != nullptr) (void)partition_->park_waiting();
+  // Without a majority the wait could last for any time, so the get is answered as empty.
+  if (any_rule(&DeliveryRule::awaits_reclaims)) return effects.majority != Majority::lost;
+  // This may bring a paged-out message to the head.
+  for (DeliveryRule* rule : rules()) (void)rule->prepare_head();
   return !messages_.ready().empty() && !messages_.ready().available();
+}
+
+template <class Event>
+void ClassicQueue::set_delivery_count(Event& event, const QueuedMessage& queued) const {
+  if (queued.redelivered == 0) [[likely]]
+    return;
+  for (const DeliveryRule* rule : rules()) event.counter += rule->delivery_count(queued);
+  if (event.counter != 0) event.counter_kind = CounterKind::delivery_count;
 }
 
 void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
@@ -164,11 +168,11 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
   reply.no_ack = get.no_ack;
   const ConsumerChannel channel{get.session, get.channel};
   if (messages_.ready().empty() || effects.majority == Majority::lost ||
-      (partition_ != nullptr && !(partition_->may_serve(channel, {}) && partition_->park_waiting()))) {
+      !every_rule(&DeliveryRule::may_serve_get, channel) || !every_rule(&DeliveryRule::prepare_head)) {
     effects.count(&MessageCounts::get_empty);
     reply.remaining = as_count(ready_count());
   } else {
-    if (partition_ != nullptr) partition_->on_delivered(channel, {});
+    for (DeliveryRule* rule : rules()) rule->on_delivered(channel, {});
     QueuedMessage queued = messages_.ready().pop();
     effects.count(get.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);
     if (queued.redelivered != 0) effects.count(&MessageCounts::redeliver);
@@ -176,7 +180,7 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
     reply.redelivered = queued.redelivered;
     reply.remaining = as_count(ready_count());
     reply.message = queued.message;
-    set_delivery_count(reply, queued, quorum_.get());
+    set_delivery_count(reply, queued);
     delivery_order_.on_delivered(messages_.level_of(queued), queued.position);
     if (get.no_ack) {
       messages_.remove(queued);
@@ -189,11 +193,22 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
   effects.events.push_back({get.session, std::move(reply)});
 }
 
+void ClassicQueue::reply_to_pending_gets(const Now& now, QueueEffects& effects) {
+  std::size_t answered = 0;
+  for (; answered < pending_gets_.size(); ++answered) {
+    discard_expired(now.instant_ms, effects);
+    if (must_get_wait(effects)) break;
+    reply_to_get(pending_gets_[answered], effects);
+  }
+  pending_gets_.erase(pending_gets_.begin(), pending_gets_.begin() + static_cast<std::ptrdiff_t>(answered));
+}
+
+// ---- other commands ----
+
 void ClassicQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   const bool goes_back = ack.outcome == AckOutcome::requeued || ack.outcome == AckOutcome::undelivered;
   const ConsumerChannel consumer_channel{ack.session, ack.channel};
   if (ack.session.id == kDeadLetterSession) dead_lettering_.on_ack(messages_, ack, now.instant_ms, effects);
-  if (takeover() != nullptr) takeover()->prepare(ack);
   UnackedMessages& unacked = messages_.unacked();
   const std::size_t held_before = unacked.size();
   std::vector<UnackedMessage> undelivered;
@@ -203,8 +218,8 @@ void ClassicQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
       effects.count(&MessageCounts::requeued_again);
     if (ack.outcome == AckOutcome::undelivered)
       undelivered.push_back(std::move(delivery));
-    else if (ack.outcome == AckOutcome::requeued && quorum_ != nullptr)
-      quorum_->returned.add(std::move(delivery));
+    else if (ack.outcome == AckOutcome::requeued)
+      requeue(std::move(delivery), effects);
     else
       finish_delivery(std::move(delivery), ack.outcome, effects);
   });
@@ -214,10 +229,7 @@ void ClassicQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   if (unacked.size() == held_before) return;
   if (ack.outcome == AckOutcome::acked) effects.count(&MessageCounts::ack, held_before - unacked.size());
   if (!goes_back) return deliver_ready(now, effects);
-  if (quorum_ != nullptr) quorum_->returned.requeue(ack.cause, now.instant_ms);
-  on_head_changed(effects);
-  has_requeued_ = true;
-  enforce_length_limit(effects);
+  end_requeue(ack.cause, false, now, effects);
 }
 
 void ClassicQueue::on(const WindowUpdate& update, const Now& now, QueueEffects& effects) {
@@ -248,8 +260,7 @@ void ClassicQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effe
 }
 
 void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {
-  if (partition_ != nullptr) (void)partition_->return_parked();
-  if (quorum_ != nullptr) quorum_->release_all();
+  for (DeliveryRule* rule : rules()) rule->release_all();
   discard_expired(now.instant_ms, effects);
   const std::uint32_t messages = as_count(messages_.ready().size());
   messages_.remove_ready(effects.dropped);
@@ -269,24 +280,16 @@ void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) 
       {del.session, DeleteReply{messages_.ref(), del.channel, is_in_use ? Status::in_use : Status::not_empty, ready}});
 }
 
-void ClassicQueue::on(const Claim& claim, const Now& now, QueueEffects& effects) {
-  // Whether the claimant has all unacked messages is known only when they have been read and reclaimed.
-  if (claim.confirmed != 0 && takeover() != nullptr && takeover()->defer(claim)) return;
-  if (partition_ != nullptr) partition_->on(claim, consumers_.get(), now, effects);
-}
-
-void ClassicQueue::on(const RoutesFlushed& flushed, const Now&, QueueEffects&) {
-  if (partition_ != nullptr) partition_->on(flushed);
-}
+// ---- deliveries ----
 
 void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded) {
-  if (partition_ != nullptr) partition_->on_delivered({consumer.session, consumer.channel}, consumer.slot);
+  for (DeliveryRule* rule : rules()) rule->on_delivered({consumer.session, consumer.channel}, consumer.slot);
   effects.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
   if (queued.redelivered != 0) effects.count(&MessageCounts::redeliver);
   consumers_->on_delivered(consumer, *queued.message, effects.window_reserve, effects.replication != nullptr);
   delivery_order_.on_delivered(messages_.level_of(queued), queued.position);
   Delivery delivery{{}, messages_.ref(), queued.position, consumer.channel, consumer.id, queued.redelivered != 0};
-  set_delivery_count(delivery, queued, quorum_.get());
+  set_delivery_count(delivery, queued);
   if (consumer.no_ack) {
     if (is_recorded)
       messages_.remove(queued);
@@ -303,13 +306,14 @@ void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueE
 }
 
 void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most) {
-  // Each end_batch() tries again.
-  has_requeued_ |=
-      effects.majority == Majority::lost || (quorum_ != nullptr && !quorum_->may_deliver(consumers_.get()));
-  if (has_requeued_ || consumers_ == nullptr) return;
+  if (effects.majority == Majority::lost)
+    blocked_by_ = Blocker::no_majority;
+  else if (any_rule(&DeliveryRule::pauses_deliveries, consumers_.get()))
+    blocked_by_ = Blocker::rule;
+  if (blocked_by_ != Blocker::none || consumers_ == nullptr) return;
   consumers_->begin_deliveries(now.instant_ms);
-  if (partition_ != nullptr && !partition_->may_serve(consumers_->active())) return;
-  for (; most > 0 && (partition_ == nullptr || partition_->park_waiting()) && messages_.ready().available(); --most) {
+  if (!every_rule(&DeliveryRule::may_serve, *consumers_)) return;
+  for (; most > 0 && every_rule(&DeliveryRule::prepare_head) && messages_.ready().available(); --most) {
     QueueConsumer* consumer = consumers_->next(effects.deferred_consumers, messages_.ref().id);
     if (consumer == nullptr) return;
     QueuedMessage queued = messages_.ready().pop();
@@ -321,9 +325,24 @@ void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uin
   }
 }
 
+// ---- the end of a delivery ----
+
+void ClassicQueue::requeue(UnackedMessage&& delivery, QueueEffects& effects) {
+  if (!any_rule(&DeliveryRule::take_requeued, delivery))
+    finish_delivery(std::move(delivery), AckOutcome::requeued, effects);
+}
+
+void ClassicQueue::end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now, QueueEffects& effects) {
+  for (DeliveryRule* rule : rules()) rule->end_requeue(cause, may_be_in_use, now);
+  on_head_changed(effects);
+  blocked_by_ = Blocker::requeue_in_batch;
+  enforce_length_limit(effects);
+}
+
 void ClassicQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
   QueuedMessage& queued = delivery.queued;
-  if (outcome == AckOutcome::rejected && quorum_ != nullptr) quorum_->returned.on_rejected(queued.position);
+  if (outcome == AckOutcome::rejected)
+    for (DeliveryRule* rule : rules()) rule->on_rejected(queued.position);
   if (!queued.message) return finish_paged_delivery(std::move(delivery), outcome, effects);
   switch (outcome) {
     case AckOutcome::acked: return messages_.remove(queued);
@@ -352,16 +371,6 @@ void ClassicQueue::finish_paged_delivery(UnackedMessage&& delivery, AckOutcome o
   if (outcome == AckOutcome::requeued || delivery_order_.undo_delivery(delivery.level, position))
     queued.redelivered = 1;
   messages_.ready().requeue(delivery.level, {std::move(queued), delivery.body_bytes});
-}
-
-void ClassicQueue::reply_to_pending_gets(const Now& now, QueueEffects& effects) {
-  std::size_t answered = 0;
-  for (; answered < pending_gets_.size(); ++answered) {
-    discard_expired(now.instant_ms, effects);
-    if (must_get_wait(effects)) break;
-    reply_to_get(pending_gets_[answered], effects);
-  }
-  pending_gets_.erase(pending_gets_.begin(), pending_gets_.begin() + static_cast<std::ptrdiff_t>(answered));
 }
 
 }  // namespace warren::broker

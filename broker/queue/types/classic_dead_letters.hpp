@@ -1,4 +1,4 @@
-// The dead messages of a classic queue: it gives them to the caller at once, or keeps them until their dead letters are
+// The dead messages of a FIFO queue: it gives them to the caller at once, or keeps them until their dead letters are
 // confirmed.
 #pragma once
 
@@ -6,7 +6,7 @@
 
 namespace warren::broker {
 
-// A part of every classic queue. It has no reference to the messages, which would make each queue larger.
+// A part of every FIFO queue. It has no reference to the messages, which would make each queue larger.
 class DeadLettering {
  public:
   explicit DeadLettering(const QueueSettings& settings)

@@ -1,4 +1,4 @@
-// The messages of a classic queue: ready, unacked, rejected and dead ones, in memory or in chunks.
+// The messages of a FIFO queue: ready, unacked, rejected and dead ones, in memory or in chunks.
 #pragma once
 
 #include <cstddef>
@@ -66,7 +66,7 @@ class ClassicMessages final : public QueueMessages {
   void record_consumer_nodes(const std::vector<NodeId>& nodes) {
     if (storage_ != nullptr) storage_->set_consumer_nodes(nodes);
   }
-  // For quorum queues, which have one level.
+  // For rules that count deliveries. Requires: the queue has one priority level.
   bool was_delivered(Position position) const { return storage_ != nullptr && storage_->was_delivered(0, position); }
   void record_count(Position position, std::uint32_t count) {
     storage().on_counted({position, position, count}, durable_);

@@ -4,9 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "base/mutants.hpp"
-
 #include "base/check.hpp"
+#include "base/mutants.hpp"
 
 namespace warren::broker {
 namespace {
@@ -20,53 +19,7 @@ std::uint32_t first_serial(QueueId queue, const Now& now) {
   return static_cast<std::uint32_t>(mixed >> 33);
 }
 
-// Arguments of basic.consume that are valid only for streams.
-constexpr std::string_view kStreamArguments[] = {
-    "x-stream-offset",
-    "x-stream-filter",
-    "x-stream-match-unfiltered",
-};
-
-// Counts only messages that dropping the head can reach. `quorum`: null for a classic queue.
-bool is_over_limit(const QueueLimits& limits, const ReadyMessages& ready, const QuorumParts* quorum) {
-  if (quorum == nullptr) return limits.is_over_limit(ready.size(), ready.body_bytes());
-  const HeldBack& tail = quorum->returned.tail();
-  return limits.is_over_limit(ready.size() + tail.size(), ready.body_bytes() + tail.body_bytes());
-}
-
-MessageBreakdown breakdown_of(const ClassicMessages& messages) {
-  const MessageTotals ready = messages.ready().in_memory();
-  MessageBreakdown found{.ready_in_memory = ready.messages,
-                         .persistent = ready.persistent + messages.ready().size() - ready.messages};
-  messages.unacked().for_each([&](const UnackedMessage& delivery) {
-    const Message* const message = delivery.queued.message.get();
-    const bool has_client = static_cast<bool>(delivery.channel.session.id);
-    (has_client ? found.unacked_in_memory : found.ready_in_memory) += message == nullptr ? 0 : 1;
-    if (has_client || delivery.channel == kParkingChannel)
-      found.unacked_body_bytes += message == nullptr ? delivery.body_bytes : message->body_bytes();
-    found.persistent += message == nullptr || message->traits().persistent ? 1 : 0;
-  });
-  if (!messages.is_durable()) found.persistent = 0;
-  return found;
-}
-
-std::unique_ptr<Queue> make_classic_queue(QueueRef ref, const QueueSettings& settings, const Now& now) {
-  return std::make_unique<ClassicQueue>(ref, settings, now);
-}
-
 }  // namespace
-
-const QueueTypeInfo kClassicQueue{.erlang_name = "rabbit_classic_queue",
-                                  .arguments = argument_specs(),
-                                  .not_arguments = non_classic_arguments(),
-                                  .not_consumer_arguments = kStreamArguments,
-                                  .make = make_classic_queue};
-
-const QueueTypeInfo kQuorumQueue{.erlang_name = "rabbit_quorum_queue",
-                                 .arguments = quorum_argument_specs(),
-                                 .not_arguments = non_quorum_arguments(),
-                                 .not_consumer_arguments = kStreamArguments,
-                                 .make = make_classic_queue};
 
 ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const Now& now)
     : messages_(ref, settings),
@@ -75,32 +28,39 @@ ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const No
       dead_lettering_(settings),
       limits_(QueueLimits::make(settings, now.instant_ms)),
       first_slot_serial_(first_serial(ref.id, now)) {
-  set_partition(settings.partition, now);
-  set_quorum(settings);
+  update_rules(settings, ref.epoch > Epoch(1), now);
   track_use(settings);
-  if (quorum_ != nullptr && ref.epoch > Epoch(1)) quorum_->takeover = std::make_unique<Takeover>(messages_);
 }
 
-void ClassicQueue::set_partition(const std::shared_ptr<const PartitionRole>& role, const Now& now) {
-  if (partition_ != nullptr && (role == nullptr || role->slots != partition_->role().slots))
-    has_requeued_ |= partition_->return_parked();
-  if (role == nullptr) partition_.reset();
-  if (role != nullptr && partition_ == nullptr) partition_ = std::make_unique<Partition>(messages_, now);
-  if (role != nullptr) partition_->set_role(role, now);
-  if (consumers_ != nullptr) consumers_->set_chosen_outside(role != nullptr);
+void ClassicQueue::update_rules(const QueueSettings& settings, bool follows_owner, const Now& now) {
+  const bool has_rules = DeliveryRules::are_needed(settings);
+  if (has_rules && rules_ == nullptr) rules_ = std::make_unique<DeliveryRules>(messages_);
+  if (rules_ != nullptr && rules_->apply_settings(settings, follows_owner, now)) blocked_by_ = Blocker::requeue_in_batch;
+  if (!has_rules) rules_.reset();
+  if (consumers_ != nullptr) consumers_->set_chosen_outside(any_rule(&DeliveryRule::chooses_active_consumer));
 }
 
 void ClassicQueue::step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) {
-  on_head_changed(effects);  // contents may have been loaded
+  on_head_changed(effects);  // the host may have loaded contents
   for (AddressedCommand& addressed : commands)
-    std::visit([&](auto& command) { on(command, now, effects); }, addressed.command);
+    if (!any_rule(&DeliveryRule::intercept, addressed.command, consumers_.get(), now, effects))
+      std::visit([&](auto& command) { on(command, now, effects); }, addressed.command);
+}
+
+bool ClassicQueue::begin_last_deliveries(const Now& now, QueueEffects& effects) {
+  bool must_deliver = false;
+  for (DeliveryRule* rule : rules()) {
+    std::vector<AddressedCommand> deferred = rule->take_deferred(now, effects);
+    step(deferred, now, effects);
+    must_deliver |= rule->begin_last_deliveries(consumers_.get(), any_rule(&DeliveryRule::awaits_reclaims), now, effects);
+    on_head_changed(effects);
+  }
+  return must_deliver;
 }
 
 void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
-  if (quorum_ != nullptr) end_quorum_batch(now, effects);
-  if (partition_ != nullptr) partition_->elect(consumers_.get(), now, takeover() != nullptr);
-  if (has_requeued_ || partition_ != nullptr) {
-    has_requeued_ = false;
+  if (begin_last_deliveries(now, effects) || blocked_by_ != Blocker::none) {
+    blocked_by_ = Blocker::none;
     // Messages that expired while they were unacked must not be delivered again (docs/conformance.md, line 243).
     discard_expired(now.instant_ms, effects);
     deliver_ready(now, effects);
@@ -111,7 +71,7 @@ void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
   // These gets wait for a chunk. If messages were requeued or the queue is empty by now, they may need none.
   if (!pending_gets_.empty()) reply_to_pending_gets(now, effects);
   dead_lettering_.send(messages_, now.instant_ms, effects);
-  if (partition_ != nullptr) partition_->end_batch(consumers_.get(), now, effects);
+  for (DeliveryRule* rule : rules()) rule->end_batch(consumers_.get(), now, effects);
   if (use_ != nullptr) end_use_batch(now, effects);
   confirms_.flush(effects);
   messages_.flush(effects);
@@ -130,23 +90,22 @@ void ClassicQueue::apply_settings(const QueueSettings& settings, const Now& now,
   limits_ = std::move(limits);
   track_use(settings);
   dead_lettering_ = DeadLettering(settings);
-  set_partition(settings.partition, now);
-  set_quorum(settings);
+  update_rules(settings, false, now);
   on_head_changed(effects);
   discard_expired(now.instant_ms, effects);
   enforce_length_limit(effects);
 }
 
 Instant ClassicQueue::next_deadline() const {
-  return std::min(
-      {messages_.ready().next_deadline(), use_ == nullptr ? kNever : std::min(use_->next_check(), deletion_due()),
-       partition_ == nullptr ? kNever : partition_->deadline(), quorum_ == nullptr ? kNever : quorum_->deadline(),
-       messages_.dead() == nullptr ? kNever : messages_.dead()->retry_at()});
+  Instant next = messages_.ready().next_deadline();
+  if (use_ != nullptr) next = std::min({next, use_->next_check(), deletion_due()});
+  if (messages_.dead() != nullptr) next = std::min(next, messages_.dead()->retry_at());
+  for (const DeliveryRule* rule : rules()) next = std::min(next, rule->deadline());
+  return next;
 }
 
 void ClassicQueue::on_deleted(QueueEffects& effects) {
-  partition_.reset();
-  quorum_.reset();
+  rules_.reset();
   dead_lettering_.release(messages_, effects);
   messages_.clear(effects);
   for (const Get& get : std::exchange(pending_gets_, {})) {
@@ -165,9 +124,20 @@ void ClassicQueue::on_deleted(QueueEffects& effects) {
   confirms_.flush(effects);
 }
 
+// ---- limits ----
+
+// Dropping the head reaches the messages behind the tail too, because they join the line as it gets shorter. Messages
+// that are held back for other reasons do not count: the queue would drop all ready ones and still be over its limit.
+bool ClassicQueue::is_over_limit() const {
+  const ReadyMessages& ready = messages_.ready();
+  if (rules_ == nullptr) return limits_->is_over_limit(ready.size(), ready.body_bytes());
+  const HeldGroup& tail = rules_->held_back().group(HoldReason::behind_tail);
+  return limits_->is_over_limit(ready.size() + tail.size(), ready.body_bytes() + tail.body_bytes());
+}
+
 void ClassicQueue::enforce_length_limit(QueueEffects& effects) {
   if (limits_ == nullptr) return;
-  while (messages_.ready().available() && is_over_limit(*limits_, messages_.ready(), quorum_.get())) {
+  while (messages_.ready().available() && is_over_limit()) {
     discard(messages_.ready().pop(), DeathReason::maxlen, effects);
     on_head_changed(effects);
   }
@@ -220,21 +190,17 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
   // Remove the consumers first, so that they do not receive the requeued messages.
   const bool left = consumers_ != nullptr && consumers_->remove_node(node);
   const std::size_t held_before = messages_.unacked().size();
-  if (takeover() != nullptr) takeover()->on_node_down(node);
-  // A broken link is not the fault of a message, and must not bring it to its delivery limit.
+  for (DeliveryRule* rule : rules()) rule->on_node_down(node);
   messages_.unacked().take_node(node, [&](UnackedMessage&& delivery) {
     if (delivery.queued.redelivered != 0) effects.count(&MessageCounts::requeued_again);
-    if (quorum_ != nullptr && ended) return quorum_->returned.add(std::move(delivery));
-    finish_delivery(std::move(delivery), AckOutcome::requeued, effects);
+    // A broken link is not the fault of a message, so the rules do not see it, and it keeps its delivery count.
+    if (ended)
+      requeue(std::move(delivery), effects);
+    else
+      finish_delivery(std::move(delivery), AckOutcome::requeued, effects);
   });
   const bool came_back = messages_.unacked().size() != held_before;
-  if (came_back) {
-    if (quorum_ != nullptr) quorum_->returned.requeue(RequeueCause::channel_end, now.instant_ms);
-    on_head_changed(effects);
-    if (partition_ != nullptr && !ended) partition_->await_former_consumer(now);
-    has_requeued_ = true;
-    enforce_length_limit(effects);
-  }
+  if (came_back) end_requeue(RequeueCause::channel_end, !ended, now, effects);
   // The end of a process may be a guess from refused connections (decision 33). A wrong one would cost a durable
   // queue its confirmed messages, so such a queue awaits the consumers for some seconds in any case.
   const bool are_consumers_gone = (ended && !messages_.is_durable()) || mutant("delete_as_former_owner");
@@ -251,14 +217,15 @@ bool ClassicQueue::on_node_ended(NodeId node, const Now& now) {
 }
 
 QueueContents ClassicQueue::take_contents() {
-  set_partition(nullptr, {});
-  quorum_.reset();
+  // Otherwise these messages would count as delivered.
+  for (DeliveryRule* rule : rules()) rule->release_all();
+  rules_.reset();
   return messages_.take_contents();
 }
 
 bool ClassicQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) {
-  const bool wanted = consumers() > 0 || !pending_gets_.empty() || (takeover() != nullptr && takeover()->is_reading());
-  const bool limited = limits_ != nullptr || (quorum_ != nullptr && quorum_->returned.needs_head());
+  const bool wanted = consumers() > 0 || !pending_gets_.empty() || any_rule(&DeliveryRule::waits_for_chunks);
+  const bool limited = limits_ != nullptr || any_rule(&DeliveryRule::needs_head);
   return messages_.request_chunks({bytes_ahead, wanted, limited, for_dead}, loads);
 }
 
@@ -278,23 +245,32 @@ std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const s
 }
 
 bool ClassicQueue::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
-  if (quorum_ != nullptr) return quorum_->returned.visit_ready(after, visitor);
+  for (const DeliveryRule* rule : rules())
+    if (const std::optional<bool> is_complete = rule->visit_ready(after, visitor)) return *is_complete;
   return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, visitor);
 }
 
 std::size_t ClassicQueue::remove_ready(Level level, std::span<const Removal> removals, const Now& now,
                                        QueueEffects& effects) {
-  if (quorum_ != nullptr) quorum_->returned.release(removals);
+  for (DeliveryRule* rule : rules()) rule->release(removals);
   const std::vector<QueuedMessage> taken = messages_.ready().take(removals, {messages_.chunks(), level});
-  for (const QueuedMessage& queued : taken)
-    queued.message ? messages_.remove(queued) : messages_.remove_paged(level, queued.position);
+  for (const QueuedMessage& queued : taken) {
+    if (queued.message)
+      messages_.remove(queued);
+    else
+      messages_.remove_paged(level, queued.position);
+  }
   on_head_changed(effects);
   // The next message may have been behind paged-out ones.
   deliver_ready(now, effects);
   return taken.size();
 }
 
-MessageBreakdown ClassicQueue::breakdown() const { return breakdown_of(messages_); }
+// ---- for operators ----
+
+QueueDepth ClassicQueue::depth() const {
+  return {ready_count(), messages_.unacked().size() - held_back() + messages_.unconfirmed_dead()};
+}
 
 QueueStats ClassicQueue::stats() const {
   QueueStats stats;
@@ -302,21 +278,47 @@ QueueStats ClassicQueue::stats() const {
   stats.unconfirmed_dead = messages_.unconfirmed_dead();
   stats.unacked = depth().unacked;
   stats.consumers = consumers();
-  stats.ready_body_bytes = messages_.ready().body_bytes() + (quorum_ == nullptr ? 0 : quorum_->held_back_bytes());
-  stats.footprint_bytes = sizeof(ClassicQueue) + messages_.heap_bytes() + confirms_.heap_bytes() +
-                          (limits_ == nullptr ? 0 : sizeof(QueueLimits)) +
-                          (quorum_ == nullptr ? 0 : sizeof(QuorumParts)) + (use_ == nullptr ? 0 : sizeof(QueueUse));
+  stats.ready_body_bytes = ready_body_bytes();
+  stats.footprint_bytes = sizeof(ClassicQueue) + messages_.heap_bytes() + confirms_.heap_bytes();
+  if (limits_ != nullptr) stats.footprint_bytes += sizeof(QueueLimits);
+  if (rules_ != nullptr) stats.footprint_bytes += rules_->footprint_bytes();
+  if (use_ != nullptr) stats.footprint_bytes += sizeof(QueueUse);
   if (consumers_ != nullptr) stats.footprint_bytes += sizeof(Consumers) + consumers_->heap_bytes();
   return stats;
 }
 
+MessageBreakdown ClassicQueue::breakdown() const {
+  const MessageTotals ready = messages_.ready().in_memory();
+  MessageBreakdown found{.ready_in_memory = ready.messages,
+                         .persistent = ready.persistent + messages_.ready().size() - ready.messages};
+  messages_.unacked().for_each([&](const UnackedMessage& delivery) {
+    const Message* const message = delivery.queued.message.get();
+    const bool has_client = !hold_reason(delivery);
+    if (message != nullptr) ++(has_client ? found.unacked_in_memory : found.ready_in_memory);
+    if (has_client) found.unacked_body_bytes += message == nullptr ? delivery.body_bytes : message->body_bytes();
+    if (message == nullptr || message->traits().persistent) ++found.persistent;
+  });
+  if (!messages_.is_durable()) found.persistent = 0;
+  return found;
+}
+
+QueueDescription ClassicQueue::describe() const {
+  QueueDescription description;
+  if (messages_.ready().available()) description.next_message = messages_.ready().head().message.get();
+  if (consumers_ != nullptr) {
+    description.can_deliver = consumers_->can_receive();
+    description.active_consumer = consumers_->active();
+  }
+  for (const DeliveryRule* rule : rules()) rule->describe(description);
+  return description;
+}
+
 void ClassicQueue::check_invariants() const {
   std::size_t without_client = 0;
-  messages_.unacked().for_each([&](const UnackedMessage& one) { without_client += one.channel.session.id ? 0 : 1; });
-  WARREN_CHECK(without_client == parked(), "a message that no client has is ready, parked or held back");
-  if (partition_ != nullptr) partition_->check_invariants();
-  if (quorum_ != nullptr) quorum_->returned.check_invariants();
-  if (takeover() != nullptr) takeover()->check_invariants();
+  messages_.unacked().for_each([&](const UnackedMessage& one) { without_client += hold_reason(one) ? 1 : 0; });
+  WARREN_CHECK(without_client == held_back(), "a message that no client has is ready or held back");
+  if (rules_ != nullptr) rules_->held_back().check_invariants();
+  for (const DeliveryRule* rule : rules()) rule->check_invariants();
 }
 
 }  // namespace warren::broker

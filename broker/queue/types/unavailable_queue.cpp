@@ -48,10 +48,7 @@ class UnavailableQueue final : public Queue {
             .ready_body_bytes = messages_.ready().body_bytes(),
             .footprint_bytes = sizeof(UnavailableQueue) + messages_.heap_bytes()};
   }
-  const Message* next_message() const override { return nullptr; }
   MessageBreakdown breakdown() const override { return {.ready_in_memory = messages_.ready().in_memory().messages}; }
-  bool can_deliver() const override { return false; }
-  const QueueConsumer* active_consumer() const override { return nullptr; }
 
  private:
   void on(const Delete& request, QueueEffects& effects) const {

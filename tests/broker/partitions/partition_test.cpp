@@ -56,7 +56,7 @@ TEST_CASE("a partition looks past a limited number of waiting messages") {
   for (std::size_t i = 0; i <= Partition::kParkedMax; ++i) f.publish(waiting);
   f.publish("foo");
   CHECK(f.take_deliveries().empty());
-  CHECK(f.queue.partition()->parked() == Partition::kParkedMax);
+  CHECK(f.queue.describe().partition->parked() == Partition::kParkedMax);
 }
 
 TEST_CASE("a partition looks past any number of waiting messages while it must deliver an older one") {
@@ -109,9 +109,9 @@ TEST_CASE("a consumer that is active again does not wait for its own acks, once 
 TEST_CASE("a slot is hot if it has most of many messages") {
   PartitionFixture f;
   for (int i = 0; i < 500; ++i) f.publish_all({"bar", "hello"});
-  CHECK_FALSE(f.queue.partition()->hot_slot());
+  CHECK_FALSE(f.queue.describe().partition->hot_slot());
   for (int i = 0; i < 3000; ++i) f.publish("bar");
-  CHECK(f.queue.partition()->hot_slot() == key_slot("bar"));
+  CHECK(f.queue.describe().partition->hot_slot() == key_slot("bar"));
 }
 
 }  // namespace warren::broker::testing

@@ -273,15 +273,15 @@ TEST_CASE("a queue counts acks, but not rejects") {
 
 TEST_CASE("a queue shows its next message and the size of the unacked ones") {
   QueueFixture f;
-  CHECK(f.queue.next_message() == nullptr);
+  CHECK(f.queue.describe().next_message == nullptr);
   f.publish(message("a", 10));
   f.publish(message("b", 5));
   f.publish("c");
   f.consume(1, {.prefetch = 2});
-  CHECK(f.queue.next_message()->routing_key() == "c");
+  CHECK(f.queue.describe().next_message->routing_key() == "c");
   CHECK(f.queue.breakdown().unacked_body_bytes == 15);
   f.ack(1, 1, AckOutcome::acked);
-  CHECK(f.queue.next_message() == nullptr);
+  CHECK(f.queue.describe().next_message == nullptr);
   CHECK(f.queue.breakdown().unacked_body_bytes == 5);
 }
 

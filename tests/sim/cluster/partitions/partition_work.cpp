@@ -135,12 +135,12 @@ std::string World::unsettled_partitions() {
     const broker::PartitionNumber number = one.partitioning->number;
     if (queue == nullptr || one.partitioning->destination)
       why = fmt::format("partition {} moves", number);
-    else if (queue->stats().consumers != key_clients_.size() || queue->active_consumer() == nullptr)
+    else if (queue->stats().consumers != key_clients_.size() || queue->describe().active_consumer == nullptr)
       why = fmt::format("partition {} has {} consumers", number, queue->stats().consumers);
     else if (queue->depth().ready + queue->depth().unacked != 0)
       why = fmt::format("partition {} has messages", number);
     else if (number < first.partitioning->count)
-      ++shares[queue->active_consumer()->identity];
+      ++shares[queue->describe().active_consumer->identity];
   });
   if (!why.empty()) return why;
   const auto [least, most] = std::ranges::minmax_element(shares, {}, [](const auto& one) { return one.second; });

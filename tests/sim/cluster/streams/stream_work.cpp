@@ -75,7 +75,7 @@ std::optional<std::uint64_t> StreamWork::committed_end(const StreamChecks& strea
   const broker::QueueDefinition* queue = world_.leader() == nullptr ? nullptr : find_stream(*world_.leader(), stream);
   const Member* owner = queue == nullptr ? nullptr : world_.running(queue->owner);
   if (owner == nullptr || !owner->host_of(*queue).has(queue->ref.id)) return std::nullopt;
-  const broker::StreamLog& log = owner->host_of(*queue).queue(queue->ref.id).stream()->log();
+  const broker::StreamLog& log = *owner->host_of(*queue).queue(queue->ref.id).describe().stream_log;
   return log.offsets().committed() == log.end() ? std::optional(log.end()) : std::nullopt;
 }
 

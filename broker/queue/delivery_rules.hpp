@@ -1,0 +1,44 @@
+// The delivery rules that one FIFO queue has, according to its settings.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <memory>
+#include <span>
+
+#include "broker/queue/fifo/delivery_rule.hpp"
+#include "broker/queue/fifo/held_back.hpp"
+
+namespace warren::broker {
+
+// Most queues have no rule, and no such object.
+class DeliveryRules {
+ public:
+  // The number of kinds of rules. A queue has at most one of each.
+  static constexpr std::size_t kKinds = 2;
+
+  // Whether a queue with these settings has any rule.
+  static bool are_needed(const QueueSettings& settings);
+
+  // Requires: the messages outlive this.
+  explicit DeliveryRules(ClassicMessages& messages) : messages_(messages), held_back_(messages) {}
+
+  // Adds and removes rules to match the settings, and gives the settings to those that remain. `follows_owner`: the
+  // queue has just been created, and has had another owner or process before. Returns whether messages that were held
+  // back may be ready now.
+  bool apply_settings(const QueueSettings& settings, bool follows_owner, const Now& now);
+
+  // In the order in which the queue must call them.
+  std::span<DeliveryRule* const> all() const { return {present_.data(), count_}; }
+  const HeldBack& held_back() const { return held_back_; }
+  std::size_t footprint_bytes() const;
+
+ private:
+  ClassicMessages& messages_;
+  HeldBack held_back_;                                         // outlives the rules, which refer to its groups
+  std::array<std::unique_ptr<DeliveryRule>, kKinds> by_kind_;  // null: the queue has no rule of this kind
+  std::array<DeliveryRule*, kKinds> present_{};                // the first count_ are those of by_kind_ that exist
+  std::size_t count_ = 0;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,84 @@
+#include "broker/queue/quorum/quorum_rule.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace warren::broker {
+
+QuorumRule::QuorumRule(ClassicMessages& messages, HeldBack& held_back, bool follows_owner)
+    : messages_(messages),
+      returned_(messages, held_back),
+      takeover_(follows_owner ? std::make_unique<Takeover>(messages, held_back) : nullptr) {}
+
+bool QuorumRule::apply_settings(const QueueSettings& settings, const Now&) {
+  const bool holds_messages = !returned_.empty() || (takeover_ != nullptr && takeover_->has_unclaimed());
+  returned_.apply_settings(settings);
+  return holds_messages;
+}
+
+void QuorumRule::release_all() {
+  end_takeover();
+  returned_.release_all();
+}
+
+void QuorumRule::end_takeover() {
+  if (takeover_ != nullptr) takeover_->release_unclaimed();
+  takeover_.reset();
+}
+
+bool QuorumRule::intercept(const QueueCommand& command, Consumers* consumers, const Now&, QueueEffects&) {
+  if (takeover_ == nullptr) [[likely]]
+    return false;
+  if (const auto* ack = std::get_if<Ack>(&command)) takeover_->prepare(*ack);
+  if (const auto* reclaim = std::get_if<Reclaim>(&command)) takeover_->on(*reclaim, consumers);
+  if (const auto* sent = std::get_if<ReclaimsSent>(&command)) takeover_->on(*sent);
+  // With this claim a consumer says that it has all unacked messages. That can be checked only when they have been read
+  // and reclaimed.
+  const auto* claim = std::get_if<Claim>(&command);
+  return claim != nullptr && claim->confirmed != 0 && takeover_->defer(command);
+}
+
+std::vector<AddressedCommand> QuorumRule::take_deferred(const Now& now, const QueueEffects& effects) {
+  if (takeover_ == nullptr) return {};
+  return takeover_->take_early_commands(now.instant_ms, effects.majority != Majority::lost);
+}
+
+// With a single active consumer, one of a higher priority takes over as soon as the active one has acked everything.
+// Until then the active one gets nothing more, or that moment might never come.
+bool QuorumRule::pauses_deliveries(Consumers* consumers) {
+  return takeover_ != nullptr || (consumers != nullptr && !consumers->yield_to_priority());
+}
+
+void QuorumRule::on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) {
+  if (takeover_ != nullptr) takeover_->collect();
+  while (auto spent = returned_.advance())
+    dead_lettering.discard(messages_, std::move(spent->queued), spent->reason, effects);
+}
+
+bool QuorumRule::take_requeued(UnackedMessage& message) {
+  returned_.add(std::move(message));
+  return true;
+}
+
+void QuorumRule::on_node_down(NodeId node) {
+  if (takeover_ != nullptr) takeover_->on_node_down(node);
+}
+
+bool QuorumRule::begin_last_deliveries(Consumers*, bool, const Now& now, const QueueEffects& effects) {
+  const bool may_release = takeover_ != nullptr || returned_.deadline() <= now.instant_ms;
+  if (takeover_ != nullptr && takeover_->is_over(now.instant_ms, effects.running_nodes)) end_takeover();
+  returned_.release_due(now.instant_ms);
+  return may_release;
+}
+
+Instant QuorumRule::deadline() const {
+  return std::min(returned_.deadline(), takeover_ == nullptr ? kNever : takeover_->deadline());
+}
+
+void QuorumRule::check_invariants() const {
+  returned_.check_invariants();
+  if (takeover_ != nullptr) takeover_->check_invariants();
+}
+
+}  // namespace warren::broker
