@@ -6,13 +6,15 @@
 
 #include "base/check.hpp"
 #include "base/mutants.hpp"
-#include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
-#include "broker/catalog/codec/command_codec.hpp"
 #include "shard/sessions/close_reasons.hpp"
 
 namespace warren::shard {
 namespace {
+
+bool has_stored_catalog(const ShardSettings& settings) {
+  return settings.catalog_image != nullptr && !settings.catalog_image->empty();
+}
 
 bool has_hand_over(const broker::Catalog& catalog, QueueId first) {
   const broker::QueueDefinition* queue = catalog.queue(first);
@@ -58,33 +60,27 @@ CatalogActions CatalogReplica::refuse_clients(bool on) {
   return {TransferQueues{}, CloseSessions{kShutdownReason}};
 }
 
-void CatalogReplica::restore(const ShardSettings& settings, ControllerHost* controller, LogLines& log) {
-  const auto apply = [&](const broker::Command& command) {
-    CatalogActions none;  // the queues do not run yet
-    const broker::CatalogChanges applied = apply_valid(command, none);
-    if (controller != nullptr) controller->write_changes(applied);
-  };
+broker::RestoreReport CatalogReplica::restore(const ShardSettings& settings) {
+  return has_stored_catalog(settings) ? settings.catalog_image->restore(catalog_) : broker::RestoreReport{};
+}
+
+void CatalogReplica::bootstrap(const ShardSettings& settings,
+                               const std::function<void(const broker::CatalogChanges&)>& on_applied) {
   const cluster::NodeIdentity& identity = settings.identity;
-  const bool is_stored = settings.catalog_image != nullptr && !settings.catalog_image->empty();
-  const broker::RestoreReport restored =
-      is_stored ? settings.catalog_image->restore(catalog_) : broker::RestoreReport{};
-  if (controller != nullptr) controller->on_catalog_restored(restored, log);
-  if (!is_stored && identity.bootstraps)
+  if (!identity.bootstraps) return;
+  const auto apply = [&](const broker::Command& command) {
+    const Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(command);
+    WARREN_CHECK(applied.ok(), "the first definitions of a cluster are valid");
+    on_applied(*applied);
+  };
+  if (!has_stored_catalog(settings))
     for (const broker::Command& command : settings.initial_commands) apply(command);
-  if (identity.bootstraps && catalog_.node_count() == 0)
+  if (catalog_.node_count() == 0)
     apply(broker::AddNode{.name = identity.name,
                           .kind = identity.kind,
                           .host = identity.host,
                           .cluster_port = identity.cluster_port,
                           .feature_level = identity.feature_level});
-  if (controller != nullptr) controller->replies().start(catalog_.revision());
-}
-
-// Applies a command that every shard gets.
-broker::CatalogChanges CatalogReplica::apply_valid(const broker::Command& command, CatalogActions& actions) {
-  Result<broker::CatalogChanges, broker::ClientError> applied = apply_to_catalog(command, actions);
-  WARREN_CHECK(applied.ok(), "what the controller shard has applied is valid on every shard");
-  return std::move(*applied);
 }
 
 // ---- the removal of this node ----
@@ -135,10 +131,18 @@ void CatalogReplica::guard_kept_queues(CatalogActions& actions) {
 
 // ---- the changes of a command ----
 
-CatalogActions CatalogReplica::apply(const broker::Command& command) {
+AppliedCommand CatalogReplica::apply(const broker::Command& command) {
   CatalogActions actions;
-  react(apply_valid(command, actions), actions);
-  return actions;
+  Result<broker::CatalogChanges, broker::ClientError> changes = apply_to_catalog(command, actions);
+  if (changes && !changes->changes.empty()) react(*changes, actions);
+  return {std::move(changes), std::move(actions)};
+}
+
+AppliedCommand CatalogReplica::start_generation(const broker::Catalog::NewGeneration& generation) {
+  CatalogActions actions;
+  broker::CatalogChanges changes = catalog_.start_generation(generation);
+  react(changes, actions);
+  return {std::move(changes), std::move(actions)};
 }
 
 void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions& actions) {
@@ -328,136 +332,6 @@ std::shared_ptr<const broker::CatalogImage> CatalogReplica::image() const {
   auto image = std::make_shared<broker::CatalogImage>();
   WARREN_CHECK(image->read_snapshot(broker::catalog_snapshot(catalog_)), "a catalog can read its own snapshot");
   return image;
-}
-
-// ---- proposals and committed entries ----
-
-CatalogActions CatalogReplica::propose(broker::CatalogProposal& proposal, ControllerHost& host, Instant now,
-                                       std::vector<broker::SessionMessage>& replies) {
-  CatalogActions actions;
-  cluster::Controller& controller = host.controller();
-  if (proposal.is_barrier) {
-    host.replies().hold(catalog_.revision(), {proposal.from, broker::ProposalReply{proposal.channel, {}, false}});
-    host.replies().release(replies);
-    return actions;
-  }
-  if (!is_serving() || !controller.may_skip_log(proposal.command)) {
-    controller.propose(std::move(proposal), now);
-    return actions;
-  }
-  Result<broker::CatalogChanges, broker::ClientError> applied = catalog_.apply(proposal.command);
-  const bool changed = applied && !applied->changes.empty();
-  host.replies().on_applied(kControllerShard, catalog_.revision());
-  // The controller reports errors, and continues long removals.
-  if (!applied || catalog_.rest_of(proposal.command))
-    controller.propose(proposal, now);
-  else if (std::optional<broker::SessionMessage> result = cluster::result_message(proposal, {}, changed))
-    host.replies().hold(catalog_.revision(), *std::move(result));
-  host.replies().release(replies);
-  if (!changed) return actions;
-  host.write_unlogged_changes(*applied);
-  actions.reserve(applied->changes.size() + 1);
-  react(*applied, actions);
-  actions.push_back(PublishChanges{std::move(*applied), std::move(proposal.command), std::move(proposal.user)});
-  return actions;
-}
-
-CatalogActions CatalogReplica::apply(cluster::CommittedCommand& item, ControllerHost& host, Instant now) {
-  CatalogActions actions;
-  cluster::Controller& controller = host.controller();
-  cluster::LogCommand& logged = item.command;
-  if (!logged.registry_batch.empty()) {
-    host.apply_registry_batch(item, now);
-    return actions;
-  }
-  broker::Command command;
-  if (!broker::decode(logged.command, command)) {
-    host.halt("the committed command", item.log_id.index);
-    return actions;
-  }
-  host.advance_applied(item.log_id, logged.transient);
-  if (!controller.begin_apply(item, now)) return actions;
-  if (mutant("ignore_node_down") && std::holds_alternative<broker::NodeDown>(command) && self_ == NodeId(2))
-    return actions;
-  // A forced recovery commits the rest of the log. This node must stay a member, because it is the only one to
-  // continue.
-  if (const auto* removal = std::get_if<broker::RemoveNode>(&command);
-      removal != nullptr && removal->node == self_ && controller.wants_forced_recovery()) {
-    controller.on_applied(
-        item, false, broker::ClientError{amqp::ReplyCode::precondition_failed, "the node has forced a recovery"}, now);
-    return actions;
-  }
-  Result<broker::CatalogChanges, broker::ClientError> applied = apply_to_catalog(command, actions);
-  host.replies().on_applied(kControllerShard, catalog_.revision());
-  if (!applied) {
-    controller.on_applied(item, false, std::move(applied.error()), now);
-    return actions;
-  }
-  const bool changed = !applied->changes.empty();
-  if (changed) {
-    on_committed(*applied, host, now, actions);
-    const bool own = logged.proposer == self_;
-    actions.push_back(PublishChanges{std::move(*applied), std::move(command),
-                                     own ? std::optional(std::move(logged.user)) : std::nullopt});
-  }
-  controller.on_applied(item, changed, std::nullopt, now);
-  return actions;
-}
-
-// Whether the nodes that are connected to this one are a majority of all nodes, and of the members of each queue. They
-// will follow the new generation, and their elections find confirmed messages that this node lacks.
-static bool are_majorities_present(const cluster::ClusterView& view) {
-  const auto is_present = [&](NodeId node) {
-    return node == view.identity.self || (view.reaches(node) && view.peer_statuses.find(node) != nullptr);
-  };
-  std::size_t nodes = 0;
-  view.catalog.for_each_node([&](const broker::NodeDefinition& node) { nodes += is_present(node.id); });
-  bool are_present = 2 * nodes > view.catalog.node_count();
-  view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    view.catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
-      if (!queue.has_members()) return;
-      const auto members = static_cast<std::size_t>(std::ranges::count_if(broker::members_of(queue), is_present));
-      are_present &= members >= broker::majority_of(queue);
-    });
-  });
-  return are_present;
-}
-
-CatalogActions CatalogReplica::start_generation(std::uint64_t id, ControllerHost& host, Instant now) {
-  CatalogActions actions;
-  const cluster::Controller& controller = host.controller();
-  const bool gives_up_members = controller.is_recovery_by_operator() && !are_majorities_present(controller.view());
-  broker::CatalogChanges applied = catalog_.start_generation({.founder = self_,
-                                                              .id = id,
-                                                              .unreported_epoch = controller.unreported_epochs(),
-                                                              .excluded_nodes = controller.excluded_nodes(),
-                                                              .is_by_operator = gives_up_members});
-  host.replies().on_applied(kControllerShard, catalog_.revision());
-  host.on_generation_started();
-  on_committed(applied, host, now, actions);
-  actions.push_back(PublishChanges{std::move(applied), std::nullopt, ""});
-  return actions;
-}
-
-// Stores the changes, and reports nodes to the controller.
-void CatalogReplica::on_committed(const broker::CatalogChanges& applied, ControllerHost& host, Instant now,
-                                  CatalogActions& actions) {
-  cluster::Controller& controller = host.controller();
-  host.write_changes(applied);
-  for (const broker::Change& change : applied.changes) {
-    const auto* up = std::get_if<broker::NodeWentUp>(&change);
-    const auto* down = std::get_if<broker::NodeWentDown>(&change);
-    const auto* removed = std::get_if<broker::NodeRemoved>(&change);
-    if (up != nullptr || down != nullptr || removed != nullptr || std::holds_alternative<broker::NodeAdded>(change) ||
-        std::holds_alternative<broker::NodeDraining>(change) || std::holds_alternative<broker::NodeLeaving>(change))
-      host.on_nodes_changed();
-    if (up != nullptr && up->node != self_) controller.on_node_up(up->node, now);
-    if (removed != nullptr) controller.on_node_removed(removed->node);
-    if (down != nullptr && down->node == self_ && controller.serves() && !controller.view().is_shutting_down)
-      actions.push_back(WriteLog{
-          {"controller: this node was marked down while running; resynchronising its queues", LogLevel::warning}});
-  }
-  react(applied, actions);
 }
 
 }  // namespace warren::shard

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,8 +16,8 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/session/session_messages.hpp"
-#include "shard/controller_host.hpp"
 #include "shard/queues/ownership.hpp"
+#include "shard/shard_settings.hpp"
 
 namespace warren::shard {
 
@@ -96,19 +97,20 @@ struct CloseSessions {
 struct WriteLog {
   LogLine line;
 };
-// On the controller shard: the changes go to the histories of exchanges, to the log, and to other shards.
-struct PublishChanges {
-  broker::CatalogChanges changes;
-  std::optional<broker::Command> command;  // the other shards must apply it, too; none: they will get a snapshot
-  std::optional<std::string> user;  // requested them through this node, which publishes the events; none: another node
-};
 
 using CatalogAction =
     std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, DropPeer, ResolvePeer, RestartPeer,
-                 ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, PublishChanges, ReportUnsyncedPromotion>;
+                 ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, ReportUnsyncedPromotion>;
 // In the order in which the shard must take them, before it applies anything else.
 using CatalogActions = std::vector<CatalogAction>;
+
+struct AppliedCommand {
+  Result<broker::CatalogChanges, broker::ClientError> changes;  // an error: the catalog is as it was
+  CatalogActions actions;                                       // none unless has_changed()
+
+  bool has_changed() const { return changes.ok() && !changes->changes.empty(); }
+};
 
 // Knows whether the queues of this shard run, which is from when the catalog says that this process is up, because only
 // then is it up to date.
@@ -133,13 +135,17 @@ class CatalogReplica {
 
   // ---- start ----
 
-  // Fills the catalog with the stored definitions, or with those of a new cluster. `controller`: null on other shards.
-  void restore(const ShardSettings& settings, ControllerHost* controller, LogLines& log);
+  // Fills the catalog with the stored definitions, if there are any. Returns what had to be repaired in them.
+  broker::RestoreReport restore(const ShardSettings& settings);
+  // If this node founds a cluster, adds the first definitions and the node itself, unless they were restored. Calls
+  // `on_applied` after each command. There are no actions, because the queues do not run yet.
+  void bootstrap(const ShardSettings& settings, const std::function<void(const broker::CatalogChanges&)>& on_applied);
 
-  // ---- on every shard ----
+  // ---- changes ----
 
-  // Applies a command that the controller shard has applied.
-  CatalogActions apply(const broker::Command& command);
+  AppliedCommand apply(const broker::Command& command);
+  // Begins a generation after a forced recovery. It cannot fail.
+  AppliedCommand start_generation(const broker::Catalog::NewGeneration& generation);
   // Whether the queues must start with the present catalog, because `next` belongs to another generation. A node that
   // forced a recovery may restart before it follows another generation. Its queues then start as its own log left them,
   // so that it finds the divergent messages.
@@ -148,14 +154,7 @@ class CatalogReplica {
   // The nodes that have been unreachable for long, even if no majority can mark them as down. No actions: no change.
   CatalogActions set_unreachable(const std::vector<NodeId>& nodes);
 
-  // ---- on the controller shard ----
-
-  // Takes the proposal. A node that is alone applies a transient one at once and appends to `replies` (decision 46).
-  CatalogActions propose(broker::CatalogProposal& proposal, ControllerHost& controller, Instant now,
-                         std::vector<broker::SessionMessage>& replies);
-  CatalogActions apply(cluster::CommittedCommand& item, ControllerHost& controller, Instant now);
-  // From here on this node's log has entries that no other log has.
-  CatalogActions start_generation(std::uint64_t id, ControllerHost& controller, Instant now);
+  // Returns a copy of the catalog for other shards.
   std::shared_ptr<const broker::CatalogImage> image() const;
 
  private:
@@ -177,11 +176,8 @@ class CatalogReplica {
   KeepQueues own_queues() const;
   // Must see all actions of a change of the catalog, because it takes out those that would drop kept messages.
   void guard_kept_queues(CatalogActions& actions);
-  broker::CatalogChanges apply_valid(const broker::Command& command, CatalogActions& actions);
   void react(const broker::CatalogChanges& applied, CatalogActions& actions);
   void react_to_node(const broker::Change& change, CatalogActions& actions);
-  void on_committed(const broker::CatalogChanges& applied, ControllerHost& controller, Instant now,
-                    CatalogActions& actions);
   Former describe() const;
   void compare_nodes(const Former& former, CatalogActions& actions) const;
   bool was_marked_down(const Former& former) const;

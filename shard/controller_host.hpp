@@ -1,4 +1,4 @@
-// Runs the controller on its shard: stores the Raft log and the definitions, and serves requests for membership.
+// Runs the controller for the control plane: stores the Raft log and the definitions, and serves requests for membership.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@
 
 namespace warren::shard {
 
-// The shard applies committed items to the catalog, and reports them here, because the stored definitions must match
+// ControlPlane applies committed items to the catalog, and reports them here, because the stored definitions must match
 // the stored index. Requires: the constructor's arguments outlive this.
 class ControllerHost {
  public:
@@ -129,9 +129,6 @@ class ControllerHost {
   // Tells the driver when the node begins or ends to serve clients, or to refuse them.
   void announce(bool serves, bool refuses, ShardEffects& effects);
   bool has_announced_serving() const { return announced_.serves.value_or(false); }
-  // Replaces all effects of the step. As in a crash, nothing is written or sent: it might acknowledge what this node
-  // does not understand.
-  void report_fatal_error(ShardEffects& effects) const { effects.fatal_error = fatal_error_; }
 
  private:
   // A write of Raft state that is not durable yet.

@@ -33,13 +33,6 @@ void Forwarder::send_replication() {
   }
 }
 
-void Forwarder::forward(broker::HistoryMessage message) {
-  const ShardAddress controller{settings_.identity.self, kControllerShard};
-  const SessionRef publisher = message.publisher;
-  sender_.send(kControllerShard, std::move(message));
-  if (sender_.windows().full(controller)) sessions_.pause_publisher(publisher, controller);
-}
-
 // A direct reply counts as a publish. It has no confirm, so one for a stalled node is dropped.
 void Forwarder::forward(ShardAddress to, broker::SessionMessage message) {
   const auto* reply = std::get_if<broker::DirectReply>(&message.content);

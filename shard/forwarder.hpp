@@ -22,8 +22,6 @@ class Forwarder {
 
   // Sends a command to the owner of its queue, and moves from it. Requires: the queue is not on this shard.
   void forward(broker::AddressedCommand& addressed);
-  // Sends a message to the controller shard, which keeps the history of exchanges. Requires: this is another shard.
-  void forward(broker::HistoryMessage message);
   // Sends the pending replication messages. Skips nodes that are down: the owner starts a new replication when they are
   // back.
   void send_replication();

@@ -1,5 +1,8 @@
 shard_sources = files(
   'catalog_replica.cpp',
+  'control/catalog_changes.cpp',
+  'control/control_plane.cpp',
+  'control/control_port.cpp',
   'controller_host.cpp',
   'delayed/clock_recorder.cpp',
   'delayed/due_publishes.cpp',

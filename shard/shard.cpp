@@ -12,13 +12,8 @@
 namespace warren::shard {
 namespace {
 
-// After a pause of this length the other nodes may have marked this one as down and elected new queue owners.
-constexpr Instant kStalledAfter_ms = 600;
 // Messages of a discarded generation that could not be sent are retried after this time.
 constexpr Instant kReplayRetry_ms = 20;
-
-// Publishers are blocked when the disk has not answered for this time. A busy disk only slows them down.
-constexpr std::uint32_t kDiskFailedAfter_ms = 2000;
 
 std::uint32_t first_stream(const ShardSettings& settings) {
   return static_cast<std::uint32_t>(Rng(settings.seed ^ settings.identity.incarnation).next());
@@ -57,6 +52,18 @@ Shard::Shard(ShardSettings settings)
       scrubber_(queues_, settings_.storage),
       store_scheduler_(wal_tracker_, queues_, repairs_, settings_.shard),
       sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),
+      control_(make_control_port({.settings = settings_,
+                                  .now = now_,
+                                  .rng = rng_,
+                                  .replica = replica_,
+                                  .follower = *this,
+                                  .pending = pending_,
+                                  .sender = shard_sender_,
+                                  .wal_tracker = wal_tracker_,
+                                  .sessions = sessions_,
+                                  .publishers = publishers_,
+                                  .queries = queries_,
+                                  .flow = flow_})),
       publishers_(catalog(), router_, rng_, pending_),
       resender_(catalog(), shard_sender_, pending_, {settings_.identity.self, settings_.shard},
                 settings_.stalled_after_ms, first_stream(settings_)),
@@ -70,35 +77,29 @@ Shard::Shard(ShardSettings settings)
              .sessions = sessions_,
              .queues = queues_,
              .pending = pending_,
-             .publishers = publishers_,
-             .controller = controller_}) {
-  if (settings_.shard == kControllerShard) controller_.emplace(settings_, catalog(), wal_tracker_);
+             .control = *control_}) {
   // Random, because numbers of a former process must not be used again. Half of the range is left.
   queues_.dead_letter_publisher().start({broker::kDeadLetterSession, settings_.identity.self, settings_.shard},
                                         rng_.next() >> 1);
   // Must come before the catalog: new writes follow what the WAL holds.
   wal_tracker_.restore(std::exchange(settings_.wal, {}));
   wal_tracker_.ensure_buffer();
-  replica_.restore(settings_, controller_ ? &*controller_ : nullptr, pending_.log);
+  control_->restore_catalog();
   settings_.catalog_image.reset();
   settings_.initial_commands.clear();
 }
 
 void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
-  // With other members the controller's timers run far more often than this, so the process was paused.
-  if (controller_ && replica_.queues_run() && now.instant_ms - now_.instant_ms > kStalledAfter_ms)
-    controller_->controller().on_stall(now.instant_ms);
   now_ = now;
   shard_sender_.begin_step(now.instant_ms);
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()));
   wal_tracker_.ensure_buffer();
   wal_tracker_.allow_direct_writes(own_alarms() == 0);
-  if (controller_ && !controller_->is_started())
-    controller_->start(std::exchange(settings_.raft_state, {}), rng_.next(), now_.instant_ms, pending_.log);
+  control_->begin_step();
   std::visit([this](auto& any) { on(any); }, input);
   // After the input, whose searches for regular expressions would leave nothing to the queues.
   delivery_.begin_step(settings_.step_units);
-  if (controller_) execute(replica_.refuse_clients(controller_->controller().refuses_clients()));
+  control_->after_input();
   for (const NodeId node : flow_.update_stalled_nodes(now_.instant_ms)) {
     resender_.on_peer_lost(node, now_.instant_ms);
     flow_.check_paused_publishers();
@@ -107,7 +108,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   do {
     while ((replica_.queues_run() &&
             publishers_.publish_node_events(settings_.identity.name, now_, shard_sender_.full())) ||
-           route_all() || apply_controller_effects() || run_registry()) {}
+           route_all() || control_->run()) {}
   } while (sessions_.end_steps());
   collect_effects(effects);
 }
@@ -119,14 +120,8 @@ void Shard::check_invariants() {
 
 // ---- inputs ----
 
-void Shard::on(ControlReceived& input) {
-  if (controller_) controller_->on(input, now_.instant_ms);
-  apply_peer_status();
-}
-
 void Shard::on(Tick&) {
-  if (controller_) controller_->tick(now_.instant_ms);
-  apply_peer_status();
+  control_->on_tick();
   if (now_.instant_ms >= reconciler_.change_deadline()) reconciler_.end_generation_change(host_effects());
   if (!order_barriers_.idle()) {
     for (const OrderBarriers::Probe& probe : order_barriers_.expire(now_.instant_ms)) send_probe(probe);
@@ -171,7 +166,7 @@ void Shard::on(Shutdown&) {
   if (wal_tracker_.has_stopped_in_order() || (replica_.queues_run() && !has_unverified_member(queues_, catalog())))
     store_scheduler_.stop();
   queues_.transfer_all(now_, host_effects());
-  if (controller_) controller_->controller().shut_down(now_.instant_ms);
+  control_->on_shutdown();
   sessions_.close_all(kShutdownReason);
 }
 
@@ -179,23 +174,15 @@ void Shard::on(WalDurable& input) {
   for (ByteBuffer& buffer : input.buffers) wal_tracker_.return_buffer(std::move(buffer));
   wal_tracker_.on_durable(input.write, pending_.session_events);
   queues_.on_wal_durable(host_effects());
-  if (controller_) controller_->on_wal_durable(now_.instant_ms);
+  control_->on_wal_durable();
   flow_.check_paused_publishers();
 }
 
 void Shard::on(WalHealth& input) {
   flow_.alarms().causes.wal = !input.writable;
-  if (controller_) pending_.warn(input.writable ? "wal: writes succeed again" : input.error);
+  control_->warn_once(input.writable ? "wal: writes succeed again" : input.error);
   flow_.update_alarms();
-  apply_peer_status();
-}
-
-void Shard::on(DiskMeasured& input) {
-  if (!controller_) return;
-  controller_->controller().set_disk_status(input.status);
-  const bool has_failed = input.status.wait_ms >= kDiskFailedAfter_ms;
-  if (std::exchange(flow_.alarms().causes.node_disk, has_failed) != has_failed) flow_.update_alarms();
-  apply_peer_status();
+  control_->on_storage_health();
 }
 
 void Shard::on(StoreJobDone& input) {
@@ -206,7 +193,7 @@ void Shard::on(StoreJobDone& input) {
     queues_.on_wal_durable(host_effects());
   }
   flow_.update_alarms();
-  apply_peer_status();
+  control_->on_storage_health();
   flow_.check_paused_publishers();
 }
 
@@ -229,21 +216,15 @@ void Shard::deliver_chunk(const ChunkReply& reply) {
 
 // ---- the end of a step ----
 
-void Shard::share_connections() {
-  controller_->controller().set_connections(sessions_.totals().for_peers());
-  sessions_.totals().share(sessions_.connections(), shard_sender_);
-}
-
 void Shard::collect_effects(ShardEffects& effects) {
-  if (must_halt()) return controller_->report_fatal_error(effects);
+  if (control_->report_fatal_error(effects)) return;
   sessions_.collect_effects(effects);
   if (auto changed = sessions_.totals().count(catalog(), sessions_.connections()))
-    controller_ ? share_connections() : shard_sender_.send_connections(kControllerShard, *std::move(changed));
+    control_->report_clients(*std::move(changed));
   collect_storage_effects(effects);
   shard_sender_.flush(catalog().revision(), pending_.held_batches.catalog_number(), effects);
   queries_.collect_results(catalog(), queues_, sessions_, effects.query_results);
-  if (controller_) controller_->collect_effects(now_.instant_ms, effects);
-  if (controller_) controller_->announce(replica_.is_serving(), replica_.refuses_clients(), effects);
+  control_->end_step(effects);
   queues_.removals().end_step(now_.instant_ms, pending_.log);
   pending_.add_log(queues_.take_log());
   pending_.add_log(queues_.deletions().take_log());
@@ -274,8 +255,7 @@ Instant Shard::deadline() const {
       std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
                 reconciler_.clocks().deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
                 shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline(),
-                resender_.deadline(), queues_.removals().deadline(), repairs_.deadline(), scrubber_.deadline()});
-  if (controller_) next = std::min(next, controller_->deadline(now));
+                resender_.deadline(), queues_.removals().deadline(), repairs_.deadline(), scrubber_.deadline(), control_->deadline()});
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));
   return next;

@@ -1,8 +1,8 @@
-// One shard as one state machine: sessions, queues, a copy of the catalog, and on shard 0 the controller.
+// One shard as one state machine: sessions, queues, their storage, and a copy of the catalog.
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -11,7 +11,7 @@
 #include "broker/exchange/router.hpp"
 #include "broker/queue/state/deferred_consumers.hpp"
 #include "shard/catalog_replica.hpp"
-#include "shard/controller_host.hpp"
+#include "shard/control/control_port.hpp"
 #include "shard/events/internal_publishers.hpp"
 #include "shard/flow/flow_control.hpp"
 #include "shard/forwarder.hpp"
@@ -35,7 +35,7 @@ namespace warren::shard {
 
 // The event loop of its components. A step gives one input to them, and delivers what they send to each other until
 // nothing is left. The driver carries out the effects.
-class Shard {
+class Shard final : private CatalogFollower {
  public:
   explicit Shard(ShardSettings settings);
 
@@ -50,7 +50,7 @@ class Shard {
     const bool is_stored =
         (!wal_tracker_.has_direct_writes() && store_scheduler_.is_up_to_date()) || store_scheduler_.is_failing();
     return sessions_.idle() && !delivery_.interrupted() && is_stored &&
-           (!controller_ || controller_->controller().has_left(now));
+           control_->has_left(now);
   }
 
   // For the driver and the tests.
@@ -61,12 +61,10 @@ class Shard {
   const RepairCounts& repair_counts() const { return repairs_.counts(); }
   const ScrubCounts& scrub_counts() const { return scrubber_.counts(); }
   // Null except on the controller shard, after its first step.
-  const cluster::Controller* controller() const {
-    return controller_ && controller_->is_started() ? &controller_->controller() : nullptr;
-  }
+  const cluster::Controller* controller() const { return control_->controller(); }
   // Null except on the controller shard.
-  const RegistryHost* registry() const { return controller_ ? &controller_->registry() : nullptr; }
-  bool serving() const { return controller_ && controller_->has_announced_serving(); }
+  const RegistryHost* registry() const { return control_->registry(); }
+  bool serving() const { return control_->is_serving(); }
   // Whether messages of a discarded generation still have to be sent to their queues' owners.
   bool is_replaying() const { return reconciler_.is_changing_generation() || !reconciler_.replay().idle(); }
   // Other nodes that do not process what this shard sends them.
@@ -88,21 +86,19 @@ class Shard {
   void on(WalDurable& input);
   void on(WalSegmentStarted& input) { wal_tracker_.on_segment_started(input.segment, input.position); }
   void on(WalHealth& input);
-  void on(DiskMeasured& input);
   void on(StoreJobDone& input);
   void on(ChunkReply& input);
   // After a repair, if one was needed.
   void deliver_chunk(const ChunkReply& reply);
-  void on(RefuseClients& input) { execute(replica_.refuse_clients(input.on)); }
+  void on(RefuseClients& input) { follow(replica_.refuse_clients(input.on)); }
   void on(RunQuery& input) { queries_.start(input, catalog(), queues_, sessions_, now_); }
-  void on(ControlReceived& input);
-  // Input from clients is for the sessions, and all other input for the controller.
+  // Input from clients is for the sessions, and all other input for the control plane.
   template <class Input>
   void on(Input& input) {
     if constexpr (requires { sessions_.on(input); })
       sessions_.on(input);
-    else if (controller_)
-      controller_->on(input, now_.instant_ms);
+    else
+      control_->on_input(std::move(input));
   }
 
   // ---- the event loop (shard.cpp, shard_routing.cpp) ----
@@ -124,32 +120,21 @@ class Shard {
   void deliver_session_events();
   bool deliver_internally(SessionId to, const broker::QueueEvent& event);
   void store_history();
-  void forward_proposals();
   void replay_divergent(bool may_publish);
   void repair_chunks();
   void send_probe(const OrderBarriers::Probe& probe);
   void release_barriers();
-  void share_connections();
   void collect_effects(ShardEffects& effects);
   void collect_storage_effects(ShardEffects& effects);
   Instant deadline() const;
 
   // ---- the catalog (shard_catalog.cpp) ----
 
-  bool apply_controller_effects();
-  bool run_registry();
-  void apply_committed(std::vector<cluster::CommittedItem> items);
-  bool must_halt() const { return controller_ && !controller_->fatal_error().empty(); }
-  void apply(const cluster::CommittedNoop& item) { controller_->on_noop(item); }
-  void apply(cluster::CommittedCommand& item) { execute(replica_.apply(item, *controller_, now_.instant_ms)); }
-  void apply(const cluster::CommittedSnapshot& item);
-  // `divergent`: those of this shard.
-  void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent);
-  // Applies what other nodes have reported to the controller: alarms, connections, reachability.
-  void apply_peer_status();
-  void set_unavailable_nodes(const std::vector<NodeId>& nodes);
+  void follow(const CatalogActions& actions) override;
+  void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) override;
+  bool set_unavailable_nodes(const std::vector<NodeId>& nodes) override;
+  void release_held_batches() override { pending_.held_batches.release(catalog(), accept_batches()); }
 
-  void execute(const CatalogActions& actions);
   void execute(const StartQueues& action);
   void execute(const DropPeer& action);
   void execute(const ResolvePeer& action);
@@ -159,7 +144,6 @@ class Shard {
   void execute(const ReviewMissingQueue& action);
   void execute(const ReportUnsyncedPromotion& action) { queues_.on_unsynced_promotion(action.queue); }
   void execute(const WriteLog& action) { pending_.log.push_back(action.line); }
-  void execute(const PublishChanges& action);
   // All other actions are for the sessions or for the queues.
   template <class Action>
   void execute(const Action& action) {
@@ -208,7 +192,7 @@ class Shard {
   Scrubber scrubber_;
   StoreScheduler store_scheduler_;
   SessionHost sessions_;
-  std::optional<ControllerHost> controller_;  // only on the controller shard
+  std::unique_ptr<ControlPort> control_;  // never null
   InternalPublishers publishers_;
   OrderBarriers order_barriers_;
   Resender resender_;

@@ -1,105 +1,18 @@
-// Applies what the controller has committed to the catalog, and gives the resulting actions to the components.
+// Makes the queues and sessions follow the catalog: gives the actions that a change requires to the components.
 #include <utility>
 #include <variant>
 
 #include "base/mutants.hpp"
-#include "shard/events/mirror_events.hpp"
 #include "shard/shard.hpp"
 
 namespace warren::shard {
 namespace {
-
-// Applying an entry, and each change that it makes, in units of WorkBudget.
-constexpr std::uint64_t kEntryUnits = 300;
-constexpr std::uint64_t kChangeUnits = 300;
-
-std::vector<NodeId> running_but_unreachable(const broker::Catalog& catalog, const cluster::FailureDetector& detector) {
-  std::vector<NodeId> nodes;
-  catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.running && detector.is_unreachable(node.id)) nodes.push_back(node.id);
-  });
-  return nodes;
-}
 
 bool is_discarded(const std::vector<std::uint64_t>& generations, const broker::Catalog& next) {
   return !generations.empty() && !next.counters().generations.contains(generations.back());
 }
 
 }  // namespace
-
-// ---- effects of the controller ----
-
-bool Shard::apply_controller_effects() {
-  if (!controller_ || !controller_->controller().has_effects() || must_halt()) return false;
-  cluster::Controller& controller = controller_->controller();
-  cluster::ControllerEffects effects = controller_->take_effects(now_.instant_ms);
-  if (!effects.committed.empty()) apply_committed(std::move(effects.committed));
-  if (must_halt()) return false;
-  for (broker::SessionMessage& reply : effects.session_messages)
-    controller_->replies().hold(catalog().revision(), std::move(reply));
-  for (LogLine& line : effects.log_lines) pending_.log.push_back(std::move(line));
-  for (const cluster::NodeEvent& event : effects.node_events) queries_.timeline().add(event, now_);
-  for (cluster::NodeEvent& event : effects.node_events) publishers_.add(std::move(event));
-  if (controller_->take_nodes_changed()) {
-    controller.on_nodes_changed(now_.instant_ms);
-    apply_peer_status();
-  }
-  // A snapshot must contain every committed entry, so it is taken when the controller has no more effects.
-  if (controller.has_effects()) return true;
-  controller_->take_due_snapshot(now_.instant_ms);
-  if (controller.wants_forced_recovery()) {
-    const std::uint64_t generation = Rng(rng_.next() ^ settings_.identity.incarnation).next();
-    execute(replica_.start_generation(generation, *controller_, now_.instant_ms));
-    if (settings_.shards > 1) shard_sender_.broadcast(replica_.image());
-    controller.start_generation(controller_->snapshot(), now_.instant_ms);
-  }
-  controller_->replies().release(pending_.session_messages);
-  return true;
-}
-
-bool Shard::run_registry() {
-  if (!controller_ || !controller_->registry().is_due() || must_halt()) return false;
-  const bool may_publish = replica_.queues_run() && !shard_sender_.full();
-  controller_->registry().step({now_, serving() && replica_.is_serving() && !is_stopping_, blocking_alarms() != 0,
-                                may_publish ? &publishers_.events() : nullptr},
-                               controller_->controller());
-  return true;
-}
-
-// Applies these items, and further ones while the work of a step lasts.
-void Shard::apply_committed(std::vector<cluster::CommittedItem> items) {
-  WorkBudget work;
-  work.refill(settings_.step_units);
-  while (!items.empty()) {
-    for (cluster::CommittedItem& item : items) {
-      std::visit([this](auto& any) { apply(any); }, item);
-      if (must_halt()) return;
-    }
-    work.spend(kEntryUnits);
-    if (work.spent()) break;
-    items = controller_->controller().take_committed(now_.instant_ms);
-  }
-  controller_->on_batch_applied(now_.instant_ms);
-  if (!must_halt() && !mutant("strand_early_batches")) pending_.held_batches.release(catalog(), accept_batches());
-}
-
-void Shard::apply(const cluster::CommittedSnapshot& item) {
-  cluster::ControllerSnapshot content;
-  auto image = std::make_shared<broker::CatalogImage>();
-  registry::Store store;
-  if (!controller_->read_snapshot(item.snapshot, content, *image, store)) return;
-  controller_->registry().replace(std::move(store));
-  std::vector<DivergentQueue> own;
-  for (DivergentQueue& queue : controller_->take_divergent(*image))
-    if (const auto to = static_cast<ShardIndex>(queue.definition.declared_on % settings_.shards); to == settings_.shard)
-      own.push_back(std::move(queue));
-    else
-      shard_sender_.send(to, std::move(queue));
-  pending_.held_batches.set_catalog_number(pending_.held_batches.catalog_number() + 1);
-  replace_catalog(*image, std::move(own));
-  controller_->on_snapshot_applied(item.snapshot, std::move(content), now_.instant_ms);
-  shard_sender_.broadcast(std::shared_ptr<const broker::CatalogImage>(std::move(image)));
-}
 
 void Shard::replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) {
   // All shards must decide alike. One that starts early drops the batches of other nodes when this node is registered,
@@ -112,52 +25,33 @@ void Shard::replace_catalog(const broker::CatalogImage& image, std::vector<Diver
     reconciler_.set_aside(std::move(divergent), now_, host_effects());
   else
     settings_.divergent.insert(settings_.divergent.end(), divergent.begin(), divergent.end());
-  if (controller_) controller_->replies().limit(catalog().revision());
-  execute(actions);
+  follow(actions);
 }
 
-// ---- other nodes ----
-
-void Shard::apply_peer_status() {
-  if (!controller_) return;
-  const cluster::Controller& controller = controller_->controller();
-  shard_sender_.announce_unreachable(running_but_unreachable(catalog(), controller.detector()));
-  if (sessions_.totals().set_peers(controller.peer_connections())) share_connections();
-  set_unavailable_nodes(controller.unavailable_nodes(now_.instant_ms));
-  if (const std::vector<NodeId> failed = controller.failed_disks(); shard_sender_.announce_failed_disks(failed)) {
-    flow_.set_failed_disks(failed);
-    flow_.update_alarms();
-  }
-  const std::uint8_t alarms = controller.peer_alarms();
-  if (!flow_.alarms().set_peers(alarms)) return;
-  shard_sender_.announce_alarms(alarms);
-  flow_.update_alarms();
-}
-
-void Shard::set_unavailable_nodes(const std::vector<NodeId>& nodes) {
+bool Shard::set_unavailable_nodes(const std::vector<NodeId>& nodes) {
   const CatalogActions actions = replica_.set_unreachable(nodes);
-  if (actions.empty()) return;
-  execute(actions);
-  pending_.held_batches.release(catalog(), accept_batches());
-  if (controller_) shard_sender_.announce_unavailable(nodes);
+  if (actions.empty()) return false;
+  follow(actions);
+  release_held_batches();
+  return true;
 }
 
 // ---- actions ----
 
-void Shard::execute(const CatalogActions& actions) {
+void Shard::follow(const CatalogActions& actions) {
   for (const CatalogAction& action : actions) std::visit([this](const auto& any) { execute(any); }, action);
   if (!actions.empty() && flow_.has_failed_disks()) flow_.unblock_for_disks();
 }
 
 void Shard::execute(const StartQueues&) {
-  if (controller_) controller_->on_catalog_ready();
+  control_->on_queues_starting();
   reconciler_.start(std::exchange(settings_.bodies, {}), std::exchange(settings_.queues, {}),
                     std::exchange(settings_.divergent, {}), now_, host_effects());
 }
 
 void Shard::execute(const DropPeer& action) {
   const NodeId node = action.lost.node;
-  if (controller_ && action.reset_stream) shard_sender_.reset_stream(node);
+  if (action.reset_stream) control_->reset_connection(node);
   shard_sender_.reset(node);
   pending_.held_batches.drop(node);
   order_barriers_.on_peer_reset(node);
@@ -210,16 +104,6 @@ void Shard::execute(const ReviewMissingQueue& action) {
   resender_.reject(action.queue.queue.id);
   flow_.check_paused_publishers();
   reconciler_.execute(action, now_, host_effects());
-}
-
-void Shard::execute(const PublishChanges& action) {
-  WorkBudget::spend_from_all(kChangeUnits * action.changes.changes.size());
-  if (action.command) shard_sender_.broadcast(*action.command);
-  publishers_.history().apply_changes(action.changes);
-  // Entries from before the queues run are history, and would read as if it happened now.
-  if (replica_.queues_run()) pending_.add_log(change_log_lines(catalog(), action.changes, settings_.identity.self));
-  if (serving()) queries_.timeline().add(catalog(), action.changes, now_);
-  if (action.user) publishers_.events().emit(action.changes, *action.user, now_);
 }
 
 }  // namespace warren::shard

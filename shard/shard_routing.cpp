@@ -13,39 +13,14 @@ namespace warren::shard {
 // ---- received batches ----
 
 void Shard::on(BatchReceived& input) {
-  ShardBatch& batch = input.batch;
-  const bool catalog_changed = batch.catalog_image != nullptr || !batch.catalog_commands.empty();
-  if (batch.catalog_image != nullptr) {
-    pending_.held_batches.set_catalog_number(batch.catalog_number);
-    replace_catalog(*batch.catalog_image, std::move(batch.divergent_queues));
-  }
-  for (const broker::Command& command : batch.catalog_commands) execute(replica_.apply(command));
-  if (catalog_changed) shard_sender_.report_catalog_applied(kControllerShard);
-  if (controller_) {
-    controller_->replies().on_report(batch.from, batch.catalog_revision);
-    controller_->replies().release(pending_.session_messages);
-    controller_->erase_divergent(batch.replayed_keys);
-  }
-  if (batch.peer_alarms && flow_.alarms().set_peers(*batch.peer_alarms)) flow_.update_alarms();
-  if (batch.failed_disks) {
-    flow_.set_failed_disks(*batch.failed_disks);
-    flow_.update_alarms();
-  }
-  if (batch.unreachable) shard_sender_.windows().set_unreachable(*batch.unreachable);
-  if (batch.unavailable) set_unavailable_nodes(*batch.unavailable);
-  if (batch.connections && controller_) {
-    sessions_.totals().set_shard(batch.from, std::move(*batch.connections));
-    share_connections();
-  } else if (batch.connections) {
-    sessions_.connections().set_remote(*batch.connections);
-  }
-  on_batch({settings_.identity.self, batch.from}, batch);
+  control_->on_batch(input.batch);
+  on_batch({settings_.identity.self, input.batch.from}, input.batch);
 }
 
 void Shard::on_batch(ShardAddress from, ShardBatch& batch) {
   shard_sender_.on_credit(from, batch.credit_bytes);
   pending_.held_batches.receive(from, batch, catalog(), accept_batches());
-  pending_.held_batches.release(catalog(), accept_batches());
+  release_held_batches();
   flow_.check_paused_publishers();
 }
 
@@ -53,9 +28,7 @@ void Shard::on_batch(ShardAddress from, ShardBatch& batch) {
 
 bool Shard::route_all() {
   // The queues process nothing while this node may not be their owner any more.
-  const bool may_serve = replica_.queues_run() && !replica_.lists_former_process() &&
-                         !(controller_ && (controller_->controller().may_be_replaced(now_.instant_ms) ||
-                                           controller_->controller().wants_forced_recovery()));
+  const bool may_serve = replica_.queues_run() && !replica_.lists_former_process() && !control_->may_have_lost_queues();
   if (may_serve) {
     shard_sender_.return_credit();
     for (auto& [from, message] : std::exchange(pending_.inbound_replication, {}))
@@ -77,7 +50,7 @@ bool Shard::route_all() {
   forwarder_.deliver_session_messages();
   for (const broker::DeletionResult& result : std::exchange(pending_.deletion_results, {}))
     queues_.on_deletion_result(result, host_effects());
-  forward_proposals();
+  for (broker::CatalogProposal& proposal : std::exchange(pending_.proposals, {})) control_->propose(std::move(proposal));
   return true;
 }
 
@@ -210,19 +183,8 @@ bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
 
 void Shard::store_history() {
   for (broker::HistoryMessage& message : std::exchange(pending_.history, {}))
-    if (controller_)
-      publishers_.history().add(std::move(message));
-    else
-      forwarder_.forward(std::move(message));
+    control_->store_history(std::move(message));
   sessions_.pause_publishers(flow_.is_congested());
-}
-
-void Shard::forward_proposals() {
-  for (broker::CatalogProposal& proposal : std::exchange(pending_.proposals, {}))
-    if (controller_)
-      execute(replica_.propose(proposal, *controller_, now_.instant_ms, pending_.session_messages));
-    else
-      shard_sender_.send(kControllerShard, std::move(proposal));
 }
 
 void Shard::repair_chunks() {
@@ -245,8 +207,7 @@ void Shard::replay_divergent(bool may_publish) {
   pending_.add_log(std::move(results.log), LogLevel::warning, LogCategory::queue);
   for (cluster::DivergentReplayed& ended : results.finished)
     publishers_.events().emit(std::move(ended), settings_.identity.name, now_);
-  if (controller_) return controller_->erase_divergent(results.obsolete_keys);
-  for (std::string& key : results.obsolete_keys) shard_sender_.report_replayed(kControllerShard, std::move(key));
+  control_->report_replayed(std::move(results.obsolete_keys));
 }
 
 void Shard::send_probe(const OrderBarriers::Probe& probe) {

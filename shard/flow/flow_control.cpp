@@ -28,8 +28,7 @@ std::vector<NodeId> FlowControl::update_stalled_nodes(Instant now) {
   for (const NodeId node : changes.stalled) {
     parts_.sessions.notify(broker::NodeStalled{node});
     parts_.queues.restart_replication(node);
-    if (parts_.controller)
-      parts_.pending.warn(fmt::format(
+    parts_.control.warn_once(fmt::format(
           "peer: node {} stalled: it processes no messages; publishes to its queues are rejected until it does",
           name_of(node)));
   }
@@ -118,20 +117,15 @@ bool FlowControl::is_congested() const {
 void FlowControl::update_alarms() {
   alarms_.causes.store = parts_.store_scheduler.is_failing();
   const NodeId self = parts_.settings.identity.self;
-  // The controller shard is the source of this list, so it keeps its own value.
-  if (!parts_.controller) alarms_.causes.node_disk = contains(failed_elsewhere_, self);
   Alarms::Change change = alarms_.update(parts_.settings.identity.name);
   failed_disks_ = failed_elsewhere_;
   std::erase(failed_disks_, self);
   if (has_own_disk_failed()) failed_disks_.push_back(self);
   unblock_for_disks();
-  if (parts_.controller) {  // one line per node, not per shard
-    if (change.own_changed) parts_.controller->controller().set_alarms(alarms_.own());
-    for (cluster::NodeEvent& event : change.events) parts_.publishers.add(std::move(event));
-    parts_.pending.add_log(std::move(change.log), LogLevel::warning, LogCategory::general);
-  }
+  const bool has_own_changed = change.own_changed;
+  parts_.control.on_alarms_changed(std::move(change));
   if (parts_.sessions.set_alarms(alarms_.blocking())) parts_.sessions.resume_publishers(parts_.windows);
-  if (change.own_changed) check_paused_publishers();
+  if (has_own_changed) check_paused_publishers();
 }
 
 }  // namespace warren::shard

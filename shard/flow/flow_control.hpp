@@ -2,13 +2,11 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <set>
 #include <span>
 #include <vector>
 
-#include "shard/controller_host.hpp"
-#include "shard/events/internal_publishers.hpp"
+#include "shard/control/control_port.hpp"
 #include "shard/flow/publish_windows.hpp"
 #include "shard/queues/order_barriers.hpp"
 #include "shard/queues/queue_host.hpp"
@@ -35,8 +33,7 @@ class FlowControl {
     SessionHost& sessions;
     QueueHost& queues;
     PendingMessages& pending;
-    InternalPublishers& publishers;
-    std::optional<ControllerHost>& controller;
+    ControlPort& control;
   };
 
   explicit FlowControl(const Parts& parts) : parts_(parts) {}
@@ -68,7 +65,7 @@ class FlowControl {
   // update_alarms() must follow a change.
   Alarms& alarms() { return alarms_; }
   const Alarms& alarms() const { return alarms_; }
-  // Blocks or resumes publishers, and on the controller shard reports the alarms that have changed.
+  // Blocks or resumes publishers, and reports the alarms that have changed to the control plane.
   void update_alarms();
 
  private:

@@ -25,18 +25,18 @@ struct ReplicaFixture {
     settings.initial_commands = {broker::AddVhost{"v"}, broker::AddNode{"n1", broker::NodeKind::disc, "h", 1},
                                  broker::AddNode{"n2", broker::NodeKind::disc, "h", 2},
                                  broker::NodeUp{kOther, 9, "h", 2}};
-    replica.restore(settings, nullptr, log);
+    replica.bootstrap(settings, [](const broker::CatalogChanges&) {});
   }
 
   CatalogActions go_up(std::uint64_t process = kProcess) {
-    return replica.apply(broker::NodeUp{kSelf, process, "h", 1});
+    return replica.apply(broker::NodeUp{kSelf, process, "h", 1}).actions;
   }
   // Replaces the catalog with what it is after these commands.
   CatalogActions replace_after(const std::vector<broker::Command>& missed) {
     CatalogReplica ahead(settings.identity);
     ShardSettings present;
     present.catalog_image = replica.image();
-    ahead.restore(present, nullptr, log);
+    (void)ahead.restore(present);
     for (const broker::Command& command : missed) ahead.apply(command);
     return replica.replace(*ahead.image());
   }
@@ -55,7 +55,6 @@ struct ReplicaFixture {
     identity.incarnation = kProcess;
     return identity;
   }()};
-  LogLines log;
 };
 
 template <class Action>
@@ -70,7 +69,7 @@ const Action* find(const CatalogActions& actions) {
 TEST_CASE_FIXTURE(ReplicaFixture, "the queues start when this process is up, not when a former one was") {
   CHECK(find<StartQueues>(go_up(kFormerProcess)) == nullptr);
   CHECK_FALSE(replica.is_serving());
-  CHECK(find<ReconcileQueue>(replica.apply(declare_queue())) == nullptr);
+  CHECK(find<ReconcileQueue>(replica.apply(declare_queue()).actions) == nullptr);
   CHECK(find<StartQueues>(go_up()) != nullptr);
   CHECK(replica.queues_run());
   CHECK(replica.is_serving());
@@ -78,8 +77,8 @@ TEST_CASE_FIXTURE(ReplicaFixture, "the queues start when this process is up, not
 
 TEST_CASE_FIXTURE(ReplicaFixture, "a deleted vhost closes its sessions after its queues were dropped") {
   go_up();
-  CHECK(find<ReconcileQueue>(replica.apply(declare_queue())) != nullptr);
-  const CatalogActions actions = replica.apply(broker::DeleteVhost{"v"});
+  CHECK(find<ReconcileQueue>(replica.apply(declare_queue()).actions) != nullptr);
+  const CatalogActions actions = replica.apply(broker::DeleteVhost{"v"}).actions;
   REQUIRE(find<CloseSessions>(actions) != nullptr);
   CHECK(find<CloseSessions>(actions)->reason == "vhost 'v' is deleted");
   CHECK(find<DropQueue>(actions) != nullptr);
@@ -88,11 +87,11 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a deleted vhost closes its sessions after its
 
 TEST_CASE_FIXTURE(ReplicaFixture, "a node that an operator drains closes its clients and hands its queues over") {
   go_up();
-  const CatalogActions actions = replica.apply(broker::SetDraining{kSelf, true});
+  const CatalogActions actions = replica.apply(broker::SetDraining{kSelf, true}).actions;
   CHECK(find<CloseSessions>(actions) != nullptr);
   CHECK(find<TransferQueues>(actions) != nullptr);
   CHECK_FALSE(replica.is_serving());
-  CHECK(replica.apply(broker::SetDraining{kSelf, false}).empty());
+  CHECK(replica.apply(broker::SetDraining{kSelf, false}).actions.empty());
 }
 
 TEST_CASE_FIXTURE(ReplicaFixture, "a snapshot has the same effect as the commands that this shard has missed") {
@@ -125,7 +124,7 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a node that is removed keeps its queues until
   replica.apply(broker::NodeDown{kSelf, kProcess});
   const std::shared_ptr<const broker::CatalogImage> before = replica.image();
   CatalogActions actions;
-  SUBCASE("by a command") { actions = replica.apply(broker::RemoveNode{kSelf}); }
+  SUBCASE("by a command") { actions = replica.apply(broker::RemoveNode{kSelf}).actions; }
   SUBCASE("by a snapshot") { actions = replace_after({broker::RemoveNode{kSelf}}); }
   REQUIRE(find<KeepQueues>(actions) != nullptr);
   CHECK(find<KeepQueues>(actions)->queues.at(0).name == "q");
@@ -136,7 +135,7 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a node that is removed keeps its queues until
   CHECK(find<ReconcileQueues>(actions) != nullptr);
   CHECK(find<ReviewMissingQueue>(actions) == nullptr);
   const QueueId id = replica.catalog().find_queue(own.queue.vhost, "q")->ref.id;
-  CHECK(find<DropQueue>(replica.apply(broker::DeleteQueue{id})) != nullptr);
+  CHECK(find<DropQueue>(replica.apply(broker::DeleteQueue{id}).actions) != nullptr);
 }
 
 TEST_CASE_FIXTURE(ReplicaFixture, "the queues rest while a snapshot lists a former process of this node") {

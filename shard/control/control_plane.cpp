@@ -1,0 +1,185 @@
+#include "shard/control/control_plane.hpp"
+
+#include <utility>
+#include <variant>
+
+#include "shard/events/internal_publishers.hpp"
+#include "shard/flow/flow_control.hpp"
+#include "shard/sessions/session_host.hpp"
+#include "shard/status/shard_queries.hpp"
+
+namespace warren::shard {
+namespace {
+
+// After a pause of this length the other nodes may have marked this one as down and elected new queue owners.
+constexpr Instant kStalledAfter_ms = 600;
+// Publishers are blocked when the disk has not answered for this time. A busy disk only slows them down.
+constexpr std::uint32_t kDiskFailedAfter_ms = 2000;
+
+std::vector<NodeId> running_but_unreachable(const broker::Catalog& catalog, const cluster::FailureDetector& detector) {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.running && detector.is_unreachable(node.id)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+}  // namespace
+
+ControlPlane::ControlPlane(const ShardParts& parts)
+    : shard_(parts), host_(parts.settings, parts.replica.catalog(), parts.wal_tracker) {}
+
+void ControlPlane::restore_catalog() {
+  host_.on_catalog_restored(shard_.replica.restore(shard_.settings), shard_.pending.log);
+  shard_.replica.bootstrap(shard_.settings,
+                           [this](const broker::CatalogChanges& changes) { host_.write_changes(changes); });
+  host_.replies().start(catalog().revision());
+}
+
+// ---- requests of the shards ----
+
+void ControlPlane::store_history(broker::HistoryMessage message) {
+  shard_.publishers.history().add(std::move(message));
+}
+
+// The totals of shard 0 are in ConnectionTotals already, because that object counts them.
+void ControlPlane::report_clients(broker::session::ClientTotals) { share_clients(); }
+
+void ControlPlane::warn_once(std::string text) { shard_.pending.warn(std::move(text)); }
+
+void ControlPlane::on_batch(ShardBatch& batch) {
+  host_.replies().on_report(batch.from, batch.catalog_revision);
+  host_.replies().release(shard_.pending.session_messages);
+  host_.erase_divergent(batch.replayed_keys);
+  if (!batch.connections) return;
+  shard_.sessions.totals().set_shard(batch.from, std::move(*batch.connections));
+  share_clients();
+}
+
+void ControlPlane::reset_connection(NodeId node) { shard_.sender.reset_stream(node); }
+
+// ---- inputs ----
+
+void ControlPlane::on_input(ControlInput input) {
+  std::visit([this](auto& any) { on(any); }, input);
+}
+
+void ControlPlane::on(ControlReceived& input) {
+  host_.on(input, now_ms());
+  share_node_states();
+}
+
+void ControlPlane::on(DiskMeasured& input) {
+  host_.controller().set_disk_status(input.status);
+  const bool has_failed = input.status.wait_ms >= kDiskFailedAfter_ms;
+  if (std::exchange(shard_.flow.alarms().causes.node_disk, has_failed) != has_failed) shard_.flow.update_alarms();
+  share_node_states();
+}
+
+void ControlPlane::on_tick() {
+  host_.tick(now_ms());
+  share_node_states();
+}
+
+void ControlPlane::on_shutdown() {
+  is_stopping_ = true;
+  host_.controller().shut_down(now_ms());
+}
+
+void ControlPlane::on_alarms_changed(Alarms::Change change) {
+  if (change.own_changed) host_.controller().set_alarms(shard_.flow.alarms().own());
+  for (cluster::NodeEvent& event : change.events) shard_.publishers.add(std::move(event));
+  shard_.pending.add_log(std::move(change.log), LogLevel::warning, LogCategory::general);
+}
+
+// ---- the state of other nodes ----
+
+void ControlPlane::share_node_states() {
+  const cluster::Controller& controller = host_.controller();
+  ShardSender& sender = shard_.sender;
+  FlowControl& flow = shard_.flow;
+  sender.announce_unreachable(running_but_unreachable(catalog(), controller.detector()));
+  if (shard_.sessions.totals().set_peers(controller.peer_connections())) share_clients();
+  const std::vector<NodeId> unavailable = controller.unavailable_nodes(now_ms());
+  if (shard_.follower.set_unavailable_nodes(unavailable)) sender.announce_unavailable(unavailable);
+  if (const std::vector<NodeId> failed = controller.failed_disks(); sender.announce_failed_disks(failed)) {
+    flow.set_failed_disks(failed);
+    flow.update_alarms();
+  }
+  if (const std::uint8_t alarms = controller.peer_alarms(); flow.alarms().set_peers(alarms)) {
+    sender.announce_alarms(alarms);
+    flow.update_alarms();
+  }
+}
+
+void ControlPlane::share_clients() {
+  ConnectionTotals& totals = shard_.sessions.totals();
+  host_.controller().set_connections(totals.for_peers());
+  totals.share(shard_.sessions.connections(), shard_.sender);
+}
+
+bool ControlPlane::may_have_lost_queues() const {
+  return host_.controller().may_be_replaced(now_ms()) || host_.controller().wants_forced_recovery();
+}
+
+// ---- the phases of a step ----
+
+void ControlPlane::begin_step() {
+  // With other members the controller's timers run far more often than this, so the process was paused.
+  const Instant pause_ms = now_ms() - std::exchange(last_step_ms_, now_ms());
+  if (shard_.replica.queues_run() && pause_ms > kStalledAfter_ms) host_.controller().on_stall(now_ms());
+  if (!host_.is_started())
+    host_.start(std::exchange(shard_.settings.raft_state, {}), shard_.rng.next(), now_ms(), shard_.pending.log);
+}
+
+void ControlPlane::after_input() {
+  shard_.follower.follow(shard_.replica.refuse_clients(host_.controller().refuses_clients()));
+}
+
+bool ControlPlane::apply_controller_effects() {
+  cluster::Controller& controller = host_.controller();
+  if (!controller.has_effects() || must_halt()) return false;
+  cluster::ControllerEffects effects = host_.take_effects(now_ms());
+  if (!effects.committed.empty()) apply_committed(std::move(effects.committed));
+  if (must_halt()) return false;
+  for (broker::SessionMessage& reply : effects.session_messages)
+    host_.replies().hold(catalog().revision(), std::move(reply));
+  shard_.pending.add_log(std::move(effects.log_lines));
+  for (const cluster::NodeEvent& event : effects.node_events) shard_.queries.timeline().add(event, shard_.now);
+  for (cluster::NodeEvent& event : effects.node_events) shard_.publishers.add(std::move(event));
+  if (host_.take_nodes_changed()) {
+    controller.on_nodes_changed(now_ms());
+    share_node_states();
+  }
+  // A snapshot must contain every committed entry, so it is taken when the controller has no more effects.
+  if (controller.has_effects()) return true;
+  host_.take_due_snapshot(now_ms());
+  if (controller.wants_forced_recovery()) start_generation();
+  host_.replies().release(shard_.pending.session_messages);
+  return true;
+}
+
+bool ControlPlane::run_registry() {
+  if (!host_.registry().is_due() || must_halt()) return false;
+  const bool may_publish = shard_.replica.queues_run() && !shard_.sender.full();
+  host_.registry().step({.now = shard_.now,
+                         .is_serving = is_serving() && shard_.replica.is_serving() && !is_stopping_,
+                         .has_alarm = shard_.flow.alarms().blocking() != 0,
+                         .events = may_publish ? &shard_.publishers.events() : nullptr},
+                        host_.controller());
+  return true;
+}
+
+// As in a crash, nothing of this step is written or sent: it might acknowledge an entry that this node does not
+// understand.
+bool ControlPlane::report_fatal_error(ShardEffects& effects) const {
+  if (must_halt()) effects.fatal_error = host_.fatal_error();
+  return must_halt();
+}
+
+void ControlPlane::end_step(ShardEffects& effects) {
+  host_.collect_effects(now_ms(), effects);
+  host_.announce(shard_.replica.is_serving(), shard_.replica.refuses_clients(), effects);
+}
+
+}  // namespace warren::shard

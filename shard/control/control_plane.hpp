@@ -1,0 +1,101 @@
+// The control plane of a node: runs the controller and the registry, and gives their results to all shards.
+//
+// A change of the catalog passes through it like this:
+//   1. A shard proposes a command, and the controller replicates it in the Raft log.
+//   2. When the entry is committed, run() applies it to the catalog of shard 0, and ControllerHost stores the changed
+//      definitions together with the index of the entry.
+//   3. The command goes to the other shards, which apply it to their copies and report that.
+//   4. When all have reported, the proposer gets its reply (HeldReplies). It may then use any connection to this node.
+//
+// The other direction is the state of other nodes, which the controller learns from heartbeats: alarms, failed disks,
+// reachability, and numbers of clients. share_node_states() passes each change on.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "shard/control/control_port.hpp"
+#include "shard/controller_host.hpp"
+
+namespace warren::shard {
+
+class ControlPlane final : public ControlPort {
+ public:
+  explicit ControlPlane(const ShardParts& parts);
+
+  void restore_catalog() override;
+
+  void propose(broker::CatalogProposal proposal) override;
+  void store_history(broker::HistoryMessage message) override;
+  void report_clients(broker::session::ClientTotals totals) override;
+  void report_replayed(std::vector<std::string> keys) override { host_.erase_divergent(keys); }
+  void warn_once(std::string text) override;
+
+  void on_batch(ShardBatch& batch) override;
+  void on_input(ControlInput input) override;
+  void on_tick() override;
+  void on_shutdown() override;
+  void on_wal_durable() override { host_.on_wal_durable(now_ms()); }
+  void on_storage_health() override { share_node_states(); }
+  void on_alarms_changed(Alarms::Change change) override;
+  void on_queues_starting() override { host_.on_catalog_ready(); }
+  void reset_connection(NodeId node) override;
+
+  void begin_step() override;
+  void after_input() override;
+  bool run() override { return apply_controller_effects() || run_registry(); }
+  bool report_fatal_error(ShardEffects& effects) const override;
+  void end_step(ShardEffects& effects) override;
+  Instant deadline() const override { return host_.deadline(now_ms()); }
+
+  bool may_have_lost_queues() const override;
+  bool has_left(Instant now) const override { return host_.controller().has_left(now); }
+  bool is_serving() const override { return host_.has_announced_serving(); }
+  const cluster::Controller* controller() const override { return host_.is_started() ? &host_.controller() : nullptr; }
+  const RegistryHost* registry() const override { return &host_.registry(); }
+
+ private:
+  Instant now_ms() const { return shard_.now.instant_ms; }
+  const broker::Catalog& catalog() const { return shard_.replica.catalog(); }
+  bool must_halt() const { return !host_.fatal_error().empty(); }
+
+  // ---- inputs, and the state of other nodes (control_plane.cpp) ----
+
+  void on(ControlReceived& input);
+  void on(DiskMeasured& input);
+  // All other inputs concern only the host.
+  template <class Input>
+  void on(Input& input) {
+    host_.on(input, now_ms());
+  }
+  void share_node_states();
+  void share_clients();
+  // These two return whether they have done anything.
+  bool apply_controller_effects();
+  bool run_registry();
+
+  // ---- changes of the catalog (catalog_changes.cpp) ----
+
+  // Applies a transient command of a node that is alone, without the log (decision 46).
+  void apply_unlogged(broker::CatalogProposal proposal);
+  // Applies these items, and further committed ones while the work of a step lasts.
+  void apply_committed(std::vector<cluster::CommittedItem> items);
+  void apply(const cluster::CommittedNoop& item) { host_.on_noop(item); }
+  void apply(cluster::CommittedCommand& item);
+  void apply(const cluster::CommittedSnapshot& item);
+  // Carries out a forced recovery. From here on this node's log has entries that no other log has.
+  void start_generation();
+  // Stores the changes, and reports those of nodes to the controller.
+  void record_committed(const broker::CatalogChanges& changes);
+  // Gives the changes to the log, the timeline and the histories of exchanges. `user` has requested them through this
+  // node, which therefore publishes their events; none: another node does.
+  void publish(const broker::CatalogChanges& changes, const std::optional<std::string>& user);
+
+  ShardParts shard_;
+  ControllerHost host_;
+  Instant last_step_ms_ = 0;
+  bool is_stopping_ = false;
+};
+
+}  // namespace warren::shard
