@@ -102,15 +102,29 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
 void QueueHost::apply_policies(PolicyScope scope, const Now& now, HostEffects effects) {
   if (scope == PolicyScope::all)
     queues_.for_each([](QueueId, const std::unique_ptr<LocalQueue>& hosted) { hosted->lacks_settings = true; });
-  scope == PolicyScope::rest ? sweep_.work().refill() : sweep_.add_all();
+  if (scope == PolicyScope::rest)
+    sweep_.work().refill();
+  else
+    sweep_.add_all();
   sweep_.run(queues_, [&](QueueId id) {
-    if (LocalQueue* hosted = find(id)) bring_up_to_date(*hosted, now, effects);
+    LocalQueue* hosted = find(id);
+    if (hosted == nullptr) return;
+    apply_policy(*hosted, now, effects);
+    apply_peer_changes(*hosted, effects);
   });
 }
 
-void QueueHost::bring_up_to_date(LocalQueue& hosted, const Now& now, HostEffects effects) {
-  apply_policy(hosted, now, effects);
-  apply_peer_changes(hosted, effects);
+QueueHost::OpenQueue QueueHost::open(QueueId id, const HostEffects& effects) {
+  LocalQueue* hosted = find(id);
+  if (hosted != nullptr && !sweep_.idle()) [[unlikely]]
+    apply_peer_changes(*hosted, effects);
+  return {*this, hosted, effects};
+}
+
+QueueHost::OpenQueue QueueHost::open_with_policy(QueueId id, const Now& now, const HostEffects& effects) {
+  if (LocalQueue* hosted = sweep_.idle() ? nullptr : find(id)) [[unlikely]]
+    apply_policy(*hosted, now, effects);
+  return open(id, effects);
 }
 
 void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects) {
@@ -132,13 +146,12 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
 
 void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
-  LocalQueue* hosted = find(id);
-  if (hosted != nullptr && !sweep_.idle()) apply_peer_changes(*hosted, effects);
-  const broker::QueueStats stats = hosted == nullptr ? broker::QueueStats() : hosted->queue->stats();
+  const OpenQueue hosted = open(id, effects);
+  const broker::QueueStats stats = hosted ? hosted->queue->stats() : broker::QueueStats();
   const std::uint64_t messages = stats.ready + stats.unacked;
   const bool is_proposed_here = deletions_.contains(id);
   const broker::DeletionCause cause = deletions_.on_deleted(id, messages, effects.of_deletions());
-  if (hosted == nullptr) return;
+  if (!hosted) return;
   ++statistics_.host_counts().deleted;
   transfers_.end(id, effects.of_transfers());
   end_election(*hosted, effects);
@@ -149,7 +162,7 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   if (const broker::QueueMessages& contents = hosted->paged.messages; hosted->is_durable && has_messages(contents))
     effects.wal.removed_below(id, contents.meta().next_position, divergent_.reserved(id));
   if (hosted->is_durable && hosted->copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
-  broker::QueueEffects out = queue_effects(*hosted, effects);
+  broker::QueueEffects out = hosted.last_effects();
   // The dead messages that the queue gives up now are part of that count.
   const std::size_t dead_letters = at_most_once_dead_letters_.size();
   hosted->queue->on_deleted(out);
@@ -169,12 +182,10 @@ void QueueHost::start_deletions(HostEffects effects) {
 }
 
 void QueueHost::on_deletion_result(const broker::DeletionResult& result, HostEffects effects) {
-  LocalQueue* hosted = find(result.queue.id);
-  if (hosted == nullptr) return deletions_.on_result(result, effects.of_deletions());
-  if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
+  const OpenQueue hosted = open(result.queue.id, effects);
+  if (!hosted) return deletions_.on_result(result, effects.of_deletions());
   // A CancelOk must follow the deliveries that still wait for the mirrors.
-  deletions_.on_result(result, {effects.requeued_commands, queue_effects(*hosted, effects).events, effects.proposals});
-  mark_dirty(*hosted);
+  deletions_.on_result(result, {effects.requeued_commands, hosted.begin_input().events, effects.proposals});
 }
 
 std::span<const NodeId> QueueHost::away_nodes() {
@@ -214,7 +225,7 @@ LocalQueue* QueueHost::find(QueueId id) {
   return found == nullptr ? nullptr : last_found_;
 }
 
-broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects effects) {
+broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffects& effects) {
   const CommitPath commit = hosted.replicator == nullptr ? through_wal(effects) : through_mirrors(*hosted.replicator);
   return {.events = commit.events,
           .dead_letters = at_most_once_dead_letters_,
@@ -237,47 +248,43 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, HostEffects ef
 
 bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {
   const QueueRef to = commands.front().to;
-  LocalQueue* hosted = find(to.id);
-  if (hosted == nullptr) return false;
+  const OpenQueue hosted = open_with_policy(to.id, now, effects);
+  if (!hosted) return false;
   if (to.epoch < hosted->ref.epoch) [[unlikely]] {
     const auto invalid = [](const broker::AddressedCommand& one) { return !valid_across_epochs(one.command); };
     commands = {commands.begin(), std::remove_if(commands.begin(), commands.end(), invalid)};
     if (commands.empty()) return true;
   }
-  if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
   if (hosted->election != nullptr && hosted->election->hold(commands)) return true;
   // A deletion must begin before the queue gets the next command.
   while (!commands.empty()) {
     const auto request = std::ranges::find_if(commands, may_request_deletion);
     const auto end = request == commands.end() ? request : request + 1;
-    run_commands(*hosted, {commands.begin(), end}, now, effects);
+    run_commands(hosted, {commands.begin(), end}, now, effects);
     commands = {end, commands.end()};
   }
   hosted->last_used = statistics_.interval();
   if (hosted->traffic == nullptr) statistics_.end_call(hosted->traffic, *hosted->queue);
-  mark_dirty(*hosted);
   return true;
 }
 
-void QueueHost::run_commands(LocalQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
+void QueueHost::run_commands(const OpenQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
                              HostEffects effects) {
-  if (!deletions_.empty() && deletions_.contains(hosted.ref.id)) [[unlikely]]
-    commands = deletions_.admit(hosted.ref.id, commands, effects.of_deletions());
-  broker::QueueEffects out = queue_effects(hosted, effects);
+  if (!deletions_.empty() && deletions_.contains(hosted->ref.id)) [[unlikely]]
+    commands = deletions_.admit(hosted->ref.id, commands, effects.of_deletions());
+  broker::QueueEffects out = hosted.begin_input();
   if (out.majority != broker::Majority::not_needed)
     commands = admit_publishes(commands, out.majority == broker::Majority::online, effects.session_events);
-  hosted.queue->step(commands, now, out);
+  hosted->queue->step(commands, now, out);
   if (!deletion_requests_.empty()) start_deletions(effects);
 }
 
 std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
                                     const Now& now, HostEffects effects) {
-  LocalQueue& hosted = *find(id);
-  if (!sweep_.idle()) bring_up_to_date(hosted, now, effects);
-  broker::QueueEffects out = queue_effects(hosted, effects);
-  mark_dirty(hosted);
-  return hosted.queue->remove_ready(level, removals, now, out);
+  const OpenQueue hosted = open_with_policy(id, now, effects);
+  broker::QueueEffects out = hosted.begin_input();
+  return hosted->queue->remove_ready(level, removals, now, out);
 }
 
 void QueueHost::mark_dirty(LocalQueue& hosted) {
@@ -289,14 +296,13 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     for (const QueueId id : std::exchange(blocked_dead_letters_, {}))
       if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
   for (const QueueId id : dirty_) {
-    LocalQueue* hosted = find(id);
-    if (hosted == nullptr) continue;
-    if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
+    const OpenQueue hosted = open(id, effects);
+    if (!hosted) continue;
     hosted->dirty = false;
     // apply_policy() will mark it again.
     if (hosted->lacks_settings) continue;
     if (hosted->election != nullptr) step_election(*hosted, now, effects);
-    broker::QueueEffects out = queue_effects(*hosted, effects);
+    broker::QueueEffects out = hosted.last_effects();
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
     if (hosted->has_members) out.running_nodes = running_nodes();
@@ -323,15 +329,13 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
 }
 
 void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
-  LocalQueue* hosted = find(id);
-  if (hosted == nullptr) return;
+  const OpenQueue hosted = open_with_policy(id, now, effects);
+  if (!hosted) return;
   hosted->scheduled_ms = kNever;
-  if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
-  broker::QueueEffects out = queue_effects(*hosted, effects);
+  broker::QueueEffects out = hosted.begin_input();
   out.away_nodes = away_nodes();
   if (hosted->queue->next_deadline() <= now.instant_ms) hosted->queue->tick(now, out);
   if (hosted->transfer_retry_ms <= now.instant_ms) check_preferred_owner(*hosted, now);
-  mark_dirty(*hosted);
 }
 
 void QueueHost::on_node_ended(NodeId node, const Now& now, HostEffects effects) {

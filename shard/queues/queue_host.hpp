@@ -183,8 +183,8 @@ class QueueHost {
   void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);
   // More WAL writes are durable.
   void on_wal_durable(HostEffects effects);
-  // An event for kCommitSession. end_batch must follow.
-  void on_commit_reply(const broker::QueueEvent& event, const Now& now);
+  // Gives a stream the answer to its request for a commit. end_batch must follow.
+  void on_stream_committed(const broker::StreamCommitted& commit, const Now& now);
   const mirror::MirrorHost& mirrors() const { return mirrors_; }
   // Whether the queue is here, and does not know yet that it has the best copy.
   bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->election != nullptr; }
@@ -280,14 +280,54 @@ class QueueHost {
   void check_invariants() const;
 
  private:
+  // Access to a queue for the length of one call of the host.
+  //
+  // A change of policies or of a peer concerns every queue, but a step has no time to visit them all (QueueSweep). So
+  // a queue may be behind, and must catch up before it gets an input or produces an output. Otherwise it could, for
+  // example, deliver to a consumer of a node that is known to be gone. An OpenQueue exists only for a queue that this
+  // shard owns and that has caught up, and it is the only source of the effects that a call of the queue needs.
+  class OpenQueue {
+   public:
+    // False: the queue is not here. No other function may be called then.
+    explicit operator bool() const { return hosted_ != nullptr; }
+    LocalQueue& operator*() const { return *hosted_; }
+    LocalQueue* operator->() const { return hosted_; }
+
+    // Returns the effects for one input to the queue, and lists the queue for the next end_batch().
+    broker::QueueEffects begin_input() const {
+      host_.mark_dirty(*hosted_);
+      return host_.queue_effects(*hosted_, effects_);
+    }
+    // Returns the effects for a call after which no end_batch() is needed: that function itself, or the deletion.
+    broker::QueueEffects last_effects() const { return host_.queue_effects(*hosted_, effects_); }
+
+   private:
+    friend class QueueHost;
+    OpenQueue(QueueHost& host, LocalQueue* hosted, const HostEffects& effects)
+        : host_(host), hosted_(hosted), effects_(effects) {}
+
+    QueueHost& host_;
+    LocalQueue* hosted_;
+    const HostEffects& effects_;
+  };
+
+  // Opens the queue with the changes of peers applied, which is enough for its replication and its end. Requires, like
+  // the next function: `effects` outlives the result.
+  OpenQueue open(QueueId id, const HostEffects& effects);
+  // Also applies its policy, which commands, timers and messages from the store need.
+  OpenQueue open_with_policy(QueueId id, const Now& now, const HostEffects& effects);
+  // For the host's own records about a queue, which no sweep changes. Null: the queue is not here.
   LocalQueue* find(QueueId id);
   const LocalQueue* find(QueueId id) const {
     const std::unique_ptr<LocalQueue>* found = queues_.find(id);
     return found == nullptr ? nullptr : found->get();
   }
-  broker::QueueEffects queue_effects(LocalQueue& hosted, HostEffects effects);
+  // Only for OpenQueue, and for the two functions below by which a queue catches up.
+  broker::QueueEffects queue_effects(LocalQueue& hosted, const HostEffects& effects);
+  void apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects);
+  void apply_peer_changes(LocalQueue& hosted, HostEffects effects);
   // Gives commands to the queue, and starts the deletion that the last one may request.
-  void run_commands(LocalQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
+  void run_commands(const OpenQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
                     HostEffects effects);
   void start_deletions(HostEffects effects);
   // The nodes whose consumers cannot subscribe here at present, but may do so later.
@@ -295,11 +335,6 @@ class QueueHost {
   std::span<const NodeId> running_nodes();
   // Updates the lists of nodes for these two.
   void list_nodes();
-  // While a sweep is in progress, this must precede every input of a queue.
-  void bring_up_to_date(LocalQueue& hosted, const Now& now, HostEffects effects);
-  void apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects);
-  // While a sweep is in progress, this must precede every output of a queue or its replicator.
-  void apply_peer_changes(LocalQueue& hosted, HostEffects effects);
   void mark_dirty(LocalQueue& hosted);
   void schedule(LocalQueue& hosted);
   // When tick() is due for the queue, its replicator, its transfer or its verification.
@@ -307,6 +342,8 @@ class QueueHost {
   void erase(LocalQueue& hosted);
   void check_invariants(const LocalQueue& hosted) const;
 
+  void reconcile_as_owner(const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
+  void reconcile_as_mirror(const broker::QueueDefinition& definition, NodeId self, bool was_owner, HostEffects effects);
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects);
   void begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
   void step_election(LocalQueue& hosted, const Now& now, HostEffects effects);
@@ -316,8 +353,8 @@ class QueueHost {
   // The messages of the queue or mirror here; null: neither is.
   broker::PagedMessages* find_paged(QueueId id);
   // Moves the contents out and erases the queue. If the catalog does not have the queue any more, its consumers are
-  // cancelled.
-  broker::QueueContents take_contents(LocalQueue& hosted, HostEffects effects);
+  // cancelled. Requires: the queue is here.
+  broker::QueueContents take_contents(QueueId id, HostEffects effects);
 
   const broker::Catalog& catalog_;
   NodeId self_;

@@ -7,7 +7,6 @@
 #include <variant>
 
 #include "base/mutants.hpp"
-#include "broker/queue/stream/stream_queue.hpp"
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
@@ -57,41 +56,54 @@ LogLine election_line(const broker::Catalog& catalog, const broker::QueueDefinit
 }  // namespace
 
 void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects) {
+  const bool is_here = static_cast<bool>(open(definition.ref.id, effects));
+  deletions_.on_epoch(definition.ref, effects.of_deletions());
+  if (definition.owner == self)
+    reconcile_as_owner(definition, now, effects);
+  else
+    reconcile_as_mirror(definition, self, is_here, effects);
+}
+
+// Before this process is registered, its catalog may be outdated. So it keeps every copy then, also of a queue that
+// does not list it as a mirror.
+void QueueHost::reconcile_as_mirror(const broker::QueueDefinition& definition, NodeId self, bool was_owner,
+                                    HostEffects effects) {
   const QueueId id = definition.ref.id;
   const bool is_mirror = contains(definition.mirrors, self);
-  LocalQueue* hosted = find(id);
-  if (hosted != nullptr && !sweep_.idle()) apply_peer_changes(*hosted, effects);
-  deletions_.on_epoch(definition.ref, effects.of_deletions());
   mirror::Mirror* mirror = mirrors_.find(id);
-  if (definition.owner != self) {
-    if (hosted != nullptr || (mirror == nullptr && (is_mirror || !is_registered_))) {
-      broker::QueueContents contents =
-          hosted == nullptr ? first_contents(definition, self, is_registered_) : take_contents(*hosted, effects);
-      mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
-                   std::move(contents));
-    } else if (mirror != nullptr && (is_mirror || may_be_needed(*mirror, definition)) &&
-               mirror->ref().epoch != definition.ref.epoch) {
-      if (!mutant("ignore_fence")) mirror->set_epoch(definition.ref);
-    }
-    mirror = mirrors_.find(id);
-    const bool is_kept = is_mirror || (mirror != nullptr && may_be_needed(*mirror, definition));
-    if (!is_kept && is_registered_ && !is_marked_down(catalog_, self))
-      mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
-    return;
+  if (was_owner || (mirror == nullptr && (is_mirror || !is_registered_))) {
+    broker::QueueContents contents =
+        was_owner ? take_contents(id, effects) : first_contents(definition, self, is_registered_);
+    mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
+                 std::move(contents));
+  } else if (mirror != nullptr && (is_mirror || may_be_needed(*mirror, definition)) &&
+             mirror->ref().epoch != definition.ref.epoch) {
+    // This fences the former owner: the mirror acks none of its batches from now on, so it can confirm nothing more.
+    if (!mutant("ignore_fence")) mirror->set_epoch(definition.ref);
   }
-  const bool has_moved = mirror != nullptr;
-  const bool is_new_epoch = hosted == nullptr || hosted->ref.epoch != definition.ref.epoch;
+  mirror = mirrors_.find(id);
+  const bool is_kept = is_mirror || (mirror != nullptr && may_be_needed(*mirror, definition));
+  if (!is_kept && is_registered_ && !is_marked_down(catalog_, self))
+    mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
+}
+
+// A Queue object lives for one epoch. In a new one, another object takes over its contents, or those of the mirror.
+void QueueHost::reconcile_as_owner(const broker::QueueDefinition& definition, const Now& now, HostEffects effects) {
+  const QueueId id = definition.ref.id;
+  const LocalQueue* former = find(id);
+  const bool has_moved = mirrors_.find(id) != nullptr;
+  const bool is_new_epoch = former == nullptr || former->ref.epoch != definition.ref.epoch;
   if (has_moved)
     create(definition, now, mirrors_.take(id));
-  else if (hosted == nullptr)
+  else if (former == nullptr)
     create(definition, now);
   else if (is_new_epoch)  // Consumers subscribe again; unacked messages are requeued.
-    create(definition, now, take_contents(*hosted, effects));
-  hosted = find(id);
+    create(definition, now, take_contents(id, effects));
+  const OpenQueue hosted = open(id, effects);
   if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
   if (is_new_epoch) begin_epoch(*hosted, definition, now, effects);
   update_replicator(*hosted, definition, effects);
-  // Its type, or its role among the partitions.
+  // A conversion changes its type, and a new slot map its role among the partitions.
   const bool may_have_changed =
       std::exchange(hosted->has_members, definition.has_members()) != definition.has_members() ||
       definition.is_partition();
@@ -106,8 +118,8 @@ void QueueHost::on_unsynced_promotion(QueueId id) {
     removals_.record(broker::RemovalReason::unsynced_promotion, id, mirror->missing_count());
 }
 
-broker::QueueContents QueueHost::take_contents(LocalQueue& hosted, HostEffects effects) {
-  if (!sweep_.idle()) apply_peer_changes(hosted, effects);
+broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) {
+  LocalQueue& hosted = *open(id, effects);
   transfers_.end(hosted.ref.id, effects.of_transfers());
   end_election(hosted, effects);
   if (hosted.replicator != nullptr && mutant("confirm_on_takeover"))
@@ -243,34 +255,31 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
 void QueueHost::restart_replication(NodeId node) { sweep_.add(PeerChange{PeerChange::Kind::interrupted, node}); }
 
 void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
-  LocalQueue* hosted = find(message.queue.id);
-  if (hosted == nullptr)
+  const OpenQueue hosted = open(message.queue.id, effects);
+  if (!hosted)
     return mirrors_.on_replication(from, message, now, effects.of_mirrors(), divergent_.reserved(message.queue.id));
   // Drops messages of an epoch that is over or has not started here.
   if (hosted->ref.epoch != message.queue.epoch) return;
-  if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
   if (hosted->on_mirror_reply(from, message.content, now.instant_ms)) mark_dirty(*hosted);
 }
 
 void QueueHost::on_wal_durable(HostEffects effects) {
   mirrors_.on_wal_durable();
   for (const QueueId id : std::exchange(pending_, {})) {
-    LocalQueue* hosted = find(id);
-    if (hosted == nullptr) continue;
+    const OpenQueue hosted = open(id, effects);
+    if (!hosted) continue;
     hosted->is_pending = false;
     if (hosted->replicator == nullptr) continue;
-    if (!sweep_.idle()) apply_peer_changes(*hosted, effects);
     if (transfers_.contains(id) || hosted->replicator->awaits_stamp()) mark_dirty(*hosted);
     hosted->replicator->on_wal_durable(effects.durable_write, effects.of_replicator());
     if (hosted->replicator->has_pending() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }
 }
 
-void QueueHost::on_commit_reply(const broker::QueueEvent& event, const Now& now) {
-  const broker::CommitReply reply = broker::to_commit_reply(event);
-  LocalQueue* hosted = find(reply.stream);
-  if (hosted == nullptr || hosted->queue->describe().stream_log == nullptr) return;
-  static_cast<broker::StreamQueue&>(*hosted->queue).on_commit(reply, now);
+void QueueHost::on_stream_committed(const broker::StreamCommitted& commit, const Now& now) {
+  LocalQueue* hosted = find(commit.stream);
+  if (hosted == nullptr) return;
+  hosted->queue->on_committed(commit, now);
   mark_dirty(*hosted);
 }
 

@@ -28,9 +28,8 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
 }
 
 void QueueHost::keep_as_copy(const broker::QueueDefinition& definition, HostEffects effects) {
-  LocalQueue* hosted = find(definition.ref.id);
-  if (hosted == nullptr) return;
-  broker::QueueContents contents = take_contents(*hosted, effects);
+  if (!has(definition.ref.id)) return;
+  broker::QueueContents contents = take_contents(definition.ref.id, effects);
   mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, nullptr), std::move(contents));
 }
 
@@ -47,8 +46,7 @@ HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
   const broker::PositionSet positions = paged == nullptr ? broker::PositionSet() : paged->messages.positions();
   broker::QueueContents divergent;
   if (std::ranges::any_of(positions.ranges(), [&](const auto& range) { return queue.is_divergent(range.first); })) {
-    LocalQueue* hosted = find(id);
-    broker::QueueContents rest = hosted == nullptr ? mirrors_.take(id) : take_contents(*hosted, effects);
+    broker::QueueContents rest = has(id) ? take_contents(id, effects) : mirrors_.take(id);
     divergent = take_divergent(rest, queue);
     if (rest.storage != nullptr) rest.storage->forget_senders();
     mirrors_.add(definition, settings, std::move(rest));
@@ -108,12 +106,11 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
 }
 
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {
-  LocalQueue* hosted = find(read.load.queue.id);
-  if (hosted == nullptr) {
+  const OpenQueue hosted = open_with_policy(read.load.queue.id, now, effects);
+  if (!hosted) {
     if (read.load.for_digest) mirrors_.on_chunk_loaded(read.load, read.messages, effects.of_mirrors());
     return 0;
   }
-  if (!sweep_.idle()) bring_up_to_date(*hosted, now, effects);
   std::uint32_t lost = 0;
   if (read.load.for_digest) {
     if (hosted->verification == nullptr) return 0;
@@ -123,7 +120,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
         !hosted->replicator->on_chunk_loaded(read.load, read.messages, hosted->paged.messages))
       return 0;
   } else {
-    broker::QueueEffects out = queue_effects(*hosted, effects);
+    broker::QueueEffects out = hosted.begin_input();
     lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);
     if (lost != 0) removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
     statistics_.end_call(hosted->traffic, *hosted->queue);
