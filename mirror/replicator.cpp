@@ -27,6 +27,7 @@ constexpr std::size_t kInitialRecordBytes = 256;
 broker::AddressedEvent to_rejection(broker::AddressedEvent addressed) {
   if (const auto* confirmed = std::get_if<broker::PublishConfirmed>(&addressed.event))
     addressed.event = broker::PublishRejected{confirmed->channel, confirmed->first, confirmed->last};
+  if (auto* commit = std::get_if<broker::StreamCommitted>(&addressed.event)) commit->is_committed = false;
   return addressed;
 }
 
@@ -404,9 +405,9 @@ void Replicator::release_all(std::vector<broker::AddressedEvent>& out) {
 
 void Replicator::reject_pending(std::vector<broker::AddressedEvent>& out) {
   const auto reject = [&](broker::AddressedEvent one) {
-    if (auto* confirmed = std::get_if<broker::PublishConfirmed>(&one.event);
-        one.to.id == broker::kResenderSession && confirmed)
-      confirmed->first = confirmed->last = 0;
+    const auto* confirmed = std::get_if<broker::PublishConfirmed>(&one.event);
+    if (confirmed != nullptr && broker::service_of(one.to.id) == broker::Service::resender)
+      one.event = broker::ResendRequested{producer_of(confirmed->channel)};
     out.push_back(to_rejection(std::move(one)));
   };
   std::vector<broker::AddressedEvent> events;

@@ -15,7 +15,8 @@ namespace {
 // Messages of a discarded generation that could not be sent are retried after this time.
 constexpr Instant kReplayRetry_ms = 20;
 
-std::uint32_t first_stream(const ShardSettings& settings) {
+// Producers and repairs count their ids from here, so that no peer knows one of them from a former process.
+std::uint32_t first_id(const ShardSettings& settings) {
   return static_cast<std::uint32_t>(Rng(settings.seed ^ settings.identity.incarnation).next());
 }
 
@@ -48,7 +49,7 @@ Shard::Shard(ShardSettings settings)
       queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self,
               &deferred_consumers_),
       reconciler_(settings_, catalog(), queues_, wal_tracker_),
-      repairs_(catalog(), queues_, settings_.identity.self, first_stream(settings_)),
+      repairs_(catalog(), queues_, settings_.identity.self, first_id(settings_)),
       scrubber_(queues_, settings_.storage),
       store_scheduler_(wal_tracker_, queues_, repairs_, settings_.shard),
       sessions_(settings_, catalog(), router_, rng_, now_, timers_, pending_),
@@ -66,7 +67,7 @@ Shard::Shard(ShardSettings settings)
                                   .flow = flow_})),
       publishers_(catalog(), router_, rng_, pending_),
       resender_(catalog(), shard_sender_, pending_, {settings_.identity.self, settings_.shard},
-                settings_.stalled_after_ms, first_stream(settings_)),
+                settings_.stalled_after_ms, first_id(settings_)),
       forwarder_(settings_, catalog(), pending_, shard_sender_, sessions_, queues_.removals()),
       flow_({.settings = settings_,
              .catalog = catalog(),
@@ -79,7 +80,7 @@ Shard::Shard(ShardSettings settings)
              .pending = pending_,
              .control = *control_}) {
   // Random, because numbers of a former process must not be used again. Half of the range is left.
-  queues_.dead_letter_publisher().start({broker::kDeadLetterSession, settings_.identity.self, settings_.shard},
+  queues_.dead_letter_publisher().start(address_of(broker::Service::dead_letters),
                                         rng_.next() >> 1);
   // Must come before the catalog: new writes follow what the WAL holds.
   wal_tracker_.restore(std::exchange(settings_.wal, {}));
@@ -127,7 +128,7 @@ void Shard::on(Tick&) {
     for (const OrderBarriers::Probe& probe : order_barriers_.expire(now_.instant_ms)) send_probe(probe);
     release_barriers();
   }
-  for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) execute(RestartPeer{owner});
+  for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) give_up_forwarded(owner);
   if (resender_.reject_expired(now_.instant_ms)) flow_.check_paused_publishers();
   store_scheduler_.retry_requests();
   queues_.dead_letter_publisher().publish_due(now_.instant_ms, pending_.queue_commands);
@@ -139,7 +140,7 @@ void Shard::on(Tick&) {
       sessions_.tick(SessionId(timer.number));
   }
   sessions_.run_turns();
-  const SessionRef inspector{MessageInspector::kPublisher, settings_.identity.self, settings_.shard};
+  const SessionRef inspector = address_of(broker::Service::message_jobs);
   const bool publishers_wait = flow_.is_congested() || blocking_alarms() != 0;
   queries_.messages().step({catalog(), queues_, inspector, now_, publishers_wait, host_effects()});
   queues_.apply_policies(PolicyScope::rest, now_, host_effects());

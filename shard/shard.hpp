@@ -118,7 +118,12 @@ class Shard final : private CatalogFollower {
   void deliver_or_forward(std::span<broker::AddressedCommand> commands);
   void forward(broker::AddressedCommand& command);
   void deliver_session_events();
-  bool deliver_internally(SessionId to, const broker::QueueEvent& event);
+  void deliver_to_service(broker::Service service, const broker::QueueEvent& event);
+  SessionRef address_of(broker::Service service) const {
+    return {broker::session_id(service), settings_.identity.self, settings_.shard};
+  }
+  // Publishes that a former owner has forwarded to this node will get no answer any more.
+  void give_up_forwarded(NodeId owner);
   void store_history();
   void replay_divergent(bool may_publish);
   void repair_chunks();
@@ -138,7 +143,7 @@ class Shard final : private CatalogFollower {
   void execute(const StartQueues& action);
   void execute(const DropPeer& action);
   void execute(const ResolvePeer& action);
-  void execute(const RestartPeer& action);
+  void execute(const RestartPeer& action) { give_up_forwarded(action.node); }
   void execute(const ChangeOwners& action);
   void execute(const CompareGenerations& action);
   void execute(const ReviewMissingQueue& action);

@@ -70,9 +70,9 @@ void Shard::execute(const ResolvePeer& action) {
   sessions_.notify(broker::NodeResolved{action.found});
 }
 
-void Shard::execute(const RestartPeer& action) {
-  sessions_.notify(broker::NodeRestarted{action.node});
-  queues_.dead_letter_publisher().on_node_restart(action.node, now_.instant_ms);
+void Shard::give_up_forwarded(NodeId owner) {
+  sessions_.notify(broker::ForwardedPublishesLost{owner});
+  queues_.dead_letter_publisher().on_forwarded_lost(owner, now_.instant_ms);
 }
 
 // From now on sessions use the new owners of their queues.

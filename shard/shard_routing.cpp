@@ -90,7 +90,7 @@ void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
   for (broker::AddressedCommand& command : commands) {
     auto* publish = std::get_if<broker::Enqueue>(&command.command);
     const SessionRef publisher = publish == nullptr ? SessionRef{} : publish->publisher;
-    if (!publisher.id || publisher.id >= broker::kFirstInternalSession) {
+    if (!broker::is_client(publisher.id)) {
       deliver_or_forward({&command, 1});
       continue;
     }
@@ -122,8 +122,7 @@ void Shard::deliver_or_forward(std::span<broker::AddressedCommand> commands) {
 // next ones get numbers, and are sent straight to any further owner. Without a number this one would be overtaken then.
 void Shard::forward(broker::AddressedCommand& command) {
   auto* publish = std::get_if<broker::Enqueue>(&command.command);
-  const bool is_of_own_client = publish != nullptr && publish->publisher.id &&
-                                publish->publisher.id < broker::kFirstInternalSession &&
+  const bool is_of_own_client = publish != nullptr && broker::is_client(publish->publisher.id) &&
                                 shard_sender_.is_local({publish->publisher.node, publish->publisher.shard});
   const broker::QueueDefinition* queue = is_of_own_client ? resender_.find_target(command.to.id) : nullptr;
   if (queue == nullptr || queue->owner == settings_.identity.self) return forwarder_.forward(command);
@@ -147,8 +146,9 @@ void Shard::deliver_session_events() {
     } else if (!shard_sender_.is_local(to)) {
       const SessionRef session = addressed.to;
       if (shard_sender_.send(to, std::move(addressed))) deferred_consumers_.set_backlogged(session);
-    } else if (!deliver_internally(addressed.to.id, addressed.event) &&
-               !sessions_.deliver(addressed.to.id, addressed.event)) {
+    } else if (const std::optional<broker::Service> service = broker::service_of(addressed.to.id)) {
+      deliver_to_service(*service, addressed.event);
+    } else if (!sessions_.deliver(addressed.to.id, addressed.event)) {
       broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands);
     } else if (sessions_.is_backlogged(addressed.to.id)) [[unlikely]] {
       deferred_consumers_.set_backlogged(addressed.to);
@@ -157,28 +157,23 @@ void Shard::deliver_session_events() {
   pending_.current_events.clear();
 }
 
-// Gives an event to the internal publisher with this id. False: there is none.
-bool Shard::deliver_internally(SessionId to, const broker::QueueEvent& event) {
-  if (to < broker::kFirstInternalSession) return false;
-  if (to == broker::kResenderSession) {
-    resender_.on_reply(event, now_.instant_ms);
-    flow_.check_paused_publishers();
-  } else if (to == broker::kCommitSession) {
-    queues_.on_commit_reply(event, now_);
-  } else if (to == DivergentReplay::kPublisher) {
-    reconciler_.replay().on_reply(event, now_.instant_ms);
-  } else if (to == OrderBarriers::kRequester) {
-    if (const auto* reply = std::get_if<broker::InspectReply>(&event))
-      order_barriers_.on_reply(*reply, catalog().queue(reply->queue.id) != nullptr);
-    release_barriers();
-  } else if (to == MessageInspector::kPublisher) {
-    queries_.messages().on_reply(event);
-  } else if (to == broker::kDeadLetterSession) {
-    queues_.dead_letter_publisher().on_reply(event, now_.instant_ms, pending_.queue_commands);
-  } else {
-    return false;
+void Shard::deliver_to_service(broker::Service service, const broker::QueueEvent& event) {
+  using enum broker::Service;
+  switch (service) {
+    case resender:
+      resender_.on_reply(event, now_.instant_ms);
+      return flow_.check_paused_publishers();
+    case stream_commits:
+      if (const auto* commit = std::get_if<broker::StreamCommitted>(&event)) queues_.on_stream_committed(*commit, now_);
+      return;
+    case order_barriers:
+      if (const auto* passed = std::get_if<broker::BarrierPassed>(&event))
+        order_barriers_.on_reply(*passed, catalog().queue(passed->queue.id) != nullptr);
+      return release_barriers();
+    case divergent_replay: return reconciler_.replay().on_reply(event, now_.instant_ms);
+    case message_jobs: return queries_.messages().on_reply(event);
+    case dead_letters: return queues_.dead_letter_publisher().on_reply(event, now_.instant_ms, pending_.queue_commands);
   }
-  return true;
 }
 
 void Shard::store_history() {
@@ -212,8 +207,8 @@ void Shard::replay_divergent(bool may_publish) {
 
 void Shard::send_probe(const OrderBarriers::Probe& probe) {
   if (!catalog().node_running(probe.route.node)) return;
-  const SessionRef self{OrderBarriers::kRequester, settings_.identity.self, settings_.shard};
-  shard_sender_.send(probe.route, broker::AddressedCommand{probe.queue, broker::Inspect{self, {}, false}});
+  const broker::Barrier barrier{address_of(broker::Service::order_barriers)};
+  shard_sender_.send(probe.route, broker::AddressedCommand{probe.queue, barrier});
 }
 
 void Shard::release_barriers() {

@@ -40,7 +40,8 @@ void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
 bool ShardSender::send(ShardAddress to, broker::AddressedEvent&& addressed) {
   // Confirms need no order with deliveries, so a client's consumers do not delay its publishes.
   if (to.node == node_ || std::holds_alternative<broker::PublishConfirmed>(addressed.event) ||
-      std::holds_alternative<broker::PublishRejected>(addressed.event)) {
+      std::holds_alternative<broker::PublishRejected>(addressed.event) ||
+      std::holds_alternative<broker::ResendRequested>(addressed.event)) {
     append_item(batch(to).session_events, std::move(addressed));
     return false;
   }

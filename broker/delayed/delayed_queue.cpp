@@ -33,8 +33,8 @@ class DelayedQueue final : public Queue {
         on(*enqueue, now, effects);
       else if (const auto* ack = std::get_if<Ack>(&addressed.command))
         on(*ack, now, effects);
-      else if (const auto* barrier = std::get_if<Inspect>(&addressed.command))
-        effects.events.push_back({barrier->session, InspectReply{messages_.ref(), barrier->channel}});
+      else if (const auto* barrier = std::get_if<Barrier>(&addressed.command))
+        effects.events.push_back({barrier->session, BarrierPassed{messages_.ref()}});
   }
   void end_batch(const Now& now, QueueEffects& effects) override {
     messages_.set_time(now);

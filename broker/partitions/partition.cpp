@@ -56,7 +56,7 @@ bool Partition::admit(const Enqueue& publish) {
   // Clients get a nack, and confirmed dead letters are routed again. Other publishes of the broker would be lost, or
   // repeated to the same partition for ever, so they are accepted even out of order.
   const SessionId publisher = publish.publisher.id;
-  const bool may_reject = publish.is_numbered() || (publisher && publisher < kFirstInternalSession) ||
+  const bool may_reject = publish.is_numbered() || is_client(publisher) ||
                           (publisher == kDeadLetterSession && publish.channel != kAtMostOnceChannel);
   return !may_reject || hand_overs_.accepts(role_->slots->range_of(*slot));
 }

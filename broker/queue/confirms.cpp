@@ -36,7 +36,7 @@ bool BatchConfirms::admit(const Enqueue& publish, SenderTable& senders, QueueRef
       accept(publish, (is_durable || effects.replication != nullptr) && !mutant("confirm_repeat_at_once"));
       break;
     case is_doubtful: reject(publish); break;
-    case is_early: effects.events.push_back({publish.publisher, PublishRejected{publish.channel}}); break;
+    case is_early: effects.events.push_back({publish.publisher, ResendRequested{producer_of(publish.channel)}}); break;
   }
   return false;
 }

@@ -37,10 +37,11 @@ constexpr RemovalReason removal_reason(DeathReason reason) {
   return kReasons[static_cast<std::size_t>(reason)];
 }
 
-// The session that publishes dead letters. Each shard has one for its own queues. A queue delivers dead messages to it
-// on the channel whose number is the DeathReason, and gets an ack when all target queues have confirmed.
-inline constexpr SessionId kDeadLetterSession{~std::uint64_t{2}};
-// The channel on which that session publishes the dead letters that it does not repeat. It wants their confirms only to
+// A queue delivers its dead messages to the dead-letter service of its own shard, which therefore needs no node and no
+// shard in its address. The number of the channel is the DeathReason. The queue gets an ack when all target queues have
+// confirmed the dead letter.
+inline constexpr SessionId kDeadLetterSession = session_id(Service::dead_letters);
+// The channel on which that service publishes the dead letters that it does not repeat. It wants their confirms only to
 // count those that are lost.
 inline constexpr ChannelRef kAtMostOnceChannel{1, 2};
 

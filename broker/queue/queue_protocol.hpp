@@ -15,6 +15,7 @@
 #include "base/ids.hpp"
 #include "base/limits.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/services.hpp"
 #include "broker/queue/storage/position_set.hpp"
 
 namespace warren::broker {
@@ -39,13 +40,11 @@ constexpr ConsumerSlot slot_of_receipt(Position receipt) { return ConsumerSlot(r
 
 // ---- commands ----
 
-// The session that numbers the publishes of a shard's clients to mirrored queues, and sends them again after a failover
-// (decision 58). The generation of its channel names a stream of publishes to one queue, with consecutive sequences.
-inline constexpr SessionId kResenderSession{~std::uint64_t{4}};
-// The session to which a stream confirms its own batches (stream/commits.hpp).
-inline constexpr SessionId kCommitSession{~std::uint64_t{5}};
-// The ids from this one on belong to the broker itself.
-inline constexpr SessionId kFirstInternalSession = kCommitSession;
+// The resender's publishes to one queue come from one *producer*, as in Kafka, and have consecutive sequences. To the
+// queue a producer is a channel of the resender, so confirms for it are collected and sent like those for a client.
+using ProducerId = std::uint32_t;
+constexpr ChannelRef channel_of(ProducerId producer) { return {producer, 0}; }
+constexpr ProducerId producer_of(ChannelRef channel) { return channel.generation; }
 
 struct Enqueue {
   MessageRef message;
@@ -55,12 +54,12 @@ struct Enqueue {
   bool redelivered = false;    // a client may have received it from another queue
   bool is_migrated = false;    // from another broker: it is rejected rather than displace a newer message
   // The rest is for numbered publishes.
-  bool starts = false;      // the resender has an answer to all earlier ones of the stream
+  bool starts = false;      // the resender has an answer to all earlier ones of the producer
   bool is_awaited = false;  // a client waits for the confirm
   bool is_refused = false;  // the owner's shard wants the queue to reject it; not sent between nodes
   Epoch repeats_from = {};  // the epoch in which it was sent first; none: this is the first time
 
-  bool is_numbered() const { return publisher.id == kResenderSession; }
+  bool is_numbered() const { return publisher.id == session_id(Service::resender); }
 };
 
 // Registers a consumer. The reply is ConsumeOk or ConsumeRefused.
@@ -200,8 +199,14 @@ struct ReclaimsSent {
   ShardIndex shards = 0;  // of that node
 };
 
+// Travels behind a shard's earlier commands to a queue that has moved, on the same route. The reply is BarrierPassed. It
+// changes nothing in the queue (shard/queues/order_barriers.hpp).
+struct Barrier {
+  SessionRef session;
+};
+
 using QueueCommand = std::variant<Enqueue, Consume, Cancel, Get, Ack, WindowUpdate, Pause, Inspect, Purge, Delete,
-                                  Claim, RoutesFlushed, Reclaim, ReclaimsSent>;
+                                  Claim, RoutesFlushed, Reclaim, ReclaimsSent, Barrier>;
 
 // A command for a queue on any node.
 struct AddressedCommand {
@@ -243,12 +248,31 @@ struct PublishConfirmed {
   std::uint64_t last = 0;
 };
 
-// The queue has rejected the publishes first..last of the channel because it is full. To the resender, 0..0 says that
-// some publishes of the stream will get no answer unless they are sent again.
+// The publishes first..last of the channel get a nack: the queue is full, or cannot promise that it keeps them.
 struct PublishRejected {
   ChannelRef channel;
   std::uint64_t first = 0;
   std::uint64_t last = 0;
+};
+
+// Some numbered publishes of this producer will get no answer unless they are sent again: the queue has moved, or an
+// earlier one is missing. The resender does that when it learns of the new owner or the lost connection.
+struct ResendRequested {
+  ProducerId producer = 0;
+};
+
+// A stream's message to itself, which waits like a confirm for the WAL and the members (stream/commits.hpp). It never
+// leaves its shard.
+struct StreamCommitted {
+  QueueId stream;
+  std::uint64_t ticket = 0;
+  bool is_committed = true;  // false: the wait was given up, and the outcome is unknown
+};
+
+// The queue has processed every command before the Barrier.
+struct BarrierPassed {
+  QueueRef queue;
+  bool gone = false;  // instead, the Barrier has not reached the queue: it is deleted, or its owner is unreachable
 };
 
 struct ConsumeOk {
@@ -342,6 +366,6 @@ struct ActiveConsumer {
 
 using QueueEvent =
     std::variant<Delivery, PublishConfirmed, PublishRejected, ConsumeOk, ConsumeRefused, CancelOk, GetReply,
-                 InspectReply, PurgeReply, DeleteReply, PauseOk, ConsumerCancelled, ActiveConsumer>;
+                 InspectReply, PurgeReply, DeleteReply, PauseOk, ConsumerCancelled, ActiveConsumer, ResendRequested, StreamCommitted, BarrierPassed>;
 
 }  // namespace warren::broker

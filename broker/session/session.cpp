@@ -18,6 +18,15 @@
 namespace warren::broker::session {
 namespace {
 
+// Events for services name no channel. A session gets one only from a peer that sends nonsense, and drops it.
+template <class Event>
+ChannelRef addressed_channel(const Event& event) {
+  if constexpr (requires { event.channel; })
+    return event.channel;
+  else
+    return {};
+}
+
 // Cost of a frame, in units of WorkBudget.
 constexpr std::uint64_t kFrameUnits = 5;
 constexpr std::uint64_t kBytesPerUnit = 64;
@@ -46,7 +55,7 @@ bool must_retry_after(MethodContext& ctx, const NodeStalled& change) {
   reject_unconfirmed(ctx, change.node);
   return false;
 }
-bool must_retry_after(MethodContext& ctx, const NodeRestarted& change) {
+bool must_retry_after(MethodContext& ctx, const ForwardedPublishesLost& change) {
   reject_forwarded_to(ctx, change.node);
   return false;
 }
@@ -251,7 +260,7 @@ void Session::on_peer_change(const PeerChange& change, SessionContext& context) 
 
 void Session::deliver(QueueEvent& event, SessionContext& context) {
   if (is_stale(event, context.catalog)) return;
-  Channel* channel = channels_.find_open(std::visit([](const auto& any) { return any.channel; }, event));
+  Channel* channel = channels_.find_open(std::visit([](const auto& any) { return addressed_channel(any); }, event));
   if (channel == nullptr) {
     reply_undeliverable(event, session_.self, context.queue_commands);
     return;

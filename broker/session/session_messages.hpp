@@ -87,8 +87,9 @@ struct NodeResolved {
 struct NodeStalled {
   NodeId node;
 };
-// The controller has committed a new process of the node. NodeLoss covers messages from here to the old process.
-struct NodeRestarted {
+// The node will not answer the publishes that former owners of its queues have forwarded to it: it has restarted, or
+// too much time has passed. NodeLoss covers those that were sent to it directly.
+struct ForwardedPublishesLost {
   NodeId node;
 };
 // The former owner of a queue may still be forwarding publishes to `owner`, and later ones will not wait for them any
@@ -107,7 +108,7 @@ struct OwnersMoved {
 };
 // Queues may have more partitions, or fewer in use.
 struct PartitionsUpdated {};
-using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, NodeRestarted, RouteAbandoned, MovesMissed,
+using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, ForwardedPublishesLost, RouteAbandoned, MovesMissed,
                                 OwnersMoved, PartitionsUpdated>;
 
 struct SessionMessage {

@@ -56,6 +56,7 @@ struct UndeliverableCommandVisitor {
   void operator()(const Delete& request) {
     out.push_back({request.session, DeleteReply{queue, request.channel, DeleteReply::DeleteStatus::gone, 0}});
   }
+  void operator()(const Barrier& barrier) { out.push_back({barrier.session, BarrierPassed{queue, true}}); }
   // These commands have no reply.
   void operator()(const Ack&) {}
   void operator()(const Reclaim&) {}

@@ -11,9 +11,6 @@ namespace warren::shard {
 
 class MessageInspector {
  public:
-  // The session under which jobs publish.
-  static constexpr SessionId kPublisher{~std::uint64_t{3}};
-
   // Takes a query of the kinds `browsing` to `jobs`. Queues of other shards give no row.
   void start(const RunQuery& input, const broker::Catalog& catalog, const QueueHost& queues, const Now& now);
   // Continues for about 0.3 ms each with browsing and with jobs. end_batch of the queues must follow.

@@ -65,7 +65,7 @@ ConfirmedPublisher::EndedPublishes ConfirmedPublisher::on_peer_reset(NodeId node
   return take_lost([node](const SentPublish& sent) { return sent.owner == node || sent.former_owner == node; });
 }
 
-ConfirmedPublisher::EndedPublishes ConfirmedPublisher::on_node_restart(NodeId node) {
+ConfirmedPublisher::EndedPublishes ConfirmedPublisher::on_forwarded_lost(NodeId node) {
   return take_lost([node](const SentPublish& sent) { return sent.owner == node && sent.former_owner; });
 }
 

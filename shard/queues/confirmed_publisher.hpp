@@ -58,8 +58,8 @@ class ConfirmedPublisher {
   EndedPublishes take_unreachable(const broker::Catalog& catalog);
   // Messages from and to that node were lost.
   EndedPublishes on_peer_reset(NodeId node);
-  // The node has restarted: what former owners of its queues forwarded to its last process is lost.
-  EndedPublishes on_node_restart(NodeId node);
+  // The node will not answer the publishes that former owners of its queues have forwarded to it.
+  EndedPublishes on_forwarded_lost(NodeId node);
   // Queues have new owners or epochs. `missed`: it is unknown what happened to the former owners since.
   EndedPublishes on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed,
                                   const broker::Catalog& catalog, NodeId self);

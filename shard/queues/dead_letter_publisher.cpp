@@ -219,9 +219,9 @@ void DeadLetterPublisher::on_peer_reset(NodeId node, Instant now) {
   repeat_now(publisher_.on_peer_reset(node), now);
 }
 
-void DeadLetterPublisher::on_node_restart(NodeId node, Instant now) {
-  record_unconfirmed(once_publisher_.on_node_restart(node));
-  repeat_now(publisher_.on_node_restart(node), now);
+void DeadLetterPublisher::on_forwarded_lost(NodeId node, Instant now) {
+  record_unconfirmed(once_publisher_.on_forwarded_lost(node));
+  repeat_now(publisher_.on_forwarded_lost(node), now);
 }
 
 void DeadLetterPublisher::on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now) {

@@ -63,7 +63,7 @@ class DeadLetterPublisher {
   // Confirms from that node may be lost.
   void on_peer_reset(NodeId node, Instant now);
   // The node has restarted. Dead letters that former owners of its queues forwarded to its last process may be lost.
-  void on_node_restart(NodeId node, Instant now);
+  void on_forwarded_lost(NodeId node, Instant now);
   // Queues have new owners, or the same owner in a new epoch. Source queues send again what is not confirmed. `missed`:
   // it is unknown what happened to the former owners since.
   void on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now);

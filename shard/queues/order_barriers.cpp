@@ -34,7 +34,7 @@ std::size_t bytes_of(const broker::AddressedCommand& addressed) {
 std::optional<ShardAddress> OrderBarriers::start(const QueueRef& queue, NodeId owner, std::optional<ShardAddress> route,
                                                  Instant now) {
   const auto existing = barriers_.find(queue.id);
-  // Earlier commands are where the first Inspect is, so the new one takes the same route.
+  // Earlier commands are where the first Barrier is, so the new one takes the same route.
   if (existing != barriers_.end()) {
     // The former owner sends it straight to the newest one, past the publishes that are on their way to the one
     // between.
@@ -44,7 +44,7 @@ std::optional<ShardAddress> OrderBarriers::start(const QueueRef& queue, NodeId o
     return existing->second.old_route;
   }
   if (barriers_.empty()) first_deadline_ms_ = now + kBarrierTimeout_ms;
-  if (route) barriers_.emplace(queue.id, Barrier{queue, *route, owner, now + kBarrierTimeout_ms});
+  if (route) barriers_.emplace(queue.id, Hold{queue, *route, owner, now + kBarrierTimeout_ms});
   return route;
 }
 
@@ -71,8 +71,8 @@ bool OrderBarriers::hold(broker::AddressedCommand& addressed) {
   return true;
 }
 
-void OrderBarriers::on_reply(const broker::InspectReply& reply, bool exists) {
-  // The reply to an Inspect of a former epoch is not the last one: that Inspect may have taken another route.
+void OrderBarriers::on_reply(const broker::BarrierPassed& reply, bool exists) {
+  // The reply to a Barrier of a former epoch is not the last one: that Barrier may have taken another route.
   const auto barrier = barriers_.find(reply.queue.id);
   if (barrier == barriers_.end() || (!reply.gone && barrier->second.queue != reply.queue)) return;
   // The former owner has answered, because it cannot reach the new one. Its earlier publishes may still arrive.
@@ -93,7 +93,7 @@ std::vector<OrderBarriers::Probe> OrderBarriers::expire(Instant now) {
   first_deadline_ms_ = kNever;
   for (auto next = barriers_.begin(); next != barriers_.end();) {
     const auto one = next++;
-    Barrier& barrier = one->second;
+    Hold& barrier = one->second;
     if (barrier.deadline_ms <= now) {
       if (++barrier.timeouts == kBarrierTimeoutsMax) {
         abandon(barrier);
@@ -110,7 +110,7 @@ std::vector<OrderBarriers::Probe> OrderBarriers::expire(Instant now) {
 }
 
 // Consumers must not wait long: the new owner would take them for gone.
-void OrderBarriers::release_consumers(Barrier& barrier) {
+void OrderBarriers::release_consumers(Hold& barrier) {
   for (broker::AddressedCommand& addressed : std::exchange(barrier.held, {}))
     (follows_publishes(addressed) ? barrier.held : released_).push_back(std::move(addressed));
 }
@@ -135,7 +135,7 @@ Instant OrderBarriers::deadline() const {
   return first;
 }
 
-void OrderBarriers::finish(std::map<QueueId, Barrier>::iterator barrier) {
+void OrderBarriers::finish(std::map<QueueId, Hold>::iterator barrier) {
   for (broker::AddressedCommand& addressed : barrier->second.held) {
     held_bytes_ -= bytes_of(addressed);
     released_.push_back(std::move(addressed));

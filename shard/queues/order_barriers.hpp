@@ -1,9 +1,15 @@
-// Keeps the publishes of a client in order when a queue moves to another node. Before the move they go
-// through the former owner; later ones go directly to the new owner, and could overtake them. So commands wait here
-// until an Inspect that was sent on the old route is answered.
+// Keeps a shard's commands to a queue in order while the queue moves to another node (decision 26).
+//
+// A former owner forwards the commands that still reach it. So after a move from B to C, the commands of a shard on A
+// have two routes, and a later one could win the race:
+//
+//   A --1--> B --1--> C    sent before A learned of the move
+//   A --------2-----> C    sent afterwards
+//
+// A therefore sends a Barrier along the old route, and holds its later commands back until C has answered it.
 //
 // No publish passes a barrier while an earlier one may still be confirmed. If the answer does not come, or cannot prove
-// that the old route is empty, the route is *abandoned*: sessions nack what they have sent on it (decision 26).
+// that the old route is empty, the route is *abandoned*: sessions nack what they have sent on it.
 #pragma once
 
 #include <cstddef>
@@ -22,20 +28,17 @@
 namespace warren::shard {
 
 // For what one shard's own sessions send. Commands of other shards that pass through are never held: they may be such
-// an Inspect.
+// a Barrier.
 class OrderBarriers {
  public:
-  // No client has this id.
-  static constexpr SessionId kRequester{~std::uint64_t{1}};
-
-  // An Inspect for the caller to send.
+  // A Barrier for the caller to send.
   struct Probe {
     QueueRef queue;
     ShardAddress route;
   };
 
   // The queue has a new epoch, which `owner` has. `route`: how this shard's commands went so far; none: as from now on,
-  // or there were none. Returns where to send the Inspect; none: nothing has to wait.
+  // or there were none. Returns where to send the Barrier; none: nothing has to wait.
   std::optional<ShardAddress> start(const QueueRef& queue, NodeId owner, std::optional<ShardAddress> route,
                                     Instant now);
 
@@ -47,8 +50,8 @@ class OrderBarriers {
   bool idle() const { return barriers_.empty(); }
   // Takes a command that has to wait, and returns whether it did.
   bool hold(broker::AddressedCommand& addressed);
-  // The reply to an Inspect. `exists`: the catalog has the queue.
-  void on_reply(const broker::InspectReply& reply, bool exists);
+  // The reply to a Barrier. `exists`: the catalog has the queue.
+  void on_reply(const broker::BarrierPassed& reply, bool exists);
   // Nothing comes through that node any more.
   void on_peer_reset(NodeId node);
   // A queue has moved to this owner, and the former owner forwards publishes to it. A reset of the link between the two
@@ -56,7 +59,7 @@ class OrderBarriers {
   void on_owner_change(NodeId owner, Instant now);
   // Returns each noted owner once, 6 s after its last note: it will not confirm forwarded publishes any more.
   std::vector<NodeId> take_expired_owners(Instant now);
-  // Handles barriers whose reply is late: from now on they let the commands of consumers pass, and their Inspect is
+  // Handles barriers whose reply is late: from now on they let the commands of consumers pass, and their Barrier is
   // sent again, because a link may have lost it. The third time, the route is abandoned.
   std::vector<Probe> expire(Instant now);
   Instant deadline() const;
@@ -68,8 +71,9 @@ class OrderBarriers {
   std::size_t held_bytes() const { return held_bytes_; }
 
  private:
-  struct Barrier {
-    QueueRef queue;  // with the epoch of the last Inspect
+  // The commands to one queue that wait for the answer to a Barrier.
+  struct Hold {
+    QueueRef queue;  // with the epoch of the last Barrier
     ShardAddress old_route;
     NodeId owner;  // to which the former owner has forwarded so far
     Instant deadline_ms = 0;
@@ -77,11 +81,11 @@ class OrderBarriers {
     std::vector<broker::AddressedCommand> held = {};
   };
 
-  void abandon(const Barrier& barrier) { abandoned_.push_back({barrier.old_route.node, barrier.owner}); }
-  void release_consumers(Barrier& barrier);
-  void finish(std::map<QueueId, Barrier>::iterator barrier);
+  void abandon(const Hold& barrier) { abandoned_.push_back({barrier.old_route.node, barrier.owner}); }
+  void release_consumers(Hold& barrier);
+  void finish(std::map<QueueId, Hold>::iterator barrier);
 
-  std::map<QueueId, Barrier> barriers_;
+  std::map<QueueId, Hold> barriers_;
   Instant first_deadline_ms_ = kNever;  // no barrier expires earlier
   std::vector<broker::AddressedCommand> released_;
   std::vector<broker::RouteAbandoned> abandoned_;

@@ -19,7 +19,8 @@ bool must_await_deletion(const broker::QueueCommand& command) {
   using namespace broker;
   return std::holds_alternative<Enqueue>(command) || std::holds_alternative<Consume>(command) ||
          std::holds_alternative<Get>(command) || std::holds_alternative<Inspect>(command) ||
-         std::holds_alternative<Purge>(command) || std::holds_alternative<Delete>(command);
+         std::holds_alternative<Purge>(command) || std::holds_alternative<Delete>(command) ||
+         std::holds_alternative<Barrier>(command);
 }
 
 NodeId sending_node(const broker::QueueCommand& command) {

@@ -97,7 +97,7 @@ class QueueHost {
         transfers_(catalog),
         deletions_(catalog, self, shard),
         window_reserve_(self),
-        streams_{{broker::kCommitSession, self, shard}},
+        streams_{{broker::session_id(broker::Service::stream_commits), self, shard}},
         deferred_consumers_(deferred_consumers),
         removals_(catalog),
         dead_letter_publisher_(catalog, router, removals_),

@@ -1,8 +1,14 @@
 // Keeps the publishes of a shard's clients to mirrored queues elsewhere until the queue has answered, and sends them
-// again when the queue has another owner or the link was reset (decision 58).
+// again when the queue has another owner or the connection to its node was reset (decision 58,
+// docs/internals/failover.md).
 //
-// The publishes to one queue form a stream with consecutive numbers, by which the queue recognises those that it has
-// (SenderTable). A stream ends with its last answer. Its messages count against the window to the owner.
+// Sending again must not enqueue a message twice. So the open publishes to one queue belong to a *producer*, which
+// numbers them from 1, and the queue remembers the last number that it has seen (SenderTable). A producer ends with its
+// last answer, and the next publish begins one with another id. Its messages count against the window to the owner, which
+// bounds the memory that they keep.
+//
+// Example: publishes 1 to 5 are sent, and 1 to 2 confirmed, when the owner dies. Its mirror has received 1 to 4. The
+// resender sends 3 to 5 to the new owner, which confirms 3 and 4 without enqueuing them, and enqueues 5.
 #pragma once
 
 #include <cstdint>
@@ -20,16 +26,16 @@ namespace warren::shard {
 
 class Resender {
  public:
-  // `timeout_ms`: how long publishes wait for an answer after they were sent again or dropped. `first_stream` must be
+  // `timeout_ms`: how long publishes wait for an answer after they were sent again or dropped. `first_producer` must be
   // random, so that no queue knows it from a former process. Requires: the references outlive this.
   Resender(const broker::Catalog& catalog, ShardSender& sender, PendingMessages& pending, ShardAddress self,
-           Instant timeout_ms, std::uint32_t first_stream)
+           Instant timeout_ms, std::uint32_t first_producer)
       : catalog_(catalog),
         sender_(sender),
         pending_(pending),
         self_(self),
         timeout_ms_(timeout_ms),
-        last_stream_(first_stream) {}
+        last_producer_(first_producer) {}
 
   // Returns the queue if publishes to it are numbered now. They stay so while earlier ones are open, to keep the order.
   const broker::QueueDefinition* find_target(QueueId queue) const;
@@ -52,7 +58,7 @@ class Resender {
   Instant deadline() const { return deadline_; }
 
  private:
-  using StreamId = std::uint32_t;
+  using ProducerId = broker::ProducerId;
   struct KeptPublish {
     broker::MessageRef message;
     SessionRef publisher;
@@ -63,7 +69,7 @@ class Resender {
     bool is_migrated = false;
     bool is_answered = false;
   };
-  struct Stream {
+  struct Producer {
     QueueRef queue;  // with the epoch of `owner`
     ShardAddress owner;
     std::uint64_t first = 1;      // the number of kept[0]
@@ -73,26 +79,26 @@ class Resender {
   };
 
   bool can_answer(const broker::QueueDefinition& queue) const;
-  broker::Enqueue numbered(StreamId id, const Stream& stream, std::size_t index) const;
-  void resend(StreamId id, Instant now);
-  // May end the stream.
-  void answer(StreamId id, std::uint64_t first, std::uint64_t last, bool is_confirmed);
-  void reject_stream(StreamId id) { answer(id, 0, ~std::uint64_t{0}, false); }
+  broker::Enqueue numbered(ProducerId id, const Producer& producer, std::size_t index) const;
+  void resend(ProducerId id, Instant now);
+  // May end the producer.
+  void answer(ProducerId id, std::uint64_t first, std::uint64_t last, bool is_confirmed);
+  void reject_producer(ProducerId id) { answer(id, 0, ~std::uint64_t{0}, false); }
   template <class Answer>
   void answer_publisher(const KeptPublish& publish);
-  void start_timeout(Stream& stream, Instant now);
+  void start_timeout(Producer& producer, Instant now);
   template <class Wanted>
-  std::vector<StreamId> streams_where(const Wanted& wanted) const;
+  std::vector<ProducerId> producers_where(const Wanted& wanted) const;
 
   const broker::Catalog& catalog_;
   ShardSender& sender_;
   PendingMessages& pending_;
   ShardAddress self_;
   Instant timeout_ms_;
-  StreamId last_stream_;
-  FlatMap<StreamId, Stream> streams_;
-  FlatMap<QueueId, StreamId> stream_of_;
-  Instant deadline_ = kNever;  // no stream expires earlier
+  ProducerId last_producer_;
+  FlatMap<ProducerId, Producer> producers_;
+  FlatMap<QueueId, ProducerId> producer_ids_;
+  Instant deadline_ = kNever;  // no producer expires earlier
 };
 
 }  // namespace warren::shard

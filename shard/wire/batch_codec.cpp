@@ -37,8 +37,12 @@ void write(BatchWriter& writer, const broker::AddressedCommand& addressed) {
 }
 
 void write(BatchWriter& writer, const broker::AddressedEvent& addressed) {
-  std::visit([&](const auto& event) { write_content(writer, event, [&] { writer.session(addressed.to); }); },
-             addressed.event);
+  WARREN_CHECK(!std::holds_alternative<broker::StreamCommitted>(addressed.event), "a commit stays within its shard");
+  const auto write_one = [&]<class Event>(const Event& event) {
+    if constexpr (!std::same_as<Event, broker::StreamCommitted>)
+      write_content(writer, event, [&] { writer.session(addressed.to); });
+  };
+  std::visit(write_one, addressed.event);
 }
 
 void write(BatchWriter& writer, const mirror::ReplicationMessage& message) {
@@ -96,6 +100,7 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
     case WireTag::inspect: return read_as<broker::Inspect>(reader, to, items);
     case WireTag::purge: return read_as<broker::Purge>(reader, to, items);
     case WireTag::delete_queue: return read_as<broker::Delete>(reader, to, items);
+    case WireTag::barrier: return read_as<broker::Barrier>(reader, to, items);
     case WireTag::claim: return read_as<broker::Claim>(reader, to, items);
     case WireTag::routes_flushed: return read_as<broker::RoutesFlushed>(reader, to, items);
     default: return false;
@@ -110,6 +115,8 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedEvent>& items) 
     case WireTag::delivery: return read_as<broker::Delivery>(reader, to, items);
     case WireTag::publish_confirmed: return read_as<broker::PublishConfirmed>(reader, to, items);
     case WireTag::publish_rejected: return read_as<broker::PublishRejected>(reader, to, items);
+    case WireTag::resend_requested: return read_as<broker::ResendRequested>(reader, to, items);
+    case WireTag::barrier_passed: return read_as<broker::BarrierPassed>(reader, to, items);
     case WireTag::consume_ok: return read_as<broker::ConsumeOk>(reader, to, items);
     case WireTag::consume_refused: return read_as<broker::ConsumeRefused>(reader, to, items);
     case WireTag::cancel_ok: return read_as<broker::CancelOk>(reader, to, items);

@@ -28,6 +28,7 @@ enum class WireTag : std::uint8_t {
   routes_flushed = 14,
   reclaim = 16,
   reclaims_sent = 17,
+  barrier = 18,
   delivery = 32,
   publish_confirmed = 33,
   publish_rejected = 34,
@@ -41,6 +42,8 @@ enum class WireTag : std::uint8_t {
   pause_ok = 42,
   consumer_cancelled = 43,
   active_consumer = 44,
+  resend_requested = 45,
+  barrier_passed = 46,
   start_replication = 96,
   replication_batch = 97,
   mirror_positions = 98,
@@ -185,6 +188,9 @@ void message_fields(Of<broker::RoutesFlushed> auto& item, auto& visit) {
   visit.number(item.version);
 }
 
+constexpr WireTag tag_of(const broker::Barrier&) { return WireTag::barrier; }
+void message_fields(Of<broker::Barrier> auto& item, auto& visit) { visit.session(item.session); }
+
 // ---- events ----
 
 constexpr WireTag tag_of(const broker::Delivery&) { return WireTag::delivery; }
@@ -209,6 +215,15 @@ void message_fields(Of<broker::PublishRejected> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.number(item.first);
   visit.number(item.last);
+}
+
+constexpr WireTag tag_of(const broker::ResendRequested&) { return WireTag::resend_requested; }
+void message_fields(Of<broker::ResendRequested> auto& item, auto& visit) { visit.number(item.producer); }
+
+constexpr WireTag tag_of(const broker::BarrierPassed&) { return WireTag::barrier_passed; }
+void message_fields(Of<broker::BarrierPassed> auto& item, auto& visit) {
+  visit.queue(item.queue);
+  visit.flag(item.gone);
 }
 
 constexpr WireTag tag_of(const broker::ConsumeOk&) { return WireTag::consume_ok; }

@@ -31,10 +31,10 @@ SenderTable::Sender& SenderTable::add(const SessionRef& resender, Epoch epoch) {
 SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
   const std::uint64_t number = publish.sequence;
   Sender* sender = find(publish.publisher);
-  if (sender == nullptr || sender->stream != publish.channel.generation) {
+  if (sender == nullptr || sender->producer != producer_of(publish.channel)) {
     if (!publish.starts) return Verdict::is_early;
     if (sender == nullptr) sender = &add(publish.publisher, epoch);
-    *sender = {sender->node, sender->shard, publish.channel.generation};
+    *sender = {sender->node, sender->shard, producer_of(publish.channel)};
   }
   if (number > sender->last + 1 && !publish.starts) return Verdict::is_early;
   // Also for a repeat: its confirm waits for a batch, which shows that the mirrors have caught up.
@@ -75,7 +75,7 @@ void SenderTable::encode(ByteBuffer& out) const {
   append_varint(out, last_epoch_.value);
   for (const Sender& sender : senders_) {
     for (const std::uint64_t number : {std::uint64_t{sender.node.value}, std::uint64_t{sender.shard},
-                                       std::uint64_t{sender.stream}, sender.last, sender.last_doubtful})
+                                       std::uint64_t{sender.producer}, sender.last, sender.last_doubtful})
       append_varint(out, number);
     append_varint(out, sender.rejected.size());
     for (const Numbers& range : sender.rejected) {

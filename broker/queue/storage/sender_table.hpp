@@ -49,7 +49,7 @@ class SenderTable {
   struct Sender {
     NodeId node;
     ShardIndex shard = 0;
-    std::uint32_t stream = 0;
+    ProducerId producer = 0;
     std::uint64_t last = 0;              // all publishes up to it have been admitted
     std::uint64_t last_doubtful = 0;     // at most `last`; all later ones up to `last` were accepted, except `rejected`
     std::vector<Numbers> rejected = {};  // the latest ones, in ascending order

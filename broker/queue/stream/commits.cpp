@@ -1,7 +1,5 @@
 #include "broker/queue/stream/commits.hpp"
 
-#include <variant>
-
 #include "base/check.hpp"
 
 namespace warren::broker {
@@ -10,13 +8,6 @@ namespace {
 constexpr Instant kCommitRetry_ms = 200;
 
 }  // namespace
-
-CommitReply to_commit_reply(const QueueEvent& event) {
-  if (const auto* confirmed = std::get_if<PublishConfirmed>(&event))
-    return {QueueId(confirmed->first), confirmed->last, true};
-  const auto& rejected = std::get<PublishRejected>(event);
-  return {QueueId(rejected.first), rejected.last, false};
-}
 
 void StreamCommits::end_batch(StreamLog& log, const Now& now, QueueEffects& effects) {
   if (retry_at_ <= now.instant_ms) {
@@ -31,10 +22,10 @@ void StreamCommits::end_batch(StreamLog& log, const Now& now, QueueEffects& effe
   open_.push_back(bounds);
   log.record_offsets(is_established(), effects);
   (log.is_recorded() ? effects.events_when_durable : effects.events)
-      .push_back({effects.streams->commit_session, PublishConfirmed{{}, log.ref().id.value, next_ticket_++}});
+      .push_back({effects.streams->commit_session, StreamCommitted{log.ref().id, next_ticket_++}});
 }
 
-void StreamCommits::on_reply(const CommitReply& reply, StreamLog& log, const Now& now) {
+void StreamCommits::on_reply(const StreamCommitted& reply, StreamLog& log, const Now& now) {
   const std::uint64_t later = next_ticket_ - 1 - reply.ticket;
   if (later >= open_.size()) return;
   Bounds bounds;

@@ -1,6 +1,6 @@
 // Finds out which part of a stream is committed.
 //
-// The stream ends each batch of changes with a confirm to itself. That confirm waits like those of publishers
+// The stream ends each batch of changes with a StreamCommitted to itself. That event waits like the confirms of publishers
 // (confirms.hpp), so readers and publishers follow one rule.
 #pragma once
 
@@ -11,16 +11,6 @@
 #include "broker/queue/stream/stream_log.hpp"
 
 namespace warren::broker {
-
-// The answer to a stream's confirm to itself.
-struct CommitReply {
-  QueueId stream;
-  std::uint64_t ticket = 0;
-  bool is_committed = false;  // false: the outcome is unknown
-};
-
-// Requires: the event was addressed to kCommitSession.
-CommitReply to_commit_reply(const QueueEvent& event);
 
 class StreamCommits {
  public:
@@ -35,7 +25,7 @@ class StreamCommits {
 
   // Asks for the commit of the log, if it has changed or the last request has failed.
   void end_batch(StreamLog& log, const Now& now, QueueEffects& effects);
-  void on_reply(const CommitReply& reply, StreamLog& log, const Now& now);
+  void on_reply(const StreamCommitted& reply, StreamLog& log, const Now& now);
   // When end_batch() is due.
   Instant deadline() const { return retry_at_; }
   void check_invariants(const StreamLog& log) const;

@@ -8,7 +8,7 @@ namespace warren::broker {
 
 // Requires: it outlives the streams.
 struct StreamContext {
-  SessionRef commit_session;  // kCommitSession of the shard
+  SessionRef commit_session;  // Service::stream_commits on this shard
   ChunkCache cache = {};
   ByteBuffer encoded_offsets = {};  // keeps its memory from batch to batch
 };

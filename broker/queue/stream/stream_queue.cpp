@@ -51,6 +51,8 @@ void StreamQueue::on_request(QueueCommand& command, const Now& now, QueueEffects
   if (const auto* inspect = std::get_if<Inspect>(&command))
     return effects.events.push_back(
         {inspect->session, InspectReply{ref, inspect->channel, count, static_cast<std::uint32_t>(reader_count())}});
+  if (const auto* barrier = std::get_if<Barrier>(&command))
+    return effects.events.push_back({barrier->session, BarrierPassed{ref}});
   // Like RabbitMQ, this ignores if-unused and if-empty.
   if (const auto* request = std::get_if<Delete>(&command)) return effects.accept_deletion(ref, *request, count);
   // Sessions refuse the other requests themselves.
@@ -64,8 +66,8 @@ StreamReaders& StreamQueue::readers(const Now& now, QueueEffects& effects) {
   return *readers_;
 }
 
-void StreamQueue::on_commit(const CommitReply& reply, const Now& now) {
-  commits_.on_reply(reply, log_, now);
+void StreamQueue::on_committed(const StreamCommitted& commit, const Now& now) {
+  commits_.on_reply(commit, log_, now);
   retention_.on_committed(now);
 }
 

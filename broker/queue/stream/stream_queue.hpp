@@ -19,8 +19,6 @@ class StreamQueue final : public Queue {
   StreamQueue(QueueRef ref, const QueueSettings& settings, const Now& now);
 
   const StreamLog& log() const { return log_; }
-  // Requires: end_batch() follows.
-  void on_commit(const CommitReply& reply, const Now& now);
 
   void step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) override;
   void end_batch(const Now& now, QueueEffects& effects) override;
@@ -29,6 +27,7 @@ class StreamQueue final : public Queue {
   void apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) override;
   void on_deleted(QueueEffects& effects) override;
   bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) override;
+  void on_committed(const StreamCommitted& commit, const Now& now) override;
 
   QueueMessages& messages() override { return log_; }
   const QueueMessages& messages() const override { return log_; }

@@ -280,6 +280,10 @@ void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) 
       {del.session, DeleteReply{messages_.ref(), del.channel, is_in_use ? Status::in_use : Status::not_empty, ready}});
 }
 
+void ClassicQueue::on(const Barrier& barrier, const Now&, QueueEffects& effects) {
+  effects.events.push_back({barrier.session, BarrierPassed{messages_.ref()}});
+}
+
 // ---- deliveries ----
 
 void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded) {

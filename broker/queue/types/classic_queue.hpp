@@ -85,6 +85,7 @@ class ClassicQueue final : public Queue {
   void on(const Inspect& inspect, const Now& now, QueueEffects& effects);
   void on(const Purge& purge, const Now& now, QueueEffects& effects);
   void on(const Delete& del, const Now& now, QueueEffects& effects);
+  void on(const Barrier& barrier, const Now& now, QueueEffects& effects);
   // These mean something only to a rule, which has seen them already.
   void on(const Claim&, const Now&, QueueEffects&) {}
   void on(const RoutesFlushed&, const Now&, QueueEffects&) {}

@@ -124,7 +124,7 @@ TEST_CASE("a repeated publish to a durable queue waits for a WAL write, which it
     fixture.wal.begin({});
     const QueueRef queue = fixture.queue.messages().ref();
     SenderTable senders(queue.epoch);
-    Enqueue numbered = publish(kResenderSession.value, 1, 1);
+    Enqueue numbered = publish(session_id(Service::resender).value, 1, 1);
     numbered.starts = true;
     BatchConfirms confirms;
     REQUIRE(confirms.admit(numbered, senders, queue, is_durable, fixture.effects));

@@ -207,7 +207,7 @@ bool Transcript::on_node(std::string_view rest) {
     apply(NodeDown{node, 1});
     return session_.on_peer_change(NodeResolved{{node, true}}, fixture_.context), true;
   }
-  if (rest == "restarted") return session_.on_peer_change(NodeRestarted{node}, fixture_.context), true;
+  if (rest == "restarted") return session_.on_peer_change(ForwardedPublishesLost{node}, fixture_.context), true;
   return false;
 }
 

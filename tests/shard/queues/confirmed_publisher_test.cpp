@@ -60,11 +60,11 @@ TEST_CASE_FIXTURE(PublisherFixture, "the outcome of publishes to an unreachable 
 }
 
 TEST_CASE_FIXTURE(PublisherFixture, "a forwarded publish is lost if the new owner restarts") {
-  CHECK(text(publisher.on_node_restart(kOwner)) == "");
+  CHECK(text(publisher.on_forwarded_lost(kOwner)) == "");
   const std::vector<broker::OwnerChanged> moves{{queue, kOwner, NodeId(3)}};
   CHECK(text(publisher.on_owner_changes(moves, false, catalog, kSelf)) == "");
   CHECK(text(publisher.on_reply(broker::PublishRejected{kChannel, 1, 1})) == "1?");
-  CHECK(text(publisher.on_node_restart(NodeId(3))) == "2?3?");
+  CHECK(text(publisher.on_forwarded_lost(NodeId(3))) == "2?3?");
 }
 
 }  // namespace warren::confirmed_publisher_test

@@ -27,7 +27,7 @@ struct BarriersFixture {
     return barriers.hold(addressed);
   }
   void reply(const QueueRef& queue, bool gone = false, bool exists = true) {
-    barriers.on_reply(broker::InspectReply{queue, {}, 0, 0, gone}, exists);
+    barriers.on_reply(broker::BarrierPassed{queue, gone}, exists);
   }
   std::vector<std::string> take_released() {
     std::vector<std::string> keys;
@@ -75,7 +75,7 @@ TEST_CASE_FIXTURE(BarriersFixture, "commands do not wait if no earlier ones are 
 }
 
 TEST_CASE_FIXTURE(BarriersFixture,
-                  "if the epoch changes again while commands wait, the next Inspect takes the same route") {
+                  "if the epoch changes again while commands wait, the next Barrier takes the same route") {
   barriers.start(kOldEpoch, kOwner, kRoute, 0);
   CHECK(send("one"));
   CHECK(barriers.start(kNewEpoch, kOwner, std::nullopt, 1) == kRoute);

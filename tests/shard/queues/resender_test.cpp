@@ -20,7 +20,7 @@ using shard::testing::kPeerNode;
 namespace {
 
 constexpr Instant kTimeout_ms = 500;
-constexpr broker::ChannelRef kStream{41, 0};
+constexpr broker::ChannelRef kProducer{41, 0};
 
 // The other node owns a queue, and this node is its in-sync mirror.
 struct ResenderFixture {
@@ -56,7 +56,7 @@ struct ResenderFixture {
   QueueId id = world.host_queue("q", kPeerNode);
   ShardSender sender{kLocalNode, 0, 1};
   PendingMessages pending;
-  Resender resender{world.catalog, sender, pending, {kLocalNode, 0}, kTimeout_ms, kStream.generation - 1};
+  Resender resender{world.catalog, sender, pending, {kLocalNode, 0}, kTimeout_ms, kProducer.generation - 1};
 };
 
 }  // namespace
@@ -68,10 +68,10 @@ TEST_CASE("publishes to a mirrored queue elsewhere are numbered, and the answers
   CHECK_FALSE(test.publish(0).is_awaited);
   CHECK(test.publish(71).sequence == 3);
   test.publish(72);
-  test.resender.on_reply(broker::PublishRejected{kStream, 4, 4}, 0);
-  test.resender.on_reply(broker::PublishConfirmed{kStream, 1, 3}, 0);
+  test.resender.on_reply(broker::PublishRejected{kProducer, 4, 4}, 0);
+  test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 3}, 0);
   CHECK(test.take_answers() == "nack 72-72;ack 70-71;");
-  test.resender.on_reply(broker::PublishConfirmed{kStream, 1, 4}, 0);
+  test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 4}, 0);
   CHECK(test.take_answers() == "");
 }
 
@@ -79,7 +79,7 @@ TEST_CASE("the new owner gets the unanswered publishes in order, also those with
   ResenderFixture test;
   const Epoch first_epoch = test.queue().ref.epoch;
   for (const std::uint64_t sequence : {70, 0, 71}) test.publish(sequence);
-  test.resender.on_reply(broker::PublishConfirmed{kStream, 1, 1}, 0);
+  test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 1}, 0);
   test.fail_over();
   CHECK(test.take_answers() == "ack 70-70;");
   REQUIRE(test.pending.requeued_commands.size() == 2);
@@ -91,7 +91,7 @@ TEST_CASE("the new owner gets the unanswered publishes in order, also those with
     CHECK_FALSE(repeat.redelivered);
   }
   CHECK(test.resender.find_target(test.id) != nullptr);
-  test.resender.on_reply(broker::PublishConfirmed{kStream, 2, 3}, 0);
+  test.resender.on_reply(broker::PublishConfirmed{kProducer, 2, 3}, 0);
   CHECK(test.take_answers() == "ack 71-71;");
   CHECK(test.resender.find_target(test.id) == nullptr);
 }
@@ -122,7 +122,7 @@ TEST_CASE("kept publishes fill the window to the owner until they are answered")
   ResenderFixture test;
   test.publish(0, limits::kPublishWindowBytes);
   CHECK(test.sender.full());
-  test.resender.on_reply(broker::PublishConfirmed{kStream, 1, 1}, 0);
+  test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 1}, 0);
   CHECK_FALSE(test.sender.full());
 }
 

@@ -78,7 +78,8 @@ TEST_CASE("the sample has every type of message") {
   for (const broker::AddressedCommand& addressed : batch.queue_commands) commands.insert(addressed.command.index());
   for (const broker::AddressedEvent& addressed : batch.session_events) events.insert(addressed.event.index());
   CHECK(commands.size() == std::variant_size_v<broker::QueueCommand>);
-  CHECK(events.size() == std::variant_size_v<broker::QueueEvent>);
+  // StreamCommitted has no form on the wire.
+  CHECK(events.size() + 1 == std::variant_size_v<broker::QueueEvent>);
   std::set<std::size_t> contents;
   for (const mirror::ReplicationMessage& message : batch.replication) contents.insert(message.content.index());
   CHECK(contents.size() == std::variant_size_v<mirror::ReplicationBody>);
@@ -199,7 +200,7 @@ TEST_CASE("corrupt bytes are decoded or rejected, and nothing else happens") {
 
 TEST_CASE("a numbered publish keeps what the queue needs to recognise a repeat") {
   const ShardBatch back = encode_and_decode(batch_with(broker::Enqueue{.message = sample_message("hi"),
-                                                                       .publisher = {broker::kResenderSession, {}, 0},
+                                                                       .publisher = {broker::session_id(broker::Service::resender), {}, 0},
                                                                        .channel = kChannel,
                                                                        .sequence = 5,
                                                                        .starts = true,

@@ -74,6 +74,7 @@ class BatchPrinter {
 
   void content(const broker::ProposalReply&) {}
   void content(const broker::DeletionResult&) {}
+  void content(const broker::StreamCommitted&) {}
   void content(const auto& content) {
     text_ += fmt::format("{}:", static_cast<int>(tag_of(content)));
     message_fields(content, *this);
@@ -131,7 +132,8 @@ inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId cons
           Purge{kSession, kChannel},
           Delete{kSession, kChannel, true, true, "guest"},
           Claim{kSession, kChannel, consumer, ~0ull, 3},
-          RoutesFlushed{NodeId(7), 3, 4, 1ull << 40}};
+          RoutesFlushed{NodeId(7), 3, 4, 1ull << 40},
+          Barrier{kSession}};
 }
 
 // Every type of message, with no field at its default.
@@ -159,7 +161,9 @@ inline ShardBatch sample_batch() {
       DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8, "why"},
       PauseOk{kQueue, kChannel, consumer},
       ConsumerCancelled{kQueue, kChannel, consumer},
-      ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3}};
+      ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3},
+      ResendRequested{77},
+      BarrierPassed{kQueue, true}};
   for (const QueueEvent& event : events) batch.session_events.push_back({kSession, event});
   batch.session_messages.push_back({kSession, DirectReply{kChannel, ~0ull, sample_message("reply")}});
   batch.session_messages.push_back({kSession, ReplyConsumerCheck{kChannel, 123, kSession, {1, 2}}});

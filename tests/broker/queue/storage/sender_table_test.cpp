@@ -15,7 +15,7 @@ constexpr Epoch kSecond{2};
 // The first number of a stream starts it.
 Enqueue publish(std::uint64_t number, Epoch repeats_from = {}, std::uint32_t stream = 9, std::uint32_t node = 2) {
   return {.message = {},
-          .publisher = {kResenderSession, NodeId(node), 0},
+          .publisher = {session_id(Service::resender), NodeId(node), 0},
           .channel = {stream, 0},
           .sequence = number,
           .starts = number == 1,

@@ -37,7 +37,7 @@ struct Stream {
   }
   void commit(bool succeeds = true) {
     for (const AddressedEvent& one : std::exchange(waiting, {}))
-      if (one.to == context.commit_session) queue->on_commit({{}, to_commit_reply(one.event).ticket, succeeds}, now);
+      if (one.to == context.commit_session) queue->on_committed({{}, std::get<StreamCommitted>(one.event).ticket, succeeds}, now);
     end_batch();
   }
   void advance_s(int seconds) {
@@ -76,7 +76,7 @@ struct Stream {
 
   QueueSettings settings;
   Now now{0, 1'000'000};
-  StreamContext context{{kCommitSession, NodeId(1), 0}};
+  StreamContext context{{session_id(Service::stream_commits), NodeId(1), 0}};
   std::vector<AddressedEvent> events, waiting;
   std::vector<DeadLetter> dead;
   std::vector<DeletionRequest> deletions;
@@ -132,7 +132,7 @@ TEST_CASE_FIXTURE(Stream, "a new owner drops the messages of an owner that it ha
 
 TEST_CASE_FIXTURE(Stream, "a stream appends a numbered publish once, also after a change of its owner") {
   const Enqueue numbered{.message = message("m"),
-                         .publisher = {kResenderSession, NodeId(2), 0},
+                         .publisher = {session_id(Service::resender), NodeId(2), 0},
                          .channel = kChannel,
                          .sequence = 1,
                          .starts = true};
