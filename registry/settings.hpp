@@ -35,7 +35,9 @@ struct View {
   Now now;
   NodeId leader = {};        // none: this node reaches no leader with a majority
   bool is_serving = false;   // the store is up to date, and clients may connect
-  bool reaches_all = false;  // every running node is reachable
+  // Beats from every running node can arrive here, directly or through one other node.
+  bool gets_all_beats = false;
+  std::vector<NodeId> unreachable = {};  // the running nodes that this one cannot reach directly
   bool has_alarm = false;    // of memory or disk, on any node
   bool runs_probes = false;  // one node of the cluster does
   std::function<std::vector<Instance>()> broker_instances = {};

@@ -16,10 +16,12 @@ constexpr cluster::AdminRequestId kRegistryRequest = cluster::AdminRequestId{1} 
 struct BeatReport {
   static constexpr ControlTag kTag = ControlTag::registry_beats;
   std::vector<registry::RecordId> registrations;
+  bool is_for_relay = false;  // the sender may not reach the leader, so the receiver passes the beats on
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.numbers(1, self.registrations, registry::BeatReports::kReportedMax);
+    visit.flag(2, self.is_for_relay);
   }
 };
 using BeatMessage = std::variant<BeatReport>;
@@ -62,6 +64,16 @@ bool has_earlier_registry(const broker::Catalog& catalog, const cluster::Control
   return found;
 }
 
+// Whether a node that this one reaches says that it reaches `node`.
+bool has_relay(const broker::Catalog& catalog, const cluster::FailureDetector& detector, NodeId self, NodeId node) {
+  bool found = false;
+  catalog.for_each_node([&](const broker::NodeDefinition& relay) {
+    found |= relay.running && relay.id != self && !detector.is_unreachable(relay.id) &&
+             detector.reachability(relay.id, node) == cluster::Reachability::reachable;
+  });
+  return found;
+}
+
 cluster::EventMessage event_message(const registry::Event& event) {
   amqp::Table headers{{{"vhost", std::string_view(event.name.vhost)},
                        {"group", std::string_view(event.name.group)},
@@ -93,7 +105,14 @@ void RegistryHost::on(RegistryInputs& inputs) {
 bool RegistryHost::on_control(std::string_view bytes, Instant now) {
   BeatMessage message;
   if (!read_message(bytes, message)) return false;
-  registry_.on_beats(std::get<BeatReport>(message).registrations, now);
+  const BeatReport& report = std::get<BeatReport>(message);
+  registry_.on_beats(report.registrations, now);
+  if (report.is_for_relay && relayed_beats_.size() < registry::BeatReports::kReportedMax) {
+    const std::size_t room = registry::BeatReports::kReportedMax - relayed_beats_.size();
+    std::ranges::copy_n(report.registrations.begin(), std::min(std::ssize(report.registrations), std::ptrdiff_t(room)),
+                        std::back_inserter(relayed_beats_));
+    is_due_ = true;
+  }
   return true;
 }
 
@@ -156,20 +175,21 @@ void RegistryHost::step(const Conditions& conditions, cluster::Controller& contr
                       .now = conditions.now,
                       .leader = controller.is_majority_reachable() ? controller.status().leader : NodeId(),
                       .is_serving = conditions.is_serving,
-                      .reaches_all = true,
+                      .gets_all_beats = true,
                       .has_alarm = conditions.has_alarm,
                       .runs_probes = registry_.settings().is_on && registry_.settings().has_probes &&
                                      !has_earlier_registry(catalog_, controller, identity_.self),
                       .broker_instances = [&] { return broker_instances(catalog_, controller); }};
   catalog_.for_each_node([&](const broker::NodeDefinition& node) {
-    view.reaches_all &= !node.running || !controller.detector().is_unreachable(node.id);
+    if (!node.running || !controller.detector().is_unreachable(node.id)) return;
+    view.unreachable.push_back(node.id);
+    view.gets_all_beats &= has_relay(catalog_, controller.detector(), identity_.self, node.id);
   });
   registry::Effects effects = registry_.take_effects(view);
   is_due_ = false;
   deadline_ = registry_.deadline();
   std::ranges::move(effects.outputs, std::back_inserter(outputs_));
-  if (!effects.beats.empty() && view.leader)
-    control_messages_.emplace_back(view.leader, write_message(BeatMessage(BeatReport{std::move(effects.beats)})));
+  send_beats(std::move(effects.beats), view.leader, controller.detector());
   for (registry::Proposal& proposal : effects.proposals)
     controller.propose(
         cluster::RegistryRequest{kRegistryRequest + proposal.number, proposal.is_definition, std::move(proposal.entry)},
@@ -178,6 +198,24 @@ void RegistryHost::step(const Conditions& conditions, cluster::Controller& contr
     for (const registry::Event& event : events_)
       conditions.events->emit(event_message(event), event.user, conditions.now);
   events_.clear();
+}
+
+// If only the connection between this node and the leader has failed, both keep running, and clients keep sending their
+// beats here. The other nodes then pass them on, so the leader can still see which instances are silent.
+void RegistryHost::send_beats(std::vector<registry::RecordId> beats, NodeId leader,
+                              const cluster::FailureDetector& detector) {
+  const NodeId self = identity_.self;
+  std::vector<registry::RecordId> relayed = std::exchange(relayed_beats_, {});
+  if (!relayed.empty() && leader && leader != self)
+    control_messages_.emplace_back(leader, write_message(BeatMessage(BeatReport{std::move(relayed)})));
+  if (beats.empty()) return;
+  const bool reaches_leader = leader && !detector.is_unreachable(leader) &&
+                              detector.reachability(leader, self) != cluster::Reachability::unreachable;
+  const std::string message = write_message(BeatMessage(BeatReport{std::move(beats), !reaches_leader}));
+  catalog_.for_each_node([&](const broker::NodeDefinition& node) {
+    const bool may_relay = !reaches_leader && node.id != self && node.running && !detector.is_unreachable(node.id);
+    if (node.id == leader || may_relay) control_messages_.emplace_back(node.id, message);
+  });
 }
 
 void RegistryHost::collect_effects(ShardEffects& effects) {

@@ -61,6 +61,8 @@ class RegistryHost {
  private:
   registry::Connection process() const { return {identity_.self, identity_.incarnation}; }
   Writes take_changes(bool are_own);
+  // `leader`: none if this node knows none.
+  void send_beats(std::vector<registry::RecordId> beats, NodeId leader, const cluster::FailureDetector& detector);
 
   const cluster::NodeIdentity& identity_;
   const broker::Catalog& catalog_;
@@ -69,6 +71,7 @@ class RegistryHost {
   Instant deadline_ = kNever;
   bool is_due_ = true;
   std::vector<registry::Event> events_;  // of this node's batches
+  std::vector<registry::RecordId> relayed_beats_;  // of other nodes, for the leader; at most BeatReports::kReportedMax
   std::vector<registry::Output> outputs_;
   std::vector<std::pair<NodeId, std::string>> control_messages_;
 };

@@ -38,8 +38,11 @@ std::vector<Command> Expiry::check(const Store& store, const Settings& settings,
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.running) running.push_back({node.id, node.incarnation});
   });
-  if ((running != running_ || !view.reaches_all) && !mutant("keep_old_beats")) last_beat_.clear();
+  // Beats are lost between the failure of a node or connection and the moment when the other nodes notice it.
+  const bool have_routes_changed = running != running_ || view.unreachable != unreachable_;
+  if ((have_routes_changed || !view.gets_all_beats) && !mutant("keep_old_beats")) last_beat_.clear();
   running_ = std::move(running);
+  unreachable_ = view.unreachable;
   check_processes(store, settings.grace_ms, view, commands);
   check_beats(store, view, commands);
   check_overrides(store, now, commands);

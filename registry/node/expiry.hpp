@@ -13,7 +13,7 @@
 namespace warren::registry {
 
 // Nothing is stored. Whenever beats may have been lost on their way, all times begin again: under a new leader, after a
-// pause of this process, and when a node fails.
+// pause of this process, and when a node or a connection between nodes fails.
 class Expiry {
  public:
   static constexpr Instant kCheckEach_ms = 500;
@@ -30,6 +30,7 @@ class Expiry {
 
   Instant checked_at_ = 0;
   std::vector<Connection> running_;                  // the processes of the nodes at that time
+  std::vector<NodeId> unreachable_;  // likewise
   std::unordered_map<RecordId, Instant> last_beat_;  // or when the registration was first seen
   std::map<Connection, Instant> lost_since_;         // by process
   std::map<RecordId, Instant> unused_since_;         // of overrides

@@ -106,7 +106,7 @@ struct Rig {
             .now = {1000, 1'700'000'000},
             .leader = kProcess.node,
             .is_serving = true,
-            .reaches_all = true,
+            .gets_all_beats = true,
             .broker_instances = [] { return std::vector{instance_at(5672)}; }};
   std::vector<Output> outputs;
 };

@@ -27,12 +27,30 @@ TEST_CASE("no instance expires for a time in which its beats could not reach the
   rig.call(registration(1, Lifetime::beats));
   rig.pass(1000);
   SUBCASE("a pause") { rig.view.now.instant_ms += 60'000; }
-  SUBCASE("no leader") { rig.view.leader = {}, rig.pass(60'000); }
-  SUBCASE("an unreachable node") { rig.view.reaches_all = false, rig.pass(60'000); }
+  SUBCASE("no leader") {
+    rig.view.leader = {};
+    rig.pass(60'000);
+  }
+  SUBCASE("a node that no other one reaches") {
+    rig.view.gets_all_beats = false;
+    rig.pass(60'000);
+  }
+  SUBCASE("a connection that has just failed") {
+    rig.pass(20'000);
+    rig.view.unreachable = {NodeId(2)};
+  }
   rig.view.leader = Rig::kProcess.node;
-  rig.view.reaches_all = true;
+  rig.view.gets_all_beats = true;
   rig.pass(25'000);
   CHECK(rig.ports() == Ports{1});
+}
+
+TEST_CASE("a silent instance expires while the leader reaches a node only through another one") {
+  Rig rig;
+  rig.call(registration(1, Lifetime::beats));
+  rig.view.unreachable = {NodeId(2)};
+  rig.pass(35'000);
+  CHECK(rig.ports().empty());
 }
 
 TEST_CASE("the instances of a lost process stay for the grace period") {
