@@ -231,4 +231,27 @@ TEST_CASE("a large commit takes turns with other clients, and is completed when 
   CHECK(node.take_output(other) == published);
 }
 
+TEST_CASE("consecutive gets from a partitioned queue count its partitions only from time to time") {
+  ShardGroup node(1);
+  const SessionId publisher = node.connect(0);
+  const SessionId getter = node.connect(0);
+  node.send(publisher, "queue.declare queue='q' durable=true arguments={x-partitions=2}");
+  // The slots of these keys are in different partitions.
+  node.send(publisher, "queue.bind queue='q' exchange='amq.direct' routing-key='foo'");
+  node.send(publisher, "queue.bind queue='q' exchange='amq.direct' routing-key='bar'");
+  for (const char* body : {"foo 1", "foo 2", "foo 3"}) node.publish(publisher, "foo", body, "amq.direct");
+  const auto get = [&] {
+    node.send(getter, "basic.get queue='q' no-ack=true");
+    return node.take_output(getter);
+  };
+  REQUIRE(get() == "basic.get-ok 'foo 1'");
+  // It is the turn of this partition, but the last count has found it empty.
+  node.publish(publisher, "bar", "bar 1", "amq.direct");
+  CHECK(get() == "basic.get-ok 'foo 2'");
+  SUBCASE("the counts expire") { node.advance(100); }
+  SUBCASE("the channel publishes") { node.publish(getter, "foo", "foo 4", "amq.direct"); }
+  SUBCASE("the counted messages are gone") { CHECK(get() == "basic.get-ok 'foo 3'"); }
+  CHECK(get() == "basic.get-ok 'bar 1'");
+}
+
 }  // namespace warren::shard_test

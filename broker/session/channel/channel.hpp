@@ -86,12 +86,16 @@ struct PartitionWalk {
   QueueId asked_queue = {};            // its id
   std::uint32_t withheld = 0;          // ready messages of partitions that have given none to basic.get
   std::vector<Epoch> counted_in = {};  // the epochs of the partitions that have reported their counts
+  Instant began_at = 0;                // no count in `ready` is older
+  bool is_continued = false;           // the counts are left from the basic.get before this one
 };
 
 // Exists from the first use of a partitioned queue on.
 struct ChannelPartitions {
   std::map<ConsumerId, PartitionedConsumer> consumers;  // by ChannelConsumer::first
   std::optional<PartitionWalk> walk;                    // of the method in progress
+  // The walk of the last basic.get that has found a message, while the channel has only got and acked since.
+  std::optional<PartitionWalk> last_get;
   std::size_t next_get = 0;                             // the partition that the next basic.get tries first
 };
 

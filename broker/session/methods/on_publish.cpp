@@ -186,6 +186,8 @@ MethodError publish_migrated(MethodContext& ctx, IncomingPublish& publish) {
 
 MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming) {
   IncomingPublish& publish = *incoming;
+  // The channel's next basic.get must count this message.
+  if (ctx.channel.partitions != nullptr) ctx.channel.partitions->last_get.reset();
   if (matches_cached_route(ctx, publish)) [[likely]] {
     const CachedRoute& cached = publish.cached_route;
     dispatch(ctx, publish, publish.builder.finish(), cached.targets, *cached.exchange_counts);

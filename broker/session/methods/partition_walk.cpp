@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <limits>
 #include <numeric>
+#include <utility>
 #include <variant>
 
 #include "broker/session/checks/route_targets.hpp"
 
 namespace warren::broker::session {
 namespace {
+
+// For this time after it has counted all partitions, a channel's next basic.get relies on those counts.
+constexpr Instant kCountsValidFor_ms = 100;
 
 std::uint32_t sum_of(const std::vector<std::uint32_t>& counts) {
   const std::uint64_t sum = std::accumulate(counts.begin(), counts.end(), std::uint64_t{0});
@@ -28,10 +32,21 @@ bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, c
 std::optional<PartitionTotals> ask_all(MethodContext& ctx, const QueueDefinition& first, const QueueCommand& request) {
   std::optional<PartitionWalk>& walk = ctx.channel.use_partitions().walk;
   // The name may belong to another queue by now.
-  if (!walk || walk->queue != first.ref.id) walk = PartitionWalk{first.ref.id, {}};
+  if (!walk || walk->queue != first.ref.id) 
+    walk = PartitionWalk{.queue = first.ref.id, .ready = {}, .began_at = ctx.step.now.instant_ms};
   for (; walk->ready.size() < first.partitioning->partitions.size(); walk->ready.push_back(0))
     if (ask(ctx, first, walk->ready.size(), request)) return std::nullopt;
   return PartitionTotals{sum_of(walk->ready), walk->consumers};
+}
+
+// Counting all partitions takes a round trip to each. A client that drains the queue with basic.get would pay that for
+// every message, so it continues with the counts that its last get has left.
+void continue_last_get(MethodContext& ctx, const QueueDefinition& first) {
+  ChannelPartitions& state = ctx.channel.use_partitions();
+  std::optional<PartitionWalk> last = std::exchange(state.last_get, std::nullopt);
+  if (!last || last->queue != first.ref.id || ctx.step.now.instant_ms - last->began_at >= kCountsValidFor_ms) return;
+  last->is_continued = true;
+  state.walk = std::move(last);
 }
 
 }  // namespace
@@ -46,15 +61,19 @@ std::optional<PartitionTotals> purge_partitions(MethodContext& ctx, const QueueD
 }
 
 bool get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack) {
+  continue_last_get(ctx, first);
   if (!count_partitions(ctx, first)) return true;
-  const ChannelPartitions& state = *ctx.channel.partitions;
+  ChannelPartitions& state = *ctx.channel.partitions;
   const std::size_t count = first.partitioning->partitions.size();
   for (std::size_t tried = 0; tried < count; ++tried) {
     const std::size_t number = (state.next_get + tried) % count;
     if (state.walk->ready[number] != 0 && ask(ctx, first, number, Get{ctx.session.self, ctx.channel.ref, no_ack}))
       return true;
   }
-  return false;
+  if (!state.walk->is_continued) return false;
+  // Only fresh counts may show that the queue is empty.
+  state.walk.reset();
+  return get_from_partitions(ctx, first, no_ack);
 }
 
 bool add_to_walk(Channel& channel, QueueEvent& reply) {
@@ -67,9 +86,13 @@ bool add_to_walk(Channel& channel, QueueEvent& reply) {
     walk.ready.push_back(purged->messages);
   } else if (auto* got = std::get_if<GetReply>(&reply)) {
     if (walk.asked < walk.ready.size()) walk.ready[walk.asked] = got->message ? got->remaining : 0;
-    if (!got->message) return walk.withheld += got->remaining, true;
+    if (!got->message) {
+      walk.withheld += got->remaining;
+      return true;
+    }
     got->remaining = sum_of(walk.ready) + walk.withheld;
     channel.partitions->next_get = walk.asked + 1;
+    channel.partitions->last_get = walk;
     return false;
   } else {
     return false;

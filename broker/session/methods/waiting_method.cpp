@@ -80,7 +80,12 @@ MethodError start_method(MethodContext& ctx, std::string_view payload) {
   ctx.channel.method_id = amqp::method_id(payload);
   ctx.channel.catalog_reply = ProposalOutcome::none;
   ctx.channel.generated_name.clear();
-  if (ctx.channel.partitions != nullptr) ctx.channel.partitions->walk.reset();
+  if (ChannelPartitions* partitions = ctx.channel.partitions.get()) {
+    partitions->walk.reset();
+    // Other methods may change the numbers of ready messages, and the client expects to see that.
+    const amqp::MethodId id = ctx.channel.method_id;
+    if (id != amqp::BasicGet::id && id != amqp::BasicAck::id) partitions->last_get.reset();
+  }
   return run_handler(ctx, payload);
 }
 
