@@ -33,13 +33,13 @@ struct View {
   const broker::Catalog& catalog;
   Connection process;  // of this node; the client is zero
   Now now;
-  NodeId leader = {};        // none: this node reaches no leader with a majority
-  bool is_serving = false;   // the store is up to date, and clients may connect
+  NodeId leader = {};       // none: this node reaches no leader with a majority
+  bool is_serving = false;  // the store is up to date, and clients may connect
   // Beats from every running node can arrive here, directly or through one other node.
   bool gets_all_beats = false;
   std::vector<NodeId> unreachable = {};  // the running nodes that this one cannot reach directly
-  bool has_alarm = false;    // of memory or disk, on any node
-  bool runs_probes = false;  // one node of the cluster does
+  bool has_alarm = false;                // of memory or disk, on any node
+  bool runs_probes = false;              // one node of the cluster does
   std::function<std::vector<Instance>()> broker_instances = {};
 
   bool is_leader() const { return leader == process.node; }

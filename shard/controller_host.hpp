@@ -1,4 +1,5 @@
-// Runs the controller for the control plane: stores the Raft log and the definitions, and serves requests for membership.
+// Runs the controller for the control plane: stores the Raft log and the definitions, and serves requests for
+// membership.
 #pragma once
 
 #include <cstdint>

@@ -16,7 +16,8 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   }
   // The resender sends it to the new owner itself.
   if (enqueue != nullptr && enqueue->is_numbered())
-    return pending_.session_events.push_back({enqueue->publisher, broker::ResendRequested{producer_of(enqueue->channel)}});
+    return pending_.session_events.push_back(
+        {enqueue->publisher, broker::ResendRequested{producer_of(enqueue->channel)}});
   if (queue->owner != settings_.identity.self && !catalog_.node_reachable(queue->owner))
     return broker::session::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
   const ShardAddress owner = sender_.address_of(*queue);

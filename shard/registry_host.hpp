@@ -70,7 +70,7 @@ class RegistryHost {
   registry::Registry registry_;
   Instant deadline_ = kNever;
   bool is_due_ = true;
-  std::vector<registry::Event> events_;  // of this node's batches
+  std::vector<registry::Event> events_;            // of this node's batches
   std::vector<registry::RecordId> relayed_beats_;  // of other nodes, for the leader; at most BeatReports::kReportedMax
   std::vector<registry::Output> outputs_;
   std::vector<std::pair<NodeId, std::string>> control_messages_;

@@ -80,8 +80,7 @@ Shard::Shard(ShardSettings settings)
              .pending = pending_,
              .control = *control_}) {
   // Random, because numbers of a former process must not be used again. Half of the range is left.
-  queues_.dead_letter_publisher().start(address_of(broker::Service::dead_letters),
-                                        rng_.next() >> 1);
+  queues_.dead_letter_publisher().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
   // Must come before the catalog: new writes follow what the WAL holds.
   wal_tracker_.restore(std::exchange(settings_.wal, {}));
   wal_tracker_.ensure_buffer();
@@ -252,11 +251,11 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
-  Instant next =
-      std::min({timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
-                reconciler_.clocks().deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
-                shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline(),
-                resender_.deadline(), queues_.removals().deadline(), repairs_.deadline(), scrubber_.deadline(), control_->deadline()});
+  Instant next = std::min(
+      {timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
+       reconciler_.clocks().deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
+       shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline(), resender_.deadline(),
+       queues_.removals().deadline(), repairs_.deadline(), scrubber_.deadline(), control_->deadline()});
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));
   return next;

@@ -10,6 +10,7 @@
 #include "base/rng.hpp"
 #include "broker/exchange/router.hpp"
 #include "broker/queue/state/deferred_consumers.hpp"
+#include "cluster/controller/controller.hpp"
 #include "shard/catalog_replica.hpp"
 #include "shard/control/control_port.hpp"
 #include "shard/events/internal_publishers.hpp"
@@ -21,6 +22,7 @@
 #include "shard/queues/queue_reconciler.hpp"
 #include "shard/queues/resender.hpp"
 #include "shard/queues/timers.hpp"
+#include "shard/registry_host.hpp"
 #include "shard/sessions/session_host.hpp"
 #include "shard/shard_io.hpp"
 #include "shard/shard_sender.hpp"
@@ -49,8 +51,7 @@ class Shard final : private CatalogFollower {
   bool can_stop(Instant now) const {
     const bool is_stored =
         (!wal_tracker_.has_direct_writes() && store_scheduler_.is_up_to_date()) || store_scheduler_.is_failing();
-    return sessions_.idle() && !delivery_.interrupted() && is_stored &&
-           control_->has_left(now);
+    return sessions_.idle() && !delivery_.interrupted() && is_stored && control_->has_left(now);
   }
 
   // For the driver and the tests.

@@ -50,7 +50,8 @@ bool Shard::route_all() {
   forwarder_.deliver_session_messages();
   for (const broker::DeletionResult& result : std::exchange(pending_.deletion_results, {}))
     queues_.on_deletion_result(result, host_effects());
-  for (broker::CatalogProposal& proposal : std::exchange(pending_.proposals, {})) control_->propose(std::move(proposal));
+  for (broker::CatalogProposal& proposal : std::exchange(pending_.proposals, {}))
+    control_->propose(std::move(proposal));
   return true;
 }
 
@@ -160,9 +161,7 @@ void Shard::deliver_session_events() {
 void Shard::deliver_to_service(broker::Service service, const broker::QueueEvent& event) {
   using enum broker::Service;
   switch (service) {
-    case resender:
-      resender_.on_reply(event, now_.instant_ms);
-      return flow_.check_paused_publishers();
+    case resender: resender_.on_reply(event, now_.instant_ms); return flow_.check_paused_publishers();
     case stream_commits:
       if (const auto* commit = std::get_if<broker::StreamCommitted>(&event)) queues_.on_stream_committed(*commit, now_);
       return;

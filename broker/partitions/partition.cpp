@@ -97,9 +97,8 @@ bool Partition::may_serve(const Receiver& receiver) const {
   return messages_.unacked().size() == parked_.size() || receiver_ == receiver || mutant("share_partition");
 }
 
-bool Partition::may_serve(const Consumers& consumers) const {
-  const QueueConsumer* active = consumers.active();
-  return active != nullptr && may_serve(Receiver{{active->session, active->channel}, active->slot});
+bool Partition::may_serve(const QueueConsumer* consumer) const {
+  return consumer != nullptr && may_serve(Receiver{{consumer->session, consumer->channel}, consumer->slot});
 }
 
 void Partition::on_consumer_added(const Consume& consume, Consumers& consumers, bool awaits_reclaims, const Now& now,

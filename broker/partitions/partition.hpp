@@ -3,7 +3,8 @@
 // A partitioned queue promises that the messages of one key are processed in order. A partition keeps that promise with
 // two restrictions:
 //   - One receiver at a time. While a consumer, or a channel that has called basic.get, has unacked messages, no other
-//     one gets any. The consumers of the whole queue share its partitions by claiming them (session/channel/shares.hpp).
+//     one gets any. The consumers of the whole queue share its partitions by claiming them
+//     (session/channel/shares.hpp).
 //   - No overtaking during a hand-over. When a slot arrives from another partition, that one may still have older
 //     messages of its keys. The new ones are *parked* until it has none (docs/internals/slot-hand-over.md).
 #pragma once
@@ -38,7 +39,7 @@ class Partition final : public DeliveryRule {
   bool chooses_active_consumer() const override { return true; }
   void on_consumer_added(const Consume& consume, Consumers& consumers, bool awaits_reclaims, const Now& now,
                          QueueEffects& effects) override;
-  bool may_serve(const Consumers& consumers) const override;
+  bool may_serve(const Consumers& consumers) const override { return may_serve(consumers.active()); }
   bool may_serve_get(const ConsumerChannel& channel) const override { return may_serve(Receiver{channel, {}}); }
 
   bool may_skip_line(const Consumers& consumers) const override { return !has_arriving_slots_ && may_serve(consumers); }
@@ -61,6 +62,8 @@ class Partition final : public DeliveryRule {
 
   const PartitionRole& role() const { return *role_; }
   const HandOvers& hand_overs() const { return hand_overs_; }
+  // Whether this consumer may get a message, or must wait until another receiver has acked. False for null.
+  bool may_serve(const QueueConsumer* consumer) const;
   std::size_t parked() const { return parked_.size(); }
   // When the active consumer became active.
   WallSeconds active_since_s() const { return active_since_s_; }

@@ -82,7 +82,8 @@ class Queue {
   virtual bool on_node_ended(NodeId, const Now&) { return false; }
   // The former owner had consumers on these nodes, which may subscribe again.
   virtual void await_consumers(std::span<const NodeId>, const Now&) {}
-  // The answer to a StreamCommitted that this queue, or one of an earlier epoch, has sent. Requires: end_batch() follows.
+  // The answer to a StreamCommitted that this queue, or one of an earlier epoch, has sent. Requires: end_batch()
+  // follows.
   virtual void on_committed(const StreamCommitted&, const Now&) {}
 
   // ---- contents ----

@@ -199,8 +199,8 @@ struct ReclaimsSent {
   ShardIndex shards = 0;  // of that node
 };
 
-// Travels behind a shard's earlier commands to a queue that has moved, on the same route. The reply is BarrierPassed. It
-// changes nothing in the queue (shard/queues/order_barriers.hpp).
+// Travels behind a shard's earlier commands to a queue that has moved, on the same route. The reply is BarrierPassed.
+// It changes nothing in the queue (shard/queues/order_barriers.hpp).
 struct Barrier {
   SessionRef session;
 };
@@ -364,8 +364,8 @@ struct ActiveConsumer {
   std::uint32_t activation = 0;  // counts the changes of the active consumer
 };
 
-using QueueEvent =
-    std::variant<Delivery, PublishConfirmed, PublishRejected, ConsumeOk, ConsumeRefused, CancelOk, GetReply,
-                 InspectReply, PurgeReply, DeleteReply, PauseOk, ConsumerCancelled, ActiveConsumer, ResendRequested, StreamCommitted, BarrierPassed>;
+using QueueEvent = std::variant<Delivery, PublishConfirmed, PublishRejected, ConsumeOk, ConsumeRefused, CancelOk,
+                                GetReply, InspectReply, PurgeReply, DeleteReply, PauseOk, ConsumerCancelled,
+                                ActiveConsumer, ResendRequested, StreamCommitted, BarrierPassed>;
 
 }  // namespace warren::broker

@@ -108,8 +108,8 @@ struct OwnersMoved {
 };
 // Queues may have more partitions, or fewer in use.
 struct PartitionsUpdated {};
-using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, ForwardedPublishesLost, RouteAbandoned, MovesMissed,
-                                OwnersMoved, PartitionsUpdated>;
+using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, ForwardedPublishesLost, RouteAbandoned,
+                                MovesMissed, OwnersMoved, PartitionsUpdated>;
 
 struct SessionMessage {
   SessionRef to;  // for a DeletionResult, only the node and the shard

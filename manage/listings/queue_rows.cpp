@@ -89,7 +89,8 @@ JsonValue consumer_capacity(const QueueListing& listing) {
 }
 
 JsonValue active_consumer(const QueueListing& listing) {
-  const broker::QueueConsumer* const active = listing.queue == nullptr ? nullptr : listing.queue->describe().active_consumer;
+  const broker::QueueConsumer* const active =
+      listing.queue == nullptr ? nullptr : listing.queue->describe().active_consumer;
   return active == nullptr ? JsonValue() : JsonValue(consumer_key(active->session, active->channel.number, active->id));
 }
 

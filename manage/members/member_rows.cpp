@@ -26,7 +26,9 @@ JsonValue reported(const MemberListing& member, const JsonMap& numbers, std::str
 }
 
 const broker::StreamLog* stream_log(const QueueListing& listing) {
-  return listing.queue == nullptr || listing.queue->describe().stream_log == nullptr ? nullptr : listing.queue->describe().stream_log;
+  return listing.queue == nullptr || listing.queue->describe().stream_log == nullptr
+             ? nullptr
+             : listing.queue->describe().stream_log;
 }
 
 // -1 before the first message, as in RabbitMQ.

@@ -30,7 +30,7 @@ class Expiry {
 
   Instant checked_at_ = 0;
   std::vector<Connection> running_;                  // the processes of the nodes at that time
-  std::vector<NodeId> unreachable_;  // likewise
+  std::vector<NodeId> unreachable_;                  // likewise
   std::unordered_map<RecordId, Instant> last_beat_;  // or when the registration was first seen
   std::map<Connection, Instant> lost_since_;         // by process
   std::map<RecordId, Instant> unused_since_;         // of overrides

@@ -59,7 +59,8 @@ class CatalogFollower {
   ~CatalogFollower() = default;
 };
 
-// The components of the shard that a port uses. Requires: they outlive the port. They need not be constructed before it.
+// The components of the shard that a port uses. Requires: they outlive the port. They need not be constructed before
+// it.
 struct ShardParts {
   ShardSettings& settings;
   const Now& now;  // of the present step

@@ -36,7 +36,10 @@ class DivergentReplay {
   // Requires: the references outlive this.
   DivergentReplay(const broker::Catalog& catalog, DivergentMessages& messages, broker::RemovalRecorder& removals,
                   NodeId self, ShardIndex shard)
-      : catalog_(catalog), messages_(messages), removals_(removals), self_{broker::session_id(broker::Service::divergent_replay), self, shard} {}
+      : catalog_(catalog),
+        messages_(messages),
+        removals_(removals),
+        self_{broker::session_id(broker::Service::divergent_replay), self, shard} {}
 
   // Begins to republish messages that were just added to those of the constructor. There may be none.
   void add(HeldMessages& held, const Now& now, const HostEffects& effects);

@@ -29,12 +29,12 @@ ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefin
   producer.bytes += bytes;
   sender_.windows().add_kept(producer.owner, bytes);
   producer.kept.push_back({.message = std::move(publish.message),
-                         .publisher = publish.publisher,
-                         .channel = publish.channel,
-                         .sequence = publish.sequence,
-                         .first_sent_in = queue.ref.epoch,
-                         .redelivered = publish.redelivered,
-                         .is_migrated = publish.is_migrated});
+                           .publisher = publish.publisher,
+                           .channel = publish.channel,
+                           .sequence = publish.sequence,
+                           .first_sent_in = queue.ref.epoch,
+                           .redelivered = publish.redelivered,
+                           .is_migrated = publish.is_migrated});
   publish = numbered(*id, producer, producer.kept.size() - 1);
   return producer.owner;
 }
@@ -111,7 +111,8 @@ std::vector<Resender::ProducerId> Resender::producers_where(const Wanted& wanted
 void Resender::on_owner_changed(QueueId id, Instant now) {
   const ProducerId* producer = producer_ids_.find(id);
   const broker::QueueDefinition* queue = catalog_.queue(id);
-  if (producer != nullptr && (queue == nullptr || queue->ref != producers_.find(*producer)->queue)) resend(*producer, now);
+  if (producer != nullptr && (queue == nullptr || queue->ref != producers_.find(*producer)->queue))
+    resend(*producer, now);
 }
 
 void Resender::on_peer_lost(NodeId node, Instant now) {
@@ -159,7 +160,8 @@ bool Resender::reject_expired(Instant now) {
   for (const ProducerId id : producers_where([now](const Producer& producer) { return producer.expires_at <= now; }))
     reject_producer(id);
   deadline_ = kNever;
-  producers_.for_each([this](ProducerId, const Producer& producer) { deadline_ = std::min(deadline_, producer.expires_at); });
+  producers_.for_each(
+      [this](ProducerId, const Producer& producer) { deadline_ = std::min(deadline_, producer.expires_at); });
   return true;
 }
 

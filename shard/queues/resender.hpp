@@ -4,8 +4,8 @@
 //
 // Sending again must not enqueue a message twice. So the open publishes to one queue belong to a *producer*, which
 // numbers them from 1, and the queue remembers the last number that it has seen (SenderTable). A producer ends with its
-// last answer, and the next publish begins one with another id. Its messages count against the window to the owner, which
-// bounds the memory that they keep.
+// last answer, and the next publish begins one with another id. Its messages count against the window to the owner,
+// which bounds the memory that they keep.
 //
 // Example: publishes 1 to 5 are sent, and 1 to 2 confirmed, when the owner dies. Its mirror has received 1 to 4. The
 // resender sends 3 to 5 to the new owner, which confirms 3 and 4 without enqueuing them, and enqueues 5.

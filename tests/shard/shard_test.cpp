@@ -235,13 +235,13 @@ TEST_CASE("consecutive gets from a partitioned queue count its partitions only f
   ShardGroup node(1);
   const SessionId publisher = node.connect(0);
   const SessionId getter = node.connect(0);
-  node.send(publisher, "queue.declare queue='q' durable=true arguments={x-partitions=2}");
+  node.send(publisher, "queue.declare queue='q' durable=1 arguments={x-partitions=2}");
   // The slots of these keys are in different partitions.
   node.send(publisher, "queue.bind queue='q' exchange='amq.direct' routing-key='foo'");
   node.send(publisher, "queue.bind queue='q' exchange='amq.direct' routing-key='bar'");
   for (const char* body : {"foo 1", "foo 2", "foo 3"}) node.publish(publisher, "foo", body, "amq.direct");
   const auto get = [&] {
-    node.send(getter, "basic.get queue='q' no-ack=true");
+    node.send(getter, "basic.get queue='q' no-ack=1");
     return node.take_output(getter);
   };
   REQUIRE(get() == "basic.get-ok 'foo 1'");

@@ -2,7 +2,8 @@
 //
 // On its own the queue gives its oldest message to the next consumer, and puts a requeued message back at its head. A
 // rule adds to that: it can pause deliveries, restrict them to one receiver, hold single messages back, and handle
-// commands that the queue does not know. broker/queue/delivery_rules.cpp lists the rules, and says which queues have them.
+// commands that the queue does not know. broker/queue/delivery_rules.cpp lists the rules, and says which queues have
+// them.
 //
 // The queue calls each of its rules at the points below. A rule overrides only those that concern it; the defaults
 // leave the queue's behaviour as it is. Wherever a function takes `Consumers*`, null means that the queue has never had

@@ -8,8 +8,8 @@
 //   - otherwise it goes to the head, as in a classic queue.
 // A partition must keep the order of each key, so it has neither delay nor tail.
 //
-// A message never changes its position, because the WAL, the chunks and the mirrors know it by that. "At the tail" means
-// that it is held back until the messages that were ready at its requeue have left the queue.
+// A message never changes its position, because the WAL, the chunks and the mirrors know it by that. "At the tail"
+// means that it is held back until the messages that were ready at its requeue have left the queue.
 #pragma once
 
 #include <cstddef>
@@ -45,8 +45,8 @@ class ReturnedMessages {
   void add(UnackedMessage&& message) { added_.push_back(std::move(message)); }
   // Counts the added messages, and sends each one on its way. Requires: advance() follows.
   void requeue(RequeueCause cause, Instant now);
-  // A client has rejected the message for good. It stays in the queue until its dead letter is confirmed, which may take
-  // long. A special count marks it, so that a later owner dead-letters it again instead of delivering it.
+  // A client has rejected the message for good. It stays in the queue until its dead letter is confirmed, which may
+  // take long. A special count marks it, so that a later owner dead-letters it again instead of delivering it.
   void on_rejected(Position position);
 
   struct Spent {

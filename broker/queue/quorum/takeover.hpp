@@ -71,9 +71,9 @@ class Takeover {
   std::vector<AddressedCommand> early_;  // see defer(); reading ends when there are kMessagesMax
   std::vector<ReclaimsSent> done_;       // at most one for each shard
   std::size_t collected_ = 0;            // at least unclaimed_.size(), at most kMessagesMax
-  Instant began_ = kNever;  // since when the queue has a majority; kNever: it has none
-  bool is_reading_ = false;    // never with is_collected_
-  bool is_collected_ = false;  // collect() has ended for good
+  Instant began_ = kNever;               // since when the queue has a majority; kNever: it has none
+  bool is_reading_ = false;              // never with is_collected_
+  bool is_collected_ = false;            // collect() has ended for good
 };
 
 }  // namespace warren::broker

@@ -1,7 +1,7 @@
 // Finds out which part of a stream is committed.
 //
-// The stream ends each batch of changes with a StreamCommitted to itself. That event waits like the confirms of publishers
-// (confirms.hpp), so readers and publishers follow one rule.
+// The stream ends each batch of changes with a StreamCommitted to itself. That event waits like the confirms of
+// publishers (confirms.hpp), so readers and publishers follow one rule.
 #pragma once
 
 #include <cstdint>

@@ -35,7 +35,8 @@ ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const No
 void ClassicQueue::update_rules(const QueueSettings& settings, bool follows_owner, const Now& now) {
   const bool has_rules = DeliveryRules::are_needed(settings);
   if (has_rules && rules_ == nullptr) rules_ = std::make_unique<DeliveryRules>(messages_);
-  if (rules_ != nullptr && rules_->apply_settings(settings, follows_owner, now)) blocked_by_ = Blocker::requeue_in_batch;
+  if (rules_ != nullptr && rules_->apply_settings(settings, follows_owner, now))
+    blocked_by_ = Blocker::requeue_in_batch;
   if (!has_rules) rules_.reset();
   if (consumers_ != nullptr) consumers_->set_chosen_outside(any_rule(&DeliveryRule::chooses_active_consumer));
 }
@@ -52,7 +53,8 @@ bool ClassicQueue::begin_last_deliveries(const Now& now, QueueEffects& effects) 
   for (DeliveryRule* rule : rules()) {
     std::vector<AddressedCommand> deferred = rule->take_deferred(now, effects);
     step(deferred, now, effects);
-    must_deliver |= rule->begin_last_deliveries(consumers_.get(), any_rule(&DeliveryRule::awaits_reclaims), now, effects);
+    must_deliver |=
+        rule->begin_last_deliveries(consumers_.get(), any_rule(&DeliveryRule::awaits_reclaims), now, effects);
     on_head_changed(effects);
   }
   return must_deliver;

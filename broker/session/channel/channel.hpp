@@ -96,7 +96,7 @@ struct ChannelPartitions {
   std::optional<PartitionWalk> walk;                    // of the method in progress
   // The walk of the last basic.get that has found a message, while the channel has only got and acked since.
   std::optional<PartitionWalk> last_get;
-  std::size_t next_get = 0;                             // the partition that the next basic.get tries first
+  std::size_t next_get = 0;  // the partition that the next basic.get tries first
 };
 
 // The consumer of direct replies.

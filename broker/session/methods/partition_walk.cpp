@@ -32,7 +32,7 @@ bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, c
 std::optional<PartitionTotals> ask_all(MethodContext& ctx, const QueueDefinition& first, const QueueCommand& request) {
   std::optional<PartitionWalk>& walk = ctx.channel.use_partitions().walk;
   // The name may belong to another queue by now.
-  if (!walk || walk->queue != first.ref.id) 
+  if (!walk || walk->queue != first.ref.id)
     walk = PartitionWalk{.queue = first.ref.id, .ready = {}, .began_at = ctx.step.now.instant_ms};
   for (; walk->ready.size() < first.partitioning->partitions.size(); walk->ready.push_back(0))
     if (ask(ctx, first, walk->ready.size(), request)) return std::nullopt;

@@ -199,13 +199,14 @@ TEST_CASE("corrupt bytes are decoded or rejected, and nothing else happens") {
 }
 
 TEST_CASE("a numbered publish keeps what the queue needs to recognise a repeat") {
-  const ShardBatch back = encode_and_decode(batch_with(broker::Enqueue{.message = sample_message("hi"),
-                                                                       .publisher = {broker::session_id(broker::Service::resender), {}, 0},
-                                                                       .channel = kChannel,
-                                                                       .sequence = 5,
-                                                                       .starts = true,
-                                                                       .is_awaited = true,
-                                                                       .repeats_from = Epoch(3)}));
+  const ShardBatch back =
+      encode_and_decode(batch_with(broker::Enqueue{.message = sample_message("hi"),
+                                                   .publisher = {broker::session_id(broker::Service::resender), {}, 0},
+                                                   .channel = kChannel,
+                                                   .sequence = 5,
+                                                   .starts = true,
+                                                   .is_awaited = true,
+                                                   .repeats_from = Epoch(3)}));
   const auto& publish = std::get<broker::Enqueue>(back.queue_commands.at(0).command);
   CHECK((publish.is_numbered() && publish.starts && publish.is_awaited));
   CHECK(publish.repeats_from == Epoch(3));

@@ -37,7 +37,8 @@ struct Stream {
   }
   void commit(bool succeeds = true) {
     for (const AddressedEvent& one : std::exchange(waiting, {}))
-      if (one.to == context.commit_session) queue->on_committed({{}, std::get<StreamCommitted>(one.event).ticket, succeeds}, now);
+      if (one.to == context.commit_session)
+        queue->on_committed({{}, std::get<StreamCommitted>(one.event).ticket, succeeds}, now);
     end_batch();
   }
   void advance_s(int seconds) {
