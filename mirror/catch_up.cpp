@@ -1,4 +1,8 @@
-// The owner's side of catch-up: sends a mirror the messages that it lacks, beside the new ones.
+// The owner's side of catch-up: sends a mirror the messages that it lacks, while the queue is in use.
+//
+// There is no log to replay. A position names the same message on every node (docs/internals/failover.md), so the owner
+// compares two sets. If it has 5..9 and the mirror reports 3..6, the mirror must remove 3..4 and get 7..9. Catch-up
+// sends paged-out messages chunk by chunk, then those in memory, and at last the state of the queue.
 #include <algorithm>
 #include <functional>
 #include <iterator>
@@ -34,7 +38,7 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
   return chunks.live_count(load.level, load.first) == 0 ? 0 : chunks.meta({load.queue.id, load.level, load.first}).last;
 }
 
-// The state from before the start of the stream that a mirror needs beside messages: the positions up to which
+// Encodes the state that a mirror needs beside the messages, and has missed the changes of: the positions up to which
 // the queue has delivered, its offsets or delivery counts, the nodes of its consumers, and the table of senders.
 std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue) {
   const broker::QueueMeta meta = queue.meta();
@@ -50,6 +54,7 @@ std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queu
   }
   for (const broker::CountRun& run : meta.delivery_counts) writer.delivery_count(queue.ref().id, run);
   if (!queue.consumer_nodes().empty()) writer.consumer_nodes(queue.ref().id, queue.consumer_nodes());
+  // A queue without a table sends an empty one, which knows nothing from before this epoch.
   const broker::SenderTable none(queue.ref().epoch);
   writer.senders(queue.ref().id, queue.senders() == nullptr ? none : *queue.senders());
   return std::make_shared<const ByteBuffer>(writer.take());
@@ -65,18 +70,20 @@ bool Replicator::on(NodeId from, MirrorPositions& reported, const broker::QueueM
   if (!reported.last) return false;
   const PositionSet theirs = PositionSet::from_ranges(std::exchange(progress->positions, {}));
   const PositionSet ours = queue.positions().below(progress->live_from);
-  // Remove the mirror's surplus messages. The records go to all mirrors; those without the messages ignore them.
+  // The mirror's surplus was acked here while it was away, or was accepted by a former owner and never reached this
+  // one. The removals join the open batch, which goes to all mirrors; those without the messages ignore them.
   const PositionSet surplus = theirs.without(ours);
   if (!mutant("keep_stale_mirror_messages"))
     for (const PositionRange& range : surplus.ranges()) records().removed(queue_.id, range.first, range.last);
   progress->missing = mutant("accept_incomplete_mirror") ? PositionSet{} : ours.without(theirs);
   progress->missing_at_start = progress->missing.count();
-  // Only a mirror that never had messages waits for an operator. Any other one catches up at once.
+  // `ha-sync-mode: manual` spares a queue the load of filling a new, empty mirror. It does not apply to a mirror that
+  // has messages or had caught up before, nor once the queue has left its first epoch.
   progress->must_catch_up |=
       !theirs.empty() || queue_.epoch.value > 1 || std::ranges::count(ever_caught_up_, from) != 0;
   progress->state = MirrorProgress::State::catching_up;
-  // A mirror that waits for an operator gets no batch from an idle queue. Without one it could not report how many
-  // messages it lacks if it is promoted.
+  // A mirror that waits for an operator gets no batch from an idle queue. Only a batch says how many messages it lacks,
+  // and it must report that number as lost if it is promoted. So it gets an empty one.
   if (!is_catch_up_wanted(*progress) && !progress->missing.empty()) records().touch(queue_.id);
   return true;
 }
@@ -86,7 +93,8 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
   progress.rate_limiter.pause();
   // A new mirror waits until an operator requests the catch-up or consumers have removed all messages that it lacks.
   if (!is_catch_up_wanted(progress) && !progress.missing.empty()) return;
-  // While publishers wait for confirms, send one catch-up batch at a time: new messages go first.
+  // While publishers wait for confirms, only one batch of catch-up is in flight. A new message would otherwise queue
+  // behind up to 8 MiB of older ones.
   const std::size_t window = pending_confirms_.empty() ? kCatchUpWindowBytes : 1;
   while (progress.unacked_bytes < window && !progress.loading) {
     if (!progress.rate_limiter.try_acquire(catch_up_rate(progress, now.instant_ms), now.instant_ms)) return;
@@ -94,8 +102,9 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
       send_collected(progress, queue.stored_time(now), effects);
       continue;
     }
-    // Messages may have been paged out after the search had passed their chunk. Catch-up therefore ends only after a
-    // search that began at the first chunk and found nothing, in chunks or in memory.
+    // A message may be paged out to a chunk that the search has already passed, and is then found neither in the later
+    // chunks nor in memory. Catch-up therefore ends only after a search that began at the first chunk and found nothing
+    // in either place.
     const bool looks_at_all = progress.next_chunk == std::pair<Level, Position>{};
     if (read_next_chunk(progress, queue, effects)) return;
     collect_missing(progress, queue, queue.stored_time(now));
@@ -103,8 +112,8 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
   }
 }
 
-// Publishers wait for an in-sync mirror, and for a member that completes the majority, so its catch-up runs at the full
-// rate.
+// Bytes per second; 0: no limit. Catch-up normally gives way to the clients of the queue. But publishers wait for an
+// in-sync mirror, and for a member that completes the majority, so to slow those down would only block them longer.
 std::uint64_t Replicator::catch_up_rate(const MirrorProgress& progress, Instant now) const {
   const auto has_caught_up = [](const MirrorProgress& one) { return one.has_caught_up(); };
   const bool is_needed = quorum_.has_members() && !quorum_.is_majority(mirrors_, has_caught_up);
@@ -115,6 +124,7 @@ std::uint64_t Replicator::catch_up_rate(const MirrorProgress& progress, Instant 
 
 void Replicator::finish_catch_up(MirrorProgress& progress, const broker::QueueMessages& queue,
                                  ReplicatorEffects& effects) {
+  // The search has found none of the positions that may be left, so they cannot be sent.
   progress.missing = {};
   progress.state =
       mutant("count_sent_as_received") ? MirrorProgress::State::caught_up : MirrorProgress::State::finishing;
@@ -147,8 +157,9 @@ void Replicator::send_collected(MirrorProgress& progress, const Now& now, Replic
   std::vector<PositionRange> sent;
   while (!progress.collected.empty() && writer.bytes() < kCatchUpBatchBytes) {
     const StoredMessage& one = progress.collected.back();
-    // Some messages may have been removed since they were collected.
+    // A message that was removed since it was collected is no longer missing, and must not return on the mirror.
     if (progress.missing.contains(one.position)) {
+      // The clocks of two nodes may differ, so the mirror gets the time that is left (decision 37).
       const Instant deadline = to_instant(one.deadline, now);
       writer.enqueue(queue_.id, one.position, one.message, to_wall(deadline, broker::time_left_at(now)));
       sent.push_back({one.position, one.position});
@@ -195,7 +206,8 @@ bool Replicator::on_chunk_loaded(const broker::ChunkRequest& load, const std::ve
   for (const StoredMessage& one : messages | std::views::reverse)
     if (chunks != nullptr && chunks->find_holding(load.level, one.position) && progress->missing.contains(one.position))
       progress->collected.push_back(one);
-  // Messages that the index lists but the read did not return are corrupt: no mirror can get them.
+  // The index lists these messages but the read did not return them, so they are corrupt. They are given up, or the
+  // catch-up would read the same chunk for ever.
   std::vector<PositionRange> lost;
   const Position last = chunks == nullptr ? 0 : last_position_of(*chunks, load);
   for (Position position = load.first; position <= last; ++position) {

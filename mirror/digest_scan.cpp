@@ -59,6 +59,7 @@ bool DigestScan::has_digest(Position position) const {
   return std::ranges::binary_search(digests_, position, {}, &MessageDigest::position);
 }
 
+// Whether the chunk has a message in the range that was not found in memory.
 bool DigestScan::needs_chunk(Position first, const ChunkIndex::Chunk& chunk) const {
   for (Position at = std::max(first, request_.first); at <= std::min(chunk.last, request_.last); ++at)
     if (!chunk.removed.test(at - first) && !has_digest(at)) return true;

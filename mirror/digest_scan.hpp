@@ -20,8 +20,10 @@ namespace warren::mirror {
 // Digests are equal on every node and after a restart. They detect accidental differences, not malicious ones.
 std::uint64_t digest_of(const broker::Message& message);
 
-// Computes the digests of the messages in one range of positions: first those in memory, then those in stored chunks.
-// The content at a position never changes, so it does not matter when a message is read.
+// Computes the digests of the messages in one range of positions. The owner and each mirror run one scan for each block
+// of a Verification. The caller first passes the messages in memory to add(), and then reads the chunks that
+// next_chunk() names, one at a time. The content at a position never changes, so it does not matter when a message is
+// read.
 class DigestScan {
  public:
   using ChunkStart = std::pair<broker::Level, Position>;

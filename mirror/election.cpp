@@ -45,7 +45,8 @@ std::vector<NodeId> absent_nodes(const broker::Catalog& catalog, NodeId self) {
   return nodes;
 }
 
-// The other nodes whose copies count.
+// The other nodes whose copies count. With members, these are the members: no confirm has relied on a joining node. For
+// a classic queue, any reachable node may have been a mirror.
 std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   std::vector<NodeId> nodes = queue.mirrors;
   std::erase_if(nodes, [&](NodeId node) { return contains(queue.group->joining, node); });
@@ -60,8 +61,10 @@ std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::Queu
 }  // namespace
 
 bool Election::is_needed(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Trust trust) {
+  // The first epoch has no predecessor whose confirms could be missing.
   if (queue.ref.epoch == broker::kFirstEpoch || mutant("skip_election")) return false;
   if (queue.has_members()) return broker::seats_of(queue) > 1;
+  // A verified copy of a classic queue has not been through a restart since it caught up, and so has lost nothing.
   if (trust == Trust::verified || !queue.survives_restart()) return false;
   return !queue.mirrors.empty() || (catalog.node_count() > 1 && catalog.has_mirror_policy(queue.ref.id));
 }
@@ -89,9 +92,11 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
   const broker::QueueDefinition& queue = candidacy.queue;
   deadline_ = kNever;
   const bool lacks_majority = queue.has_members() && !broker::has_majority(candidacy.catalog, queue);
+  // Without a majority no result is near, and clients should learn that at once.
   if (holds_commands_ && (lacks_majority || has_come(began_at_ + kHoldFor_ms, now)))
     release(candidacy.catalog, effects.requeued_commands);
-  // The stamps of two generations cannot be compared.
+  // After a forced recovery the other members may follow another generation, whose stamps cannot be compared with those
+  // of this one.
   if (queue.has_members() && broker::are_members_suspended(candidacy.catalog)) return Outcome::open;
 
   Outcome outcome = Outcome::open;
@@ -112,7 +117,8 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
     winner_ = chosen;
     outcome = Outcome::conceded;
   }
-  // The result is final, because the proposal may be committed at any later time.
+  // The candidate never takes a concession back, even if later answers would let it win: the proposal may be committed
+  // at any time, and messages that it had confirmed meanwhile would be missing on the winner.
   if (conceded_at_ == kNever || has_come(conceded_at_ + Election::kLongWait_ms, now)) {
     conceded_at_ = now;
     deadline_ = std::min(deadline_, now + Election::kLongWait_ms);
@@ -138,7 +144,8 @@ std::vector<Election::Copy> Election::copies_of(const Candidacy& candidacy, cons
   std::vector<Copy> copies{{candidacy.queue.owner, candidacy.own}};
   for (const NodeId node : others)
     if (const auto answer = answers_.find(node); answer != answers_.end()) copies.push_back({node, answer->second});
-  // No owner of this log has given such a stamp, so it comes from a discarded one.
+  // No owner has served in this epoch or a later one yet. So such a stamp comes from a discarded generation, and says
+  // nothing about the messages of this one.
   for (Copy& one : copies)
     if (one.state.copy.stamp.epoch >= candidacy.queue.ref.epoch) one.state.copy = broker::kDroppedCopy;
   return copies;
@@ -151,6 +158,8 @@ NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Cop
   const auto is_majority = [&](const auto& wanted) {
     return static_cast<std::size_t>(std::ranges::count_if(copies, wanted)) >= broker::majority_of(candidacy.queue);
   };
+  // Rule 1. The majority that has confirmed a batch shares a member with this majority. That member is verified, so its
+  // stamp covers the batch, and the stamp of `copy` is at least as high.
   const auto has_everything = [&](const Copy& copy) {
     return !is_damaged(copy.state) && is_majority([&](const Copy& other) {
       return is_verified(other.state) && other.state.copy.stamp <= copy.state.copy.stamp;
@@ -158,13 +167,19 @@ NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Cop
   };
   if (has_everything(copies.front())) return self;
 
-  // Rule 1, for another member. A sick one often has the highest stamp, because it was the last owner.
+  // Rule 1, for another member. A healthy one is preferred: a sick one often has the highest stamp, because it was the
+  // last owner, and would have to give the queue away again.
   const Copy* proven = nullptr;
   for (const Copy& copy : copies)
     if (has_everything(copy) && (proven == nullptr || !is_healthy(catalog, proven->node))) proven = &copy;
+  // With one more answer the candidate may still win itself. At 1.10, it is behind a member at 1.12, but a third member
+  // at 1.10 or lower proves that batches 11 and 12 were never confirmed.
   const bool may_get_vote = std::ranges::any_of(silent, [&](NodeId node) { return catalog.node_reachable(node); });
   if (proven != nullptr) return !may_get_vote || has_come(began_at_ + kAwaitVote_ms, now) ? proven->node : NodeId();
 
+  // Rule 1 does not apply, and rule 2 needs all answers. The candidate waits for the missing ones, and then lets a
+  // majority of undamaged copies decide. The wait is short if none of that majority can have lost its last writes in a
+  // crash.
   if (!silent.empty()) {
     const auto has_last_writes = [](const Copy& one) {
       return is_verified(one.state) || (!is_damaged(one.state) && one.state.has_stopped_in_order);
@@ -174,8 +189,8 @@ NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Cop
     if (!has_waited_for(candidacy, silent, is_short ? kShortWait_ms : kLongWait_ms, now)) return {};
     has_given_up_waiting_ = !is_short;
   }
-  // Rule 2. If a whole majority is damaged or gone, no intact copy need have the last messages, and the most recent
-  // copy is the best guess.
+  // Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact
+  // copy need have the last messages, and the most recent copy is the best guess.
   const auto damaged = std::ranges::count_if(copies, [](const Copy& one) { return is_damaged(one.state); });
   const bool is_beyond_repair =
       static_cast<std::size_t>(damaged) + candidacy.queue.group->vacant_seats >= broker::majority_of(candidacy.queue);
@@ -194,9 +209,12 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
   if (!has_waited_for(candidacy, silent, kLongWait_ms, now)) return {};
   const broker::PositionSet positions = has_damage ? candidacy.messages.positions() : broker::PositionSet();
   const Position last = positions.empty() ? 0 : positions.ranges().back().last;
+  // Damage leaves holes in a copy whose stamp may still be the highest, so stamps cannot choose its replacement. A
+  // mirror that has followed beyond the last message here has had all that this copy has.
   const auto has_last_message = [&](const Copy& copy) { return last < copy.state.known_end; };
-  // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack confirmed messages, which must not be
-  // given up for older ones. If the disk does not say which it is, a mirror of the last epoch is the better guess.
+  // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack recent confirmed ones that this copy
+  // still has, and those must not be given up to get older ones back. If the disk does not say which mirrors were in
+  // sync, one of the last epoch is the better guess.
   const auto was_in_sync = [&](const Copy& copy) {
     return copy.state.copy.stamp.epoch >= own.state.copy.stamp.epoch &&
            (candidacy.last_in_sync == nullptr || contains(*candidacy.last_in_sync, copy.node));
@@ -208,7 +226,8 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
         has_damage ? stamp.epoch && (has_last_message(copy) || was_in_sync(copy)) : stamp > own.state.copy.stamp;
     if (is_better && !is_damaged(copy.state) && (best == nullptr || stamp > best->state.copy.stamp)) best = &copy;
   }
-  // A node that is still away may have a later copy than all these.
+  // A node that is still away may have a later copy than all these. A damaged owner waits long for it, unless a copy
+  // here is known to be a full replacement.
   const bool is_repair_certain = best != nullptr && (has_last_message(*best) || candidacy.last_in_sync != nullptr);
   const Instant wait_ms = has_damage && !is_repair_certain ? kLongWait_ms : kShortWait_ms;
   if (!has_waited_for(candidacy, absent_nodes(candidacy.catalog, own.node), wait_ms, now)) return {};

@@ -1,17 +1,19 @@
 // The comparison by which the node that the catalog names as the owner of a queue finds out whether it has every
-// confirmed message (decision 72). Until then it is a *candidate*. This is the view change of Viewstamped Replication:
-// the controller chooses the view, and a copy answers only when it ignores the former owner. `tests/model` checks it.
+// confirmed message. Until then it is a *candidate*. docs/internals/election.md explains it with examples, and
+// `tests/model` checks it. This is the view change of Viewstamped Replication: the controller chooses the view, and a
+// copy answers only when it ignores the former owner.
 //
-// With members, a confirmed batch is on a majority. So a copy has all of them if
+// With members, a confirmed batch is on a majority. So an undamaged copy has all of them if
 //
-//   1. a majority of verified copies has no higher stamp, or
+//   1. a majority of the members is verified and has no higher stamp, or
 //   2. all members have answered, and no undamaged copy has a higher stamp.
 //
 // A member that stays away must not stop the queue for good, so after a wait a majority of undamaged copies decides.
 //
-// The owner of a classic queue was in sync, so it compares only if its copy comes from the disk, and gives way only to
-// a copy that proves this one to be outdated or is a whole replacement for a damaged one. It asks all nodes, because a
-// mirror that restarts may lose its place to an empty one.
+// The owner of a classic queue was in sync, so it has every confirmed message unless its disk has lost some. It holds
+// an election only if its copy comes from the disk, and gives way only to a copy that proves this one to be outdated,
+// or that can replace a damaged one. It asks all nodes, not only its mirrors: a mirror that restarts may lose its place
+// to an empty one, and still have the best copy.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +32,8 @@
 
 namespace warren::mirror {
 
-// Since when other nodes have been away, as far as this process knows.
+// Records since when other nodes have been away, as far as this process knows. The wait of an election for a missing
+// node counts from then, so a node that has been down for an hour does not delay every later election again.
 class Absences {
  public:
   // The process starts its queues: nodes that are away count from now.
@@ -48,12 +51,13 @@ class Absences {
   std::map<NodeId, Instant> lost_at_;
 };
 
-// The local state of a candidate. Requires: the referenced objects outlive the call.
+// The input of one step of an election: what the candidate knows locally. Requires: the referenced objects outlive the
+// call.
 struct Candidacy {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& queue;  // its owner is this node
   const broker::QueueMessages& messages;
-  StampResponse own;
+  StampResponse own;  // the state of the candidate's copy
   const Absences& absences;
   // For a damaged copy of a classic queue: the in-sync set when the former process ended. Null: the disk does not say.
   const std::vector<NodeId>* last_in_sync = nullptr;
@@ -66,21 +70,27 @@ struct ElectionEffects {
   broker::OwnerProposals proposals;
 };
 
+// One election of one queue in one epoch. The host of the queue creates it with the epoch if is_needed(), passes it the
+// answers of the other copies, and calls step() until the candidate has won. Meanwhile the queue confirms nothing,
+// delivers nothing and replicates nothing.
+//
+// An election normally takes one round trip. The commands of clients are held for that time, so that they do not notice
+// it.
 class Election {
  public:
   // The wait for a node that is away, if a copy that answers may have lost writes in a crash, or is damaged.
   static constexpr Instant kLongWait_ms = 30'000;
   // The wait otherwise. It covers nodes that are started together, one of them perhaps from an old snapshot.
   static constexpr Instant kShortWait_ms = 1500;
-  // Commands wait this long for the result. Later ones find a queue without a majority.
+  // Commands are held for at most this time. After it they find a queue without a majority, which nacks publishes.
   static constexpr Instant kHoldFor_ms = 2000;
 
   enum class Outcome : std::uint8_t {
-    open,
-    won,
-    won_without_all,  // the wait has ended for a node that may have a better copy
-    won_with_damage,  // no better copy exists, so the messages that this one lacks are lost
-    conceded,         // returned once; the election then stays open until the epoch ends
+    open,             // no result yet
+    won,              // the candidate may take the stamp of its epoch and serve
+    won_without_all,  // likewise, but the long wait has ended for a node that may have a better copy
+    won_with_damage,  // likewise, but no better copy exists, so the messages that this one lacks are lost
+    conceded,         // another copy is better; returned once, and then `open` until the epoch ends
   };
 
   // Whether the new owner of a queue must hold an election before it relies on this copy.
@@ -99,13 +109,14 @@ class Election {
   }
 
   void on(NodeId from, const StampResponse& response) { answers_[from] = response; }
-  // Messages from and to this node were lost, or it may run another process now.
+  // Messages from and to this node were lost, or it may run another process now. Its answer is forgotten and asked for
+  // again: a copy that was verified is not after a restart.
   void on_peer_changed(NodeId node);
   // Asks the other copies, and decides if it can. Must follow every input, and every change of the definition.
   Outcome step(const Candidacy& candidacy, Instant now, ElectionEffects effects);
   // When step() is due without input.
   Instant deadline() const { return deadline_; }
-  // The node that has got the queue, after Outcome::conceded.
+  // The node with the better copy, after Outcome::conceded.
   NodeId winner() const { return winner_; }
 
  private:
@@ -117,23 +128,25 @@ class Election {
   void ask(const Candidacy& candidacy, const std::vector<NodeId>& others, Instant now, ElectionEffects& effects);
   // The candidate's own copy comes first.
   std::vector<Copy> copies_of(const Candidacy& candidacy, const std::vector<NodeId>& others) const;
-  // These return the node that should own the queue, or none while that is open. `silent`: the `others` without answer.
+  // These return the node that should own the queue, or none while that is open. `silent`: the nodes whose copies
+  // count, and which have not answered.
   NodeId choose_member(const Candidacy& candidacy, const std::vector<Copy>& copies, const std::vector<NodeId>& silent,
                        Instant now);
   NodeId choose_mirror(const Candidacy& candidacy, const std::vector<Copy>& copies, const std::vector<NodeId>& silent,
                        Instant now);
   // Returns whether that time has come, and otherwise makes sure of a step() then.
   bool has_come(Instant time, Instant now);
-  // Whether each of the nodes has been away, or silent in this election, for that long.
+  // Whether the wait is over for all these nodes. One that is away gets `wait_ms` from its loss. One that is reachable
+  // and only slow to answer always gets the long wait, from the start of the election.
   bool has_waited_for(const Candidacy& candidacy, const std::vector<NodeId>& nodes, Instant wait_ms, Instant now);
 
   Instant began_at_;
   Instant deadline_;
   std::map<NodeId, StampResponse> answers_;
-  std::map<NodeId, Instant> asked_at_;
-  bool has_given_up_waiting_ = false;  // in the last choice
-  NodeId winner_;                      // another node; final
-  Instant conceded_at_ = kNever;       // of the last proposal
+  std::map<NodeId, Instant> asked_at_;  // the last request to each node
+  bool has_given_up_waiting_ = false;   // the last choice was made after the long wait, without some member
+  NodeId winner_;                       // the node to which the candidate has conceded; never changes again
+  Instant conceded_at_ = kNever;        // when that was last proposed
   bool holds_commands_ = true;
   HeldCommands held_;  // empty unless holds_commands_
 };

@@ -13,7 +13,8 @@ void HeldCommands::add(std::span<broker::AddressedCommand> commands) {
 
 void HeldCommands::release(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& commands) {
   std::vector<broker::AddressedCommand> held = std::exchange(commands_, {});
-  // A node that is down may be on the other side of a partition, where it sends its publishes to the new owner.
+  // Numbered publishes of a node that is down are dropped. That node may run on the other side of a netsplit, and send
+  // them to the owner there; if both sides accepted them, they would be in the queue twice.
   std::erase_if(held, [&](const broker::AddressedCommand& one) {
     const auto* publish = std::get_if<broker::Enqueue>(&one.command);
     return publish != nullptr && publish->is_numbered() && !catalog.node_running(publish->publisher.node);

@@ -1,4 +1,4 @@
-// Commands that wait because their queue may be about to get another owner.
+// Keeps the commands of a queue, in their order, while an election or a transfer decides which node will serve them.
 #pragma once
 
 #include <span>
@@ -14,7 +14,7 @@ class HeldCommands {
   bool empty() const { return commands_.empty(); }
   // Moves the commands here.
   void add(std::span<broker::AddressedCommand> commands);
-  // Puts all commands before those in `commands`, to be delivered again, here or to the new owner.
+  // Puts all commands before those in `commands`, which are newer, to be delivered again, here or to the new owner.
   void release(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& commands);
 
  private:

@@ -15,7 +15,7 @@ void MirrorProgress::check_invariants(std::uint64_t last_index) const {
   WARREN_CHECK(!join_proposed || !in_sync, "only a mirror outside the in-sync set is proposed for it");
   WARREN_CHECK(!removal_proposed || in_sync, "only an in-sync mirror is proposed for removal");
   WARREN_CHECK(!is_offline || state == State::disconnected, "nothing is replicated to an offline member");
-  // The other fields of a broken stream keep their last values until start().
+  // The other fields of a disconnected mirror keep their last values until start().
   if (state == State::disconnected) return;
   WARREN_CHECK(current_replication_id != 0, "a replication stream has an id");
   WARREN_CHECK(state == State::probing || positions.empty(), "reported positions are kept only while probing");
@@ -71,7 +71,7 @@ void Replicator::check_invariants(const broker::QueueDefinition* definition) con
     index = pending_events_[at].index;
   }
   WARREN_CHECK(index <= batch_index_, "an event waits for a batch that exists");
-  // The catalog may be ahead of this object.
+  // The catalog may be ahead of this object; then the two cannot be compared.
   if (definition == nullptr || definition->ref != queue_ || definition->mirrors_version != mirrors_version_) return;
   WARREN_CHECK(mirrors_.size() == definition->mirrors.size(), "the owner replicates to the mirrors of the catalog");
   for (const MirrorProgress& progress : mirrors_)

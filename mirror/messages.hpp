@@ -1,7 +1,8 @@
-// The replication protocol between a queue's owner and its mirrors (ARCHITECTURE.md, mirrors). Plain values.
+// The messages between the owner of a queue and its mirrors, as plain values. docs/internals/failover.md says what the
+// protocol is for.
 //
 //   owner                      mirror
-//   StartReplication    ->                        starts a stream of batches and asks for the mirror's positions
+//   StartReplication    ->                        begins a new replication id, and asks for the mirror's positions
 //                       <-     MirrorPositions    positions of the messages that the mirror has
 //   ReplicationBatch    ->                        new changes, or messages that the mirror lacks
 //                       <-     ReplicationAck     the last batch that was received, and the last one that is durable
@@ -24,8 +25,9 @@
 //   DigestRequest       ->                        asks for digests of the messages in a range of positions
 //                       <-     DigestResponse
 //
-// All messages after a StartReplication carry its replication id; messages with an older id are ignored. Messages
-// between two shards keep their order.
+// Messages between two shards keep their order, but some are lost when a connection is reset. Replication then starts
+// again from the top, under a new replication id. Batches, positions and acks carry that id, so a late one from the
+// former attempt is not taken for one of the present attempt.
 #pragma once
 
 #include <cstdint>
@@ -40,35 +42,47 @@
 
 namespace warren::mirror {
 
-using ReplicationId = std::uint64_t;  // assigned by the owner; unique while its process runs
+// Names one unbroken sequence of batches from an owner to one mirror. The owner's shard assigns it, and uses none twice
+// while its process runs. 0: none.
+using ReplicationId = std::uint64_t;
 
 struct StartReplication {
   ReplicationId replication_id = 0;
 };
 
+// Has either the changes of one step of the queue, or older messages that the mirror lacks. Both kinds share one
+// numbering, so the mirror applies them in the order in which the owner has sent them.
 struct ReplicationBatch {
   ReplicationId replication_id = 0;
-  std::uint64_t number = 0;  // from 1 in each replication stream, without gaps
+  std::uint64_t number = 0;  // from 1 under each replication id, without gaps
   // Encoded as in the WAL (broker/queue/storage/wal_records.hpp); null: none.
   std::shared_ptr<const ByteBuffer> records;
-  bool completes = false;     // catch-up ends with this batch
-  std::uint64_t missing = 0;  // the owner's messages that the mirror still lacks after this batch, as far as it knows
-  std::uint64_t index = 0;    // the owner's last batch of changes, for the stamp of a mirror that has caught up
+  bool completes = false;  // catch-up ends with this batch: from here on the mirror lacks nothing
+  // How many of the owner's messages the mirror still lacks after this batch, as far as the owner knows. If the mirror
+  // is promoted before it is in sync, this many are counted as lost.
+  std::uint64_t missing = 0;
+  // The index of the owner's last batch of changes (see MirrorProgress). A mirror that has caught up takes it as its
+  // stamp.
+  std::uint64_t index = 0;
 };
 
-// Sent in parts of at most kRangesPerPart ranges.
+// The positions of all messages that the mirror has. The owner compares them with its own to find out which messages it
+// must send, and which the mirror must remove. Sent in parts of at most kRangesPerPart ranges.
 struct MirrorPositions {
   ReplicationId replication_id = 0;
   std::vector<broker::PositionRange> ranges = {};
-  bool last = true;
+  bool last = true;  // no further part follows
 };
 
+// Has two numbers because the owner waits for two things: a confirm needs the batch on the mirror's disk, and a
+// delivery needs it only in the mirror's memory. Both are cumulative.
 struct ReplicationAck {
   ReplicationId replication_id = 0;
-  std::uint64_t durable = 0;   // the last batch that is durable, with all before it; 0: none
+  std::uint64_t durable = 0;   // the last batch that is durable; 0: none has become durable since the last ack
   std::uint64_t received = 0;  // the last batch that is in the mirror's memory; the mirror has it if the owner fails
 };
 
+// The mirror has refused a batch, and accepts no further one under this replication id.
 struct ReplicationGap {
   ReplicationId replication_id = 0;
   bool is_disk_behind = false;  // the mirror takes nothing for now, so the owner should wait before it starts again
@@ -76,10 +90,11 @@ struct ReplicationGap {
 
 struct StampRequest {};
 
-// From a mirror that is in the epoch of the request, and so accepts nothing from a former owner any more.
+// A mirror sends its stamp only when it is in the epoch of the request. From then on it accepts nothing from a former
+// owner, so the answer stays true. For a classic queue, a node without a mirror answers too, with kDroppedCopy.
 struct StampResponse {
   broker::CopyState copy;
-  bool has_stopped_in_order = false;  // the former process of its node has, so no write was cut off
+  bool has_stopped_in_order = false;  // the former process of its node ended in order, so no write was cut off
   Position known_end = 0;             // the copy has had all confirmed messages below this position
 };
 
@@ -143,7 +158,8 @@ struct ReplicationMessage {
 struct OutboundReplication {
   NodeId to;
   ReplicationMessage message;
-  bool is_catch_up = false;  // it has older messages, and can wait for room on the link
+  // The batch has older messages of a catch-up. It is not urgent, so it waits for room in the window to that node.
+  bool is_catch_up = false;
 };
 
 // Ranges in one part of MirrorPositions or PositionsResponse.

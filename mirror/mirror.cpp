@@ -15,9 +15,10 @@ using broker::QueuedMessage;
 
 namespace {
 
-// More than the publishes that one node can have on their way (limits::kPublishWindowBytes).
+// The catch-up after a failover consists of the publishes that were on their way, so this limit is above what one node
+// can have in flight (limits::kPublishWindowBytes).
 constexpr std::size_t kDeferredBytesMax = 16 << 20;
-// With this many chunks, new messages count as a backlog. Those of a stream always do.
+// With this many chunks, new messages count as a backlog, and may bypass the WAL. The messages of a stream always do.
 constexpr std::size_t kBacklogChunksMin = 16;
 
 // Returns the chunks that are not stale yet, and mark a message of these batches as removed.
@@ -62,7 +63,8 @@ broker::QueueContents Mirror::take_contents() {
   for (auto& [position, queued] : messages_) {
     const Level level = level_of(queued);
     const auto chunk = storage_ == nullptr ? std::nullopt : storage_->chunks().find_spanning(level, position);
-    // A message in a stored chunk is there twice. A message that a stale chunk marks as removed was removed here.
+    // A stored chunk has its messages already, so a second copy in memory is left out. So is a message that a stale
+    // chunk marks as removed: the chunk stays with the contents, and cannot take it back.
     if (chunk && (storage_->chunks().is_stored(level, *chunk) || !storage_->chunks().find_holding(level, position)))
       continue;
     if (storage_ != nullptr && storage_->was_delivered(level, position)) queued.redelivered = 1;
@@ -83,6 +85,7 @@ void Mirror::set_epoch(QueueRef ref) {
 }
 
 void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
+  // A second start may be followed by messages that this disk has had and removed.
   gets_new_positions_ &= !std::exchange(has_started_, true);
   has_caught_up_ = false;
   if (mutant("stamp_before_catch_up")) copy_ = {{ref_.epoch}, broker::Trust::verified};
@@ -108,26 +111,31 @@ void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
 }
 
 void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects) {
-  // The batch belongs to an old stream, or an earlier message of the stream was lost.
+  // Applying a batch after a lost one would leave a hole that no later ack reveals. The owner must start again, and
+  // compare the positions.
   const bool gap = batch.number != received_batch_ + 1;
   if (batch.replication_id != replication_id_ || gap || effects.is_disk_behind)
     return report_gap(batch.replication_id, effects);
   received_batch_ = batch.number;
   missing_count_ = batch.missing;
   wrote_wal_ = false;
-  // The ack of a deferred batch only lets the owner send more: nothing counts before the catch-up is complete.
+  // A deferred batch is acknowledged although it is only in memory. That is safe, because the owner counts no ack
+  // before the catch-up is complete; the ack only opens its window for more.
   if (defer(batch)) return unacked_batches_.push_back({received_batch_, positions_write_});
-  // A conflict restarts replication. Found in advance, it leaves the messages matching the table of senders.
+  // A conflict with a chunk would stop apply() half-way, and cost the table of senders. Found in advance, it restarts
+  // replication with the messages still matching the table.
   if (const auto conflicts = find_conflicts(*this, levels_, deferred_); !conflicts.empty()) {
     for (const ChunkStart& chunk : conflicts) mark_stale(chunk);
     return report_gap(replication_id_, effects);
   }
+  // From here on the messages change. The last batch of the catch-up brings the table that matches them.
   if (!has_caught_up_ && storage_ != nullptr && !mutant("apply_catch_up_at_once")) storage_->forget_senders();
   has_caught_up_ |= batch.completes;
   const auto is_applied = [&](const auto& records) {
     return records == nullptr || apply(records->view(), now, effects);
   };
   if (!std::ranges::all_of(std::exchange(deferred_, {}), is_applied) || !is_applied(batch.records)) {
+    // A part of the records was applied, so the table may match no more.
     storage().forget_senders();
     return report_gap(replication_id_, effects);
   }
@@ -136,11 +144,13 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
     drop_stale([](const ChunkStart&) { return true; }, now, effects);
   flush(effects);
   if (has_caught_up_) advance_stamp(batch, effects);
+  // A batch without persistent messages needs no sync of its own.
   unacked_batches_.push_back({received_batch_, wrote_wal_ ? effects.next_write : positions_write_});
 }
 
-// The stamp is in the same WAL write as the batch, and so is durable when the batch is acknowledged. That of a
-// completed catch-up needs a sync even without messages: it is the proof that this copy has those of former epochs.
+// The stamp is in the same WAL write as the batch, and so is durable when the batch is acknowledged. The stamp that
+// completes a catch-up needs a sync even if no message came with it: the owner may confirm inherited messages once a
+// majority has a stamp of its epoch, and the next election must find that stamp.
 void Mirror::advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects) {
   copy_ = {{ref_.epoch, batch.index}, broker::Trust::verified};
   wrote_wal_ |= durable_ && batch.completes;
@@ -150,10 +160,12 @@ void Mirror::advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects
 void Mirror::mark_damaged(broker::WalRecordWriter& wal) {
   copy_.trust = broker::Trust::damaged;
   if (durable_) wal.stamp(ref_.id, copy_);
+  // Only a new catch-up may make the copy verified again, not the next batch of the present replication.
   set_epoch(ref_);
 }
 
-// Positions of later epochs than the stamp come from an unfinished catch-up or a lost election, and prove nothing.
+// Only the epoch of the stamp is known to be complete up to its last message. Positions of later epochs come from an
+// unfinished catch-up or a lost election, and prove nothing.
 Position Mirror::known_end() const {
   const Position first = broker::first_position(copy_.stamp.epoch);
   return broker::epoch_of(next_position_ - 1) == copy_.stamp.epoch ? std::max(first, next_position_) : first;
@@ -207,13 +219,16 @@ bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effe
           storage().on_delivered(record->level, record->last, durable_);
         break;
       case broker::RecordTag::senders:
+        // During a catch-up that is applied batch by batch, the owner's table would claim messages that are still
+        // missing.
         if ((has_caught_up_ || senders() != nullptr) && !storage().senders(ref_.epoch).decode(record->value))
           return false;
         break;
       case broker::RecordTag::consumer_nodes: storage().set_consumer_nodes(record->consumer_nodes); break;
       case broker::RecordTag::offsets:
         if (!storage().track_offsets().merge(record->value)) return false;
-        // The ack also waits for the removals before this record: a surplus message that came back would get an offset.
+        // A new owner of a stream gives offsets to the messages that it finds. So the ack also waits for the removals
+        // before this record: a surplus message that came back after a crash would get an offset.
         if (durable_) effects.wal.offsets(ref_.id, record->value);
         wrote_wal_ |= durable_;
         break;
@@ -232,7 +247,8 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   }
   if (!last_message_) return false;
   const Position position = record.first;
-  // The disk can have a position only once. The mirror catches up when the divergent message is republished.
+  // The disk can have a position only once, and a divergent message still occupies this one. Replication fails and
+  // restarts until that message is republished.
   if (effects.reserved != nullptr && effects.reserved->contains(position)) return false;
   const Level level = broker::level_of(*last_message_, levels_);
   next_position_ = std::max(next_position_, position + 1);
@@ -241,13 +257,14 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   if (chunk && !stale) {
     if (storage().chunks().find_holding(level, position)) return true;
     // The chunk marks the message as removed (acked here, or transient and lost in a restart), but the owner has it. A
-    // chunk cannot take a message back.
+    // chunk cannot take a message back, so the whole chunk must be sent again.
     mark_stale({level, *chunk});
     return false;
   }
   QueuedMessage queued{last_message_, position, 0, to_instant(record.deadline, broker::time_left_at(now))};
   const auto [entry, inserted] = messages_.try_emplace(position, std::move(queued));
   if (inserted) memory_bytes_ += entry->second.message->footprint_bytes();
+  // The replacement of a stale chunk reaches the WAL later, in log_chunk_replacement().
   if (!inserted || stale) return true;
   if (!durable_ || !last_message_->traits().persistent) return true;
   const WallMs deadline = to_wall(entry->second.deadline, stored_time(now));
@@ -259,9 +276,9 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   return true;
 }
 
-// Marks this chunk as incomplete, and as many other chunks with missing messages as are marked already. The owner
-// restarts replication after each call, and after a restart of this node every chunk with transient messages may be
-// incomplete: doubling limits the number of attempts.
+// Marks this chunk as stale, and as many further chunks with removed messages as are stale already. Each call costs a
+// restart of replication, and after a restart of this node every chunk that had transient messages may conflict. By
+// doubling, 1,000 such chunks take about ten restarts.
 void Mirror::mark_stale(const ChunkStart& chunk) {
   const broker::ChunkIndex& chunks = storage().chunks();
   const auto lacks_some = [&](Level level, Position first, const broker::ChunkIndex::Chunk& one) {

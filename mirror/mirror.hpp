@@ -1,4 +1,5 @@
-// A mirror of a queue: applies the owner's changes and keeps the contents ready for a change of ownership.
+// A mirror of a queue: applies the owner's changes and keeps the contents ready for a change of ownership
+// (docs/internals/failover.md).
 #pragma once
 
 #include <cstddef>
@@ -28,15 +29,25 @@ struct MirrorEffects {
   std::vector<broker::ChunkKey>& erased_chunks;
   // Positions of this queue's divergent messages, which the node keeps apart from the mirror. Null: none.
   const broker::PositionSet* reserved = nullptr;
-  // The disk does not keep up. Batches are refused, or they would fill the memory: the owner need not wait for them.
+  // The disk does not keep up, so the mirror refuses batches. An owner that does not wait for this mirror would
+  // otherwise fill this node's memory with them.
   bool is_disk_behind = false;
 };
 
+// The copy of a queue on a node that does not own it. It has no consumers and decides nothing: it applies the records
+// that the owner sends, and acks them. If its node becomes the owner, take_contents() turns it into a queue.
+//
 // Like a queue, a mirror writes persistent messages to the WAL and pages out messages to chunks, but it never reads
 // chunks back. It keeps the contents of a former epoch until the new owner has said which of them are valid.
 //
-// Its table of senders must match its messages, which it does not during a catch-up. So a mirror that has a table
-// defers the batches of a new stream until the last one of the catch-up, or gives up the table if they are too many.
+// Two things make a catch-up harder than applying records:
+// - The table of senders must match the messages, or the next owner would confirm a repeated publish that it does not
+//   have, or enqueue one twice. Half-way through a catch-up they do not match. So a mirror that has a table *defers*
+//   the batches until the last one of the catch-up has come, and applies all in one step. If they are too many, it
+//   gives up the table instead; as an owner it then nacks repeats.
+// - A chunk cannot take a message back that it marks as removed, but the owner may still have that message. Such a
+//   chunk becomes *stale*: the mirror leaves it out of its positions, so the owner sends all its messages again, and
+//   they replace it.
 class Mirror final : public broker::QueueMessages {
  public:
   // `levels`: priority levels of the queue. `durable`: the queue and its persistent messages survive a restart.
@@ -46,10 +57,13 @@ class Mirror final : public broker::QueueMessages {
 
   // Moves all contents out; the mirror is empty afterwards.
   broker::QueueContents take_contents();
-  // Starts another epoch: batches of the former owner are rejected from now on.
+  // Enters another epoch, and ends the present replication. The host ignores batches of the former owner from now on,
+  // so that owner can confirm nothing more with the help of this mirror.
   void set_epoch(QueueRef ref);
 
+  // Forgets the progress under the former replication id, and replies with the positions of all messages.
   void on(const StartReplication& start, MirrorEffects& effects);
+  // Applies or defers the batch, or replies with a ReplicationGap. ack() sends the acknowledgement.
   void on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects);
   // Removes messages without a record from an owner: divergent ones that this node has republished.
   void discard(const broker::PositionSet& positions, const Now& now, MirrorEffects& effects);
@@ -57,9 +71,10 @@ class Mirror final : public broker::QueueMessages {
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);
   // Whether an ack waits for a WAL sync.
   bool has_pending_acks() const { return !unacked_batches_.empty(); }
-  // Whether an owner has started replication in this epoch.
+  // Whether an owner has started replication in this epoch, and no gap has ended it.
   bool is_replicating() const { return replication_id_ != 0; }
 
+  // The stamp and the trust that this copy reports in an election.
   const broker::CopyState& copy() const { return copy_; }
   // The copy may lack messages that its stamp covers, until it has caught up again.
   void mark_damaged(broker::WalRecordWriter& wal);
@@ -75,7 +90,7 @@ class Mirror final : public broker::QueueMessages {
     for (auto at = messages_.lower_bound(first); at != messages_.end() && at->first <= last; ++at)
       if (!visit(at->first, at->second.message)) return;
   }
-  // Whether the mirror has applied exactly the batches up to `number` of this replication stream.
+  // Whether the mirror has applied exactly the batches up to `number` under this replication id.
   bool is_at(ReplicationId replication_id, std::uint64_t number) const {
     return replication_id != 0 && replication_id == replication_id_ && number == received_batch_ && deferred_.empty();
   }
@@ -118,7 +133,8 @@ class Mirror final : public broker::QueueMessages {
 
   // Returns false if the records do not fit the contents: the owner must restart replication.
   bool apply(std::string_view records, const Now& now, MirrorEffects& effects);
-  // Returns whether the batch waits. Otherwise it follows those that have waited.
+  // Keeps the batch for later and returns true, or returns false: then the caller applies the deferred batches and this
+  // one.
   bool defer(const ReplicationBatch& batch);
   bool enqueue(const broker::WalRecord& record, const Now& now, MirrorEffects& effects);
   void mark_stale(const ChunkStart& chunk);
@@ -138,13 +154,16 @@ class Mirror final : public broker::QueueMessages {
 
   std::size_t levels_;
   bool durable_;
-  bool gets_new_positions_;  // no message that arrives has been on this disk
-  // The stamp stays while a catch-up runs. The one on disk may be lower, by batches without persistent messages.
+  // No message that arrives has been on this disk before. Only then may it bypass the WAL (decision 59): the WAL could
+  // have an earlier removal of the same position, which recovery would apply to the chunk.
+  bool gets_new_positions_;
+  // The stamp stays while a catch-up runs, because only a complete copy may claim the owner's batches. The one on disk
+  // may be lower, by batches without persistent messages.
   broker::CopyState copy_;
-  bool has_started_ = false;
-  bool has_caught_up_ = false;                               // in this stream
+  bool has_started_ = false;                                 // an owner has started replication at least once
+  bool has_caught_up_ = false;                               // under the present replication id
   std::vector<std::shared_ptr<const ByteBuffer>> deferred_;  // only during catch-up, and with a table of senders
-  std::size_t deferred_bytes_ = 0;
+  std::size_t deferred_bytes_ = 0;    // deferred under the present replication id, with an overhead for each batch
   ReplicationId replication_id_ = 0;  // 0: no replication
   std::uint64_t received_batch_ = 0;  // the last batch received
   std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received; at most received_batch_
@@ -153,15 +172,18 @@ class Mirror final : public broker::QueueMessages {
   std::map<Position, broker::QueuedMessage> messages_;  // messages in no chunk, or in one that is being written
   std::size_t memory_bytes_ = 0;                        // footprint of messages_
   std::unique_ptr<broker::QueueStorage> storage_;       // null until something is stored
-  // Chunks that lack a message which the owner has, with their last positions. The owner sends all their messages
-  // again. Until then the chunks stay, and the new copies are not written to the WAL. None is left when catch-up ends.
+  // The stale chunks, with their last positions. Each stays until the owner has sent its messages again, because it may
+  // be the only durable copy of confirmed ones here. The new copies wait in memory, and reach the WAL together with the
+  // end of the chunk. None is left when catch-up ends.
   std::map<ChunkStart, Position> stale_chunks_;
   broker::MessageRef last_message_;  // the last message of the current batch; enqueue_same records refer to it
-  std::string_view last_bytes_;
-  bool wrote_wal_ = false;  // the current batch wrote to the WAL
-  // The WAL write with the contents that MirrorPositions reported. No batch is acknowledged before it is durable.
+  std::string_view last_bytes_;      // its encoding, to recognise it without decoding it again
+  bool wrote_wal_ = false;           // the current batch wrote to the WAL
+  // The WAL write with the contents that MirrorPositions reported. The owner does not send those messages again, and
+  // takes the first ack as proof that they are durable too. So no batch is acknowledged before this write is.
   std::uint64_t positions_write_ = 0;
-  // Their numbers have no gaps and end at received_batch_. Empty without replication.
+  // The batches that are not acknowledged as durable. Their numbers have no gaps and end at received_batch_. Empty
+  // without replication.
   Ring<UnackedBatch> unacked_batches_;
 };
 

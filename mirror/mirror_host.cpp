@@ -48,7 +48,7 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
                                 MirrorHostEffects effects, const broker::PositionSet& reserved) {
   LocalMirror* hosted = find_local(message.queue.id);
   if (hosted == nullptr) {
-    // The candidate for a classic queue asks every node, and waits for the answer.
+    // The candidate for a classic queue asks every node, and would wait 30 s for one that stays silent.
     const broker::QueueDefinition* queue = catalog_.queue(message.queue.id);
     if (std::holds_alternative<StampRequest>(message.content) && queue != nullptr && !queue->has_members())
       effects.outbound_replication.push_back({from, {message.queue, StampResponse{broker::kDroppedCopy}}});
@@ -57,6 +57,8 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
   if (mutant("ignore_fence") && std::holds_alternative<StartReplication>(message.content))
     hosted->mirror.set_epoch(std::max(hosted->mirror.ref(), message.queue));
   const bool is_unfenced = mutant("ignore_fence") && std::holds_alternative<StampRequest>(message.content);
+  // The fence. A former owner gets no ack, and so confirms nothing. A new owner whose epoch this node has not learned
+  // yet gets no answer either.
   if (hosted->mirror.ref().epoch != message.queue.epoch && !is_unfenced) return;
   if (!is_unfenced) hosted->owner = from;
   const bool was_damaged = hosted->mirror.copy().trust == broker::Trust::damaged;

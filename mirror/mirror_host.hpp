@@ -1,4 +1,5 @@
-// Hosts the mirrors of other nodes' queues on one shard.
+// Hosts the mirrors of other nodes' queues on one shard. The check that fences a former owner is here
+// (docs/internals/failover.md, invariant 2).
 #pragma once
 
 #include <cstdint>
@@ -29,11 +30,15 @@ struct MirrorHostEffects {
   bool is_disk_behind = false;      // see MirrorEffects
 };
 
+// Passes each replication message to its mirror, and sends the acks. A mirror is not asked for its ack after each
+// batch, but once at the end of the step, and again after a sync of the WAL. Two lists name the mirrors that need this,
+// so that a step does not visit the idle ones.
 class MirrorHost {
  public:
   // Requires: the arguments outlive this.
   MirrorHost(const broker::Catalog& catalog, broker::PagingLists& paging) : catalog_(catalog), paging_(paging) {}
 
+  // Requires: no mirror of the queue is here.
   void add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
            broker::QueueContents contents);
   // Erases the mirror with its messages, if it is here. `reserved`: see MirrorEffects.
@@ -104,9 +109,10 @@ class MirrorHost {
   const broker::Catalog& catalog_;
   broker::PagingLists& paging_;
   FlatMap<QueueId, std::unique_ptr<LocalMirror>> mirrors_;
-  // Existing queues of which the WAL has removed a copy. A later mirror may get the same messages again.
+  // The queues that still exist, and of which this process has dropped a mirror. The WAL has a removal of their
+  // messages, and a later mirror may get the same ones again, so it is no first copy (Mirror::Mirror).
   std::set<QueueId> dropped_;
-  std::vector<QueueId> ack_due_;  // in this batch
+  std::vector<QueueId> ack_due_;  // mirrors with input or a sync since the last send_acks()
   std::vector<QueueId> pending_;  // mirrors with acks that wait for the WAL
   bool has_stopped_in_order_ = false;
   std::uint64_t repaired_copies_ = 0;

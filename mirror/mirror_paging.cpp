@@ -58,6 +58,7 @@ void Mirror::on_chunk_written(Level level, Position chunk) {
   // A stale chunk will be dropped, so its messages stay in memory.
   if (stale_chunks_.contains({level, chunk})) return;
   const Position last = chunks.meta({ref_.id, level, chunk}).last;
+  // The store has these messages now, so they leave memory.
   for (auto at = messages_.lower_bound(chunk); at != messages_.end() && at->first <= last;) {
     const auto here = at++;
     if (level_of(here->second) != level || !chunks.find_holding(level, here->first)) continue;
@@ -78,6 +79,7 @@ broker::QueueMeta Mirror::meta() const {
 
 void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks,
                   const broker::PositionSet& reserved) {
+  // Without its messages the copy must not win an election by its old stamp.
   if (durable_ && copy_.stamp.epoch) wal.stamp(ref_.id, broker::kDroppedCopy);
   if (durable_ && !mutant("forget_dropped_mirror")) wal.removed_below(ref_.id, next_position_, reserved);
   messages_.clear();

@@ -1,4 +1,5 @@
-// The owner's knowledge of one mirror.
+// The owner's knowledge of one mirror: how far it has come, and which messages it still lacks. The role of the mirrors
+// in a failover is explained in docs/internals/failover.md.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +18,9 @@
 
 namespace warren::mirror {
 
-// A token bucket that limits catch-up. One send may take more tokens than there are; the next one then waits longer.
+// A token bucket that limits the bytes per second of a catch-up. The size of a batch is known only after it was built,
+// so a send is allowed while any token is left, and may overdraw the bucket. The next send then waits until the debt is
+// paid: 1 MiB too much at 4 MiB/s delays it by 250 ms.
 class RateLimiter {
  public:
   // Whether a send is allowed now. `bytes_per_s` 0: no limit. After false, try again at next().
@@ -29,6 +32,7 @@ class RateLimiter {
     } else {
       const auto rate = static_cast<std::int64_t>(std::min<std::uint64_t>(bytes_per_s, kRateMax));
       tokens_ = std::min(kBurstBytes, tokens_ + passed * rate / kMsPerSecond);
+      // The first millisecond at which the bucket has a token again.
       next_ = now + 1 - tokens_ * kMsPerSecond / rate;
     }
     if (tokens_ > 0) next_ = kNever;
@@ -51,24 +55,45 @@ class RateLimiter {
   Instant next_ = kNever;
 };
 
-// A batch has two numbers: its *number* counts the batches of one stream to one mirror, from 1 and without gaps; its
-// *index* counts the owner's batches of changes, and is the same for all mirrors. start() resets what belongs to a
-// stream.
+// The replicator keeps one of these for each mirror, to decide what to send next, and which confirms and
+// deliveries may leave.
+//
+// A batch has two numbers. Its *index* counts the owner's batches of changes in this epoch, and is the same for all
+// mirrors; confirms and stamps refer to it. Its *number* counts all batches that one mirror is sent under one
+// replication id, from 1 and without gaps; acks refer to it. A batch of catch-up gets a number, but repeats the last
+// index. If replication starts at index 40:
+//
+//   contents   change   catch-up   catch-up   change
+//   number     1        2          3          4
+//   index      41       41         41         42
+//
+// `unacked_batches` translates the numbers in acks back to indexes.
 struct MirrorProgress {
+  // A mirror passes through the states in this order. From `probing` on it is sent every new change, so the set of
+  // messages that it lacks can only shrink, and catch-up ends however busy the queue is.
   enum class State : std::uint8_t {
-    disconnected,  // replication must be started
-    probing,       // the mirror was asked for its positions
-    catching_up,   // the mirror lacks `missing` and gets every new batch
-    finishing,     // everything was sent; the last ack is outstanding
+    // The mirror is sent nothing, and its replies are ignored. The replicator starts again as soon as it may.
+    disconnected,
+    // StartReplication was sent, and the owner waits for the mirror's positions.
+    probing,
+    // The owner knows which older messages the mirror lacks (`missing`), and sends them between the new changes.
+    catching_up,
+    // The batch that completes the catch-up was sent. The mirror does not count yet: that batch, and the older messages
+    // before it, may still be lost.
+    finishing,
+    // The mirror has all older messages on its disk. Only now does the ack of a batch mean that it has everything up to
+    // that batch.
     caught_up,
   };
 
-  // How long a mirror may lack a batch and still count as in sync.
+  // How long a batch may take to become durable on a mirror before the owner proposes to take it out of the in-sync
+  // set.
   static constexpr Instant kLagMax_ms = 5000;
 
   explicit MirrorProgress(NodeId mirror_node) : node(mirror_node) {}
 
-  // Starts a new replication stream and resets the state of the former one.
+  // Begins again under a new replication id, and forgets all progress under the former one. `next_position`: the one
+  // that the queue's next message will get.
   void start(ReplicationId replication_id, Position next_position) {
     state = State::probing;
     current_replication_id = replication_id;
@@ -84,6 +109,7 @@ struct MirrorProgress {
     next_chunk = {};
     collected.clear();
   }
+  // `catch_up_bytes`: the size of a batch of older messages, or 0 for any other batch.
   void on_batch_sent(std::uint64_t index, std::size_t catch_up_bytes) {
     unacked_batches.push_back({++last_batch, index, catch_up_bytes});
   }
@@ -114,9 +140,12 @@ struct MirrorProgress {
   // Index of the last batch received, under the same conditions.
   std::uint64_t received_batch() const { return has_caught_up() ? received_index : 0; }
 
-  // Updates is_lagging. `last_index`: the index of the owner's last batch.
+  // Updates is_lagging. To keep the cost per batch low, only one batch is timed at once: when it is durable on the
+  // mirror, the owner's latest batch takes its place. A mirror that is only ever a few batches behind a busy queue
+  // therefore does not lag. `last_index`: the index of the owner's last batch.
   void measure_lag(std::uint64_t last_index, Instant now) {
     if (has_caught_up() && durable_index >= awaited_index) {
+      // A mirror that was late, but has everything by now, lags no more.
       is_lagging = now >= lagging_at && durable_index < last_index;
       lagging_at = kNever;
     }
@@ -126,20 +155,21 @@ struct MirrorProgress {
     lagging_at = now + kLagMax_ms;
   }
 
-  // Number of the last batch in this stream.
+  // The number of the last batch that was sent under the present replication id.
   std::uint64_t last_sent() const { return last_batch; }
   // `last_index`: the index of the owner's last batch.
   void check_invariants(std::uint64_t last_index) const;
 
   NodeId node;
-  // Within a stream it only advances. The replicator sets it back to disconnected when the stream breaks, or when the
-  // mirror leaves the in-sync set.
+  // Only advances under one replication id. The replicator sets it back to disconnected when messages may have been
+  // lost, or when the mirror of a classic queue leaves the in-sync set.
   State state = State::disconnected;
-  // As committed by the controller. While it is set, the confirms of a classic queue wait for this mirror in every
-  // state.
+  // Whether the catalog lists the mirror as in sync. The controller may make such a mirror of a classic queue the owner
+  // at any time, so confirms wait for it in every state, even while it is disconnected.
   bool in_sync = false;
-  // Becomes true in caught_up, when the mirror has every confirmed message, and outlasts the stream. Any new version
-  // of the mirror list clears it, so it is never set together with in_sync.
+  // The owner has proposed the mirror for the in-sync set, and does not know the result. The proposal may be committed
+  // already, so the flag outlasts a restart of replication, and the confirms of a classic queue keep waiting. The next
+  // version of the mirror list settles the question and clears it, so it is never set together with in_sync.
   bool join_proposed = false;
   bool removal_proposed = false;  // only for a member that is in sync; cleared like join_proposed
   bool is_offline = false;        // a member that is down or unreachable; then the state is disconnected
@@ -148,18 +178,22 @@ struct MirrorProgress {
   // Only if the queue has members: the last batch that was timed took more than kLagMax_ms to become durable there.
   bool is_lagging = false;
   std::uint64_t awaited_index = 0;  // the batch that is timed
-  Instant lagging_at = kNever;      // when it is late; kNever: none is timed
-  Instant restart_at = 0;           // a disconnected mirror rests until then
-  bool must_catch_up = false;       // outlasts streams: catch up even if the policy leaves that to operators
-  // Names the stream. Replies with another id are ignored.
+  Instant lagging_at = kNever;      // when that batch is late; kNever: none is timed
+  Instant restart_at = 0;           // replication does not start again before this time; 0: no pause
+  // The mirror catches up even if the policy leaves that to an operator (`ha-sync-mode: manual`). Outlasts a restart of
+  // replication.
+  bool must_catch_up = false;
+  // Replies with another id belong to an earlier attempt, and are ignored.
   ReplicationId current_replication_id = 0;
-  // Messages from this position on are replicated as they arrive; catch-up concerns only lower ones.
+  // The queue's next position when replication started. Messages from there on reach the mirror as new changes, so
+  // catch-up concerns only lower positions.
   Position live_from = 0;
-  std::vector<broker::PositionRange> positions = {};  // reported so far; empty from catching_up on
-  broker::PositionSet missing = {};                   // all below live_from; empty from finishing on
+  std::vector<broker::PositionRange> positions = {};  // the parts of MirrorPositions so far; only in probing
+  broker::PositionSet missing = {};                   // not sent yet; below live_from; only in catching_up
   std::uint64_t missing_at_start = 0;                 // missing.count() when catching_up began
   std::uint64_t missing_sent = 0;                     // with missing.count(), at most missing_at_start
-  // The sum of catch_up_bytes in unacked_batches. No catch-up batch is begun while it fills the window.
+  // The sum of catch_up_bytes in unacked_batches. No batch of catch-up is begun while it fills the window, so a mirror
+  // with a slow disk slows its catch-up down instead of filling its memory.
   std::size_t unacked_bytes = 0;
   // The chunk that is being read for this mirror in catching_up. No catch-up batch is begun while it is set.
   std::optional<std::pair<broker::Level, Position>> loading = {};
@@ -168,7 +202,7 @@ struct MirrorProgress {
   std::vector<broker::StoredMessage> collected = {};
   // The number of the batch that completes catch-up. Counts only in finishing, which ends when that batch is durable.
   std::uint64_t final_batch = 0;
-  RateLimiter rate_limiter = {};  // outlasts streams
+  RateLimiter rate_limiter = {};  // outlasts a restart of replication
 
  private:
   struct SentBatch {
@@ -181,8 +215,9 @@ struct MirrorProgress {
 
   friend class Replicator;
   std::uint64_t last_batch = 0;  // the number of the last batch sent
-  // durable_index <= received_index <= the index of the owner's last batch. Both count only in caught_up: before, the
-  // mirror lacks older messages.
+  // The owner's last batches that the mirror has on disk and in memory: durable_index <= received_index <= the index of
+  // the owner's last batch. Both count only in caught_up. Before that, the mirror may have batch 41 and still lack a
+  // message of batch 7.
   std::uint64_t durable_index = 0;
   std::uint64_t received_index = 0;
   // The batches that are not durable on the mirror. Their numbers have no gaps and end at last_batch. Unless the

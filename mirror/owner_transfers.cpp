@@ -11,7 +11,7 @@
 namespace warren::mirror {
 namespace {
 
-// A queue that has not moved by then stays.
+// Clients wait during a transfer, so a queue that has not moved after this time stays.
 constexpr Instant kTransferTimeout_ms = 2000;
 
 }  // namespace

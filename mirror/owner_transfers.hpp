@@ -1,5 +1,5 @@
-// Transfers queues of this shard to in-sync mirrors on other nodes. Commands for such a queue wait until the mirror has
-// everything and the controller has committed the transfer.
+// Moves queues of this shard to in-sync mirrors on other nodes while the owner is running, for example for a rebalance
+// or before a shutdown. docs/internals/failover.md describes the unplanned case.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,15 @@ struct TransferEffects {
   broker::OwnerProposals proposals;
 };
 
-// Every transfer ends: a queue that has not moved after a while stays.
+// A plain change of the owner would nack the publishes that wait for mirrors, and repeat the last deliveries. A
+// transfer avoids that by bringing the queue to rest first:
+//
+//   1. It holds all new commands of the queue.
+//   2. It waits until no confirm or event is pending, and the mirror has every batch on its disk.
+//   3. It proposes TransferOwner.
+//   4. When that is committed, the host calls end(), and the held commands go to the new owner.
+//
+// Every transfer ends. If the queue has not moved after two seconds, it gets the held commands itself, and continues.
 class OwnerTransfers {
  public:
   // Requires: the catalog outlives this.

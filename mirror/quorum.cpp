@@ -24,6 +24,7 @@ void Quorum::set_members(const broker::QueueDefinition& definition) {
 
 std::size_t Quorum::seats_after(const Change& change) const {
   if (!change) return seats_;
+  // A new member takes a vacant seat if there is one.
   if (change->kind == ChangeKind::add) return vacant_seats_ == 0 ? seats_ + 1u : seats_;
   return change->kind == ChangeKind::remove ? seats_ - 1u : std::size_t{seats_} - vacant_seats_;
 }
@@ -34,6 +35,8 @@ bool Quorum::is_member_after(const Change& change, const MirrorProgress& progres
 
 // ---- progress ----
 
+// Returns the highest batch that the owner and enough members have. With five seats the owner needs two members: if
+// they are at 9, 7, 4 and 2, that is batch 7.
 std::uint64_t Quorum::reached_by_majority(const Change& change, Mirrors mirrors, std::uint64_t last_index,
                                           BatchOf batch_of) const {
   const std::size_t needed = seats_after(change) / 2;  // beside the owner
@@ -79,6 +82,7 @@ void Quorum::plan_change(Mirrors mirrors) {
   }
   for (const MirrorProgress& progress : mirrors)
     if (progress.is_leaving && plan(ChangeKind::remove, progress.node)) return;
+  // A vacant seat is kept for a node that is joining.
   if (vacant_seats_ != 0 && !has_joining && plan(ChangeKind::remove_seats, {})) return;
   change_.reset();
 }

@@ -1,9 +1,14 @@
-// The owner's count of the members of a queue: how far a majority has come, and when the members may change.
+// The owner's count of the members of a queue: how far a majority has come, and when the members may change
+// (docs/internals/election.md).
 //
-// Members change one at a time. From before the owner proposes a change until it learns the result, a batch needs a
-// majority of the old members and one of the new members (joint consensus; Raft paper, 6). The owner proposes when a
-// majority of the new members also has everything from before. So whichever members the next election asks, a majority
-// of them has every confirmed message.
+// An election relies on every majority of the members having each confirmed message. A careless change breaks that.
+// Suppose that A and B have confirmed a message, C lacks it, and D is added: A and B are two of four, and after B has
+// left, C and D are a majority without the message.
+//
+// So members change one at a time. The owner proposes a change only when a majority of the new members has everything
+// that was confirmed. It cannot know when the controller commits the proposal, so from before it proposes until it
+// learns the result, a batch needs a majority of the old members and one of the new members (joint consensus; Raft
+// paper, 6). Whichever of them the next election asks, it finds every confirmed message.
 #pragma once
 
 #include <cstddef>
@@ -17,12 +22,17 @@
 
 namespace warren::mirror {
 
-// In all functions, `mirrors` are those of the definition. The owner counts as a member that has every batch.
+// A *seat* counts for the size of a majority. It is taken by a member, or vacant: its member is gone with its data, and
+// has no batch. Joining nodes have no seat.
+//
+// In all functions, `mirrors` are those of the definition. The owner counts as a member that has every batch; its own
+// sync is awaited elsewhere (PendingConfirms).
 class Quorum {
  public:
   using Mirrors = std::span<const MirrorProgress>;
 
-  // A new version of the definition ends the present change, whether it was committed or not.
+  // A proposal is valid only for the version that it names. So a new version of the definition ends the present change,
+  // whether it was committed or not.
   void set_members(const broker::QueueDefinition& definition);
   // False for a classic queue. The other functions require true.
   bool has_members() const { return seats_ != 0; }
@@ -33,13 +43,16 @@ class Quorum {
   std::uint64_t received_batch(Mirrors mirrors, std::uint64_t last_index) const;
   // Whether the owner and the members for which wanted(progress) is true are a majority.
   template <class Wanted>
+  // Whether the owner and the members for which wanted(progress) is true are a majority; during a change, both before
+  // and after it.
   bool is_majority(Mirrors mirrors, const Wanted& wanted) const {
     return is_majority_after(std::nullopt, mirrors, wanted) &&
            (!change_ || is_majority_after(change_, mirrors, wanted));
   }
 
-  // Chooses the next change that the definition asks for, unless one is proposed. It takes none that would make
-  // confirms wait for a mirror that is behind.
+  // Chooses the next change that the definition asks for, unless one is proposed. From then on batches need both
+  // majorities, so it takes no change that would make confirms wait for a mirror that is behind. A change that is only
+  // planned is given up again if that happens.
   void plan_change(Mirrors mirrors);
   bool is_changing() const { return change_.has_value(); }
   // Returns the planned change once, as soon as it is safe. `confirmed_index`: the last batch with a confirm. Requires:
@@ -49,6 +62,7 @@ class Quorum {
  private:
   using Change = std::optional<broker::ChangeMembers>;
 
+  // In these functions, an empty `change` stands for the present members.
   std::size_t seats_after(const Change& change) const;
   static bool is_member_after(const Change& change, const MirrorProgress& progress);
   template <class Wanted>
@@ -67,7 +81,7 @@ class Quorum {
   std::uint8_t seats_ = 0;         // members, with the owner and the vacant seats; 0: a classic queue
   std::uint8_t vacant_seats_ = 0;  // below seats_
   bool is_proposed_ = false;       // only with change_
-  Change change_;
+  Change change_;                  // planned or proposed
 };
 
 }  // namespace warren::mirror

@@ -12,12 +12,12 @@ using broker::QueueDefinition;
 
 namespace {
 
-// How long a mirror may delay clients before its removal is proposed.
+// How long the mirror of a classic queue may delay clients before its removal from the in-sync set is proposed.
 constexpr Instant kRemovalDelay_ms = MirrorProgress::kLagMax_ms;
 // A mirror whose disk is behind is asked again after this time.
 constexpr Instant kRestFor_ms = 1000;
-// After this time events are sent and publishes are rejected without the mirror's ack: without a majority the
-// controller cannot remove a mirror.
+// After this time, waiting publishes are rejected and events leave without the acks of the mirrors. Normally the
+// controller has removed a silent mirror long before, but without a majority it cannot.
 constexpr Instant kEventTimeout_ms = 10'000;
 constexpr Instant kTimeoutCheckEach_ms = 500;
 // Initial buffer for the records of a batch.
@@ -30,7 +30,8 @@ broker::AddressedEvent to_rejection(broker::AddressedEvent addressed) {
   return addressed;
 }
 
-// Flags a message that leaves without the ack of a silent mirror, which may be the owner by now and have delivered it.
+// Flags a message that leaves without the ack of a silent mirror. That mirror may be the owner by now, and have
+// delivered the same message to another client.
 broker::AddressedEvent to_redelivery(broker::AddressedEvent addressed) {
   if (auto* delivery = std::get_if<broker::Delivery>(&addressed.event)) delivery->redelivered = true;
   if (auto* reply = std::get_if<broker::GetReply>(&addressed.event); reply != nullptr && reply->message)
@@ -43,7 +44,9 @@ bool has_message(const broker::AddressedEvent& addressed) {
   return std::holds_alternative<broker::Delivery>(addressed.event) || (reply != nullptr && reply->message);
 }
 
-// Empties the reply to a get. The session returns the message to the queue, like any delivery without a consumer.
+// Answers a basic.get that has waited too long for a majority as if the queue were empty. The queue already counts the
+// message as unacked, so it is sent as a delivery without a consumer, which the session returns to the queue. With
+// no-ack the message is removed already, and the reply keeps waiting.
 void take_back_message(broker::AddressedEvent& addressed, std::vector<broker::AddressedEvent>& events) {
   auto* reply = std::get_if<broker::GetReply>(&addressed.event);
   if (reply == nullptr || !reply->message || reply->no_ack) return;
@@ -54,7 +57,8 @@ void take_back_message(broker::AddressedEvent& addressed, std::vector<broker::Ad
                                                    .consumer = {}}});
 }
 
-// Whether the event has a message, or promises that all earlier deliveries have arrived.
+// Whether the event of a queue with members must wait for a majority however long that takes: it has a message, or
+// promises that all earlier deliveries have arrived.
 bool needs_majority(const broker::AddressedEvent& addressed) {
   return has_message(addressed) || std::holds_alternative<broker::PauseOk>(addressed.event) ||
          std::holds_alternative<broker::ActiveConsumer>(addressed.event);
@@ -70,20 +74,24 @@ void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_u
   has_lost_majority_ &= quorum_.has_members();
   const std::uint64_t before = std::exchange(mirrors_version_, definition.mirrors_version);
   const bool changed = before != definition.mirrors_version;
-  // After missed versions a mirror may have been removed and added again, with other contents. This cannot happen to an
-  // in-sync mirror: only the owner adds mirrors to the in-sync set.
+  // This object may have skipped versions of the definition. In between, a mirror may have been removed, have dropped
+  // its copy and have been added again, so its progress here may be wrong. This cannot have happened to a mirror that
+  // is in sync now: only the owner adds mirrors to the in-sync set.
   const bool missed = definition.mirrors_version > before + 1;
   std::erase_if(mirrors_, [&](const MirrorProgress& one) { return !contains(definition.mirrors, one.node); });
   for (const NodeId node : definition.mirrors)
     if (find(node) == nullptr) mirrors_.emplace_back(node);
   for (MirrorProgress& progress : mirrors_) {
     const bool was_in_set = std::exchange(progress.in_sync, contains(definition.in_sync, progress.node));
-    // The mirror of a classic queue has left the in-sync set: it must catch up again before it blocks confirms.
+    // A mirror that has left the in-sync set of a classic queue was too slow. If it stayed caught_up, it would keep
+    // blocking confirms, and its removal would have gained nothing. After a conversion to a classic queue, a former
+    // member may lack confirmed messages. Both start again.
     const bool has_left = !quorum_.has_members() && (was_in_set || had_members);
     if (!progress.in_sync && (has_left || missed)) progress.state = MirrorProgress::State::disconnected;
     progress.is_member = quorum_.has_members() && !contains(definition.group->joining, progress.node);
     progress.is_leaving = contains(definition.group->leaving, progress.node);
-    // The proposal was committed, or rejected because it named an old version. A rejected one must be repeated.
+    // A proposal names the version for which it was made. With a new version it has either been committed, or never
+    // will be; in the second case it is made again.
     if (changed) progress.join_proposed = progress.removal_proposed = false;
     progress.is_offline &= quorum_.has_members();
   }
@@ -100,7 +108,7 @@ void Replicator::update_online(const broker::Catalog& catalog, broker::Majority 
 bool Replicator::on_peer_found(NodeId node) {
   MirrorProgress* progress = quorum_.has_members() ? find(node) : nullptr;
   if (progress == nullptr) return false;
-  // The request may have gone to its former process.
+  // StartReplication may have gone to the former process of the node, and would then never be answered.
   if (progress->state == MirrorProgress::State::probing) progress->state = MirrorProgress::State::disconnected;
   return true;
 }
@@ -132,7 +140,8 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
                            const Now& now, ReplicatorEffects effects) {
   pending_confirms_.on_wal_durable(durable_write);
   if (has_pending()) last_used_at_ = now.instant_ms;
-  // A redelivery has no record, but it too must show that this node is still the owner.
+  // A redelivery changes nothing that needs a record, so it would leave without any ack. An empty record makes it wait
+  // for a majority, which a former owner that was replaced does not get.
   if (quorum_.has_members() && records_.empty() && std::ranges::any_of(events_, has_message))
     records().touch(queue_.id);
   if (!effects.overloaded.empty() && quorum_.has_members()) leave_overloaded_behind(effects);
@@ -145,6 +154,7 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
                            (quorum_.has_members() && contains(effects.overloaded, progress.node));
     if (progress.state == MirrorProgress::State::disconnected && !must_rest && !is_candidate_)
       start_replication(progress, queue, effects);
+    // A mirror in catch-up gets its older messages after the new changes of this step.
     if (progress.state == MirrorProgress::State::catching_up) catch_up(progress, queue, now, effects);
   }
   release_acked(effects);
@@ -152,8 +162,9 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
   propose_removals(now.instant_ms, effects);
 }
 
-// Batches for a frozen member would pile up in this node's memory. It catches up when it has processed what it was
-// sent.
+// The batches for a frozen member would pile up in this node's memory, because confirms do not wait for it and so
+// nothing slows the publishers down. It is disconnected instead, and catches up when it has processed what it was sent.
+// A member that is needed for the majority stays connected.
 void Replicator::leave_overloaded_behind(ReplicatorEffects& effects) {
   const auto keeps_up = [&](const MirrorProgress& one) {
     return one.has_caught_up() && !contains(effects.overloaded, one.node);
@@ -164,7 +175,8 @@ void Replicator::leave_overloaded_behind(ReplicatorEffects& effects) {
       progress.state = MirrorProgress::State::disconnected;
 }
 
-// Keeps the in-sync set close to the truth, and proposes the next change of the members.
+// For a queue with members: keeps the in-sync set close to the truth, and proposes the next change of the members. No
+// confirm depends on that set; it only helps the controller to name a candidate that is likely to win.
 void Replicator::update_members(Instant now, ReplicatorEffects& effects) {
   if (is_candidate_) return;
   for (MirrorProgress& progress : mirrors_) {
@@ -177,11 +189,14 @@ void Replicator::update_members(Instant now, ReplicatorEffects& effects) {
   }
   const bool was_changing = quorum_.is_changing();
   quorum_.plan_change(mirrors_);
+  // A change that was given up needs no second majority any more.
   if (was_changing && !quorum_.is_changing()) release_acked(effects);
+  // The change counts the owner as a member that has everything, which is true only when its new stamp is on disk.
   if (awaits_stamp()) return;
   if (const auto change = quorum_.take_proposal(mirrors_, confirmed_index_)) effects.proposals.add(*change);
 }
 
+// Sends the records of the open batch to every connected mirror. Returns false if there are none.
 bool Replicator::replicate(ReplicatorEffects& effects) {
   if (records_.empty()) return false;
   ++batch_index_;
@@ -197,7 +212,8 @@ bool Replicator::replicate(ReplicatorEffects& effects) {
   return true;
 }
 
-// Events keep their order. An event that follows from no new batch waits only for the events before it.
+// Events keep their order, and each waits for the last batch that was sent. If this step has replicated nothing and no
+// earlier event waits, they leave at once: the reply to a queue.declare needs no round trip.
 void Replicator::hold_events(bool replicated, Instant now, ReplicatorEffects& effects) {
   const bool at_once = !replicated && pending_events_.empty();
   for (broker::AddressedEvent& event : events_)
@@ -208,7 +224,8 @@ void Replicator::hold_events(bool replicated, Instant now, ReplicatorEffects& ef
   events_.clear();
 }
 
-// Removed messages are no longer missing on any mirror.
+// Takes the messages that this batch removes out of `missing`. The mirror gets the removal now, so if catch-up sent
+// such a message later, it would stay on the mirror for good.
 void Replicator::drop_removed() {
   std::vector<broker::PositionRange> removed;
   broker::WalRecordReader reader(records_.view());
@@ -275,6 +292,7 @@ std::uint64_t Replicator::durable_batch() const {
                                : broker::durable_on_mirrors(mirrors_, batch_index_);
 }
 
+// The counterpart of durable_batch() for events.
 std::uint64_t Replicator::received_batch() const {
   if (quorum_.has_members()) return quorum_.received_batch(mirrors_, batch_index_);
   std::uint64_t all = batch_index_;
@@ -292,8 +310,9 @@ void Replicator::release_acked(ReplicatorEffects& effects) {
   if (!effects.stalled.empty() || has_lost_majority_) release_stalled(effects);
 }
 
-// The controller has not removed a mirror that does not respond; it may have no majority. The publishes cannot be
-// confirmed, so they are rejected, and consumers do not wait.
+// Confirms wait for a node that is stalled, and the controller has not removed its mirror; it may have no majority. Or
+// a queue with members has lost its majority. No ack is in sight, so the publishes are rejected at once, and the events
+// that may leave without acks do so.
 void Replicator::release_stalled(ReplicatorEffects& effects) {
   const auto responds = [&](const MirrorProgress& one) { return !contains(effects.stalled, one.node); };
   const auto blocks = [&](const MirrorProgress& one) { return broker::blocks_confirms(one) && !responds(one); };
@@ -316,15 +335,19 @@ void Replicator::release_overdue(Instant until, ReplicatorEffects& effects) {
   }
 }
 
+// For a classic queue: proposes the mirrors that have caught up for the in-sync set.
 void Replicator::propose_joins(ReplicatorEffects& effects) {
   for (MirrorProgress& progress : mirrors_) {
     if (progress.in_sync || progress.join_proposed || progress.state != MirrorProgress::State::caught_up) continue;
+    // Confirms did not wait for the mirror during its catch-up. If that ended at index 50 while the owner had confirmed
+    // up to 53, the mirror lacks confirmed messages until 53 is durable there.
     if (progress.durable_index < confirmed_index_ && !mutant("propose_lagging_mirror")) continue;
     progress.join_proposed = true;
     effects.proposals.add(broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, true});
   }
 }
 
+// When propose_removals() has to look at the oldest confirm or event that waits.
 Instant Replicator::removal_due_at() const {
   Instant since = pending_confirms_.empty() ? kNever : pending_confirms_.front().since;
   if (!pending_events_.empty()) since = std::min(since, pending_events_.front().since);
@@ -354,7 +377,9 @@ bool Replicator::is_behind(const MirrorProgress& progress, Instant now) const {
   return broker::blocks_confirms(progress) && (delays_confirms || delays_events);
 }
 
-// Confirms still wait for a removed mirror until the controller has committed the removal.
+// Ends the waits that have lasted too long. An in-sync mirror is only proposed for removal: the controller may still
+// make it the owner, so confirms wait for it until the removal is committed. A mirror that is neither in sync nor
+// proposed cannot become the owner in good order, and is simply disconnected.
 void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
   if (removal_due_at() > now) return;
   removals_proposed_at_ = now;
@@ -366,7 +391,8 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
     else if (!progress.join_proposed)
       progress.state = MirrorProgress::State::disconnected;
   }
-  // A mirror of another generation returns credit and never acks, so its node does not count as stalled.
+  // release_stalled() does not cover a mirror whose node follows another generation. That node processes what it is
+  // sent, so it does not count as stalled, but its mirror never acks.
   while (!pending_confirms_.empty() && pending_confirms_.front().since + kEventTimeout_ms <= now &&
          pending_confirms_.waits_beyond(durable_batch()))
     effects.events.push_back(to_rejection(pending_confirms_.pop()));
@@ -404,6 +430,7 @@ void Replicator::release_all(std::vector<broker::AddressedEvent>& out) {
 
 void Replicator::reject_pending(std::vector<broker::AddressedEvent>& out) {
   const auto reject = [&](broker::AddressedEvent one) {
+    // A rejection of 0..0 asks the producer to send its unanswered publishes again.
     if (auto* confirmed = std::get_if<broker::PublishConfirmed>(&one.event);
         one.to.id == broker::kResenderSession && confirmed)
       confirmed->first = confirmed->last = 0;

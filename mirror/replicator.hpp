@@ -1,4 +1,5 @@
-// The owner's side of replication: sends changes to the mirrors and holds confirms until enough of them have them.
+// The owner's side of replication: sends changes to the mirrors, and holds confirms and deliveries until enough mirrors
+// have them. See docs/internals/failover.md, and docs/internals/election.md for queues with members.
 #pragma once
 
 #include <cstddef>
@@ -26,25 +27,35 @@
 
 namespace warren::mirror {
 
+// The output of a replicator, and what its shard knows of the other nodes. Requires: the referenced objects outlive the
+// call.
 struct ReplicatorEffects {
   std::vector<OutboundReplication>& outbound_replication;
   broker::OwnerProposals proposals;
-  std::vector<broker::AddressedEvent>& events;
-  std::vector<broker::ChunkRequest>& loads;
-  // Unresponsive nodes: nothing is sent to them, and clients do not wait for them.
+  std::vector<broker::AddressedEvent>& events;  // the confirms and other events that may leave now
+  std::vector<broker::ChunkRequest>& loads;     // chunks to read for a catch-up
+  // Nodes that have been unreachable, or have processed nothing, for a long time. Replication to them is not started,
+  // and publishes that wait for them are rejected.
   std::span<const NodeId> stalled = {};
-  // Nodes that have not processed far more than a window. Members there are left behind if the rest is a majority.
+  // Nodes that were sent far more than a window, and have not processed it. Members there are left behind if the rest
+  // is a majority.
   std::span<const NodeId> overloaded = {};
 };
 
-// Invariants (ARCHITECTURE.md, mirrors):
-// - broker/queue/confirms says which confirms wait for which mirrors.
-// - A delivery or another event is sent when every such mirror has received the batch that it follows from: a new owner
-//   knows which messages a client may have seen. This wait is limited, because consumers can continue where confirms
-//   cannot.
-// - The mirror of a classic queue blocks confirms as soon as it has caught up. The owner proposes it for the in-sync
-//   set when it also has all messages that were confirmed before. An in-sync mirror blocks confirms until the
-//   controller has committed its removal.
+// Makes sure that a client learns nothing from the owner of a queue that the next owner would not know.
+//
+// A queue with mirrors has one replicator for each epoch. The queue does not send its output itself. In each step it
+// writes its changes to records(), and its output to confirms() and events(). end_batch() sends the changes to the
+// mirrors as one batch, and holds the output. Acks of the mirrors and syncs of the WAL release it.
+//
+// Invariants:
+// - A confirm leaves when its batch is durable here and on the mirrors that count. broker/queue/confirms has the rule.
+// - A delivery or another event leaves when those mirrors have received its batch, so the next owner knows which
+//   messages a client may have seen. For a classic queue this wait is limited, because consumers can continue where
+//   confirms cannot; a delivery that leaves early is flagged as redelivered.
+// - The mirror of a classic queue counts from the moment at which it has caught up. The owner proposes it for the
+//   in-sync set only when it also has every message that was confirmed before that moment. It counts until the
+//   controller has committed its removal. So whenever the catalog lists it as in sync, it has every confirmed message.
 // - A queue with members waits for any majority instead (Quorum). No time limit releases its deliveries.
 class Replicator {
  public:
@@ -59,19 +70,21 @@ class Replicator {
         confirmed_index_(last_batch),
         catch_up_max_bytes_per_s_(catch_up_max_bytes_per_s) {}
 
-  // Nothing is sent to the mirrors until on_elected(): a candidate would remove from them what it lacks. Requires:
-  // end_batch() has not been called.
+  // Nothing is sent to the mirrors until on_elected(). Replication makes the other copies equal to this one, so a
+  // candidate would remove from them the very messages that it lacks. Requires: end_batch() has not been called.
   void await_election() { is_candidate_ = true; }
-  // `write`: the WAL write with the owner's new stamp; 0: none.
+  // The candidate has won, and replication may start. `write`: the WAL write with the owner's new stamp; 0: none.
   void on_elected(std::uint64_t write) {
     is_candidate_ = false;
     stamp_write_ = write;
   }
 
-  // Applies the queue's definition. `may_catch_up`: new mirrors catch up without a request by an operator.
+  // Follows the mirrors and the in-sync set of the catalog. `may_catch_up`: the policy lets new mirrors catch up
+  // without a request by an operator.
   void set_mirrors(const broker::QueueDefinition& definition, bool may_catch_up);
 
-  // For a queue with members, before each end_batch(): replication to the members that are offline rests.
+  // For a queue with members, before each end_batch(). A member stays in the list of mirrors while its node is down, so
+  // the replicator must know which ones to leave alone.
   void update_online(const broker::Catalog& catalog, broker::Majority majority);
   // The node is online again. Returns whether end_batch() should be called soon.
   bool on_peer_found(NodeId node);
@@ -81,7 +94,9 @@ class Replicator {
   std::vector<broker::AddressedEvent>& confirms() { return confirms_; }
   std::vector<broker::AddressedEvent>& events() { return events_; }
 
-  // Ends a batch, after the queue has ended it. `next_write`: number of the WAL write that gets the batch.
+  // Ends a batch, after the queue has ended it: replicates its records, continues catch-ups, releases what may leave,
+  // and proposes changes of the in-sync set or the members. `next_write`: the WAL write that gets the batch; 0: the
+  // step has written nothing. `durable_write`: the last WAL write that is synced.
   void end_batch(const broker::QueueMessages& queue, std::uint64_t next_write, std::uint64_t durable_write,
                  const Now& now, ReplicatorEffects effects);
   // To be called after each WAL sync.
@@ -94,7 +109,7 @@ class Replicator {
   // A chunk was read for a mirror.
   bool on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
                        const broker::QueueMessages& queue);
-  // Messages from and to this node were lost.
+  // Messages from and to this node were lost, so replication to it starts again.
   bool on_peer_reset(NodeId node);
   // Drops pending confirms and events for the sessions of a node that is down.
   void drop_events_to(NodeId node);
@@ -109,9 +124,9 @@ class Replicator {
   bool awaits_stamp() const { return quorum_.is_changing() && pending_confirms_.durable_write() < stamp_write_; }
   // Releases all confirms and events: the queue is deleted.
   void release_all(std::vector<broker::AddressedEvent>& out);
-  // Rejects all publishes with pending confirms: this node no longer owns the queue, and their outcome is unknown.
-  // Numbered publishes get no answer, because they are sent again. Drops pending deliveries; the next owner delivers
-  // the messages.
+  // Rejects all publishes with pending confirms: this node no longer owns the queue, and cannot know whether the next
+  // owner has them. Numbered publishes are not nacked; their producer is asked to send them again. Drops pending
+  // deliveries, because the next owner delivers those messages.
   void reject_pending(std::vector<broker::AddressedEvent>& out);
   // Releases held events without waiting for mirrors.
   void release_events(std::vector<broker::AddressedEvent>& out);
@@ -120,7 +135,7 @@ class Replicator {
   std::uint64_t last_batch_index() const { return batch_index_; }
   // Messages that the most advanced mirror in catch-up has received so far; none: no mirror catches up.
   std::optional<std::uint64_t> catch_up_progress() const;
-  // Whether an in-sync mirror on this node has all batches durably.
+  // Whether an in-sync mirror on this node has every batch on its disk, so that a transfer to it loses nothing.
   bool is_durable_on(NodeId node) const;
 
   // Whether the queue has written something since the last end_batch().
@@ -131,7 +146,7 @@ class Replicator {
  private:
   struct PendingEvent {
     std::uint64_t index = 0;  // the batch that the event follows from
-    Instant since = 0;
+    Instant since = 0;        // when it began to wait
     broker::AddressedEvent event;
   };
 
@@ -169,24 +184,25 @@ class Replicator {
 
   QueueRef queue_;
   ReplicationId& last_replication_id_;
-  std::uint64_t mirrors_version_ = 0;  // QueueDefinition::mirrors_version
+  std::uint64_t mirrors_version_ = 0;  // of the last definition; proposals name it
   Quorum quorum_;
-  bool has_lost_majority_ = false;  // only with members
-  bool is_candidate_ = false;       // then all mirrors are disconnected
-  std::uint64_t stamp_write_ = 0;   // see on_elected()
-  bool may_catch_up_ = true;
+  bool has_lost_majority_ = false;       // only with members
+  bool is_candidate_ = false;            // then all mirrors are disconnected
+  std::uint64_t stamp_write_ = 0;        // see on_elected()
+  bool may_catch_up_ = true;             // see is_catch_up_wanted()
   std::vector<MirrorProgress> mirrors_;  // those of the definition with mirrors_version_
   std::vector<NodeId> ever_caught_up_;   // nodes whose mirror had caught up in this epoch, each once
+  // The output of the queue in the open batch. end_batch() empties all three.
   broker::WalRecordWriter records_;
   std::vector<broker::AddressedEvent> confirms_;
   std::vector<broker::AddressedEvent> events_;
   broker::PendingConfirms pending_confirms_;
   Ring<PendingEvent> pending_events_;  // ascending by index, up to batch_index_
-  std::uint64_t batch_index_;          // number of the last batch of changes
+  std::uint64_t batch_index_;          // the index of the last batch of changes
   // The last batch with a released confirm. It is durable on a majority of the members, or on each mirror of a classic
   // queue that has caught up and may become the owner.
   std::uint64_t confirmed_index_;
-  Instant removals_proposed_at_ = 0;   // when removals were last proposed
+  Instant removals_proposed_at_ = 0;   // when propose_removals() was last due
   Instant last_used_at_ = -1'000'000;  // when the queue last sent something to clients
   const std::uint64_t catch_up_max_bytes_per_s_;
 };

@@ -59,7 +59,8 @@ void Verification::start(const broker::QueueMessages& queue, const Replicator* r
   }
 }
 
-// A restarted replication stream has no batch in common with the one at which positions were compared.
+// If replication to a mirror has restarted, the batch at which its positions were to be compared means nothing any
+// more, and its answer may never come.
 void Verification::exclude_restarted(const Replicator* replicator) {
   for (MirrorCheck& check : checks_) {
     if (!check.is_pending() || check.positions_compared) continue;

@@ -19,9 +19,12 @@
 
 namespace warren::mirror {
 
-// Positions are compared at one batch of the replication stream: a mirror that has applied exactly the batches up to it
-// has the positions that the owner had when it sent it. Contents are compared afterwards, block by block. The content
-// at a position never changes; messages that are removed meanwhile are skipped.
+// Answers `warrenctl verify_queue`: do the mirrors have the same messages as the owner? The queue keeps changing, so
+// two listings that are taken at different moments would always differ. The comparison therefore has two parts:
+// - Positions are compared at one batch. The owner notes its positions, and sends its request behind the last batch. A
+//   mirror that has applied exactly the batches up to that one must have the same positions.
+// - Contents are compared afterwards by their digests, block by block, so that no step takes long. The content at a
+//   position never changes; a message that either side has removed meanwhile is skipped.
 class Verification {
  public:
   enum class MirrorState : std::uint8_t {
@@ -79,7 +82,7 @@ class Verification {
   Instant deadline() const { return finished_ ? kNever : can_continue_ ? 0 : deadline_; }
 
   bool is_finished() const { return finished_; }
-  // ---- results, after ended() ----
+  // ---- results, after is_finished() ----
   const std::vector<MirrorCheck>& checks() const { return checks_; }
   std::uint64_t message_count() const { return message_count_; }
   // The owner's messages with a digest; without those that were removed meanwhile.
@@ -112,10 +115,10 @@ class Verification {
   std::uint64_t message_count_ = 0;
   std::uint64_t compared_by_content_ = 0;
   std::uint64_t digest_ = 0;
-  broker::PositionSet own_positions_;
-  std::vector<InMemory> in_memory_;  // messages in memory at the start without a digest yet; the next one is last
-  std::size_t range_index_ = 0;      // of own_positions_; ranges before it are complete
-  Position next_position_ = 0;       // in that range; positions before it are complete
+  broker::PositionSet own_positions_;  // as of the start
+  std::vector<InMemory> in_memory_;    // messages in memory at the start without a digest yet; the next one is last
+  std::size_t range_index_ = 0;        // of own_positions_; ranges before it are complete
+  Position next_position_ = 0;         // in that range; positions before it are complete
   std::optional<DigestScan> block_;
   std::vector<MirrorCheck> checks_;
 };
