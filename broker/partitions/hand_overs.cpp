@@ -9,14 +9,18 @@
 namespace warren::broker {
 namespace {
 
+// The pause between two scans of the unacked messages. It grows by a millisecond for each kUnackedPerMs of them.
 constexpr Instant kExamineEach_ms = 2;
-constexpr std::size_t kUnackedPerMs = 1000;  // lengthen that interval
-// Consumers usually ack within this time, and one command ends the whole hand-over.
+constexpr std::size_t kUnackedPerMs = 1000;
+// Consumers usually ack within this time, and one command then ends the whole hand-over. After it, the slots that are
+// done stop waiting for the busy ones, at the cost of more commands and a more fragmented slot map.
 constexpr Instant kPartialEndAfter_ms = 200;
-// The controller does not answer a queue.
+// A queue does not learn whether its proposal was lost. It repeats it until the slot map shows the result.
 constexpr Instant kProposeAgain_ms = 1000;
 
-// A message that is paged out may be any.
+// Whether any ready message is below the fence, whatever its slot: to find the slots would need a scan of the backlog.
+// The position of a paged-out head is unknown until its chunk is read. It is assumed to be below the fence, because a
+// hand-over that ends too early lets the new partition overtake that message.
 bool has_ready_below(const ReadyMessages& ready, Position fence) {
   for (std::size_t number = 0; number < ready.level_count(); ++number) {
     const PriorityLevel& level = ready.level(static_cast<Level>(number));
@@ -32,6 +36,7 @@ void HandOvers::set_role(const PartitionRole& role, const Now& now) {
   std::set<HandOverId> ids;
   for (const SlotRange& range : role.slots->ranges)
     if (range.is_leaving(role.number)) ids.insert(range.hand_over);
+  // Hand-overs that have ended are dropped, and those that are known keep their state. `ids` then has the new ones.
   std::erase_if(open_, [&](const HandOver& one) { return ids.erase(one.id) == 0; });
   for (const HandOverId id : ids) open_.push_back({id, now.wall_s, now.instant_ms + kFlushTimeout_ms});
   if (open_.empty()) flushed_.clear();
@@ -92,11 +97,13 @@ std::optional<EndHandOver> HandOvers::examine(HandOver& hand_over, const Classic
   const bool is_complete = busy && busy->empty();
   hand_over.wait = is_complete ? Wait::commit : Wait::acks;
   if (!busy) return std::nullopt;
+  // The complete end is proposed at once. A partial end, or a repetition, waits for its time.
   const bool is_first_complete = is_complete && !hand_over.has_proposed_end;
   if (!is_first_complete && now < hand_over.propose_at) return std::nullopt;
   std::size_t slots = 0;
   for (const SlotRange& range : role_->slots->ranges)
     if (range.is_leaving(role_->number) && range.hand_over == hand_over.id) slots += range.size();
+  // All slots are busy, so the command would change nothing.
   if (busy->size() == slots) return std::nullopt;
   hand_over.has_proposed_end = is_complete;
   hand_over.propose_at = now + kProposeAgain_ms;
@@ -108,6 +115,7 @@ std::optional<std::vector<Slot>> HandOvers::busy_slots(const HandOver& hand_over
   std::vector<Slot> busy;
   bool is_known = true;
   unacked.for_each([&](const UnackedMessage& one) {
+    // Parked messages belong to slots that arrive here, and a slot has only one hand-over at a time.
     if (!is_known || one.queued.position >= hand_over.fence || one.channel == kParkingChannel) return;
     if (!one.queued.message) return void(is_known = false);
     const std::optional<Slot> slot = message_slot(role_->queue_name, *one.queued.message);

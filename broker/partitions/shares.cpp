@@ -27,6 +27,7 @@ void Shares::on_announced(std::size_t partition, ConsumerIdentity active) {
 std::optional<Shares::Wanted> Shares::next_claim() {
   const std::span<const View> views(partitions_.data(), in_use_);
   const auto is_unknown = [](const View& view) { return view.is_available && view.active == 0; };
+  // With an incomplete view the shares would be miscounted, and partitions would move without need.
   if (claimed_ || std::ranges::any_of(views, is_unknown)) return std::nullopt;
   constexpr std::uint64_t kViewUnits = 5;
   WorkBudget::spend_from_all(kViewUnits * views.size());

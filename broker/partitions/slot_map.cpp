@@ -10,7 +10,7 @@
 namespace warren::broker {
 namespace {
 
-// A range for each slot.
+// A map with a range for each slot. Changes work on this form, and next_map() joins the ranges again.
 using Slots = std::vector<SlotRange>;
 
 Slots expand(const SlotMap& map) {
@@ -110,6 +110,8 @@ SlotMap SlotMap::moved(Slot first, Slot last, PartitionNumber to) const {
 
 SlotMap SlotMap::resized(std::size_t partitions) const {
   Slots slots = expand(*this);
+  // Each partition keeps its slots up to its new share. The rest, and all slots of retired partitions, go to the
+  // partitions that still have room.
   std::vector<std::size_t> room(kPartitionsMax);
   for (std::size_t number = 0; number < partitions; ++number)
     room[number] = first_slot(number + 1, partitions) - first_slot(number, partitions);
@@ -126,6 +128,7 @@ SlotMap SlotMap::resized(std::size_t partitions) const {
   }
   SlotMap map = next_map(slots, version);
   if (map.ranges.size() <= kRangesMax) return map;
+  // Moving few slots has fragmented the map too much. One range for each partition moves more slots, but is small.
   for (const SlotRange& range : even(partitions).ranges)
     for (std::size_t slot = range.first; slot <= range.last; ++slot) slots[slot].wanted = range.partition;
   return next_map(std::move(slots), version);

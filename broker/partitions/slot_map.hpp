@@ -1,4 +1,5 @@
-// Assigns the slots of a partitioned queue to its partitions, and records the hand-overs between them (decision 61).
+// Assigns the slots of a partitioned queue to its partitions, and records the hand-overs between them
+// (docs/internals/slot-hand-over.md).
 #pragma once
 
 #include <cstddef>
@@ -14,10 +15,17 @@ namespace warren::broker {
 using PartitionNumber = std::uint16_t;
 inline constexpr std::size_t kPartitionsMax = 256;
 
-// The version of the map in which a hand-over began. Zero: none.
+// The version of the map in which a hand-over began, so a higher id is a younger hand-over. Zero: none.
 using HandOverId = std::uint64_t;
 
-// Neighbouring slots with the same state.
+// Neighbouring slots with the same state. A slot has one hand-over at a time, so a second move waits in `wanted`. If it
+// is moved from partition 0 to 1, and to 2 before that has ended:
+//
+//                      partition   source   wanted
+//   first move         1           0        1
+//   second move        1           0        2
+//   first one ended    2           1        2
+//   second one ended   2           none     2
 struct SlotRange {
   Slot first = 0;
   Slot last = 0;
@@ -25,7 +33,7 @@ struct SlotRange {
   // During a hand-over `source` has older messages, and `partition` delivers none of these slots.
   HandOverId hand_over = 0;
   PartitionNumber source = 0;  // zero without a hand-over
-  PartitionNumber wanted = 0;  // differs from `partition` only during a hand-over; then another one follows
+  PartitionNumber wanted = 0;  // the final destination; differs from `partition` only during a hand-over
 
   std::size_t size() const { return last - first + 1u; }
   bool is_leaving(PartitionNumber from) const { return hand_over != 0 && source == from; }
@@ -43,9 +51,11 @@ struct SlotRange {
   }
 };
 
-// A value: every change returns another map. A slot has one hand-over at a time.
+// The map is a value: every change returns another one, so that catalogs and queues can share a map without copying it.
+// A change sets `wanted`, and hand-overs begin by themselves for the slots that are free to move.
 struct SlotMap {
-  // Commands refuse to split a map further. Hand-overs that end in parts add to this, up to a range per slot.
+  // Commands refuse to split a map into more ranges. Hand-overs that end in parts may exceed this, up to a range for
+  // each slot.
   static constexpr std::size_t kRangesMax = 2048;
 
   std::vector<SlotRange> ranges;  // ascending; together they are all slots, and neighbours differ in their state
@@ -64,11 +74,11 @@ struct SlotMap {
   // The partitions that hand slots over, ascending.
   std::vector<PartitionNumber> sources() const;
 
-  // Requires: first <= last < kSlots.
+  // Moves the slots first..last to a partition. Requires: first <= last < kSlots.
   SlotMap moved(Slot first, Slot last, PartitionNumber to) const;
   // Gives equal shares to that many partitions, and moves as few slots as possible.
   SlotMap resized(std::size_t partitions) const;
-  // Ends the hand-over from the source, except for the slots in `busy`.
+  // Ends the hand-over from the source, except for the slots in `busy`. Has no effect if it has ended already.
   SlotMap ended(PartitionNumber source, HandOverId hand_over, std::span<const Slot> busy) const;
 
   friend bool operator==(const SlotMap&, const SlotMap&) = default;

@@ -31,11 +31,13 @@ bool BatchConfirms::admit(const Enqueue& publish, SenderTable& senders, QueueRef
   switch (senders.admit(publish, queue.epoch)) {
     case is_new: return true;
     case is_accepted:
-      // The first copy may not be durable yet.
+      // A repeat of a publish that the queue has. The first copy may be neither synced nor replicated yet, so the
+      // confirm waits like that of a new message. An empty record makes sure that there is a write to wait for.
       if (is_durable) effects.wal.touch(queue.id);
       accept(publish, (is_durable || effects.replication != nullptr) && !mutant("confirm_repeat_at_once"));
       break;
     case is_doubtful: reject(publish); break;
+    // A rejection of 0..0 asks the producer to send its unanswered publishes again, in order.
     case is_early: effects.events.push_back({publish.publisher, PublishRejected{publish.channel}}); break;
   }
   return false;

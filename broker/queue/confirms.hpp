@@ -1,4 +1,5 @@
-// Decides when a publisher gets the confirm of a message. The rule is here and nowhere else:
+// Decides when a publisher gets the confirm of a message. A confirm promises that the message survives every failure
+// that its queue is meant to survive (docs/internals/failover.md). The rule is here and nowhere else:
 //
 //   waits for                  if
 //   nothing                    no record of the message was written: it is transient and the queue has no mirrors, or a
@@ -27,26 +28,29 @@
 
 namespace warren::broker {
 
-// The confirms of one queue in one batch. One event covers a run of consecutive publishes of a channel; the runs of
-// each channel keep the order of its publishes.
+// Collects the answers of one queue to the publishes of one batch, and turns them into few events: one covers a *run*
+// of consecutive publishes of a channel with the same answer. If 7, 8 and 10 are accepted and 9 is rejected, the runs
+// are 7..8, 9 and 10. The runs of each channel keep the order of its publishes.
 class BatchConfirms {
  public:
-  // The record is in the write that follows the batch. A confirm without a wait would be lost with the record if the
-  // node crashed before that write.
+  // `is_recorded`: the queue has written a record of the message, for the WAL or for its mirrors. That record is only
+  // in a buffer until the batch ends, so the confirm must wait for it. Without a record there is nothing to wait for.
   void accept(const Enqueue& publish, bool is_recorded) {
     add(publish, is_recorded && !mutant("confirm_before_durable") ? Answer::confirm_recorded : Answer::confirm);
   }
   // Rejections wait for nothing: there is no message to lose.
   void reject(const Enqueue& publish) { add(publish, Answer::reject); }
-  // Returns whether a numbered publish is new to the queue. Answers all others.
+  // Looks a numbered publish up in the table of senders. Returns true if it is new: the caller enqueues it, and calls
+  // accept() or reject(). Otherwise the publish is answered here, and must not be enqueued.
   bool admit(const Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable, QueueEffects& effects);
-  // The sessions of that node are gone.
+  // Drops the answers for the sessions of that node, which are gone.
   void drop_node(NodeId node);
   // Appends the collected PublishConfirmed and PublishRejected events.
   void flush(QueueEffects& effects);
   std::size_t heap_bytes() const { return runs_.capacity() * sizeof(Run); }
 
  private:
+  // `confirm` leaves with the queue's other events, and `confirm_recorded` when the batch is durable.
   enum class Answer : std::uint8_t { confirm, confirm_recorded, reject };
   struct Run {
     SessionRef session;
@@ -57,7 +61,7 @@ class BatchConfirms {
   };
 
   void add(const Enqueue& publish, Answer answer) {
-    if (publish.sequence == 0) return;
+    if (publish.sequence == 0) return;  // the publisher wants no confirm
     if (!runs_.empty() && extend(runs_.back(), publish, answer)) return;
     add_to_older_or_new(publish, answer);
   }
@@ -72,7 +76,9 @@ class BatchConfirms {
   std::vector<Run> runs_;
 };
 
-// Whether the confirms of a classic queue wait for a mirror (mirror::MirrorProgress).
+// Whether the confirms of a classic queue wait for a mirror (mirror::MirrorProgress). They must wait for every mirror
+// that the controller might make the owner, and this node learns of the controller's decisions late. So the mirrors
+// that count are more than the in-sync set that it knows.
 template <class Mirror>
 bool blocks_confirms(const Mirror& mirror) {
   return mirror.in_sync              // It may become the owner until the controller has committed its removal.
@@ -90,14 +96,15 @@ std::uint64_t durable_on_mirrors(const Mirrors& mirrors, std::uint64_t last_batc
   return last_batch;
 }
 
-// Confirms that wait, in the order of their publishes: one that is ready still waits for those before it. Also knows
-// which WAL writes are durable.
+// Confirms that wait for a sync of the WAL, for mirrors, or for both. Each has two numbers, and leaves when both are
+// reached: the WAL write and the replication batch that have its record. They leave in the order of their publishes, so
+// one that is ready still waits for those before it. The class also remembers which WAL writes are durable.
 class PendingConfirms {
  public:
   struct Pending {
     std::uint64_t write = 0;  // the WAL write with the record; 0: none, the message is only on mirrors
     std::uint64_t batch = 0;  // the replication batch with the record; 0: none, the queue has no mirrors
-    Instant since = 0;
+    Instant since = 0;        // when it began to wait
     AddressedEvent event;
   };
 
@@ -133,7 +140,8 @@ class PendingConfirms {
     for (std::size_t left = pending_.size(); left > 0; --left)
       if (Pending one = pending_.pop_front(); one.event.to.node != node) pending_.push_back(std::move(one));
   }
-  // Whether the first confirm waits for a later batch than this one, and not for the WAL. Requires: not empty.
+  // Whether only mirrors that are at `durable_batch` keep the first confirm waiting. While the local WAL is not synced
+  // either, they are not to blame. Requires: not empty.
   bool waits_beyond(std::uint64_t durable_batch) const {
     return front().write <= durable_write_ && durable_batch < front().batch;
   }

@@ -25,7 +25,8 @@ MirrorSpec spec_for(const Catalog& catalog, const QueueRecord& queue) {
   return catalog.has_mirror_policy(queue) ? mirror_spec(catalog, catalog.policy_of(queue)) : MirrorSpec{};
 }
 
-// Makes the oldest in-sync mirror the owner. Without one, `allow_unsynced` selects the oldest mirror.
+// Makes the oldest in-sync mirror the owner. Without one, `allow_unsynced` selects the oldest mirror, and so gives up
+// the messages that it lacks. Otherwise the owner stays although it is down, and the queue waits for it.
 void elect_owner(QueueAssignment& assignment, bool allow_unsynced) {
   auto next_owner =
       std::ranges::find_if(assignment.mirrors, [&](NodeId node) { return contains(assignment.in_sync, node); });
@@ -36,8 +37,9 @@ void elect_owner(QueueAssignment& assignment, bool allow_unsynced) {
   drop(assignment, assignment.owner);
 }
 
-// A running owner transfers the queue itself (Catalog::preferred_owner), so that clients notice no interruption. Until
-// then the future owner stays a mirror.
+// Returns `next` without its change of the owner. The catalog does not take a queue from a running owner, which would
+// nack the publishes that wait there. That owner transfers the queue itself (Catalog::preferred_owner), and until then
+// the future owner stays a mirror.
 QueueAssignment until_transferred(const QueueAssignment& current, const QueueAssignment& next) {
   const auto stays = [&](NodeId node) { return node == next.owner || contains(next.mirrors, node); };
   QueueAssignment assignment{current.owner};
@@ -70,11 +72,11 @@ void Catalog::Assigner::assign_new(QueueDefinition& definition, const EffectiveP
   if (!definition.exclusive() && is_mirrored(policy)) {
     const MirrorSpec spec = mirror_spec(catalog_, policy);
     assignment = preferred_assignment(catalog_, definition, spec, assignment);
-    // Confirms would wait for a mirror that cannot write.
+    // An empty queue is in sync everywhere. A node with a failed disk is left out, because confirms would wait for it.
     std::ranges::copy_if(assignment.mirrors, std::back_inserter(assignment.in_sync),
                          [this](NodeId node) { return catalog_.node(node)->health != NodeHealth::failed_disk; });
     if (!catalog_.node_running(assignment.owner)) elect_owner(assignment, false);
-    // The in-sync mirrors may replace an owner that the policy does not name.
+    // Only now are there in-sync mirrors, which may replace an owner that the policy does not name.
     if (spec.mode == MirrorSpec::Mode::nodes) assignment = preferred_assignment(catalog_, definition, spec, assignment);
   }
   definition.owner = assignment.owner;
@@ -97,6 +99,8 @@ void Catalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId from) {
   changes_.push_back(ReassignmentChanged{vhost.id});
 }
 
+// There are three reasons to move a queue, in this order: its partition has a destination; its owner is sick or leaves
+// the members; or `ha-mode: nodes` does not name its owner.
 NodeId Catalog::preferred_owner(QueueId id) const {
   const QueueRecord* queue = topology_.queue(id);
   if (queue == nullptr || queue->definition.in_sync.empty()) return {};
@@ -125,6 +129,7 @@ QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, 
     if (node->running && node->kind != NodeKind::witness && (is_assigned || takes_new_mirrors(*node)))
       running.push_back(node->id);
   }
+  // A partition moves by replication: its destination is an additional mirror until it is in sync and takes over.
   const NodeId destination = queue.partitioning->destination;
   const bool moves = contains(running, destination) && spec.mode != MirrorSpec::Mode::nodes;
   QueueAssignment next = assign_queue(spec, current, preferred_order(queue.ref.id, std::move(running)));
@@ -136,16 +141,20 @@ QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, 
 
 void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   QueueDefinition& definition = queue.definition;
+  // A move is over when its destination has become the owner, or has been dropped.
   if (const NodeId to = definition.partitioning->destination; to && !contains(assignment.mirrors, to))
     definition.partitioning.edit().destination = {};
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
   if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync) return;
+  // A mirror that leaves the in-sync set within an epoch misses later messages of that epoch. If a forced recovery
+  // continues from its copy, the other side must know that (shard/storage/divergent_queue).
   const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
   if (definition.history->epoch_revision != next_revision() && std::ranges::any_of(definition.in_sync, leaves))
     definition.history.edit().reduced_revision = next_revision();
   changes_.push_back(MirrorsChanged{definition.ref.id, std::exchange(definition.mirrors, std::move(assignment.mirrors)),
                                     std::exchange(definition.in_sync, std::move(assignment.in_sync)),
                                     definition.syncing});
+  // A sync that an operator has requested ends when all mirrors are in sync.
   definition.syncing &= definition.in_sync.size() < definition.mirrors.size();
   ++definition.mirrors_version;
 }
@@ -172,15 +181,17 @@ void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   MemberRoles roles(queue.definition);
   roles.promote(to);
   std::erase(roles.assignment.in_sync, from);
-  // The mirrors of a classic queue are in sync with an owner that has lacked messages.
+  // The mirrors of a classic queue were in sync with an owner that has lacked messages, so they may lack them too.
   if (!queue.definition.has_members()) roles.assignment.in_sync.clear();
-  // There is one mirror too many now, and the last one goes. The next election may need the copy of the former owner.
+  // The winner was no mirror, so the former owner makes one mirror too many, and reassign() drops the last. The next
+  // election may need the copy of the former owner, so that moves to the front.
   if (!is_mirror) std::ranges::rotate(roles.assignment.mirrors, roles.assignment.mirrors.end() - 1);
   // The candidate may have gone down since it has conceded.
   if (!queue.definition.has_members())
     std::erase_if(roles.assignment.mirrors, [this](NodeId node) { return !catalog_.node_running(node); });
   const std::size_t first = changes_.size();
   apply(queue, std::move(roles.assignment));
+  // The winner need not have been in sync, but the election has shown that no message is lost by this change.
   std::get<OwnerChanged>(changes_[first]).is_unsynced = false;
   if (!is_mirror) reassign(queue);
 }
@@ -201,7 +212,8 @@ void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
   for (QueueRecord* queue : queues(held)) remove_node(*queue, node, reason);
 }
 
-// A queue that stays with the node is left to remove_node(), so every part makes progress.
+// A queue that stays with the node for lack of a successor is left to remove_node(). It would otherwise be selected by
+// every part, and the parts would never end.
 bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
   const auto loses_node = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
@@ -216,6 +228,8 @@ bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
   return true;
 }
 
+// A node that is removed never returns, so a mirror with some of the messages is better than none. Otherwise the policy
+// decides (`ha-promote-on-shutdown`, `ha-promote-on-failure`).
 bool Catalog::Assigner::may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const {
   return reason == NodeExit::removal || allows_unsynced_owner(catalog_.policy_of(queue), reason == NodeExit::shutdown);
 }
@@ -230,6 +244,7 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
   drop(assignment, node);
   if (assignment.owner == node) elect_owner(assignment, may_elect_unsynced(queue, reason));
   const MirrorSpec spec = spec_for(catalog_, queue);
+  // Only this mode has spare nodes, of which one replaces the lost copy.
   if (spec.mode == MirrorSpec::Mode::exactly)
     assignment = preferred_assignment(catalog_, queue.definition, spec, assignment);
   apply(queue, std::move(assignment));
@@ -265,8 +280,8 @@ void Catalog::Assigner::relieve_of_some_queues(NodeId node) {
   }
 }
 
-// A queue that was ever mirrored keeps getting new epochs. Positions are derived from the epoch, so a stale mirror
-// cannot mistake new messages for those it has.
+// A queue that was ever mirrored keeps getting new epochs, even if it has no mirrors now. Positions are derived from
+// the epoch, so a former mirror that returns cannot mistake new messages for those it has.
 void Catalog::Assigner::bump_epochs(NodeId node) {
   const auto owned = [&](const QueueRecord& queue) {
     return queue.definition.owner == node &&
@@ -275,6 +290,7 @@ void Catalog::Assigner::bump_epochs(NodeId node) {
   for (QueueRecord* queue : queues(owned)) {
     bump_epoch(*queue, node);
     QueueAssignment assignment = assignment_of(queue->definition);
+    // Each copy must be compared with that of the new process before it counts again.
     assignment.in_sync.clear();
     apply(*queue, std::move(assignment));
   }
@@ -286,8 +302,10 @@ void Catalog::Assigner::fork_epochs(bool is_by_operator) {
   };
   for (QueueRecord* queue : queues(mirrored)) {
     QueueDefinition& definition = queue->definition;
-    // Also without mirrors: the other side may not know that its copy has been removed.
-    // Likewise, it may not know of a conversion.
+    // If both sides serve the queue, each may deliver the same messages, which must then be flagged as redelivered.
+    // That holds even for a queue without mirrors: the other side may not know that its copy has been removed. A queue
+    // with members is suspended instead, unless an operator has forced the recovery, or the other side may not know of
+    // its conversion and still serve it as a classic queue.
     const bool serves_on_both_sides = !definition.has_members() || definition.group->is_converted || is_by_operator;
     if (serves_on_both_sides && !mutant("hide_deliveries_of_other_side"))
       definition.history.edit().contested = definition.ref.epoch;

@@ -1,4 +1,5 @@
-// Selects owner and mirrors of queues after every event that affects them.
+// Chooses the owner and the mirrors of queues after every event that affects them. This is step 2 of
+// docs/internals/failover.md.
 #pragma once
 
 #include <cstdint>
@@ -8,9 +9,12 @@
 
 namespace warren::broker {
 
-// Lives for one command. Invariant: the owner and the in-sync mirrors of a queue have every confirmed message. The
-// owner proposes additions to the in-sync set; nodes that go down are removed from it. MemberCommands decides for
-// queues with members.
+// Runs inside a catalog command, and lives for that one command. Every node applies the command and must compute the
+// same result, so the choices depend only on the replicated catalog, never on which peers this node reaches.
+//
+// Invariant: the owner and the in-sync mirrors of a classic queue have every confirmed message. The catalog sees no
+// messages, so it may shrink the in-sync set by itself, but only the owner can know that a mirror may join it. The
+// exception is a new queue, which has no messages yet. MemberCommands decides for queues with members.
 class Catalog::Assigner {
  public:
   Assigner(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
@@ -19,38 +23,44 @@ class Catalog::Assigner {
   void assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const;
   // Assigns the queue according to its current policy.
   void reassign(QueueRecord& queue);
-  // Leaves the queues of the vhost from this id on to ReassignMirrors.
+  // Leaves the queues of the vhost from this id on to later ReassignMirrors commands, so that one command does not take
+  // too long.
   void reassign_later(VhostDefinition& vhost, QueueId from);
-  // Sets owner and mirrors. A new owner begins a new epoch.
+  // Sets owner, mirrors and in-sync set, and reports the changes. A new owner begins a new epoch.
   void apply(QueueRecord& queue, QueueAssignment assignment);
-  // The owner has found a better copy than its own on this mirror, which becomes the owner. If it cannot any
-  // more, the owner begins another election.
+  // The owner has found a better copy than its own on this node, which becomes the owner (docs/internals/election.md).
+  // If that node cannot take over any more, the owner gets a new epoch instead, and so holds another election.
   void concede(QueueRecord& queue, NodeId to);
-  // Begins a new epoch with this owner.
+  // Begins a new epoch with this owner, which may be the present one.
   void bump_epoch(QueueRecord& queue, NodeId to);
 
   // Removes the node from the mirrors. An in-sync mirror takes over the queues that it owns. Requires: the node is no
   // longer marked as running.
   void remove_node(NodeId node, NodeExit reason);
-  // Does the same for as many queues as one command may change. Returns false without any change if remove_node() may
-  // do all. Requires: the node is leaving, or not running.
+  // Does the same for as many queues as one command may change, and returns true. Returns false without any change if
+  // the rest is small enough for remove_node(). Requires: the node is leaving, or not running.
   bool remove_node_from_some(NodeId node, NodeExit reason);
-  // The nodes are about to be removed together. None of them may take over a queue from another one: if they continue
-  // in a partition of their own, only the owner is sure to have all messages of its epoch.
+  // A forced recovery is about to mark these nodes as down, one after another. None of them may take over a queue from
+  // another one meanwhile: if they continue on their own side of a netsplit, only the real owner is sure to have all
+  // messages of its epoch. So they first stop being mirrors of each other's classic queues.
   void remove_mirrors(const std::vector<NodeId>& nodes);
   // The node's disk has failed. For as many queues as one command may change, it leaves the in-sync set, and gives the
   // ownership to a healthy in-sync mirror. It keeps its copies.
   void relieve_of_some_queues(NodeId node);
   // Returns at most `count` of the queues that this would change.
   static std::vector<QueueRecord*> queues_to_relieve_of(const Catalog& catalog, NodeId node, std::size_t count);
-  // Begins new epochs for the mirrored queues of the node, because another process of it owns them now.
+  // Begins new epochs for the mirrored queues of the node, because another process of it owns them now. That process
+  // may have lost the last messages of the former one, and must not give their positions to new messages.
   void bump_epochs(NodeId node);
-  // Begins new epochs for all mirrored queues, after a forced recovery. Their owners stay.
+  // Begins new epochs for all mirrored queues after a forced recovery, so that their positions show under which
+  // generation each message was accepted (docs/internals/two-node-split.md). Their owners stay.
   void fork_epochs(bool is_by_operator);
-  // Makes the node a mirror wherever the policy wants one more; of many queues, later.
+  // Makes the node a mirror wherever the policy wants one more. If those are too many queues for one command, the rest
+  // follows in later ones.
   void add_node(NodeId node);
 
-  // Returns the assignment that the policy wants in the end.
+  // Returns the assignment that the policy wants in the end. Its owner may differ from the present one, which then has
+  // to transfer the queue first.
   static QueueAssignment preferred_assignment(const Catalog& catalog, const QueueDefinition& queue,
                                               const MirrorSpec& spec, const QueueAssignment& current);
 

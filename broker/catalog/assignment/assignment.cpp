@@ -27,7 +27,8 @@ void add_missing(Nodes& nodes, std::span<const NodeId> more) {
     if (!contains(nodes, node)) nodes.push_back(node);
 }
 
-// Keeps in-sync mirrors first, then older ones. New mirrors come from the nodes without messages of the queue.
+// Chooses `count` mirrors for `ha-mode: exactly`. A mirror that is dropped loses its copy, and a new one must catch up.
+// So in-sync mirrors come first, then the other present ones from the oldest on, and only then new nodes.
 Nodes exactly(std::size_t count, const QueueAssignment& current, std::span<const NodeId> running) {
   Nodes best = intersection(current.mirrors, current.in_sync);
   add_missing(best, current.mirrors);
@@ -36,6 +37,7 @@ Nodes exactly(std::size_t count, const QueueAssignment& current, std::span<const
   return best;
 }
 
+// Chooses owner and mirrors for `ha-mode: nodes`. If no named node runs, the owner keeps the queue alone.
 QueueAssignment among_nodes(const Nodes& named, const QueueAssignment& current, std::span<const NodeId> running) {
   Nodes available;
   add_missing(available, intersection(named, running));
@@ -70,6 +72,7 @@ std::vector<NodeId> preferred_order(QueueId queue, std::vector<NodeId> nodes) {
 
 QueueAssignment assign_queue(const MirrorSpec& spec, const QueueAssignment& current, std::span<const NodeId> running) {
   const QueueAssignment next = target_assignment(spec, current, running);
+  // The mirrors that stay keep their order, because the oldest in-sync one takes over in a failover.
   QueueAssignment assignment{next.owner, intersection(current.mirrors, next.mirrors)};
   add_missing(assignment.mirrors, next.mirrors);
   assignment.in_sync = intersection(current.in_sync, next.mirrors);

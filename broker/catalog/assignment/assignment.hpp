@@ -1,4 +1,5 @@
-// Selects the nodes that own and mirror a queue (docs/mirroring.md).
+// Turns the policy of a classic queue (`ha-mode`, docs/mirroring.md) into a choice of nodes. These are pure functions:
+// every node applies the same catalog command, and must reach the same result (docs/internals/failover.md).
 #pragma once
 
 #include <cstddef>
@@ -18,10 +19,11 @@ struct MirrorSpec {
   std::vector<NodeId> nodes;  // for nodes: in the order of the policy, the owner included
 };
 
+// The nodes that have a copy of one queue.
 struct QueueAssignment {
   NodeId owner;
   std::vector<NodeId> mirrors = {};  // oldest first
-  std::vector<NodeId> in_sync = {};  // mirrors that have every confirmed message
+  std::vector<NodeId> in_sync = {};  // a subset of `mirrors`; see QueueDefinition::in_sync
 
   friend bool operator==(const QueueAssignment&, const QueueAssignment&) = default;
 };

@@ -23,17 +23,21 @@ std::uint64_t next_epoch_offset(std::uint64_t previous, NodeId founder) {
 }
 
 Epoch next_epoch(Epoch behind, std::uint64_t offset) {
-  // Epoch 1 has offset 0.
+  // Epoch e has the offset (e - 1) % kEpochStride, so behind + 1 has the offset behind % kEpochStride.
   const std::uint64_t skipped = (offset + kEpochStride - behind.value % kEpochStride) % kEpochStride;
   return Epoch(behind.value + 1 + skipped);
 }
 
+// Applies a forced recovery: the catalog of the former generation becomes the first one of the new generation.
 CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   Changes changes;
+  // A ram node that an operator has forced to continue stores the definitions from now on.
   if (NodeDefinition* founder = node_record(generation.founder)) founder->kind = NodeKind::disc;
   // New epochs must be above those of every queue.
   GenerationHistory& generations = counters_.generations;
   generations.floor = counters_.epoch_floor = std::max(last_epoch(), generation.unreported_epoch);
+  // `starts` records where the generations have parted. If this one wins, the nodes of the other one find out from it
+  // which of their messages it cannot have.
   generations.ids.push_back(generation.id);
   generations.starts.push_back({.epoch = generations.floor,
                                 .queue = counters_.queue,
@@ -48,7 +52,8 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
     Assigner(*this, changes).fork_epochs(generation.is_by_operator);
   }
   generations.queues = counters_.queue;
-  // Above the floor even without a queue: a node that reports this epoch was part of this generation.
+  // The floor rises even if no queue has got a new epoch, so a node that reports this epoch was part of this
+  // generation.
   counters_.epoch_floor = next_epoch(generations.floor, counters_.epoch_offset);
   Assigner(*this, changes).remove_mirrors(generation.excluded_nodes);
   for (const NodeId excluded : generation.excluded_nodes) {

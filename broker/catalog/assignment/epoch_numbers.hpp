@@ -1,5 +1,9 @@
-// Numbers the epochs of queues. Message positions on disk are derived from them. Two generations must therefore never
-// assign the same epoch to a queue, even if two nodes force a recovery from the same log.
+// Numbers the epochs of queues (docs/internals/two-node-split.md).
+//
+// The position of a message is derived from its epoch, and must name that message for ever. But two nodes may both
+// force a recovery from the same log, and then assign epochs without knowing of each other. If both took the next
+// number, two different messages would get one position. So each generation uses only the epochs of its own *offset*:
+// the first one 1, 67, 133, and one that node 2 has founded 3, 69, 135.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +18,8 @@ namespace warren::broker {
 inline constexpr Epoch kFirstEpoch{1};
 
 // A log assigns every kEpochStride-th epoch, starting at its offset. Offset 0 belongs to the log that the cluster began
-// with, one offset to each member that starts a generation, and the last one to a member that starts a generation from
-// its own.
+// with, and one offset to each member for the generations that it founds. The last one is for a member that founds a
+// generation from its own: other nodes may continue that one, so it cannot keep its offset.
 inline constexpr std::uint64_t kEpochStride = limits::kNodesMax + 2;
 
 constexpr std::uint64_t epoch_offset_of(NodeId founder) { return 1 + (founder.value - 1) % limits::kNodesMax; }

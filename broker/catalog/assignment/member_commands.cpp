@@ -27,8 +27,8 @@ amqp::Table converted_arguments(amqp::Table arguments, QueueType type) {
   return arguments;
 }
 
-// A queue of the other type may have another policy. Returns what the conversion would take from the queue so that it
-// drops messages which it keeps now, or an empty text.
+// A queue of the other type may match another policy. Returns the key that the conversion would take from the queue, so
+// that it would drop messages which it keeps now; or an empty text.
 std::string_view lost_protection(const Catalog& catalog, const QueueDefinition& queue, QueueType type) {
   const auto settings_for = [&](const QueueDefinition& definition) {
     const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(definition);
@@ -62,7 +62,9 @@ CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queu
   bool is_down = false;
   for_each_partition(catalog, queue, [&](const QueueDefinition& one) { is_down |= !catalog.node_running(one.owner); });
   if (is_down) return refusal("its owner is down");
-  // Whenever an election may be lost, a member has left the in-sync set, and only a winner takes it back.
+  // The owner of a classic queue is trusted to have every confirmed message, so it must not be a candidate that may
+  // still lose. The catalog does not see elections. But whenever one may be lost, a member has left the in-sync set,
+  // and only a winner takes it back. So a full set proves that the owner has won.
   bool may_have_no_winner = false;
   for_each_partition(catalog, queue, [&](const QueueDefinition& one) {
     may_have_no_winner |= one.has_members() && 1 + one.in_sync.size() < seats_of(one);
@@ -83,19 +85,20 @@ CheckError Catalog::MemberCommands::execute(const SetMember& command) {
   const NodeId node = command.node;
   const bool has_copy = definition.owner == node || definition.mirrored_by(node);
   if (command.joins_again) {
+    // The node's copy is not to be relied on: it stops counting, and must be admitted like a new member.
     if (!definition.mirrored_by(node) || contains(roles.group.joining, node)) return {};
     roles.forget(node);
     roles.assignment.mirrors.push_back(node);
     roles.group.joining.push_back(node);
   } else if (command.is_member && has_copy) {
-    std::erase(roles.group.leaving, node);
+    std::erase(roles.group.leaving, node);  // takes a request to leave back
   } else if (command.is_member) {
     if (!catalog_.node_running(node) || catalog_.node(node)->kind == NodeKind::witness)
       return precondition_failed("a new member of " + phrase + " must be a running node, and no witness");
     roles.assignment.mirrors.push_back(node);
     if (!mutant("count_joining_member")) roles.group.joining.push_back(node);
   } else if (contains(roles.group.joining, node)) {
-    roles.forget(node);
+    roles.forget(node);  // it has never counted, so it can go at once
   } else if (has_copy && !contains(roles.group.leaving, node)) {
     if (members_of(definition).size() <= roles.group.leaving.size() + 1)
       return precondition_failed("that node is the last member of " + phrase);
@@ -105,7 +108,8 @@ CheckError Catalog::MemberCommands::execute(const SetMember& command) {
   return {};
 }
 
-// The version shows that the owner has decided with the present definition.
+// The owner has checked that the change is safe for the members of one version of the definition. For any other version
+// it may not be, so the command then has no effect, and the owner decides again.
 CheckError Catalog::MemberCommands::execute(const ChangeMembers& command) {
   QueueRecord* queue = catalog_.topology_.queue(command.queue.id);
   if (queue == nullptr || queue->definition.mirrors_version != command.mirrors_version) return {};
@@ -152,6 +156,7 @@ void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
   if (definition.has_members()) {
     for (const NodeId node : further_members(catalog_, definition, members_of(definition)))
       next.mirrors.push_back(node);
+    // Only an in-sync mirror is known to have every confirmed message, so all other nodes begin as joining.
     std::ranges::copy_if(next.mirrors, std::back_inserter(roles.group.joining),
                          [&](NodeId node) { return !contains(next.in_sync, node); });
     apply(queue, std::move(roles));
@@ -175,6 +180,7 @@ void Catalog::MemberCommands::apply(QueueRecord& queue, MemberRoles roles) {
   Assigner(catalog_, changes_).apply(queue, std::move(roles.assignment));
   if (roles.group == *queue.definition.group) return;
   queue.definition.group.edit() = std::move(roles.group);
+  // The owner's open proposals were made for the former group.
   if (changes_.size() == first) ++queue.definition.mirrors_version;
   report(queue.definition, first);
 }
@@ -187,7 +193,7 @@ void Catalog::MemberCommands::report(const QueueDefinition& queue, std::size_t f
 void Catalog::MemberCommands::update(QueueRecord& queue) {
   const QueueDefinition& definition = queue.definition;
   MemberRoles roles(definition);
-  // A destination that is no member replaces the owner.
+  // A partition moves to a node that is no member: that node joins, and the owner leaves in its place.
   if (const NodeId to = definition.partitioning->destination; to && !definition.mirrored_by(to)) {
     roles.assignment.mirrors.push_back(to);
     roles.group.joining.push_back(to);
@@ -247,7 +253,8 @@ void Catalog::MemberCommands::resume_with_majority() {
   if (2 * static_cast<std::size_t>(running) > catalog_.node_count()) resume();
 }
 
-// The new epochs are above all that the nodes have reported from their former generations.
+// Every queue gets a new epoch, and with it an election. The new epochs are above all that the nodes have reported from
+// their former generations.
 void Catalog::MemberCommands::resume() {
   catalog_.counters_.generations.suspends_members = false;
   for (QueueRecord* queue : queues_where([](const QueueRecord&) { return true; })) {

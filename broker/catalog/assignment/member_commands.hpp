@@ -1,4 +1,5 @@
-// Catalog commands and events of the cluster that change queues with members (members.hpp).
+// Catalog commands and events of the cluster that change queues with members. members.hpp has the rules, and
+// docs/internals/election.md the reasons.
 #pragma once
 
 #include <vector>
@@ -14,11 +15,14 @@ class Catalog::MemberCommands {
  public:
   MemberCommands(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
+  // A request to add or remove a member. It only marks the node as joining or leaving.
   CheckError execute(const SetMember& command);
+  // The owner's proposal to let a joining node count, to drop a leaving one, or to give up the vacant seats.
   CheckError execute(const ChangeMembers& command);
+  // Turns a classic queue into a quorum queue or back, with all its partitions.
   CheckError execute(const ConvertQueue& command);
 
-  // Gives the queue these roles, after MemberRoles::update().
+  // Gives the queue these roles, after MemberRoles::update() has adapted them to the nodes that are down.
   void apply(QueueRecord& queue, MemberRoles roles);
   // Applies the state of the nodes, and the destination of a partition.
   void update(QueueRecord& queue);
@@ -28,20 +32,22 @@ class Catalog::MemberCommands {
   void on_node_up(NodeId node);
   // The queues of which this node and others have copies.
   std::vector<QueueRecord*> shared_with(NodeId node) const;
-  // A node that has lost its data joins these queues again.
+  // A node that has lost its data, and was added to the cluster again under a new id, joins these queues again.
   void readmit(NodeId node, const std::vector<QueueId>& queues);
 
   // ---- forced recovery ----
 
   // Suspended queues resume if a majority of the nodes runs.
   void resume_with_majority();
-  // An operator has given up the other nodes. Queues without a majority continue on this one, if it is in sync.
+  // An operator has given up the other nodes. Queues without a running majority continue with this node as their only
+  // member, if it is the owner or in sync. Confirmed messages by which it lagged behind are lost.
   void resume_alone(NodeId node);
 
  private:
   void resume();
   void convert(QueueRecord& queue, QueueType type);
-  // Makes sure that the queue is stored and reconciled, if nothing was reported from changes_[first] on.
+  // Shards store and reconcile a queue only if a change names it. Adds one, unless there is one from changes_[first]
+  // on.
   void report(const QueueDefinition& queue, std::size_t first);
   std::vector<QueueRecord*> queues_where(const Topology::QueueFilter& wanted) const;
 

@@ -11,6 +11,7 @@
 namespace warren::broker {
 namespace {
 
+// Whether the node runs, and its failover has not begun.
 bool keeps_its_queues(const Catalog& catalog, NodeId id) {
   const NodeDefinition* node = catalog.node(id);
   return node != nullptr && node->running && node->leaving == NodeExit::none;
@@ -27,6 +28,8 @@ NodeId first_node(const std::vector<NodeId>& nodes, const Wanted& wanted) {
   return found == nodes.end() ? NodeId() : *found;
 }
 
+// The argument comes first, then the size that the declaration has brought, then the default. A stream is on all nodes
+// by default.
 std::size_t initial_size_of(const QueueDefinition& queue) {
   const bool is_stream = queue.type == QueueType::stream;
   const amqp::Value* argument =
@@ -81,7 +84,8 @@ void choose_members(const Catalog& catalog, QueueDefinition& queue) {
   queue.mirrors = further_members(catalog, queue, {queue.owner});
   queue.in_sync.clear();
   queue.group = {};
-  // A node that has never started may never do so.
+  // A node that has never started may never do so. As a member it would count for the majority without ever helping to
+  // reach it.
   for (const NodeId node : queue.mirrors)
     (catalog.node(node)->incarnation == 0 ? queue.group.edit().joining : queue.in_sync).push_back(node);
   MemberRoles roles(queue);
@@ -112,7 +116,8 @@ NodeId MemberRoles::choose_candidate(const Catalog& catalog) const {
   if (const NodeId running = first_node(assignment.in_sync, runs)) return running;
   std::vector<NodeId> running = assignment.mirrors;
   std::erase_if(running, [&](NodeId node) { return contains(group.joining, node) || !runs(node); });
-  // A member that is behind would only show clients its outdated copy while it cannot win.
+  // No member is in sync, so each may be behind. Without a running majority none of them can win, and as a candidate it
+  // would only show clients its outdated copy.
   const std::size_t seats = 1 + assignment.mirrors.size() - group.joining.size() + group.vacant_seats;
   if (2 * running.size() <= seats) return {};
   const NodeId good = first_node(running, is_good);
@@ -126,8 +131,9 @@ void MemberRoles::forget(NodeId node) {
   }
   for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync, &group.joining, &group.leaving})
     std::erase(*nodes, node);
+  // At least one copy must stay: if all that are left were to leave, the owner does not.
   if (group.leaving.size() > assignment.mirrors.size()) std::erase(group.leaving, assignment.owner);
-  // The only copy has all that is left.
+  // A single copy could never form a majority with vacant seats. It has all that is left, and so continues alone.
   if (assignment.mirrors.empty()) group.vacant_seats = 0;
 }
 

@@ -1,9 +1,15 @@
 // The members of quorum queues, streams and delayed exchanges: fixed nodes, of which a majority has each confirmed
-// message (decisions 63 and 72). Unless they say otherwise, the functions require QueueDefinition::has_members().
+// message (docs/internals/election.md). Unless they say otherwise, the functions require
+// QueueDefinition::has_members().
 //
-// The catalog does not know which members those are. It names a running member as the owner, which is only a candidate
-// until it has compared its copy with those of the other members (mirror/election). And it changes the members that
-// count only when an owner proposes that (ChangeMembers).
+// The catalog sees no messages, and does not know which members make up that majority. This limits what it may do by
+// itself:
+// - It names a running member as the owner, but that is only a candidate until it has compared its copy with those of
+//   the other members (mirror/election).
+// - It does not change which nodes count for a majority on request. It only marks a node as *joining* or *leaving*. The
+//   owner proposes the change itself (ChangeMembers) when the new members have every confirmed message.
+// - A member that is gone with its data leaves a *vacant seat*, which still counts. Suppose that A, B and C of five
+//   members have a message. If B and C just vanished, D and E would be a majority without it.
 #pragma once
 
 #include <cstddef>
@@ -20,18 +26,20 @@ inline constexpr std::size_t kDefaultGroupSize = 3;
 
 // The owner comes first. Joining nodes are not members yet.
 std::vector<NodeId> members_of(const QueueDefinition& queue);
-// The members and the vacant seats.
+// The number of which a majority is needed: the members and the vacant seats.
 inline std::size_t seats_of(const QueueDefinition& queue) {
   return 1 + queue.mirrors.size() - queue.group->joining.size() + queue.group->vacant_seats;
 }
 inline std::size_t majority_of(const QueueDefinition& queue) { return seats_of(queue) / 2 + 1; }
-// These two depend on the nodes that this one reaches, so commands must not use them.
+// These two depend on the nodes that this one reaches. Catalog commands must have the same result on every node, and so
+// must not use them.
 std::vector<NodeId> online_members(const Catalog& catalog, const QueueDefinition& queue);
 // Whether the queue can serve, at the latest when its online members have caught up.
 bool has_majority(const Catalog& catalog, const QueueDefinition& queue);
-// Whether this is one of two nodes and has continued alone. The other one may have done the same, and its generation
-// may win; messages that were confirmed here would then lose their order and their offsets. So no queue with members
-// serves or changes its members, until the other node has joined or an operator has given it up.
+// Whether a forced recovery has begun this generation, and no majority of the nodes has run in it yet. The missing node
+// may have continued alone too, and its generation may win. Messages that were confirmed here would then be published
+// again, and lose their order and their offsets. So no queue with members serves or changes its members until that node
+// has joined, or an operator has given it up (docs/internals/two-node-split.md).
 bool are_members_suspended(const Catalog& catalog);
 
 // Chooses the members of a new queue, and sets its owner, mirrors and in-sync set.
@@ -39,10 +47,12 @@ void choose_members(const Catalog& catalog, QueueDefinition& queue);
 // Returns the nodes that a queue with these `copies` lacks for its initial size: running ones first.
 std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinition& queue,
                                     const std::vector<NodeId>& copies);
-// Returns an in-sync mirror that can keep the queue, or none. Also for classic queues.
+// Returns an in-sync mirror whose node is healthy and is not about to stop, drain or leave the queue; or none. Also for
+// classic queues.
 NodeId healthy_successor(const Catalog& catalog, const QueueDefinition& queue);
 
-// The part of a definition that changes with the state of the nodes.
+// A working copy of the roles in a definition. A command edits it in several steps, and then passes it to
+// MemberCommands::apply(), which makes one change of the catalog from it.
 struct MemberRoles {
   explicit MemberRoles(const QueueDefinition& queue)
       : assignment{queue.owner, queue.mirrors, queue.in_sync}, group(*queue.group) {}
@@ -55,7 +65,8 @@ struct MemberRoles {
   void vacate(NodeId node);
   // Makes this node the owner and the only member; the other nodes join again. Requires: it is the owner or in sync.
   void reduce_to(NodeId node);
-  // The former owner becomes an in-sync mirror.
+  // Exchanges the roles of a mirror and the owner. The former owner becomes an in-sync mirror; the caller or update()
+  // takes it out of that set if it must not be there.
   void promote(NodeId mirror);
 
   friend bool operator==(const MemberRoles&, const MemberRoles&) = default;
@@ -64,7 +75,8 @@ struct MemberRoles {
   MemberGroup group;
 
  private:
-  // Returns the running member that most likely wins an election, or none.
+  // Returns the running member that most likely wins an election, or none. A wrong guess loses nothing, but costs a
+  // concession and another epoch.
   NodeId choose_candidate(const Catalog& catalog) const;
 };
 

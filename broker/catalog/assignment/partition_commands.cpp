@@ -66,6 +66,8 @@ void Catalog::PartitionCommands::apply_policy(QueueRecord& queue) {
 void Catalog::PartitionCommands::resize(QueueRecord& queue, std::size_t count, bool is_empty) {
   Partitioning& state = queue.definition.partitioning.edit();
   if (state.count == count) return;
+  // The queue becomes partition 0. If it may have messages, it begins with all slots, so that resized() below starts a
+  // hand-over for each slot that moves.
   if (!state.first) {
     state.first = queue.definition.ref.id;
     state.partitions = {state.first};
@@ -91,6 +93,7 @@ void Catalog::PartitionCommands::add_partition(QueueRecord& first) {
   if (model.has_members()) added.group.edit().initial_size = static_cast<std::uint8_t>(model.mirrors.size() + 1);
   added.owner = choose_owner(model);
   if (!added.owner) added.owner = model.owner;
+  // The partitions on one node go to different shards, so that they use several cores.
   added.declared_on = static_cast<ShardIndex>(model.declared_on + partitions_on(catalog_, model, added.owner));
   added.partitioning.edit() = {.first = model.ref.id, .number = static_cast<PartitionNumber>(partitions.size())};
   Assigner(catalog_, changes_).assign_new(added, catalog_.policy_of(first));
@@ -116,6 +119,7 @@ CheckError Catalog::PartitionCommands::execute(const MoveSlots& command) {
   if (command.to >= state.count)
     return precondition_failed(fmt::format("the queue has the partitions 0 to {}", state.count - 1));
   SlotMap slots = state.slots->moved(command.first, command.last, command.to);
+  // A map that hand-overs have split beyond the limit may still be changed, as long as it does not grow.
   if (slots.ranges.size() > std::max(SlotMap::kRangesMax, state.slots->ranges.size()))
     return precondition_failed(fmt::format("a queue has at most {} ranges of slots", SlotMap::kRangesMax));
   set_slots(*queue, std::move(slots));
@@ -127,6 +131,8 @@ CheckError Catalog::PartitionCommands::execute(const EndHandOver& command) {
   if (source == nullptr) return {};
   const NodeDefinition* owner = catalog_.node(source->owner);
   QueueRecord* first = topology_.queue(source->partitioning->first);
+  // A partition without mirrors keeps its epoch over a restart. Its new process begins without a fence, and may have
+  // accepted further messages of the slots, so only that process can say that they are done.
   if (first == nullptr || owner == nullptr || owner->incarnation != command.incarnation) return {};
   const SlotMap& slots = *first->definition.partitioning->slots;
   set_slots(*first, slots.ended(source->partitioning->number, command.hand_over, command.busy));
@@ -144,6 +150,8 @@ NodeId Catalog::PartitionCommands::choose_owner(const QueueDefinition& first) co
   for (std::size_t i = 0; i < owned.size(); ++i) {
     const NodeDefinition& node = *catalog_.nodes_[i];
     if (node.kind == NodeKind::witness || node.incarnation == 0) continue;
+    // Running nodes come first, then those that do not drain, then the fewest partitions of this queue, and then the
+    // fewest queues of all.
     const std::tuple rank(!node.running, node.draining, owned[i], catalog_.queues_of(node.id), node.id);
     if (!best || rank < *best) best = rank;
   }
@@ -159,6 +167,8 @@ CheckError Catalog::PartitionCommands::execute(const MovePartitions& command) {
     QueueDefinition& definition = queue->definition;
     if (definition.owner == node->id || definition.partitioning->destination == node->id) continue;
     definition.partitioning.edit().destination = node->id;
+    // The owner must learn of the destination even if the mirrors stay as they are. If reassign() reports a change,
+    // that one is enough.
     changes_.push_back(MirrorsChanged{definition.ref.id, definition.mirrors, definition.in_sync, definition.syncing});
     const std::size_t before = changes_.size();
     Assigner(catalog_, changes_).reassign(*queue);

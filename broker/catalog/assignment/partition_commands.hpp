@@ -1,4 +1,5 @@
-// Commands that partition queues, move their slots, and place their partitions.
+// Catalog commands that partition queues, move their slots, and place their partitions
+// (docs/internals/slot-hand-over.md).
 #pragma once
 
 #include "broker/catalog/catalog.hpp"
@@ -6,6 +7,10 @@
 
 namespace warren::broker {
 
+// Partition 0 is the queue that clients have declared, and has the slot map and the list of all partitions. The other
+// partitions are hidden queues. None is ever removed from that list: a smaller count only retires the last ones, whose
+// messages can still be consumed.
+//
 // Lives for one command. An error changes nothing.
 class Catalog::PartitionCommands {
  public:
@@ -14,12 +19,14 @@ class Catalog::PartitionCommands {
 
   CheckError execute(const SetPartitions& command);
   CheckError execute(const MoveSlots& command);
+  // The old partition has finished with slots. Has no effect if the proposal comes from a former process of its owner.
   CheckError execute(const EndHandOver& command);
   CheckError execute(const MovePartitions& command);
 
   // Gives a new queue `count` partitions; if that is zero, those of its argument or policy, if any.
   void on_declared(QueueRecord& queue, std::size_t count);
-  // Applies the policy key if its value has changed, unless the queue has the argument or cannot be partitioned.
+  // Applies the policy key if its value has changed, unless the queue has the argument or cannot be partitioned. An
+  // unchanged value does nothing, so it does not undo a count that an operator has set since.
   void apply_policy(QueueRecord& queue);
   // The node has left the cluster with the only copy of some partitions. They continue empty on other nodes.
   void replace_lost(NodeId node);

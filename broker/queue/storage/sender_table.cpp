@@ -21,6 +21,8 @@ SenderTable::Sender* SenderTable::find(const SessionRef& resender) {
 }
 
 SenderTable::Sender& SenderTable::add(const SessionRef& resender, Epoch epoch) {
+  // The oldest sender is forgotten. Its repeats would look new, so from now on all repeats from this epoch or an
+  // earlier one are doubtful, unless their numbers are in the table.
   if (senders_.size() == kSendersMax) {
     senders_.erase(senders_.begin());
     since_ = Epoch(epoch.value + 1);
@@ -31,13 +33,16 @@ SenderTable::Sender& SenderTable::add(const SessionRef& resender, Epoch epoch) {
 SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
   const std::uint64_t number = publish.sequence;
   Sender* sender = find(publish.publisher);
+  // A producer id that is new here must begin with its oldest unanswered publish. That need not be number 1, and
+  // skipped numbers are no gap: the producer has its answers to them.
   if (sender == nullptr || sender->stream != publish.channel.generation) {
     if (!publish.starts) return Verdict::is_early;
     if (sender == nullptr) sender = &add(publish.publisher, epoch);
     *sender = {sender->node, sender->shard, publish.channel.generation};
   }
   if (number > sender->last + 1 && !publish.starts) return Verdict::is_early;
-  // Also for a repeat: its confirm waits for a batch, which shows that the mirrors have caught up.
+  // A repeat marks the table as changed too. That causes a replication batch, for which its confirm can wait; the ack
+  // of that batch shows that the mirrors have caught up, and so have the first copy.
   has_changed_ = true;
   if (number <= sender->last && !mutant("accept_repeated_publishes")) {
     const bool was_rejected = std::ranges::any_of(
@@ -45,6 +50,7 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
     return was_rejected || number <= sender->last_doubtful ? Verdict::is_doubtful : Verdict::is_accepted;
   }
   sender->last = number;
+  // A refused publish takes its number too, or the next one would count as early.
   if (publish.is_refused || (publish.repeats_from && publish.repeats_from < since_)) {
     reject_last(*sender);
     return Verdict::is_doubtful;
@@ -55,6 +61,8 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
 
 void SenderTable::on_rejected(const Enqueue& publish) { reject_last(*find(publish.publisher)); }
 
+// Records that the publish `sender.last` was rejected. If there is no room for another range, the oldest one is
+// replaced by the coarser statement that everything up to it is doubtful.
 void SenderTable::reject_last(Sender& sender) {
   std::vector<Numbers>& ranges = sender.rejected;
   if (!ranges.empty() && ranges.back().last + 1 == sender.last) return void(ranges.back().last = sender.last);

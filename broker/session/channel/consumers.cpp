@@ -13,8 +13,11 @@
 namespace warren::broker::session {
 namespace {
 
+// Makes the consumer one that the queue, in its present epoch, has not accepted yet. The slot and the window that it
+// had belong to the former subscription.
 void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue,
                     bool is_available = true) {
+  // `first` is set for a subscription to a partition, which takes no turns in the shared prefetch.
   consumer.first ? reset_subscription(ctx, consumer, is_available) : enter_shared_prefetch(ctx, consumer);
   if (!consumer.no_ack) expect_acks(ctx, queue, consumer.prefetch);
   consumer.queue = queue.ref;
@@ -40,7 +43,8 @@ Consume consume_request(const MethodContext& ctx, const ChannelConsumer& consume
   return request;
 }
 
-// The consumer, if it waits for this queue's reply.
+// Returns the consumer if it waits for this queue's reply. The epoch must match: a late reply of a former owner would
+// give it a slot that the present owner does not know.
 ChannelConsumer* find_waiting(Channel& channel, ConsumerId id, const QueueRef& queue) {
   ChannelConsumer* consumer = channel.consumers.find(id);
   const bool is_waiting = consumer != nullptr && !consumer->slot && !consumer->awaits_owner;
@@ -84,7 +88,7 @@ void remove_consumer(MethodContext& ctx, ConsumerId id) {
 void cancel_consumer(MethodContext& ctx, ConsumerId id) {
   const ChannelConsumer* consumer = ctx.channel.consumers.find(id);
   if (consumer == nullptr) return;
-  // The client's basic.cancel will reach it.
+  // The client is cancelling this consumer itself, subscription by subscription, and will reach this one.
   if (consumer->first && ctx.channel.partitions->consumers.at(consumer->first).is_cancelled) return;
   ctx.channel.cancelled_tags.push_back(consumer->tag);
   remove_consumer(ctx, id);
@@ -101,9 +105,9 @@ bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
       const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
       return queue != nullptr && queue->auto_delete && (exclusive_too || !queue->exclusive());
     });
-    // The reply to a cancellation waits for the commit of the deletion. So the channel awaits only the last one for
-    // each owner, whose deletions then share their commits. A request for a queue that is still being deleted waits
-    // there.
+    // The reply to a cancellation waits for the commit of the deletion. To await each in turn would take one commit for
+    // each queue. So the channel awaits only one for each owner, and sends it last; the deletions of that owner then
+    // share their commits. A request for a queue that is still being deleted waits at the owner.
     std::vector<NodeId> owners;
     for (const ConsumerId id : all) {
       const ChannelConsumer& consumer = *channel.consumers.find(id);
@@ -145,7 +149,8 @@ bool on_resubscribe_reply(MethodContext& ctx, const QueueEvent& event) {
   ChannelConsumer* consumer =
       refused == nullptr ? nullptr : find_waiting(ctx.channel, refused->consumer, refused->queue);
   if (consumer == nullptr) return false;
-  // This node answers in the same way for an owner that it cannot reach.
+  // `gone` need not mean that the queue was deleted: this node gives the same answer for an owner that it cannot reach.
+  // In that case the consumer of a partition or of a queue with members waits for the next owner.
   const QueueDefinition* queue = refused->gone ? ctx.step.catalog.queue(refused->queue.id) : nullptr;
   const bool may_wait = queue != nullptr && (consumer->first || queue->has_members());
   if (!may_wait || is_available(ctx.step.catalog, queue->owner, ctx.session.self.node))

@@ -1,4 +1,10 @@
 // Adds, resubscribes and cancels the consumers of a channel.
+//
+// A queue does not replicate its consumers. The channel remembers them, and subscribes them again when the queue has a
+// new epoch, without the client's help (docs/internals/failover.md, step 5). So a consumer is in one of three states:
+// - subscribing: the request was sent, and it has no `slot` yet.
+// - subscribed: the queue has accepted it, and given it a `slot`.
+// - suspended (`awaits_owner`): the owner is unreachable, and no queue knows of the consumer.
 #pragma once
 
 #include <algorithm>
@@ -18,14 +24,14 @@ void resubscribe(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefin
 // The queue's owner is unreachable and may return with the queue: the consumer waits for it.
 void suspend_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue);
 
-// Removes a consumer without basic.cancel.
+// Removes a consumer from the channel. The client is not notified.
 void remove_consumer(MethodContext& ctx, ConsumerId id);
-// Removes a consumer, with basic.cancel at the end of the step.
+// Removes a consumer, and notifies the client with basic.cancel at the end of the step.
 void cancel_consumer(MethodContext& ctx, ConsumerId id);
 
-// Cancels the consumers of auto-delete queues one by one, with `exclusive_too` also those of exclusive ones. A queue
-// that loses its last consumer replies when it is deleted. Returns true if the channel waits for a reply: call again
-// when it has arrived.
+// For a channel that closes: cancels its consumers of auto-delete queues, with `exclusive_too` also those of exclusive
+// ones. A queue that loses its last consumer replies when it is deleted, so the client can declare the name again as
+// soon as the channel is closed. Returns true if the channel waits for a reply: call again when it has arrived.
 bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too);
 
 // The queue has accepted the consumer. Returns false if none waits for that.

@@ -27,11 +27,13 @@ void count_unacked(Channel& channel, PartitionedConsumer& consumer, ChannelConsu
   ++subscription.unacked;
 }
 
+// Notes a delivery that the client will not get, to return it to its partition later.
 void refuse(ChannelConsumer& subscription, const Delivery& delivery) {
   subscription.refused.push_back(delivery.position);
   subscription.refused_bytes += delivery_window_bytes(*delivery.message);
 }
 
+// Refuses the held deliveries of one subscription. Those of the other ones keep their order.
 void refuse_held(PartitionedConsumer& consumer, ChannelConsumer& subscription) {
   if (std::exchange(subscription.held, 0) == 0) return;
   for (std::size_t left = consumer.held.size(); left > 0; --left) {
@@ -43,7 +45,8 @@ void refuse_held(PartitionedConsumer& consumer, ChannelConsumer& subscription) {
   }
 }
 
-// Returns their window bytes.
+// Returns the held and refused deliveries of the subscription to its partition. The result is the bytes that they took
+// of its window.
 std::int64_t return_held(MethodContext& ctx, ChannelConsumer& subscription) {
   refuse_held(consumer_of(ctx, subscription), subscription);
   return_refused(ctx, subscription);
@@ -84,7 +87,8 @@ PartitionedConsumer& add_consumer(MethodContext& ctx, ChannelConsumer& first) {
   return ctx.channel.use_partitions().consumers.emplace(first.id, std::move(consumer)).first->second;
 }
 
-// The queue has become partition 0. Requires: it has accepted the consumer.
+// The queue of an ordinary consumer has been partitioned, and is partition 0 now. The consumer becomes the first
+// subscription, with the unacked messages that it has. Requires: the queue has accepted the consumer.
 void convert_consumer(MethodContext& ctx, ChannelConsumer& consumer) {
   leave_shared_prefetch(ctx, consumer);
   consumer.refused.clear();
@@ -110,6 +114,7 @@ ChannelConsumer subscription_like(const ChannelConsumer& first, ConsumerId id, s
   return subscription;
 }
 
+// Subscribes to the partitions that the consumer lacks, also to retired ones, which may still have messages.
 void add_subscriptions(MethodContext& ctx, PartitionedConsumer& consumer, const Partitioning& state) {
   FlatMap<ConsumerId, ChannelConsumer>& all = ctx.channel.consumers;
   std::vector<ConsumerId>& subscriptions = consumer.subscriptions;
@@ -126,7 +131,8 @@ void add_subscriptions(MethodContext& ctx, PartitionedConsumer& consumer, const 
   claim_share(ctx, consumer);
 }
 
-// Removes the last subscription, and with that to partition 0 the consumer. Returns whether one is left.
+// Removes the last subscription. The one to partition 0 goes last, and the consumer with it. Returns whether a
+// subscription is left.
 bool pop_subscription(MethodContext& ctx, ConsumerId first) {
   Channel& channel = ctx.channel;
   PartitionedConsumer& consumer = channel.partitions->consumers.at(first);
@@ -148,7 +154,7 @@ void subscribe_to_partitions(MethodContext& ctx, ChannelConsumer consumer, const
   Channel& channel = ctx.channel;
   const ConsumerId id = consumer.id;
   PartitionedConsumer& added = add_consumer(ctx, consumer);
-  // Otherwise each partition would send a whole window, only to be held.
+  // Without a limit of its own, each partition would send a whole window of bytes, only to have it held here.
   if (consumer.prefetch == 0) consumer.prefetch = channel.shared_prefetch.limit;
   channel.consumer_tags.emplace(consumer.tag, id);
   channel.consumers.insert(id, std::move(consumer));
@@ -162,6 +168,7 @@ void follow_partitions(MethodContext& ctx, ConsumerId id) {
   const QueueDefinition* queue = ctx.step.catalog.queue(first.queue.id);
   if (queue == nullptr || queue->partitioning->slots == nullptr) return;
   if (!first.first) {
+    // A consumer that the queue has not accepted yet is converted when its ConsumeOk arrives.
     if (!first.slot || channel.pending_consumer() == id) return;
     convert_consumer(ctx, first);
   }
@@ -174,6 +181,7 @@ const ChannelConsumer* next_to_cancel(MethodContext& ctx, ConsumerId first) {
   consumer.is_cancelled = true;
   do {
     const ChannelConsumer* last = ctx.channel.consumers.find(consumer.subscriptions.back());
+    // No queue knows of a suspended subscription, so it needs no request.
     if (!last->awaits_owner) return last;
   } while (pop_subscription(ctx, first));
   return nullptr;
@@ -184,6 +192,7 @@ void remove_subscription(MethodContext& ctx, ConsumerId id) {
   const ConsumerId first = channel.consumers.find(id)->first;
   const PartitionedConsumer& consumer = channel.partitions->consumers.at(first);
   if (consumer.is_cancelled && id == consumer.subscriptions.back()) return (void)pop_subscription(ctx, first);
+  // The consumer cannot continue without one of its partitions, so all its subscriptions end.
   do {
     const ChannelConsumer& last = *channel.consumers.find(consumer.subscriptions.back());
     if (!last.awaits_owner) ctx.send(last.queue, Cancel{ctx.session.self, channel.ref, last.id, last.slot});
@@ -218,6 +227,7 @@ bool admit_delivery(MethodContext& ctx, ChannelConsumer& subscription, Delivery&
   if (subscription.no_ack) return true;
   if (subscription.paused) return refuse(subscription, delivery), false;
   PartitionedConsumer& consumer = consumer_of(ctx, subscription);
+  // A delivery must not overtake held ones, even if there is room.
   if (consumer.held.empty() && has_room(ctx.channel, consumer)) {
     count_unacked(ctx.channel, consumer, subscription);
     return true;
@@ -234,7 +244,9 @@ void on_delivery_ended(MethodContext& ctx, ConsumerId id, bool is_requeued) {
   --consumer.unacked;
   --subscription->unacked;
   if (!is_requeued || subscription->held == 0) return;
-  // The message must come again before the held ones. They return when no other delivery is on its way.
+  // The client has requeued m1 while m2 of the same key is held here. m1 must come again first, so m2 has to go back
+  // too, and so has an m3 that is still on its way. The pause collects them all: they return when the partition has
+  // confirmed it.
   refuse_held(consumer, *subscription);
   subscription->paused = true;
   ctx.send(subscription->queue, Pause{subscription->slot, true});
@@ -247,7 +259,8 @@ void on_subscription_paused(MethodContext& ctx, ChannelConsumer& subscription) {
 }
 
 void release_held(MethodContext& ctx) {
-  // A requeue in several steps has not found all partitions that it affects yet.
+  // A requeue of many messages takes several steps, and has not yet refused the held deliveries of all partitions that
+  // it affects. Those must not reach the client meanwhile.
   if (ctx.channel.awaiting == ChannelWait::ack_rest) return;
   for (auto& [first, consumer] : ctx.channel.partitions->consumers)
     while (!consumer.held.empty() && has_room(ctx.channel, consumer)) {
@@ -264,9 +277,11 @@ void on_active_consumer(MethodContext& ctx, const ActiveConsumer& announced) {
   if (subscription == nullptr || !subscription->first || subscription->queue != announced.queue) return;
   if (subscription->awaits_owner) return;
   PartitionedConsumer& consumer = consumer_of(ctx, *subscription);
-  // The next consumer waits for these messages, and this client may never make room for them.
+  // Another consumer has taken the partition, and is served only when this one has no unacked messages of it. The
+  // partition counts held deliveries as unacked, and this client may never make room for them, so they go back.
   if (announced.active != consumer.shares.self() && !subscription->paused) return_held_and_window(ctx, *subscription);
-  // Otherwise the partition would wait for the acks of this consumer.
+  // This consumer is active again, and still has messages from before. The partition cannot know whether some of them
+  // are on their way back, and would wait for all acks. The confirmation says that nothing more will be returned.
   if (announced.active == consumer.shares.self() && subscription->unacked != 0)
     ctx.send(subscription->queue, Claim{ctx.session.self, ctx.channel.ref, subscription->id, 0, announced.activation});
   consumer.shares.on_announced(subscription->partition, announced.active);

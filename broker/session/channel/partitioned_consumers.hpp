@@ -1,8 +1,12 @@
-// Turns one consumer of a partitioned queue into a subscription to each partition (decision 61).
+// Turns one consumer of a partitioned queue into a *subscription* to each partition (decision 61). The client sees one
+// consumer tag and one prefetch limit.
 //
-// Subscriptions are ordinary elements of Channel::consumers, so they follow failovers like any consumer. Unlike others
-// they wait for an owner that is down, and take no turns in the channel's shared prefetch: deliveries beyond a limit
-// are held here until there is room.
+// Subscriptions are ordinary elements of Channel::consumers, so they follow failovers like any consumer. They differ
+// from other consumers in two ways:
+// - They wait for an owner that is down, because the other partitions still deliver.
+// - The partitions do not know of each other, so each may send a whole prefetch. With a limit of 10 and four
+//   partitions, 40 deliveries can arrive. The client gets 10, and the rest is *held* here until acks make room. For
+//   that reason subscriptions take no turns in the channel's shared prefetch.
 #pragma once
 
 #include "broker/session/channel/method_context.hpp"
@@ -20,18 +24,22 @@ const ChannelConsumer* next_to_cancel(MethodContext& ctx, ConsumerId first);
 void remove_subscription(MethodContext& ctx, ConsumerId id);
 // Must be called before the subscription is sent again, or waits for its owner.
 void reset_subscription(MethodContext& ctx, ChannelConsumer& subscription, bool is_available);
-// Claims the partition if the client still has its messages. Must follow the request to consume.
+// After a failover: claims the partition if the client still has messages of it, so that no other consumer gets the
+// same keys meanwhile. Must follow the request to consume.
 void reclaim_partition(MethodContext& ctx, const ChannelConsumer& subscription);
 // Returns all held deliveries to their queues. Requires: the subscriptions are cancelled.
 void abandon_partitions(MethodContext& ctx);
 
-// Counts a delivery, or takes it and returns false.
+// Returns true if the delivery may be written to the client now, and counts it. Otherwise takes it, to hold it or to
+// return it to its partition.
 bool admit_delivery(MethodContext& ctx, ChannelConsumer& subscription, Delivery& delivery);
 // Must be called before the queue gets the outcome of a delivery to any consumer. Requires: the channel has partitions.
 void on_delivery_ended(MethodContext& ctx, ConsumerId id, bool is_requeued);
 // Sends held deliveries while the limits allow it. Requires: the channel has partitions.
 void release_held(MethodContext& ctx);
+// The partition has confirmed a pause, so no delivery is on its way. Returns the refused ones, and resumes.
 void on_subscription_paused(MethodContext& ctx, ChannelConsumer& subscription);
+// A partition has announced its active consumer. Updates the shares, and makes the next claim.
 void on_active_consumer(MethodContext& ctx, const ActiveConsumer& announced);
 
 }  // namespace warren::broker::session

@@ -5,8 +5,8 @@
 namespace warren::broker::session {
 namespace {
 
-// How many ranges to search for one to extend, so that publishes to several nodes need one each. More ranges do no
-// harm.
+// How many of the last ranges are searched for one to extend, so that publishes to several nodes at once need one range
+// for each node. A miss only costs another range.
 constexpr std::size_t kRangesSearched = 4;
 
 }  // namespace
@@ -89,9 +89,10 @@ void UnconfirmedPublishes::flush(std::vector<ConfirmFrame>& frames) {
   completed_first_ = completed_last_ = 0;
 }
 
+// Sends the complete publishes below the oldest open one, with one frame for each run of equal outcomes.
 void UnconfirmedPublishes::flush_prefix(std::vector<ConfirmFrame>& frames) {
-  // A multiple ack covers all lower tags. It may include publishes that were confirmed before, but none with another
-  // outcome.
+  // A frame with `multiple` covers all lower tags that the client has no answer for. So a run must end where the
+  // outcome changes, but may span publishes whose frames were sent before.
   std::uint32_t run = 0;
   bool run_rejected = false;
   std::uint64_t run_last = 0;
@@ -111,6 +112,8 @@ void UnconfirmedPublishes::flush_prefix(std::vector<ConfirmFrame>& frames) {
   close_run();
 }
 
+// Sends the complete publishes above the oldest open one, each in its own frame. Only the span that was completed since
+// the last flush is searched.
 void UnconfirmedPublishes::flush_beyond(std::vector<ConfirmFrame>& frames) {
   const std::uint64_t end = first_ + entries_.size();
   for (std::uint64_t number = std::max(completed_first_, first_); number <= completed_last_ && number < end; ++number) {

@@ -18,9 +18,16 @@ struct ConfirmFrame {
   std::uint32_t publishes = 1;  // that it covers and no frame before it
 };
 
-// Counts for each publish the queues that have not answered. Complete publishes below the oldest open one are confirmed
-// with few frames, later ones one by one. Confirms do not name their queue: if a node is lost before it confirms, the
-// whole publish counts as rejected, which is safe.
+// A publish may go to several queues, and the client gets one answer when all of them have answered: a nack if any has
+// rejected it. This class counts the missing answers of each publish, and turns complete publishes into frames.
+//
+// An ack with `multiple` covers all lower tags, so it can be used only below the oldest open publish. If 1, 2, 3 and 5
+// are complete and 4 is open, the frames are "3, multiple" and "5".
+//
+// It also remembers which nodes owe answers, so that no publish waits for ever for a node that is lost. Confirms do not
+// name their queue, so it is unknown whether that node had already answered. The whole publish then counts as rejected,
+// which is safe: a nack does not promise that the message is absent. Numbered publishes are exempt, because they are
+// sent to the next owner (docs/internals/failover.md).
 class UnconfirmedPublishes {
  public:
   // Adds a publish to `queues` queues; with 0 it is complete at once. `rejected`: the publish also has an unavailable
@@ -36,11 +43,13 @@ class UnconfirmedPublishes {
     return first_ + entries_.size() - 1;
   }
 
-  // The last publish went to queues on another node.
+  // The last publish went to queues on this other node, and is rejected if that node is lost before it is complete.
   void expect_from(NodeId node);
-  // The last publish is numbered for all its queues. It is answered whichever node is lost.
+  // The last publish is numbered for all its queues. The resender answers it, whichever node is lost.
   void expect_from_resender() { entries_[entries_.size() - 1].is_numbered = true; }
-  // After an owner change, `to` may confirm publishes to `from` (none: all open ones). The loss of either rejects them.
+  // A queue has moved, and its former owner forwards the publishes that were on their way. So the open publishes to
+  // `from` now depend on `to` as well, and the loss of either node rejects them. `from` is none if the former owner is
+  // this node, whose publishes have no ranges; then all open ones are affected.
   void move_to_owner(NodeId from, NodeId to);
   // The node answers no more: rejects its open publishes.
   void reject_from_node(NodeId node);
@@ -60,6 +69,8 @@ class UnconfirmedPublishes {
   void flush(std::vector<ConfirmFrame>& frames);
 
  private:
+  // open: a queue has not answered. complete: the frame is due. sent: the frame has left, but the entry stays until all
+  // earlier ones are gone, because entries are found by their distance from the first.
   enum class State : std::uint8_t { open, complete, sent };
   struct Entry {
     std::uint32_t pending_queues;
@@ -68,12 +79,13 @@ class UnconfirmedPublishes {
     bool is_numbered = false;
   };
 
-  // A range of publishes that one node has to confirm, or had to while they were open.
+  // The publishes first..last, which may depend on one node. A range may cover too many, which at worst nacks a publish
+  // without need.
   struct NodePublishes {
     NodeId node;  // none: the node is lost
     std::uint64_t first;
     std::uint64_t last;
-    bool is_moved = false;
+    bool is_moved = false;  // it comes from move_to_owner()
   };
 
   void reject_from_node(NodePublishes& range);
@@ -88,7 +100,7 @@ class UnconfirmedPublishes {
   std::uint64_t completed_last_ = 0;   // highest
   std::size_t open_ = 0;
   bool changed_ = false;
-  bool any_rejected_ = false;
+  bool any_rejected_ = false;  // some publish has been rejected; never reset
 };
 
 }  // namespace warren::broker::session

@@ -1,4 +1,6 @@
-// Handles lost nodes and owner changes in a channel.
+// Handles lost nodes and owner changes in a channel, so that its client notices as little as possible
+// (docs/internals/failover.md, step 5). Four things can depend on a lost owner: consumers, unacked deliveries,
+// unconfirmed publishes, and the one request whose reply the channel awaits.
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/methods/access.hpp"
@@ -35,8 +37,9 @@ bool has_new_epoch(const MethodContext& ctx, const QueueRef& ref) {
   return queue != nullptr && queue->ref != ref;
 }
 
-// The other partitions keep the consumer busy, so it waits for this one however long its owner is away. So does the
-// consumer of a queue with members.
+// For a consumer of a partition or of a queue with members: it waits for the owner however long that is away. Other
+// partitions keep delivering meanwhile, and a queue with members gets a new owner as soon as a majority runs. It is
+// cancelled only if the queue is gone, or if the client has asked for that (`x-cancel-on-ha-failover`).
 void update_subscription(MethodContext& ctx, ChannelConsumer& subscription) {
   const QueueDefinition* partition = ctx.step.catalog.queue(subscription.queue.id);
   const ConsumerId id = subscription.id;
@@ -48,7 +51,10 @@ void update_subscription(MethodContext& ctx, ChannelConsumer& subscription) {
     suspend_consumer(ctx, subscription, *partition);
 }
 
-// Resubscribes, cancels or suspends consumers, except the one that the method in progress handles.
+// Resubscribes, cancels or suspends consumers. The one that the method in progress handles is left to retry_request().
+//
+// A quorum queue gets three things in this order: the repeated acks, so that it does not deliver those messages again;
+// the subscriptions; and the reclaims, which refer to the subscriptions.
 template <class IsAffected>
 void update_consumers(MethodContext& ctx, const NodeLoss& lost, const IsAffected& is_affected) {
   repeat_acks(ctx);
@@ -74,9 +80,10 @@ void update_consumers(MethodContext& ctx, const NodeLoss& lost, const IsAffected
   reclaim_deliveries(ctx);
 }
 
-// Detaches deliveries of lost queues: acks must not reach a queue with the same identity and other messages after a
-// restart. Returns their shared prefetch. Deliveries of a mirrored queue stay valid: its new owner has the messages at
-// the same positions.
+// Detaches the unacked deliveries of queues that are lost: the client may still ack them, but the acks go nowhere.
+// After a restart, a queue with the same identity may have other messages at those positions, which the acks would
+// remove. The deliveries stop counting against the shared prefetch. Those of a mirrored queue stay valid, because its
+// new owner has the same messages at the same positions.
 void detach_deliveries(MethodContext& ctx, const NodeLoss& lost) {
   Channel& channel = ctx.channel;
   QueueId last;
@@ -97,8 +104,8 @@ void detach_deliveries(MethodContext& ctx, const NodeLoss& lost) {
   update_pauses(ctx);
 }
 
-// Either owner may confirm the publishes that the previous owner has not confirmed. An owner that is down confirms
-// none.
+// After a transfer, the former owner forwards the publishes that were on their way, so either owner may confirm them.
+// An owner that is down forwards nothing, and its loss rejects its publishes anyway.
 void move_confirms(MethodContext& ctx, const OwnerChanged& move) {
   const NodeId self = ctx.session.self.node;
   if (move.from == move.to || move.to == self || !is_available(ctx.step.catalog, move.from, self)) return;
@@ -108,7 +115,8 @@ void move_confirms(MethodContext& ctx, const OwnerChanged& move) {
   if (channel.transaction) channel.transaction->unconfirmed.move_to_owner(from, move.to);
 }
 
-// Completes the pending request as for a deleted queue.
+// Completes the pending request with the reply that a deleted queue would give, so that the usual handler answers the
+// client.
 MethodError complete_as_deleted(MethodContext& ctx) {
   const ChannelRef channel = ctx.channel.ref;
   const PendingRequest& request = ctx.channel.pending_request;
@@ -173,9 +181,11 @@ bool handle_owner_changes(MethodContext& ctx, std::span<const OwnerChanged> move
   return ctx.channel.awaiting == ChannelWait::queue_reply && has_new_epoch(ctx, ctx.channel.pending_request.queue);
 }
 
+// The request is repeated if the queue has an owner, fails if the queue may return, and otherwise ends as for a deleted
+// queue.
 MethodError retry_request(MethodContext& ctx, const NodeLoss& lost) {
   Channel& channel = ctx.channel;
-  // A consumer to cancel is already gone.
+  // The consumer that was to be cancelled has ended with its owner or its epoch, which is all that was wanted.
   if (channel.method_id == amqp::BasicCancel::id || channel.method_id == amqp::ChannelClose::id)
     return complete_as_deleted(ctx);
   if (is_walking(channel)) return retry_method(ctx);

@@ -9,8 +9,11 @@
 
 namespace warren::broker::session {
 
-// An owner delivers in the place of an acked message only when its mirrors have the ack. So a consumer loses at most as
-// many acks as its prefetch limit.
+// The next owner would deliver a message again whose ack the former one had not replicated. AMQP allows that, but it
+// can be avoided: the channel keeps its last acks, and repeats them to the new owner (repeat_acks()).
+//
+// An owner delivers a further message in the place of an acked one only when its mirrors have the ack. So a consumer
+// loses at most as many acks as its prefetch limit, and that many ranges are enough.
 struct RecentAcks {
   static constexpr std::size_t kRangesMin = 16;
   static constexpr std::size_t kRangesMax = 1024;
@@ -19,10 +22,10 @@ struct RecentAcks {
     QueueRef queue;  // with the last epoch to which it was sent
     Position first = 0;
     Position last = 0;
-    AckOutcome outcome = AckOutcome::acked;  // or rejected: both can be repeated
+    AckOutcome outcome = AckOutcome::acked;  // or rejected: both are final, and so can be repeated
   };
-  Ring<Range> ranges;  // oldest first
-  std::size_t limit = kRangesMin;
+  Ring<Range> ranges;              // oldest first
+  std::size_t limit = kRangesMin;  // of `ranges`; it only grows (expect_acks)
 };
 
 }  // namespace warren::broker::session

@@ -10,7 +10,8 @@
 namespace warren::broker::session {
 namespace {
 
-// Moves the reference to the present epoch, if that is another one and its owner is reachable.
+// Moves the reference to the present epoch and returns true, if that is another one and its owner is reachable. The
+// reference thereby records that this epoch has been informed, so nothing is sent to it twice.
 bool enter_new_epoch(const MethodContext& ctx, QueueRef& ref) {
   const QueueDefinition* queue = ctx.step.catalog.queue(ref.id);
   if (queue == nullptr || queue->ref == ref || !keeps_deliveries(*queue) ||
@@ -34,7 +35,7 @@ void remember_ack(MethodContext& ctx, const RecentAcks::Range& acked) {
   const QueueDefinition* queue = ctx.step.catalog.queue(acked.queue.id);
   if (queue == nullptr || !keeps_deliveries(*queue)) return;
   Ring<RecentAcks::Range>& ranges = ctx.channel.recent_acks->ranges;
-  // Ranges of rejected messages stay short, because each may become a dead letter.
+  // Consecutive acks share a range. Rejections do not: each may become a dead letter, so their ranges stay short.
   if (!ranges.empty() && acked.outcome == AckOutcome::acked) {
     RecentAcks::Range& last = ranges.back();
     if (last.queue == acked.queue && last.outcome == acked.outcome && last.last + 1 == acked.first)

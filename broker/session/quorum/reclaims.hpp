@@ -1,5 +1,7 @@
-// Hides a change of the owner of a quorum queue from a channel: reports to the new owner which messages the client has
-// acked, and which it still has (decision 64).
+// Hides a change of the owner of a quorum queue from a channel (docs/internals/failover.md, step 5). The new owner
+// knows which messages were delivered, but not to which channel. So each channel reports which of them its client has
+// acked, and *reclaims* those that it still has. These stay unacked under their old delivery tags, and are not
+// delivered again.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +10,8 @@
 
 namespace warren::broker::session {
 
-// Whether the deliveries of the queue stay valid when its owner is lost. With mirrors no position is used twice.
+// Whether the deliveries of the queue stay valid when its owner is lost. That needs mirrors: only then does every owner
+// begin a new epoch, so that no position is used twice.
 inline bool keeps_deliveries(const QueueDefinition& queue) {
   return queue.type == QueueType::quorum && !queue.mirrors.empty();
 }
