@@ -29,7 +29,8 @@ void FailureDetector::step(const DetectorInput& input, Instant now, DetectorEffe
 }
 
 // The detector asks to be woken for every heartbeat. A longer pause means that this process was stalled and could not
-// receive messages, so the pause does not count as silence of the peers.
+// receive messages, so the pause does not count as silence of the peers. Otherwise a node that was frozen for a second
+// would wake up and report all its peers as unreachable.
 void FailureDetector::discount_own_stall() {
   const Instant stalled_ms = now_ - last_step_at_ - settings_.heartbeat_ms;
   if (stalled_ms <= settings_.heartbeat_ms) return;
@@ -63,6 +64,7 @@ void FailureDetector::on(const ConnectionRefused& input) {
   const auto found = peers_.find(input.node);
   if (found == peers_.end() || found->second.is_unreachable) return;
   mark_unreachable(found->first, found->second);
+  // The other observers need this report for their majority, so it does not wait for the next heartbeat.
   for (const auto& [id, peer] : peers_) effects_->heartbeats.push_back(id);
 }
 
@@ -116,8 +118,8 @@ void FailureDetector::propose() {
   }
 }
 
-// Both changes, to down and to up, need a majority of all members; otherwise the state stays. A node that sends
-// reports counts as one observer that reaches it.
+// Both changes, to down and to up, need a majority of all members; otherwise the state stays. So two sides of a
+// netsplit cannot both declare the other one down. A node that sends reports counts as one observer that reaches it.
 bool FailureDetector::majority_reports(NodeId node, bool down) const {
   const Reachability wanted = down ? Reachability::unreachable : Reachability::reachable;
   std::size_t seen = reachability(self_, node) == wanted ? 1 : 0;

@@ -1,5 +1,7 @@
-// Detects failed nodes in two steps. A peer without heartbeats is *unreachable* for this node. When a majority of
-// observers reports it, the detector proposes to the controller to mark the node as *down*.
+// Detects failed nodes in two steps (docs/internals/failover.md, step 1). A peer without heartbeats is *unreachable*
+// for this node. That alone may be this node's own fault, so every node is an *observer* and reports its view with its
+// heartbeats. Only when a majority reports a node as unreachable does the detector propose to mark it as *down*. This
+// follows Redis Sentinel's subjective and objective failures.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +22,8 @@ struct DetectorSettings {
   Instant heartbeat_ms = 100;
   Instant down_after_ms = 1000;  // without a message
 
-  // After this time without a message nothing shows any more that a peer runs, although it is not unreachable yet.
+  // A peer is *silent* after this time without a message. It is not unreachable yet, but it no longer counts as
+  // evidence that a connection works.
   Instant silent_after_ms() const { return 3 * heartbeat_ms; }
   // A decision that cannot be undone waits until a node has sent nothing for this time, even if its port refuses
   // connections. The margin lets a process restart, or a broken connection be made again.
@@ -47,7 +50,8 @@ struct ObserverReport {
   std::vector<NodeId> unreachable;
   std::vector<NodeId> silent = {};
 };
-// The state that the controller has committed. The detector repeats a proposal until it is committed.
+// As an input, the state that the controller has committed; as an effect, a proposal. The detector repeats a proposal
+// until it is committed.
 struct NodeLiveness {
   NodeId node;
   bool down = false;
@@ -71,11 +75,13 @@ struct DetectorEffects {
 };
 
 // Whether an observer reaches a node. `reachable` needs evidence: it is `unknown` while the node is silent for the
-// observer, or the observer for this node.
+// observer, or the observer for this node. Otherwise a node that has just died, and whose timeout still runs on a third
+// node, would look like one end of a partial netsplit.
 enum class Reachability : std::uint8_t { unknown, reachable, unreachable };
 
-// One node's view of its peers, and the peers' own views. No clock and no network. After a stall of this process the
-// detector extends all timeouts by the length of the stall, because it could not receive heartbeats meanwhile.
+// One node's view of its peers, and the peers' own views. A state machine without a clock or a network: the caller
+// passes every message as a sign of life, sends the heartbeats that the effects ask for, and passes a DetectorTick at
+// `wake_at`. Every node computes proposals; only the leader uses them.
 class FailureDetector {
  public:
   FailureDetector(NodeId self, DetectorSettings settings, Instant now);
@@ -95,13 +101,13 @@ class FailureDetector {
  private:
   struct Peer {
     Instant last_received_at = 0;  // or when it became a member
-    bool has_sent = false;
+    bool has_sent = false;         // since this process started
     bool is_unreachable = false;
-    Instant reported_at = 0;
+    Instant reported_at = 0;  // of its last ObserverReport, which the next three fields are about
     bool has_reported = false;
     std::vector<NodeId> reported_unreachable = {};
     std::vector<NodeId> reported_silent = {};
-    NodeLiveness last_proposal = {};
+    NodeLiveness last_proposal = {};  // about this peer; limits how often it is repeated
     Instant next_proposal_at = 0;
   };
 
@@ -117,7 +123,7 @@ class FailureDetector {
   void propose();
   bool has_recent_report(const Peer& peer) const;
   bool is_silent(const Peer& peer) const;
-  std::size_t majority() const { return (peers_.size() + 1) / 2 + 1; }
+  std::size_t majority() const { return (peers_.size() + 1) / 2 + 1; }  // of all members, this node included
   std::vector<NodeId> own_report() const;
 
   const NodeId self_;
@@ -127,7 +133,7 @@ class FailureDetector {
   Instant next_heartbeat_at_;
   Instant last_step_at_;
   Instant now_;
-  DetectorEffects* effects_ = nullptr;
+  DetectorEffects* effects_ = nullptr;  // only during step()
 };
 
 }  // namespace warren::cluster

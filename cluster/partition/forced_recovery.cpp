@@ -11,7 +11,8 @@
 namespace warren::cluster {
 namespace {
 
-// Whether all other voters have announced their stop and ended: none of them can commit anything.
+// Whether all other voters have announced their stop and ended. None of them can commit anything then, so there is no
+// need to wait for them.
 bool other_voters_ended(const ClusterView& view) {
   return std::ranges::all_of(view.raft.configuration.members(), [&](const raft::Member& member) {
     const broker::NodeDefinition* node = view.catalog.node(member.id);
@@ -21,7 +22,8 @@ bool other_voters_ended(const ClusterView& view) {
 }
 
 // A voter whose port refuses connections is unreachable at once. But it may run behind a firewall and see the same, and
-// both would continue alone. So the time counts from its last message.
+// then both would continue alone because of a short interruption. So a forced recovery, which cannot be undone, also
+// waits until the voter's last message is old enough.
 bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, Instant now) {
   const DetectorSettings& settings = view.detector.settings();
   if (now < isolated_since + settings.give_up_after_ms() - settings.down_after_ms) return false;
@@ -47,23 +49,27 @@ bool is_cluster_of_two(const ClusterView& view) {
   return group.members().size() == 2 && group.voter_count() == 2 && !has_third;
 }
 
-// In a cluster of two nodes, a disc node may continue alone: both have every committed entry, so nothing is lost. It
-// must have served clients since its start, otherwise it may lack entries.
+// Whether this node may continue without its peer. In a cluster of two a commit needs both nodes, so each has every
+// committed entry, and neither starts from stale definitions. The node must be a disc node, and the catalog must list
+// its process: one that has just started may have missed entries while it was down.
 bool may_continue_alone(const ClusterView& view) {
   const raft::Configuration& configuration = view.raft.configuration;
   // The peer of a stopping node may be the only voter by now.
   if (!is_cluster_of_two(view) || view.is_shutting_down) return false;
   const raft::Member* self = configuration.find(view.identity.self);
   // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
-  // Peers::commit_index).
+  // Peers::commit_index), with which the peer may have a majority.
   const bool certain = configuration == view.applied_configuration || mutant("recover_uncommitted_configuration");
   return certain && self != nullptr && self->voter && view.raft.promoted && view.has_registered() &&
          view.identity.kind == broker::NodeKind::disc;
 }
 
-// Whether a committed entry is not on a majority of the voters any more, as after one of them was put back to
-// an old snapshot, and this node has the longest log. An election could then choose a log without that entry, which
-// this node can neither follow nor, if it has resigned, replace. Every status is later than the commit.
+// Whether a committed entry is not on a majority of the voters any more, and this node has the longest log. That
+// happens when a voter is put back to an old snapshot of its disk. An election could then choose a log without the
+// entry, which this node has already applied: it could neither follow that leader nor, if it has resigned, replace it.
+// A new generation makes the other nodes follow this log instead.
+//
+// The entry was applied by a former process, so every status that this process has received is later than the commit.
 bool has_forgotten_entry(const ClusterView& view, raft::LogId committed) {
   const raft::Configuration& group = view.applied_configuration;
   std::size_t lacking = 0;
@@ -72,6 +78,7 @@ bool has_forgotten_entry(const ClusterView& view, raft::LogId committed) {
     if (status.generation != view.generation.id) return false;
     const broker::NodeDefinition* peer = view.catalog.node(node);
     if (peer == nullptr || peer->kind != broker::NodeKind::disc) continue;
+    // Several nodes may notice this, but only one acts: the one with the longest log, or else with the lowest id.
     if (std::pair(status.last_log, view.identity.self) > std::pair(view.raft.last, node)) return false;
     const raft::Member* member = group.find(node);
     lacking += member != nullptr && member->voter && status.last_log < committed;
@@ -108,7 +115,8 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
 }
 
 void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, Instant, StepEffects& effects) {
-  // The other nodes would follow the new generation, and lose their definitions.
+  // A ram node that has just restarted has no definitions, and a witness stores none. The other nodes would follow the
+  // new generation, and lose theirs.
   if (!view.has_definitions() || view.identity.kind == broker::NodeKind::witness) return;
   if (std::exchange(is_pending_, true)) return;
   is_by_operator_ = input.is_by_operator;
@@ -121,6 +129,7 @@ void ForcedRecovery::start_generation(const NodeIdentity& identity, std::uint64_
   is_pending_ = false;
   applied_at_start_ = {};
   isolated_since_ = kNever;
+  // The id must differ from that of a peer which recovers at the same time, even with the same seed.
   Rng rng(Rng(seed).next() + 3 * Rng(identity.incarnation).next() + identity.self.value);
   LogGeneration next{rng.next() | 1, generation_.ancestors, identity.name, generation_.operator_recoveries};
   if (is_by_operator_) ++next.operator_recoveries;
@@ -139,7 +148,8 @@ std::vector<NodeId> excluded_nodes(const std::vector<broker::NodeDefinition>& pe
 
 // ---- generations of other nodes ----
 
-// The receiver may drop its own log, so this generation must already be durable here.
+// The receiver may drop its own log because of this notice. If this node then crashed and returned without the
+// generation, the receiver would follow one that no longer exists. So it must be durable here first.
 void ForcedRecovery::send_generation(NodeId to, StepEffects& effects) const {
   if (is_durable_) effects.send(to, GenerationNotice{generation_});
 }
@@ -158,7 +168,9 @@ void ForcedRecovery::step(const Received<GenerationNotice>& notice, const Cluste
                           StepEffects& effects) {
   const LogGeneration& other = notice.message.generation;
   if (other.id == generation_.id || is_pending_) return;
+  // The sender is behind, and only has to learn of this generation.
   if (descends_from(generation_, other)) return send_generation(notice.from, effects);
+  // Neither descends from the other: both sides have continued alone.
   if (!descends_from(other, generation_)) {
     const bool yields = takes_precedence(other, generation_);
     const std::string name = view.name_of(notice.from);
@@ -167,7 +179,7 @@ void ForcedRecovery::step(const Received<GenerationNotice>& notice, const Cluste
                      yields ? "this node" : "that node"),
          LogLevel::warning});
     if (!yields) return send_generation(notice.from, effects);
-    // The partition has already ended: publish both events now.
+    // The netsplit is noticed only now that it is over, so both of its events are published at once.
     for (const bool began : {true, false}) effects.output.node_events.emplace_back(PartitionChange{name, began});
   }
   effects.follows = FollowGeneration{other};

@@ -1,5 +1,5 @@
 // Forced recovery: this node continues without the other members, in a new generation of the Raft log, or follows
-// another node that did so (decision 17).
+// another node that did so (docs/internals/two-node-split.md).
 #pragma once
 
 #include <cstdint>
@@ -11,18 +11,23 @@
 
 namespace warren::cluster {
 
-// Whether nodes with the other generation follow this one. All nodes must give the same answer, or they would keep
-// dropping each other's log. A generation takes precedence over its ancestors. Otherwise the one that operators have
-// chosen more often wins, because only there can queues with members have confirmed messages; then the names decide.
+// Whether nodes with the other generation follow this one. All nodes must give the same answer without any exchange, or
+// they would keep dropping each other's log. The first rule that applies decides:
+//
+//   1. A generation takes precedence over its ancestors.
+//   2. The one that operators have chosen more often wins. Queues with members are suspended in the other one, so only
+//      there can they have confirmed messages.
+//   3. The one whose founder has the first name wins, and then the lower id.
 bool takes_precedence(const LogGeneration& one, const LogGeneration& other);
 
-// This node must continue alone: an operator says so, it has lost its only peer, or it alone has entries that were
-// committed.
+// This node must continue alone: an operator has run `force_boot`, it has lost its only peer, or it has committed
+// entries that the other nodes have forgotten.
 struct BeginRecovery {
   bool is_by_operator = false;
 };
-// Tells the peers that are not members of the Raft group about this node's generation. Both may have forced a recovery,
-// and neither would notice without this message.
+// Periodic: the leader reports its generation to the peers that are not members of its Raft group. If two nodes have
+// both forced a recovery, each is the only member of its group and sends no Raft message, so neither would ever notice
+// the other one.
 struct AnnounceGeneration {
   const std::vector<broker::NodeDefinition>& peers;
 };
@@ -32,6 +37,16 @@ struct OtherGenerationSeen {
   NodeId from;
 };
 
+// Decides when this node begins a generation, and which of two generations it follows. It only asks for these steps
+// through StepEffects; the controller carries them out. A recovery has four:
+//
+//   1. An Update finds that it is due (`forces_recovery`), or an operator asks for it.
+//   2. BeginRecovery has the whole log applied as if it were committed (`commits_log`). is_pending() is true meanwhile.
+//   3. start_generation() gives the log a new id.
+//   4. on_durable() allows other nodes to learn of it.
+//
+// When a node of another generation is met, the two exchange a GenerationNotice, and the loser drops its log
+// (`follows`).
 class ForcedRecovery {
  public:
   // `applied`: the last entry that a former process of this node has applied.
@@ -50,7 +65,8 @@ class ForcedRecovery {
   // The first write of the new generation is durable.
   void on_durable() { is_durable_ = true; }
 
-  // The whole log is emitted as committed. When it is applied, start_generation must follow.
+  // Whether a recovery has begun: the whole log is emitted as committed. When it is applied, start_generation() must
+  // follow.
   bool is_pending() const { return is_pending_; }
   bool is_by_operator() const { return is_by_operator_; }
   const LogGeneration& generation() const { return generation_; }
@@ -59,8 +75,10 @@ class ForcedRecovery {
   void send_generation(NodeId to, StepEffects& effects) const;
 
   LogGeneration generation_;
-  raft::LogId applied_at_start_;  // zero once the log has continued, or is another one
-  bool is_durable_ = true;        // on this disk; peers may follow only a durable generation
+  // The entry that has_forgotten_entry() looks for on the other nodes. Zero once the log has continued, or is another
+  // one.
+  raft::LogId applied_at_start_;
+  bool is_durable_ = true;  // the generation is on this disk; only then may peers follow it
   bool is_pending_ = false;
   bool is_by_operator_ = false;      // of the last recovery
   Instant isolated_since_ = kNever;  // since when the other node of a cluster of two is unreachable

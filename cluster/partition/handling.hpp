@@ -1,4 +1,4 @@
-// The operator's choice for handling network partitions (`cluster_partition_handling`).
+// The operator's choice for handling netsplits (`cluster_partition_handling`).
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,11 @@
 
 namespace warren::cluster {
 
-// In no mode does a minority of three or more nodes continue as a cluster of its own (decision 19).
+// The modes say when a node stops serving its clients. In none of them does a minority of three or more nodes continue
+// as a cluster of its own (decision 19).
+// - automatic: a node never pauses. One of two nodes continues alone (docs/internals/two-node-split.md).
+// - pause_minority: a node pauses unless it reaches more than half of the nodes.
+// - pause_if_all_down: a node pauses if it reaches none of the listed nodes.
 enum class PartitionMode : std::uint8_t { automatic, pause_minority, pause_if_all_down };
 
 struct PartitionHandling {

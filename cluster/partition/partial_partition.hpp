@@ -1,4 +1,5 @@
-// Detects partial partitions: this node cannot reach another one, but a third node reaches both.
+// Detects partial netsplits: this node cannot reach another one, but a third node reaches both. No majority reports
+// either of the two as unreachable, so neither is marked as down, and yet they cannot use each other's queues.
 #pragma once
 
 #include <string>
@@ -22,11 +23,11 @@ struct PartialPartition {
   std::vector<NodeId> bridges;  // nodes that reach both
 };
 
-// Minimum duration of a partial partition before this node reports it or acts on it: when a node ends, its peers notice
-// that at different times, and when it starts, they connect to it at different times.
+// How long a partial netsplit must last before this node reports it or acts on it. A short one is normal: when a node
+// ends, its peers notice that at different times, and when it starts, they connect to it at different times.
 Instant partial_for_ms(const DetectorSettings& settings);
 
-// The members and partial partitions at one moment.
+// The members and partial netsplits at one moment.
 struct PartitionSurvey {
   std::vector<MemberView> members;  // this node first
   std::vector<PartialPartition> partials;

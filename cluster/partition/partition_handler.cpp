@@ -18,8 +18,8 @@ PartitionSurvey survey_of(const std::vector<broker::NodeDefinition>& peers, cons
   return survey;
 }
 
-// After voters have resigned, the failure detector may never have enough observers. Here a majority of the voters
-// decides.
+// The failure detector needs a majority of all nodes. After voters have resigned and stopped, so few nodes may run that
+// it never has one, and a node that fails would stay listed as running. Here a majority of the voters decides.
 void propose_down_nodes(const ClusterView& view, StepEffects& effects) {
   const raft::Configuration& group = view.raft.configuration;
   if (!view.is_leader() || view.is_recovering || !group.has_resigned_members()) return;
@@ -67,13 +67,15 @@ void PartitionHandler::report_partials(const PartitionSurvey& survey, const Clus
   }
 }
 
-// A pause ends only after the cluster has applied its announcement: then this node has the current definitions.
+// A pause ends only after the cluster has applied its announcement. That shows that the node is in contact with a
+// leader again, and has the current definitions.
 void PartitionHandler::update_pause(const PartitionSurvey& survey, const ClusterView& view, Instant now,
                                     StepEffects& effects) {
   // A starting node does not pause: it serves no clients before it is announced.
   const bool is_up = view.has_registered() && view.is_serving && !view.is_shutting_down;
   if (!is_up && !is_paused_) return;
-  // Members that have resigned cannot form the other side of a partition.
+  // Members that have resigned cannot form the other side of a netsplit. If they counted, stopping two of three nodes
+  // in order would pause the last one.
   std::vector<MemberView> members = survey.members;
   std::erase_if(members, [&](const MemberView& member) {
     return member.id != view.identity.self && view.raft.configuration.has_resigned(member.id);

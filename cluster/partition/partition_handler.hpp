@@ -1,4 +1,4 @@
-// Carries out `cluster_partition_handling`: reports partial partitions, and pauses this node (decision 19).
+// Carries out `cluster_partition_handling`: reports partial netsplits, and pauses this node (decision 19).
 #pragma once
 
 #include <map>
@@ -15,6 +15,8 @@ struct CheckPartitions {
   const std::vector<broker::NodeDefinition>& peers;  // all other nodes of the cluster
 };
 
+// A paused node closes its client connections and proposes that it is down, so that its mirrored queues get other
+// owners. It stays a voter. PauseRule says when; this class makes the changes, and writes the log lines and events.
 class PartitionHandler {
  public:
   explicit PartitionHandler(const DetectorSettings& settings) : pause_rule_(settings) {}
@@ -22,8 +24,8 @@ class PartitionHandler {
   void step(const CheckPartitions& input, const ClusterView& view, Instant now, StepEffects& effects);
 
   bool is_paused() const { return is_paused_; }
-  // `pause_` deletes the exclusive queues of this node's clients. A client that connects before it is applied would
-  // lose its new queue.
+  // The proposal `pause_` deletes the exclusive queues of this node's clients. A client that connected before it is
+  // applied would lose its new queue, so clients are refused until then.
   bool refuses_clients(const LocalProposals& proposals) const { return is_paused_ || proposals.is_unapplied(pause_); }
 
  private:

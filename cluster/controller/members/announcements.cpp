@@ -101,6 +101,7 @@ void Announcements::announce_up(const ClusterView& view, Instant now, StepEffect
 }
 
 void Announcements::on_applied(ProposalSeq seq) {
+  // If more epochs were added while the proposal was on its way, another one must report them.
   if (seq == up_ && announced_epochs_ == unreported_epochs_) unreported_epochs_ = {};
 }
 
@@ -136,13 +137,15 @@ void Announcements::step(const ProcessStops&, const ClusterView& view, Instant n
 
 // Waits until the mirrored queues have moved to other nodes.
 void Announcements::announce_down(const ClusterView& view, Instant now, StepEffects& effects) {
-  // Proposals can be applied in another order: NodeUp after NodeDown.
+  // Proposals can be applied in another order than they were made. If an earlier NodeUp follows the NodeDown, the
+  // catalog lists this node as running again, and the stop is announced once more.
   const bool is_listed = !serves_ && !is_shutting_down_ && view.has_registered() && view.self()->running;
   if (is_listed && announce_down_by_ == 0 && !view.proposals.contains(down_) && !is_losing_queues(view))
     announce_down_by_ = now + kHandOverAtMost_ms;
   if (announce_down_by_ == 0) return;
   if (now < announce_down_by_ && has_queues_to_transfer(view)) {
-    // Clients get the last replies from the new owners; unconfirmed messages count as rejected once this node is gone.
+    // The node stays a little after the last transfer. Replies of the new owners are still on their way to its clients,
+    // whose publishes would otherwise end without a confirm.
     linger_until_ = now + kLinger_ms;
     return;
   }
@@ -165,6 +168,7 @@ bool Announcements::may_leave(const ClusterView& view, Instant now) const {
 
 bool Announcements::has_left(const ClusterView& view, Instant now) const {
   if (view.identity.kind == broker::NodeKind::disc) return may_leave(view, now);
+  // A node that keeps its log in memory must first write what a restart needs (decision 54).
   return is_shutting_down_ && (view.raft.has_stopped || now >= leave_by_ + kLastWriteAtMost_ms);
 }
 

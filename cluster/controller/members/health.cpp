@@ -15,8 +15,9 @@ namespace {
 
 // A disk is sick only if it takes this many times as long as those of the other nodes.
 constexpr std::uint64_t kTimesSlower = 5;
-// A faster disk does not hold up a queue by much, however fast the other disks are.
+// Syncs below this time never count as slow: they do not hold up a queue by much, however fast the other disks are.
 constexpr std::uint64_t kSlowSync_us = 10'000;
+// How long a disk must be slow, and how long a node must be better, before that is proposed.
 constexpr Instant kSlowFor_ms = 3000;
 constexpr Instant kBetterFor_ms = 10'000;
 constexpr Instant kHandOverEach_ms = 2000;
@@ -37,7 +38,7 @@ std::vector<NodeDisk> known_disks(const DiskStatus& own, const ClusterView& view
   return disks;
 }
 
-// Whether the value is far above most of the other values.
+// Whether the value is far above the median of the other values.
 bool stands_out(std::uint64_t value, std::vector<std::uint64_t> others) {
   std::ranges::sort(others);
   return !others.empty() && value >= kTimesSlower * others[others.size() / 2];
@@ -51,6 +52,7 @@ NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const De
   for (const auto& [other, status] : disks) {
     if (other == node) continue;
     waits_us.push_back(std::max(std::uint64_t{status.wait_ms} * 1000, std::uint64_t{status.sync_us}));
+    // The speed of a disk that has not synced recently is unknown.
     if (status.sync_us != 0) syncs_us.push_back(status.sync_us);
   }
   const auto [sync_us, wait_ms] = own->status;
@@ -96,6 +98,7 @@ void HealthMonitor::judge(const broker::NodeDefinition& node, NodeHealth seen, c
   const bool is_worse = seen > node.health;
   Dissent& dissent = dissents_.try_emplace(node.id, Dissent{is_worse, now}).first->second;
   if (dissent.is_worse != is_worse) dissent = {is_worse, now};
+  // A failed disk has already hung for long enough (disk_health).
   const Instant must_last_ms = !is_worse                         ? kBetterFor_ms
                                : seen == NodeHealth::failed_disk ? 0
                                : seen == NodeHealth::slow_disk   ? kSlowFor_ms
@@ -104,7 +107,8 @@ void HealthMonitor::judge(const broker::NodeDefinition& node, NodeHealth seen, c
   proposal_ = effects.propose({broker::SetNodeHealth{node.id, node.incarnation, seen}});
 }
 
-// The log would otherwise depend on the disks of all followers, or not reach one of them.
+// With a sick disk on the leader, a commit needs more of the followers. With a broken connection, one follower gets no
+// entries at all.
 void HealthMonitor::hand_over_leadership(const ClusterView& view, Instant now, StepEffects& effects) {
   if (view.self() == nullptr || view.self()->health == NodeHealth::healthy || now < next_hand_over_at_) return;
   if (view.proposals.is_unapplied(proposal_)) return;

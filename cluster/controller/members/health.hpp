@@ -1,8 +1,9 @@
-// Finds nodes that run but are sick, and moves the leadership away from them (decision 73).
+// Finds nodes that run but are sick, and moves the leadership away from them (decision 73). A node whose disk hangs
+// still sends heartbeats, so the failure detector sees nothing, and yet every confirm of its queues waits for it.
 //
-// The leader judges, because a node whose disk hangs may be unable to. A disk is always compared with those of the
-// other nodes, so nothing moves when all are slow. A node counts as healthy again only after a while, and no queue
-// returns to it by itself, so one that is sick now and then causes one move.
+// The leader judges, because such a node may be unable to. A disk is always compared with those of the other nodes, so
+// nothing moves when all are slow. A node counts as healthy again only after a while, and no queue returns to it by
+// itself, so one that is sick now and then causes one move.
 #pragma once
 
 #include <map>
@@ -13,6 +14,7 @@
 
 namespace warren::cluster {
 
+// Periodic. The disks of the other nodes are known from their heartbeats.
 struct CheckHealth {
   DiskStatus own_disk;
 };
@@ -22,9 +24,10 @@ class HealthMonitor {
   void step(const CheckHealth& input, const ClusterView& view, Instant now, StepEffects& effects);
 
  private:
-  // A difference between what the leader sees and what the catalog says.
+  // A difference between what the leader sees and what the catalog says. It is proposed when it has lasted, which keeps
+  // one slow sync from moving queues.
   struct Dissent {
-    bool is_worse = false;
+    bool is_worse = false;  // than in the catalog
     Instant since = 0;
   };
 
@@ -33,7 +36,7 @@ class HealthMonitor {
   void hand_over_leadership(const ClusterView& view, Instant now, StepEffects& effects);
 
   std::map<NodeId, Dissent> dissents_;  // empty unless this node leads
-  ProposalSeq proposal_ = 0;            // the last one
+  ProposalSeq proposal_ = 0;            // the last one; there is one at a time
   Instant next_hand_over_at_ = 0;
 };
 

@@ -32,7 +32,8 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
   if (!view.is_leader()) return;
   for (const NodeLiveness& liveness : found.proposals) {
     const broker::NodeDefinition* node = view.catalog.node(liveness.node);
-    // A second proposal could hit the restarted node.
+    // There is one proposal at a time. A second one could be applied after the node has returned, and mark it as down
+    // again.
     if (liveness.down && node != nullptr && node->running && !view.proposals.has_down_proposal(node->id))
       effects.propose({outages_.down_command(*node), node->id});
   }
@@ -86,7 +87,8 @@ void Liveness::step(const SignOfLife& input, const ClusterView& view, Instant no
   step(MessageReceived{input.node}, view, now, effects);
 }
 
-// The node becomes unreachable, and a leader is replaced, without a timeout. Both are undone by its next message.
+// The node becomes unreachable, and if it was the leader an election begins, without a timeout. That makes the failover
+// after a crash fast. If the guess is wrong, both steps are harmless.
 void Liveness::step(const ProcessRefuses& input, const ClusterView& view, Instant now, StepEffects& effects) {
   const broker::NodeDefinition* known = view.catalog.node(input.node);
   outages_.on_port_refused(input.node, input.incarnation, now);
@@ -101,7 +103,8 @@ void Liveness::step(const ProcessConnected& input, const ClusterView& view, Inst
   outages_.on_connected(input.node, input.incarnation, known == nullptr ? 0 : known->incarnation, now);
 }
 
-// A port may refuse only this node. If another one still reaches the process, a later silence is no sign of its end.
+// A port may refuse only this node, because of a firewall. If another node still reaches the process, the refusal is
+// forgotten; otherwise it would count as the end of the process once it has lasted.
 void Liveness::review_refusals(const ClusterView& view, Instant now) {
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     // Until then, the reports of the other nodes may be about messages from before the refusal.
@@ -157,8 +160,9 @@ void Liveness::update_quorum(const ClusterView& view, Instant now, StepEffects& 
   effects.raft_inputs.emplace_back(raft::RequiredMemberAlive{alive});
 }
 
-// Finds nodes that are reachable and yet cannot answer until the cluster commits again: no node answers one that is
-// marked as down, and batches wait until their receiver has the catalog of their sender.
+// Finds nodes that are reachable and yet cannot answer until the cluster commits again. There are two cases. If this
+// node is marked as down, no node answers it. And a batch waits until its receiver has the catalog of its sender, which
+// may not happen while there is no leader.
 void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
   const bool is_marked_down = view.has_registered() && !view.self()->running && view.is_serving;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {

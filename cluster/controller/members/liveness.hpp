@@ -1,5 +1,5 @@
-// Which nodes run: what the failure detector reports, and the proposals that mark nodes as down. Also keeps the status
-// that each node sends with its heartbeats.
+// Which nodes run: feeds the failure detector, and turns what it finds into proposals that mark nodes as down
+// (docs/internals/failover.md, steps 1 and 2). Also keeps the status that each node sends with its heartbeats.
 #pragma once
 
 #include <algorithm>
@@ -21,8 +21,8 @@ struct ProcessRefuses {
   NodeId node;
   std::uint64_t incarnation = 0;
 };
-// A process of another node has connected. This proves that the one in the catalog has ended. After a power failure
-// there is no other proof, because no connection was closed.
+// A process of another node has connected. If it is not the one in the catalog, this proves that that one has ended.
+// After a power failure there is no other proof, because no connection was closed.
 struct ProcessConnected {
   NodeId node;
   std::uint64_t incarnation = 0;
@@ -32,6 +32,13 @@ struct SignOfLife {
   NodeId node;
 };
 
+// A peer that fails passes three stages, each with stronger evidence and harsher effects:
+// - unreachable: this node receives nothing from it (FailureDetector). The next message undoes that.
+// - down: a majority agrees, and the leader has committed it. Its mirrored queues get other owners. The process may
+//   still run, so its transient and exclusive queues are kept (`may_return`).
+// - ended: the process is known or assumed to be gone (Outages). A second NodeDown deletes those queues.
+//
+// Every node tracks all this, so that a new leader can continue at once; only the leader proposes.
 class Liveness {
  public:
   Liveness(NodeId self, const ControllerSettings& settings, Instant now)
@@ -48,7 +55,7 @@ class Liveness {
   void step(const SignOfLife& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const ProcessRefuses& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects& effects);
-  // Tells the other nodes at once, so that nodes that stop together do not count on each other.
+  // Informs the other nodes at once, so that nodes that stop together do not count on each other.
   void step(const ProcessStops& input, const ClusterView& view, Instant now, StepEffects& effects);
   // Updates which nodes can commit, and marks ended processes.
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
@@ -74,7 +81,8 @@ class Liveness {
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
   // Nodes that the catalog lists as running, but that cannot have answered for too long, or that run another process.
-  // Requests to them fail at once: a new process serves clients only after the catalog lists it.
+  // Requests to them fail at once, so that no client waits for a commit that may never come without a majority. A new
+  // process is no help, because it serves only after the catalog lists it.
   std::vector<NodeId> unavailable_nodes(const broker::Catalog& catalog, Instant now) const;
   // The last status of a node; null if it is not running or not reachable.
   const NodeStatus* status_of(NodeId node, const broker::Catalog& catalog) const;
@@ -98,8 +106,8 @@ class Liveness {
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
   std::map<NodeId, Instant> out_of_step_since_;  // see find_out_of_step()
-  Instant nodes_changed_at_ = 0;
-  bool is_disc_alive_ = false;  // as reported to Raft
+  Instant nodes_changed_at_ = 0;  // when the catalog last changed a node, for example by a part of a failover
+  bool is_disc_alive_ = false;    // as reported to Raft
 };
 
 }  // namespace warren::cluster

@@ -33,7 +33,8 @@ bool is_successor(const raft::Member& member, const ClusterView& view) {
          !view.detector.is_unreachable(member.id);
 }
 
-// A leader that stops last has made the other members resign, even those that still run.
+// A leader that stops last has made the other members resign, even those that still run, and must not promote them
+// again.
 bool may_be_promoted(const raft::Member& member, const ClusterView& view) {
   if (member.voter || view.detector.is_unreachable(member.id) || view.is_stopping(member.id)) return false;
   return !member.has_resigned || !view.is_shutting_down || view.self() == nullptr;
@@ -130,6 +131,7 @@ void Membership::step(const Update&, const ClusterView& view, Instant now, StepE
   const bool can_retire = std::ranges::any_of(view.raft.configuration.members(),
                                               [&](const raft::Member& member) { return is_successor(member, view); });
   if (view.self() == nullptr && can_retire) return transfer_leadership(view, effects);
+  // The voter that will remain must lead before the other ones resign.
   const ResignationPlan plan = plan_resignations(view);
   if (!plan.next.empty() && plan.leader != view.identity.self) {
     if (!view.raft.transferring_leadership) effects.raft_inputs.emplace_back(raft::TransferLeadership{0, plan.leader});
@@ -190,6 +192,7 @@ raft::MembershipChange Membership::next_change(const ClusterView& view) {
     const broker::NodeDefinition* definition = view.catalog.node(node);
     const raft::Member* member = group.find(node);
     if (definition == nullptr || (member != nullptr && member->member_id == member_id)) continue;
+    // A known node with another member id has lost its Raft state, and must become a learner again.
     return {member == nullptr ? Op::add : Op::rejoin, node, member_kind(definition->kind), member_id};
   }
   for (const raft::Member& member : group.members())
@@ -207,6 +210,7 @@ raft::MembershipChange Membership::next_change(const ClusterView& view) {
 // reachable one may have lost its state.
 void Membership::transfer_leadership(const ClusterView& view, StepEffects& effects) {
   if (view.raft.transferring_leadership) return;
+  // First the members after the last target, then those up to it.
   for (const bool behind : {true, false})
     for (const raft::Member& member : view.raft.configuration.members()) {
       if (!is_successor(member, view) || (member.id > transfer_target_) != behind) continue;

@@ -1,5 +1,4 @@
-// The members of the controller's Raft group, which follow the catalog's list of nodes: the leader adds, promotes and
-// removes them and makes them resign, and a node that is not a member asks for it.
+// Makes the controller's Raft group follow the catalog's list of nodes (decision 15).
 #pragma once
 
 #include <algorithm>
@@ -13,6 +12,13 @@
 
 namespace warren::cluster {
 
+// The cluster has two lists of nodes. Operators change the one in the catalog; Raft has its own configuration, which
+// changes by one member at a time. The leader closes the gap: it removes members that the catalog has dropped, adds
+// nodes as learners, promotes them, and makes voters resign. A node is added only on its own request, which has the
+// member id under which it will vote.
+//
+// While the two lists differ, the catalog alone does not say to which nodes this one needs a connection. So the class
+// also remembers nodes that are newer than the catalog, and removed nodes that may still vote.
 class Membership {
  public:
   // The id of every membership change, of which only one is pending at a time.
@@ -31,8 +37,9 @@ class Membership {
   void step(const Received<MembershipRequest>& request, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const Received<NodeList>& list, const ClusterView& view, Instant now, StepEffects& effects);
 
-  // The catalog has removed this node. The leader must remove it from the Raft group, too.
+  // While this is on, no node is added: Raft has no snapshot yet that it could send.
   void hold_requests(bool on) { holds_requests_ = on; }
+  // The catalog has removed that node. It stays a peer until the leader has removed it from the Raft group, too.
   void on_node_removed(const broker::NodeDefinition& node) { removed_nodes_.add(node); }
   // This configuration is in force at the last entry that the catalog has.
   void on_configuration_applied(const raft::Configuration& group) { removed_nodes_.keep_members(group); }
@@ -43,7 +50,7 @@ class Membership {
   std::vector<broker::NodeDefinition> peers(const ClusterView& view) const;
   // For the failure detector.
   ClusterMembers cluster_members(const ClusterView& view) const;
-  // Whether it may know any. A removed node, this one or another, may still be needed as a voter.
+  // Whether this node may know any other one. A removed node, this one or another, may still be needed as a voter.
   bool has_peers(const broker::Catalog& catalog, NodeId self) const {
     const auto is_other = [&](const auto& node) { return node.id != self; };
     return catalog.node_count() > 1 || std::ranges::any_of(known_nodes_, is_other) ||
@@ -60,13 +67,17 @@ class Membership {
   raft::MembershipChange next_change(const ClusterView& view);
   bool is_untried(Op op, NodeId node) const;
 
+  // Nodes from the start of the process, from the catalog and from the lists of peers. Those that the catalog is too
+  // old to have count as peers.
   std::vector<broker::NodeDefinition> known_nodes_;
   RemovedNodes removed_nodes_;
   std::map<NodeId, raft::MemberId> requests_;  // nodes that request membership, and their member ids
   bool holds_requests_ = false;                // they wait until Raft has a snapshot for them
   bool is_change_pending_ = false;
-  std::vector<std::pair<Op, NodeId>> tried_;  // the changes that Raft has rejected since the last update
-  NodeId transfer_target_;                    // last target of a leader that was removed from the catalog
+  // The changes that were proposed since the last update. If Raft rejects one, the next is tried, so that one
+  // impossible change does not block the rest.
+  std::vector<std::pair<Op, NodeId>> tried_;
+  NodeId transfer_target_;  // last target of a leader that was removed from the catalog
   Instant transferred_at_ = 0;
 };
 

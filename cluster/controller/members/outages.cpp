@@ -14,7 +14,8 @@ void Outages::on_connected(NodeId node, std::uint64_t incarnation, std::uint64_t
   if (listed != 0 && listed != incarnation) {
     replacements_[node] = {listed, now};
   } else if (!mutant("trust_refused_port")) {
-    // A node that was stalled may read the handshake of a former process when its catalog already lists the next one.
+    // The listed process has connected, so it has not been replaced. An earlier entry may be wrong: a node that was
+    // stalled may read the handshake of a former process when its catalog already lists the next one.
     replacements_.erase(node);
   }
 }

@@ -1,4 +1,7 @@
-// Tracks down nodes and their ended processes, and how long the quorum has been lost.
+// Decides whether the process of an unreachable node has ended, and tracks how long the quorum has been lost.
+//
+// The difference matters: a process that is only cut off keeps its clients, which rely on their exclusive and transient
+// queues, and would not learn of their deletion.
 //
 // Only another process of the same node proves that a process has ended. A port that refuses connections suggests it,
 // but a firewall or a restarting proxy looks the same. So a refusal is a guess: any sign of life ends it, and the
@@ -40,8 +43,8 @@ class Outages {
   bool seems_ended(const broker::NodeDefinition& node) const;
   // Whether the last process that had connected counts as ended, so that the node runs none.
   bool is_stopped(NodeId node) const;
-  // Marks the node as down. An unreachable process may still run, so its exclusive queues and the like stay until it is
-  // known to have ended.
+  // Returns the command that marks the node as down. An unreachable process may still run, so its exclusive queues and
+  // the like stay until it is known to have ended.
   broker::NodeDown down_command(const broker::NodeDefinition& node) const {
     return {node.id, node.incarnation, false, !has_ended(node)};
   }
@@ -57,6 +60,7 @@ class Outages {
   bool is_loss_recent(Instant now) const { return now < quorum_lost_at_ + kQuorumGrace_ms; }
 
  private:
+  // Another process of the node has connected than the one that the catalog lists.
   struct Replacement {
     std::uint64_t incarnation = 0;  // of the former process
     Instant since = 0;

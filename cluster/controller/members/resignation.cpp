@@ -41,6 +41,8 @@ ResignationPlan plan_resignations(const ClusterView& view) {
   for (const raft::Member& member : group.members())
     if (member.voter)
       (!view.reaches(member.id) ? gone : view.is_stopping(member.id) ? stopping : staying).push_back(member.id);
+  // Either the voters that stay are a majority, and none has to resign; or those that still run are none, and no change
+  // can be committed.
   if (staying.size() >= group.majority() || staying.size() + stopping.size() < group.majority()) return {};
   const NodeId leader = remaining_disc_voter(view);
   if (!leader) return {};
