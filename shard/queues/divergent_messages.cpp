@@ -28,7 +28,7 @@ HeldMessages& DivergentMessages::add(DivergentQueue queue, const broker::QueueSe
   HeldMessages& held = added->second;
   held.messages.load(std::move(contents));
   const broker::PositionSet positions = held.messages.positions();
-  // From the beginning of each epoch, so that no chunk of a mirror can span these messages.
+  // Positions are reserved from the beginning of each epoch, so that no chunk of a mirror can span these messages.
   std::vector<broker::PositionRange> reserved;
   for (const broker::PositionRange& range : positions.ranges())
     reserved.push_back({broker::first_position(broker::epoch_of(range.first)), range.last});

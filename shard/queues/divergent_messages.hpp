@@ -1,7 +1,10 @@
-// Keeps the divergent messages of one shard apart from their queues until they are republished.
+// Keeps the divergent messages of one shard apart from their queues until they are republished
+// (docs/internals/two-node-split.md, step 4).
 //
-// They keep the id of their queue and their positions, and with them their WAL records and chunks. The queue or its
-// mirror may be on this shard at the same time; it must leave the reserved positions alone.
+// They keep the id of their queue and their positions, and with them their WAL records and chunks, so setting them
+// aside writes nothing and cannot fail half-way. The price is that the queue or its mirror may be on this shard at the
+// same time, under the same id. It must leave the *reserved* positions alone: a removal of one of them in the WAL would
+// remove the divergent message at the next recovery.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +21,8 @@
 
 namespace warren::shard {
 
-// The divergent messages of one queue. Like those of a mirror they are paged out, and never delivered.
+// The divergent messages of one queue. A Mirror holds them, because it does just what they need: it pages messages out
+// and records their removal, but never delivers them or lets them expire.
 struct HeldMessages {
   HeldMessages(DivergentQueue from, const broker::QueueSettings& settings)
       : queue(std::move(from)), messages(queue.definition.ref, settings.levels(), settings.durable) {}
@@ -26,11 +30,13 @@ struct HeldMessages {
   DivergentQueue queue;
   mirror::Mirror messages;
   broker::PagedMessages paged{messages};
-  broker::PositionSet reserved;  // includes all positions that `messages` ever had
-  std::uint64_t count = 0;       // of `messages`
-  manage::ReplayObstacle obstacle = manage::ReplayObstacle::none;
+  broker::PositionSet reserved;                                    // includes all positions that `messages` ever had
+  std::uint64_t count = 0;                                         // of `messages`
+  manage::ReplayObstacle obstacle = manage::ReplayObstacle::none;  // why the replay waits, for `doctor`
 };
 
+// Only holds the messages; DivergentReplay republishes them. A queue may have several entries, one for each generation
+// that was discarded.
 class DivergentMessages {
  public:
   // Requires: the lists outlive this.

@@ -125,7 +125,9 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
     held.obstacle = ReplayObstacle::owner_away;
     return now.instant_ms + kRetry_ms;
   }
-  // The mirror here cannot catch up while these messages have its positions, and the confirms may need that mirror.
+  // The mirror here cannot catch up while these messages have its positions, and the confirms of these messages may
+  // need that very mirror for their majority. To end the deadlock, this node stops counting as a member until it has
+  // caught up.
   if (is_stuck && queue->has_members() && queue->mirrored_by(self_.node) && has_majority(catalog_, *queue))
     effects.proposals.push_back(
         {{},
@@ -135,8 +137,8 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
   return publish(replay, *queue, now.instant_ms, commands, effects.loads);
 }
 
-// A durable queue that only the discarded generation had is declared again. Any other queue was deleted, or has ended
-// with its generation.
+// No queue has the name. A durable queue that only the discarded generation had is declared again. Any other queue was
+// deleted, or has ended with its generation, and its messages are dropped.
 Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, const HostEffects& effects) {
   HeldMessages& held = replay.held;
   const broker::QueueDefinition& former = held.queue.definition;
@@ -152,9 +154,9 @@ Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, 
   }
   const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
   held.obstacle = vhost == nullptr ? ReplayObstacle::no_vhost : ReplayObstacle::no_queue;
-  // A delayed exchange is left to its application: without its bindings it would drop the messages. So is a queue whose
-  // arguments this node does not know: it would lack its limits and its dead-letter exchange, and refuse the
-  // application's own declaration.
+  // Two kinds of queue are not declared here, and wait for their application. A delayed exchange without its bindings
+  // would drop the messages. A queue whose arguments this ram node does not know would lack its limits and its
+  // dead-letter exchange, and refuse the application's own declaration.
   if (is_declared_again && vhost != nullptr && !former.is_delayed() && !former.lacks_arguments)
     effects.proposals.push_back({{}, {}, declaration_like(former, vhost->id, self_)});
   return now.instant_ms + kDeclareRetry_ms;
@@ -163,7 +165,7 @@ Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, 
 Instant DivergentReplay::publish(QueueReplay& replay, const broker::QueueDefinition& queue, Instant now,
                                  std::vector<broker::AddressedCommand>& commands,
                                  std::vector<broker::ChunkRequest>& loads) {
-  // Looks for the deletion of the queue meanwhile.
+  // Even during a long pause, the replay looks every second whether the queue was deleted.
   if (now < replay.retry_at) return std::min(replay.retry_at, now + kDeclareRetry_ms);
   while (replay.publisher.unconfirmed() < replay.window) {
     std::optional<ConfirmedPublisher::Publish> next = take_next(replay, loads);
@@ -211,6 +213,7 @@ void DivergentReplay::on_chunk_loaded(const broker::ChunkRequest& load,
   for (const broker::StoredMessage& one : messages)
     if (one.position >= next && chunks.find_holding(load.level, one.position))
       replay.loaded.emplace(one.position, one.message);
+  // The index has these messages, but the read has not returned them: they are lost to damage.
   const Position last = chunks.last_of(load.level, load.first);
   for (Position position = next; position <= last; ++position) {
     if (!chunks.find_holding(load.level, position) || replay.loaded.contains(position)) continue;
@@ -235,7 +238,7 @@ void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPub
   using enum ConfirmedPublisher::Outcome;
   for (ConfirmedPublisher::EndedPublish& one : ended) {
     const Position position = one.publish.tag;
-    // A queue that does not exist confirms what it drops.
+    // A publish to a queue that no longer exists is confirmed and dropped, so such a confirm does not count.
     const broker::QueueDefinition* queue = catalog_.queue(one.queue);
     if (one.outcome == confirmed && queue != nullptr) {
       replay.settled.push_back({position, position});
@@ -246,7 +249,8 @@ void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPub
     }
     replay.repeats.emplace(position, std::move(one.publish));
     if (one.outcome != rejected || queue == nullptr) continue;
-    // A queue with mirrors may keep a message that it rejects, so one at a time is tried.
+    // A rejected message may still be in a queue with mirrors, so each attempt may add a duplicate. Only one at a time
+    // is tried until the queue confirms again.
     replay.window = 1;
     replay.held.obstacle = ReplayObstacle::rejected;
     if (replay.retry_at <= now) replay.retry_at = now + retry_delay_ms(catalog_, *queue);

@@ -1,8 +1,9 @@
-// Republishes divergent messages to the queue that has the name of theirs, and removes each one when it is confirmed.
+// Republishes divergent messages to the queue that has the name of theirs, and removes each one when it is confirmed
+// (docs/internals/two-node-split.md, step 5).
 //
-// Nothing but the deletion of that queue, or damage on the disk, drops a message: a replay waits for as long as the
-// owner is away or rejects messages. Every message is flagged as redelivered, because the discarded generation may have
-// delivered it, and an earlier attempt may have arrived.
+// Their publishers have got a confirm, so nothing but the deletion of that queue, or damage on the disk, drops a
+// message: a replay waits for as long as the owner is away or rejects messages. Every message is flagged as
+// redelivered, because the discarded generation may have delivered it, and an earlier attempt may have arrived.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,9 @@
 
 namespace warren::shard {
 
+// Acts like a client with publisher confirms, with one channel for each queue. So the winning queue counts, limits and
+// replicates the messages like any other ones. The shard calls step() at deadline(), and passes the replies for
+// kPublisher to on_reply().
 class DivergentReplay {
  public:
   // No client has this id.
@@ -41,7 +45,8 @@ class DivergentReplay {
                   NodeId self, ShardIndex shard)
       : catalog_(catalog), messages_(messages), removals_(removals), self_{kPublisher, self, shard} {}
 
-  // Begins to republish messages that were just added to those of the constructor. There may be none.
+  // Begins to republish messages that were just added to the DivergentMessages. If there are none, `held` is erased at
+  // once.
   void add(HeldMessages& held, const Now& now, const HostEffects& effects);
   // Another generation has replaced the catalog: a queue that is missing now was not necessarily deleted.
   void on_generation_changed();
@@ -61,22 +66,30 @@ class DivergentReplay {
   Results take_results(std::uint64_t durable_write);
 
  private:
-  // Each message of `held` is in one of `unsent`, `repeats`, `publisher` and `settled`. Tags are positions.
+  // The replay of one queue. Each message of `held` is in exactly one of four places, and a publish has its position as
+  // its tag:
+  //
+  //   unsent -> publisher -> settled
+  //               |   ^
+  //               v   |
+  //              repeats
   struct QueueReplay {
     HeldMessages& held;
     ConfirmedPublisher publisher;
-    std::deque<broker::PositionRange> unsent = {};  // also has unreadable messages that were removed
-    std::map<Position, ConfirmedPublisher::Publish> repeats = {};
-    std::vector<broker::PositionRange> settled = {};     // confirmed or unreadable, and not removed yet
-    std::map<Position, broker::MessageRef> loaded = {};  // unsent messages of the chunks that were read
+    std::deque<broker::PositionRange> unsent = {};                 // also has unreadable messages that were removed
+    std::map<Position, ConfirmedPublisher::Publish> repeats = {};  // rejected or unanswered; sent first
+    std::vector<broker::PositionRange> settled = {};               // confirmed or unreadable, and not removed yet
+    std::map<Position, broker::MessageRef> loaded = {};            // unsent messages of the chunks that were read
     std::optional<broker::ChunkKey> reading = {};
-    QueueId target = {};     // the queue that was last found under the name
-    std::size_t window = 0;  // limit of unconfirmed messages
-    Instant retry_at = 0;
+    // The queue that was last found under the name. If it is set and the name is missing, that queue was deleted.
+    QueueId target = {};
+    std::size_t window = 0;   // limit of unconfirmed messages; 1 after a rejection, and grows with each confirm
+    Instant retry_at = 0;     // nothing is published before this time, after a rejection
     Instant due_at = kNever;  // its entry in due_
     cluster::DivergentReplayed result = {};
   };
-  // A stored record that is obsolete once the removal of its messages is durable.
+  // A stored DivergentQueue record that is obsolete once the removal of its messages is durable. If it were erased
+  // earlier, a crash would bring the messages back without the record that sets them apart.
   struct ObsoleteRecord {
     std::string key;
     std::uint64_t write = 0;

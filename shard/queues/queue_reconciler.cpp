@@ -12,8 +12,10 @@ namespace {
 // The new log counts as complete after this time.
 constexpr Instant kNewLogTimeout_ms = 10'000;
 
-// A mirror leaves the divergent messages to the owner, unless that node may not know that it is the owner: the log is
-// discarded on each node at another entry. Replication or a message in the last epoch shows that it knows.
+// The owner and its mirrors have the same divergent messages, and only one node should republish them. So a mirror
+// leaves them to the owner, by emptying its own record. But each node discards the log at another entry, and the owner
+// may never have learned that it is the owner. The mirror relies on it only if replication or a message in the last
+// epoch shows that it knows; otherwise the messages may arrive twice.
 void leave_to_owner(DivergentQueue& queue, NodeId self, Position next_position, bool is_replicating) {
   const broker::QueueDefinition& definition = queue.definition;
   const Epoch last = broker::epoch_of(next_position - 1);
@@ -22,6 +24,8 @@ void leave_to_owner(DivergentQueue& queue, NodeId self, Position next_position, 
   queue.is_new = false;
 }
 
+// A stamp from a discarded epoch may be higher than the winner's, but says nothing about the winner's messages. The
+// copy must count as damaged, or it could win an election.
 bool has_divergent_stamp(const DivergentQueue& queue, const broker::CopyState& state) {
   return state.stamp.epoch && queue.is_divergent(broker::first_position(state.stamp.epoch));
 }
@@ -49,6 +53,7 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
   for (broker::RecoveredQueue& queue : recovered) {
     const broker::QueueDefinition* definition = catalog_.queue(queue.meta.queue);
     const QueueId id = queue.meta.queue;
+    // Before this process is registered, the catalog may be outdated, and still get a queue that it lacks.
     if (definition != nullptr && is_on_this_shard(*definition))
       restore(std::move(queue), now, effects);
     else if (definition == nullptr && !is_registered(catalog_, settings_.identity))
@@ -66,8 +71,9 @@ void QueueReconciler::restore(broker::RecoveredQueue recovered, const Now& now, 
   queues_.reconcile(*catalog_.queue(id), settings_.identity.self, now, effects);
 }
 
-// Damage may have taken every record of a copy, which then looks like one that has never had a message. So does a
-// mirror that is still in its first in-sync set, if the disk is an old snapshot.
+// Adds entries for the copies of which recovery has found no record. Without one, such a copy would start like that of
+// a new queue, which is known to have missed nothing. But damage may have taken every record, so it counts as damaged.
+// And a mirror that is still in its first in-sync set may come from an old snapshot, so it counts as unverified.
 void QueueReconciler::add_lost_copies(std::vector<broker::RecoveredQueue>& recovered) const {
   const auto id_of = [](const broker::RecoveredQueue& queue) { return queue.meta.queue; };
   const std::size_t found = recovered.size();
@@ -178,6 +184,7 @@ void QueueReconciler::execute(const ReviewMissingQueue& action, const Now&, Host
 }
 
 void QueueReconciler::execute(const CheckDiscardedGeneration&, const Now&, HostEffects effects) {
+  // This node has reported its last epoch with its NodeUp. A catalog that has reached it has all earlier entries.
   if (change_ && catalog_.last_epoch() >= change_->last_epoch) end_generation_change(effects);
 }
 

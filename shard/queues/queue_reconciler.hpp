@@ -1,4 +1,5 @@
-// Makes the queues of a shard follow the catalog, also while the catalog changes to another generation.
+// Makes the queues of a shard follow the catalog, also while the catalog changes to another generation
+// (docs/internals/recovery.md, step 5; docs/internals/two-node-split.md, steps 3 and 4).
 #pragma once
 
 #include <map>
@@ -14,7 +15,14 @@
 
 namespace warren::shard {
 
-// Queues that a discarded generation had, and the new one has not, are kept until the new log is complete.
+// The catalog says where each queue belongs, and QueueHost has the queues. This class stands between them: it creates
+// the queues at the start with their recovered contents, and carries out the actions that the catalog's replica derives
+// from each change.
+//
+// Normally a queue that the catalog lacks was deleted, and is dropped. That is not so right after this node has
+// discarded its generation. The winner's snapshot may be older than the queue, and a later entry may still declare it.
+// So during a *generation change* such queues are kept, until the new log is complete or ten seconds have passed.
+//
 // Requires: the constructor's arguments outlive this.
 class QueueReconciler {
  public:

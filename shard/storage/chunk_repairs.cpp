@@ -12,14 +12,15 @@
 namespace warren::shard {
 namespace {
 
-// A request may be lost with a link, and a member that was away may be back.
+// A request may be lost with its connection, and a member that was away may be back.
 constexpr Instant kAskAgain_ms = 500;
 // A repair for which no reader waits ends after this time. The next read or scrub finds the damage again.
 constexpr Instant kUnawaitedRepairFor_ms = 10'000;
 // No further such repair begins, because each keeps the messages of a chunk in memory.
 constexpr std::size_t kUnawaitedRepairsMax = 64;
 
-// Whether messages would be given up if this read lacked them. The other readers only look.
+// Whether messages would be given up if this read lacked them: it is for a delivery or for the catch-up of a mirror.
+// Only such a read waits for a repair.
 bool needs_all_messages(const broker::ChunkRequest& load) {
   return !load.for_digest && !load.for_replay && load.for_scan == 0 && !load.for_scrub && load.for_repair == 0;
 }
@@ -74,7 +75,9 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
     return false;
   }
 
-  // The mirrors of a classic queue all run. A member that is away may be the last one with these messages.
+  // The repair waits for every node that may have a copy, even one that is away: it may be the last one with these
+  // messages. That concerns only members, because a mirror of a classic queue is dropped when its node is down. A
+  // joining node that is away is not awaited.
   std::vector<NodeId> silent = queue->mirrors;
   silent.push_back(queue->owner);
   std::erase_if(silent, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
@@ -173,6 +176,7 @@ void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& 
   Supply supply{queue, broker::PositionSet::from_ranges(request.ranges)};
   supply.records.begin({});
   const broker::QueueMessages* messages = host_.messages_of(queue.id);
+  // A node without a copy answers too, or the repair would wait for it.
   if (messages == nullptr) return send_supply(key, supply, effects);
   messages->for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
     if (supply.wanted.contains(queued.position))

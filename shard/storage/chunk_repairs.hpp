@@ -1,7 +1,5 @@
 // Repairs damaged chunks of the queues and mirrors of one shard with messages from the other copies (decision 74).
-//
-// A position names the same message on every node and in every epoch, so any copy that has it may supply it. The queue
-// does not notice a repair: the reply to its read comes later.
+// Damage that is found at the start is handled by recovery instead (docs/internals/recovery.md).
 #pragma once
 
 #include <cstdint>
@@ -33,6 +31,13 @@ struct RepairEffects {
   LogLines& log;
 };
 
+// A position names the same message on every node and in every epoch, so any copy that has it may supply it, in sync or
+// not. The nodes cut their chunks differently, so a repair asks for positions and not for bytes.
+//
+// The class has both sides. A *repair* begins when a read finds a corrupt chunk. It asks all other copies, collects
+// their answers until it has every message, and then has the chunk written again. A reader that needs the messages gets
+// its reply only then, so the queue notices nothing but a slow read. If every copy has answered and messages are still
+// missing, the reader gets the error. A *supply* collects the answer to a repair of another node.
 class ChunkRepairs {
  public:
   // `first_id` must be random, so that no answer to a former process or another shard fits a repair. Requires: the
@@ -63,12 +68,12 @@ class ChunkRepairs {
  private:
   struct Repair {
     std::uint64_t id = 0;
-    persist::IoError error;
-    Instant began_at = kNever;  // kNever: before the first step()
-    Instant asked_at = kNever;  // likewise
-    std::vector<NodeId> answered = {};
-    std::map<Position, broker::StoredMessage> found = {};
-    std::vector<broker::ChunkRequest> waiting = {};
+    persist::IoError error;                                // of the read that has found the damage
+    Instant began_at = kNever;                             // kNever: before the first step()
+    Instant asked_at = kNever;                             // likewise
+    std::vector<NodeId> answered = {};                     // these nodes are not asked again
+    std::map<Position, broker::StoredMessage> found = {};  // from the damaged read and from the answers
+    std::vector<broker::ChunkRequest> waiting = {};        // the reads that get their reply when the repair ends
     bool is_complete = false;  // `found` has every message of the chunk, and waits for the store
   };
   // The answer to another node while its chunks are being read.

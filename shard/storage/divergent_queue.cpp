@@ -34,11 +34,12 @@ struct DivergentRecord {
   }
 };
 
-// The numbers that one log has assigned, and another one has not.
+// How the histories of two logs differ. They share generations up to a last common one, and either may have further
+// ones. "This" log is the one that is discarded.
 struct Divergence {
   std::vector<EpochSpan> epochs;  // of the generations that only this log has
-  QueueId last_shared_queue;
-  EpochSpan common = {};  // this log's epochs of the last common generation
+  QueueId last_shared_queue;      // queues with higher ids are unknown to the other log
+  EpochSpan common = {};          // this log's epochs of the last common generation
   // How the generations that only the other log has began, the latest first.
   std::vector<broker::GenerationStart> other = {};
 };
@@ -53,6 +54,8 @@ std::vector<broker::GenerationStart> starts_since_common(const broker::Generatio
   return starts;
 }
 
+// Walks back through the generations that only the discarded log has. Each has assigned the epochs of its offset
+// between its own start and that of its successor, or `last`.
 Divergence compare_generations(const broker::CatalogCounters& former, Epoch last,
                                const broker::GenerationHistory& next) {
   Divergence found{{}, former.queue};
@@ -75,14 +78,17 @@ std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::Q
                                         const broker::QueueDefinition* there) {
   std::vector<EpochSpan> epochs = found.epochs;
   if (found.other.empty()) return epochs;
-  // The other log has the entries of the common generation only up to its own forced recovery.
+  // `force_boot` may have run on a node that had missed entries, so the other log has the common generation only up to
+  // its own forced recovery. `fork` is the last epoch of the queue that it knew then; later ones are divergent too.
   const broker::GenerationStart& start = found.other.back();
   const bool is_recorded = there != nullptr;
   const bool was_mirrored = is_recorded && there->history->fork_epochs.size() >= found.other.size();
   Epoch fork = is_recorded ? broker::kFirstEpoch : start.epoch;
   if (was_mirrored) fork = there->history->fork_epochs[there->history->fork_epochs.size() - found.other.size()];
   if (fork < found.common.last) epochs.push_back({fork, found.common.last, found.common.offset});
-  // Its queue may descend from a mirror that has left the in-sync set here, and lacks the end of that epoch.
+  // The epoch `fork` itself is in both logs. But if a mirror has left the in-sync set here since, the other log's queue
+  // may descend from that mirror, and lack the end of the epoch. Its messages are republished, even if some then arrive
+  // twice.
   if (was_mirrored && queue.history->reduced_revision > start.revision)
     epochs.push_back({Epoch(fork.value - 1), fork, broker::offset_of(fork)});
   return epochs;
@@ -100,7 +106,7 @@ std::string key_of(const DivergentQueue& queue) {
   return key;
 }
 
-// Each side of a partition may have given the id to a node that joined it.
+// The names must match too, because each side of a netsplit may have given the id to a node that joined it.
 bool is_in_both(NodeId node, const broker::Catalog& one, const broker::Catalog& other) {
   return one.node(node) != nullptr && other.node(node) != nullptr && one.node(node)->name == other.node(node)->name;
 }

@@ -1,8 +1,10 @@
-// Says which messages of a queue are divergent: this node accepted them under a generation that it has discarded.
+// Says which messages of a queue are *divergent*: this node accepted them under a generation that it has discarded, so
+// the winning generation cannot have them (docs/internals/two-node-split.md, step 4).
 //
-// The record is stored together with the catalog that replaces the discarded one, and erased when the messages are
-// republished. It names them by their epochs, in which the winning generation accepts no messages, so they stay where
-// they are on the disk, and recovery can separate them from the queue's other messages (decision 24).
+// The messages are named by their epochs, in which the winning generation accepts none. So nothing has to be copied or
+// marked: they stay where they are on the disk, and recovery can separate them from the queue's other messages. The
+// record is stored together with the catalog that replaces the discarded one, and erased when the messages are
+// republished.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +20,8 @@
 
 namespace warren::shard {
 
-// The epochs above `after` and up to `last` that a log with this offset assigns.
+// The epochs above `after` and up to `last` that a log with this offset assigns. With 1, 135 and the offset 2, these
+// are 3, 69 and 135; 68 lies between, but belongs to another generation.
 struct EpochSpan {
   Epoch after;
   Epoch last;
@@ -38,17 +41,19 @@ struct DivergentQueue {
   std::string vhost;
   broker::QueueDefinition definition;  // as the discarded generation had it, but see find_divergent_queues()
   Epoch last_epoch = {};               // of that generation
-  std::vector<EpochSpan> epochs = {};
-  bool is_new = false;  // the winning generation never had the queue, so all its messages are divergent
+  std::vector<EpochSpan> epochs = {};  // the divergent ones
+  bool is_new = false;                 // the winning generation never had the queue, so all its messages are divergent
   // In the catalog's table. Records that differ have different keys, so a later one never replaces an earlier one.
   std::string key = {};
 
   bool is_divergent(Position position) const;
 };
 
-// Returns the queues of which `self` may have divergent messages when `next` replaces `former`.
+// Returns the queues of which `self` may have divergent messages when `next` replaces `former`; none if both catalogs
+// are of the same generation. If `next` lacks the owner of a queue, that node will never republish, and `self` takes
+// its place in the definition.
 // `stored_epoch`: the highest epoch of a message that recovery has found. After a power loss the stored catalog may not
-// have reached it. If `next` lacks the owner of a queue, that node will never republish, and `self` takes its place.
+// have reached it.
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
                                                   NodeId self, Epoch stored_epoch);
 

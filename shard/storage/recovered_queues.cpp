@@ -81,7 +81,8 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
     }
     case broker::RecordTag::delivery_count: queue.counts.set({record.first, record.last, record.count}); break;
     case broker::RecordTag::chunk_dropped: drop_chunk(queue, record); break;
-    // Later records may remove the position, so it must not be used again.
+    // The message has bypassed the WAL, which only reserves its position. Even if the message is lost, the position
+    // must not be used again, because later records may remove it.
     case broker::RecordTag::enqueue_direct:
       queue.meta.next_position = std::max(queue.meta.next_position, record.first + 1);
       queue.has_hole |= !is_stored;
@@ -95,6 +96,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
     case broker::RecordTag::offsets:
       if (!queue.meta.offsets) queue.meta.offsets.emplace();
       return queue.meta.offsets->merge(record.value);
+    // These four concern no stored contents of a queue.
     case broker::RecordTag::senders:
     case broker::RecordTag::consumer_nodes:
     case broker::RecordTag::queue:
@@ -103,7 +105,8 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
   return valid;
 }
 
-// A chunk that was written at the same position since has another end, or only messages that the WAL repeats from here
+// A mirror has replaced a stale chunk by messages in the WAL. The store may by now have a newer chunk that begins at
+// the same position. That one has another end and is left alone, or has only messages that the WAL repeats from here
 // on.
 void RecoveredQueues::drop_chunk(Queue& queue, const broker::WalRecord& record) {
   for_each_overlapping(queue.chunks, record.first, record.last, [&](ChunkMeta& chunk) {
@@ -113,8 +116,11 @@ void RecoveredQueues::drop_chunk(Queue& queue, const broker::WalRecord& record) 
   });
 }
 
-// Whether the chunk has an enqueued message. A mirror may get a message again after it was removed, or after the mirror
-// was dropped. Then either the chunk was dropped before, or it was written since and has the message.
+// Whether the chunk has the message that the WAL enqueues. Normally that is so unless it marks it as removed. But a
+// mirror may get a message again after it was removed, or after the mirror was dropped, so the WAL can read: enqueue 7,
+// remove 7, enqueue 7. If a chunk with 7 was written after all that, the replay of the removal has marked it by
+// mistake, and the mark is taken back. If the store itself has the mark, or the whole chunk was emptied, the chunk is
+// from before, and the message comes from the WAL.
 bool RecoveredQueues::chunk_has(ChunkMeta& chunk, Position position) {
   if (!is_removed(chunk, position)) return true;
   const Position offset = position - chunk.key.first;

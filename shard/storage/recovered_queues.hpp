@@ -1,4 +1,4 @@
-// Rebuilds the contents of queues from the store and the WALs.
+// Rebuilds the contents of queues from the store and the WALs (docs/internals/recovery.md, step 2).
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,10 @@
 
 namespace warren::shard {
 
+// The store is not a snapshot as of the checkpoint. Messages are paged out at any time, so it also has chunks whose
+// messages the WAL enqueues again, and removals that the WAL repeats. Replay is therefore idempotent: an enqueue adds a
+// message only if no chunk has it, and a removal marks it wherever it is. No chunk is read; its metadata is enough.
+//
 // Requires: chunks and queues from the store are added first, then the records of each WAL in order.
 class RecoveredQueues {
  public:
@@ -24,9 +28,11 @@ class RecoveredQueues {
   // Applies a record of a queue. `is_stored`: the store has got the messages that bypassed its batch. Returns false for
   // an undecodable message.
   bool apply(const broker::WalRecord& record, bool is_stored = true);
-  // Whether messages have bypassed the WAL and never reached the store.
+  // Whether messages have bypassed the WAL and never reached the store. That is no damage: the process has ended
+  // between the two writes, and no confirm or ack was sent for them.
   bool has_holes() const { return has_holes_; }
-  // Whether a stamp was ignored because it covers such messages.
+  // Whether a stamp was ignored because it covers such messages. The copy would otherwise claim a batch of which it
+  // lacks a part.
   bool has_void_stamps() const { return has_void_stamps_; }
 
   template <class Visit>
@@ -47,8 +53,8 @@ class RecoveredQueues {
     std::vector<broker::StoredMessage> messages;  // without a message: removed
     broker::DeliveryCounts counts;
     broker::CopyState copy;
-    bool ascending = true;
-    bool has_hole = false;  // no later batch was acknowledged, and its stamp is void
+    bool ascending = true;  // `messages` is sorted; the catch-up of a mirror enqueues older positions after newer ones
+    bool has_hole = false;  // see has_holes(); no later batch was acknowledged, and its stamp is void
   };
 
   Queue& queue(QueueId id);

@@ -32,7 +32,9 @@ constexpr std::uint32_t kSharedByShards = ~std::uint32_t{0};
 // See StoreJob::damaged_through.
 constexpr QueueId kAllQueues{~std::uint64_t{0}};
 
-// One pass over the disk.
+// One pass over the disk. read() takes the store as the state at the checkpoints, replays the WALs over it, and sorts
+// the queues into shards. Normally result() follows. If needs_checkpoint(), the pass instead writes all that it has
+// found to the store, and a second pass reads it back; so the shards always start from a state that is on the disk.
 class Recovery {
  public:
   Recovery(persist::Folder& folder, persist::Store& store, ShardIndex shards, const StorageSettings& settings,
@@ -40,8 +42,9 @@ class Recovery {
       : folder_(folder), store_(store), shards_(shards), settings_(settings), now_(now), identity_(identity) {}
 
   persist::IoResult read();
-  // Whether the contents of the WALs must be moved to the store, and read again: they are in the wrong WAL, or this
-  // pass has drawn conclusions that a later one could not.
+  // Whether the contents of the WALs must be moved to the store, and read again. Either records are in the wrong WAL: a
+  // shard recycles only its own, and would drop those of another shard's queue. Or this pass has drawn conclusions that
+  // a later one could not, such as that a copy is damaged: the evidence goes when the WAL is recycled.
   bool needs_checkpoint() const { return misplaced_ || has_conclusions_; }
   bool is_misplaced() const { return misplaced_; }
   // Moves the result out. Requires: nothing is misplaced.
@@ -82,15 +85,15 @@ class Recovery {
 
   std::map<std::uint32_t, Checkpoint> checkpoints_;
   std::map<std::uint32_t, WalProgress> progress_;
-  QueueId damaged_through_;
+  QueueId damaged_through_;  // see StoreJob::damaged_through
   std::map<std::uint32_t, persist::WalTail> tails_;
   std::shared_ptr<broker::CatalogImage> catalog_image_ = std::make_shared<broker::CatalogImage>();
   cluster::RaftStateRecords raft_state_;
   std::map<std::string, broker::DefinitionWrite> definitions_;  // that are in a WAL, and not in the store
-  std::uint64_t stored_definitions_seq_ = 0;
-  std::uint64_t last_definitions_seq_ = 0;
-  Epoch highest_epoch_;
-  broker::Catalog catalog_;
+  std::uint64_t stored_definitions_seq_ = 0;       // the number of the last write of definitions that the store has
+  std::uint64_t last_definitions_seq_ = 0;         // the highest such number in the store or a WAL
+  Epoch highest_epoch_;                            // of any message on this disk
+  broker::Catalog catalog_;                        // as stored: it has the entries that were applied
   std::unique_ptr<broker::Catalog> next_catalog_;  // after the last log entry; null: not needed so far
   RecoveredQueues contents_;
   std::map<QueueId, broker::QueueDefinition> discarded_;  // of queues with divergent messages
@@ -98,10 +101,10 @@ class Recovery {
   bool misplaced_ = false;                                // a WAL has records of a queue that is on another shard now
   std::vector<RecoveredShard> recovered_shards_;
   FlatMap<BodyId, std::uint32_t> bodies_;  // to which queues refer, and the shard of these queues
-  StoreJob garbage_;
-  bool undamaged_ = true;              // nothing is damaged, so data without references is garbage
-  bool may_lack_definitions_ = false;  // or Raft state, because of damage
-  bool has_conclusions_ = false;       // see needs_checkpoint()
+  StoreJob garbage_;                       // erases the data without references
+  bool undamaged_ = true;                  // nothing is damaged, so data without references is garbage
+  bool may_lack_definitions_ = false;      // or Raft state, because of damage
+  bool has_conclusions_ = false;           // see needs_checkpoint()
   std::vector<std::string> log_;
 };
 
@@ -184,6 +187,7 @@ persist::IoResult Recovery::read_shard_wal(std::uint32_t shard) {
   if (!valid) return undecodable_error(fmt::format("a record in the WAL of shard {}", shard));
   for (const persist::WalCorruption& damage : report->damage) {
     log_.push_back(damage.text);
+    // Only the WAL of the controller's shard has definitions, and the store has those up to synced_lsn.
     may_lack_definitions_ |= shard == kControllerShard && damage.end_lsn > progress.synced_lsn;
   }
   undamaged_ &= report->damage.empty();
@@ -207,8 +211,9 @@ void Recovery::read_wal_batch(std::uint32_t shard, std::string_view payload, boo
   read_definitions(std::move(definitions));
 }
 
-// Applies the definitions of one write, unless the store has them or newer ones: the end of a WAL may be lost after its
-// contents went to the store.
+// Applies the definitions of one write, unless the store has them or newer ones. Each such write ends with its number.
+// The end of a WAL may be lost after its contents went to the store; replaying the older writes that are left would
+// then undo the newer ones.
 void Recovery::read_definitions(std::vector<broker::DefinitionWrite> writes) {
   if (writes.empty()) return;
   if (writes.back().key == definitions_seq_key()) {
@@ -241,8 +246,8 @@ persist::IoResult Recovery::read() {
     if (persist::IoResult outcome = read_shard_wal(shard); !outcome) return outcome;
   if (const std::optional<std::string> record = catalog_image_->find_undecodable()) return undecodable_error(*record);
   if (const std::optional<std::string> record = find_undecodable(raft_state_)) return undecodable_error(*record);
-  // Comes before anything is restored, so that the ids of queues with leftovers are not given again. With a Raft log
-  // the log decides the ids, because all nodes must give the same ones.
+  // The ids of queues with leftovers on the disk must not be given again, or a new queue would inherit their messages.
+  // With a Raft log the log decides the ids, because all nodes must give the same ones.
   if (raft_state_.empty()) contents_.for_each_id([this](QueueId queue) { catalog_image_->reserve(queue); });
   catalog_image_->restore(catalog_);
   // Comes before anything is erased: this version may take data of a higher level for garbage.
@@ -276,10 +281,12 @@ persist::IoResult Recovery::read() {
   return needs_checkpoint() ? Done{} : reset_progress();
 }
 
-// The node may have lost votes and acknowledged entries, and its catalog may have holes that no later entry fills.
-// Without its state it takes a new member id and gets a snapshot. Its catalog stays for the addresses of its peers.
+// The node may have lost votes and acknowledged entries, and so could vote twice in a term, or help to elect a leader
+// that lacks committed entries. Its catalog may also have holes that no later entry fills. Without its Raft state it
+// takes a new member id and gets a snapshot. Its catalog stays for the addresses of its peers.
 void Recovery::give_up_raft_log() {
   const bool has_peers = catalog_.node_count() > 1 || identity_.has_had_peers;
+  // The only voter has no leader to get a snapshot from.
   if (!has_peers || is_only_voter(raft_state_, identity_.self)) return;
   const auto write = [this](broker::DefinitionWrite change) {
     change.erased ? void(raft_state_.erase(change.key)) : void(raft_state_[change.key] = change.value);
@@ -289,7 +296,8 @@ void Recovery::give_up_raft_log() {
   for (const auto& [key, value] : raft_state_)
     if (cluster::is_entry_key(key)) erases.push_back({key, {}, true});
   std::ranges::for_each(erases, write);
-  // It keeps the founder of a cluster from founding it again.
+  // A node without any Raft state looks new. The record of its generation keeps the founder of a cluster from founding
+  // it again.
   if (const broker::DefinitionWrite known = cluster::generation_write({identity_.generation, {}});
       !raft_state_.contains(known.key))
     write(known);
@@ -297,7 +305,9 @@ void Recovery::give_up_raft_log() {
   log_.emplace_back("recovery: definitions may be missing; this node waits for them from its peers, or for force_boot");
 }
 
-// A node that has never had a peer has no copies, and its damage is reported until the WAL has passed it.
+// It is unknown whose records the damage has taken, so no copy here may win an election by its stamp. A node that has
+// never had a peer has no copies; it stores no conclusion, and reports its damage at each start until the WAL has
+// passed it.
 void Recovery::mark_copies_damaged() {
   if (catalog_.counters().node <= NodeId(1) && !has_other_members(raft_state_) && !identity_.has_had_peers) return;
   for (RecoveredShard& shard : recovered_shards_)
@@ -305,7 +315,9 @@ void Recovery::mark_copies_damaged() {
       damaged_through_ = std::max(damaged_through_, queue.meta.queue);
       queue.copy.trust = broker::Trust::damaged;
     }
-  // With an incomplete catalog, any queue may have had a copy here.
+  // A queue may have lost all its records, and is then not in the lists above. So every id that may have been declared
+  // counts: those in the log that is not applied yet, which this call reads into next_catalog_, or with an incomplete
+  // catalog all ids.
   (void)definition_of(QueueId(catalog_.counters().queue.value + 1));
   const QueueId last = may_lack_definitions_ ? kAllQueues : next_catalog_->counters().queue;
   damaged_through_ = std::max(damaged_through_, last);
@@ -317,8 +329,10 @@ WalProgress Recovery::progress_at_end(std::uint32_t shard, const persist::WalTai
   return {shard, stored.synced_lsn, tail.next_lsn};
 }
 
-// The next process must not take messages that this one writes for stored ones because they have the LSNs of lost
-// writes, nor the stamps of this one for void because of an older hole.
+// The store's record of the messages that bypassed the WAL (WalProgress::stored_lsn) must fit the WAL that this process
+// continues. If it is beyond the end, new writes get the LSNs of lost ones, and the next recovery would take their
+// messages for stored. If it is before a hole, the next recovery would find that hole again, and ignore the stamps that
+// this process writes after it.
 persist::IoResult Recovery::reset_progress() {
   StoreJob job;
   for (const auto& [shard, tail] : tails_)
@@ -327,6 +341,8 @@ persist::IoResult Recovery::reset_progress() {
   return job.empty() ? Done{} : run_store_job(job, store_);
 }
 
+// Whether each WAL ends exactly where the former process has said that it does, at its stop. Then no write was cut off,
+// and elections wait less long for missing members.
 bool Recovery::has_stopped_in_order() const {
   return !tails_.empty() && std::ranges::all_of(tails_, [this](const auto& entry) {
     const WalProgress& progress = progress_.at(entry.first);
@@ -349,6 +365,7 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
   const auto seen = wal_of_queue_.find(id);
   misplaced_ |= seen != wal_of_queue_.end() && seen->second != shard;
   RecoveredShard& part = recovered_shards_[shard];
+  // The shard must copy these messages to the store before it recycles the recovered segments.
   if (!queue.messages.empty())
     part.wal.ranges[id] = {queue.messages.front().position, queue.messages.back().position};
   else if (seen != wal_of_queue_.end())
@@ -358,8 +375,9 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
   part.queues.push_back(std::move(queue));
 }
 
-// Also finds a queue whose declaration is in the log, but was not applied before the node ended, and one with
-// divergent messages.
+// Returns the definition that decides where the messages of a queue go; null: none is known. The stored catalog is not
+// enough: the declaration may be in the Raft log and not applied yet, or belong to a discarded generation whose
+// messages wait to be republished.
 const broker::QueueDefinition* Recovery::definition_of(QueueId queue) {
   if (const broker::QueueDefinition* definition = catalog_.queue(queue)) return definition;
   if (const auto found = discarded_.find(queue); found != discarded_.end()) return &found->second;
@@ -372,8 +390,9 @@ const broker::QueueDefinition* Recovery::definition_of(QueueId queue) {
   return next_catalog_->queue(queue);
 }
 
-// The stored catalog may be older than the queue. Or it has removed this node with all its queues, and a forced
-// recovery may undo that (CatalogReplica).
+// Whether a queue without a definition may still get one, so that its messages are no garbage. There are three cases.
+// The catalog has removed this node with all its queues, and a forced recovery may undo that (CatalogReplica). Damage
+// has taken definitions. Or the stored catalog is older than the queue, and the other members have its declaration.
 bool Recovery::may_be_declared_later(QueueId queue) const {
   const bool is_removed = identity_.self && catalog_.node_count() != 0 && catalog_.node(identity_.self) == nullptr;
   const bool is_incomplete = (may_lack_definitions_ || damaged_through_ == kAllQueues) &&
@@ -382,7 +401,8 @@ bool Recovery::may_be_declared_later(QueueId queue) const {
 }
 
 // The other members send the queue's declaration again. Until then its shard is unknown, so its messages go to the
-// store, from which every shard can read them.
+// store, from which every shard can read them. The first pass moves them there, and the second one offers them to all
+// shards.
 void Recovery::keep_undeclared(broker::RecoveredQueue queue) {
   if (wal_of_queue_.contains(queue.meta.queue)) {
     misplaced_ = true;
@@ -430,7 +450,9 @@ void Recovery::erase_garbage() {
   if (persist::IoResult outcome = run_store_job(garbage_, store_); !outcome) log_.push_back(outcome.error().message);
 }
 
-// Only a disc node that has kept its Raft log has a complete catalog.
+// Notes which mirrors were in sync with the damaged classic queues that this node owned. The new process empties that
+// set, but its election must know which mirror can replace the copy here. Only a disc node that has kept its Raft log
+// has a complete catalog, and so a set that can be believed.
 void Recovery::note_last_in_sync(RecoveredShard& shard) const {
   if (!raft_state_.contains(raft::record_key(RaftStateTag::applied))) return;
   for (const broker::RecoveredQueue& recovered : shard.queues) {
@@ -471,6 +493,8 @@ persist::IoResult Recovery::move_wals_to_store() {
   return run_store_job(job, store_);
 }
 
+// Adds the messages that a queue has in the WALs to the job, as chunks. A temporary queue of the right type cuts them,
+// so that recovery needs no code of its own for that.
 void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::RecoveredQueue recovered) {
   const broker::QueueDefinition* definition = definition_of(recovered.meta.queue);
   broker::QueueSettings settings;

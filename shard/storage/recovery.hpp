@@ -1,4 +1,4 @@
-// Recovers a node's state from its disk when the node starts.
+// Recovers a node's state from its disk when the node starts (docs/internals/recovery.md).
 #pragma once
 
 #include <cstdint>
@@ -42,15 +42,19 @@ struct RecoveryIdentity {
   NodeId self = {};              // none: it has no id yet
   std::uint64_t generation = 0;  // the one in which it has joined or founded its cluster
   bool is_restored = false;      // the data is that of a backup
-  bool has_had_peers = false;
+  bool has_had_peers = false;    // it has been part of a cluster, even if the damaged catalog does not show that
 };
 
-// Reads the store and the WALs. Can be interrupted at any point and repeated. If the number of shards has changed, or a
-// WAL of a former shard is left, the contents of all WALs are moved to the store first, and the WALs are dropped.
-// If the catalog has removed this node, the messages of deleted queues stay.
-// After damage, all copies of replicated queues are marked as damaged in the store, because it is unknown whose records
-// are missing. If definitions or Raft state may be missing, a node of a cluster gives up its Raft log, and so gets the
-// definitions from the leader.
+// Reads the store and the WALs, and returns what each shard starts with. Can be interrupted at any point and repeated.
+// - If the number of shards has changed, or a WAL of a former shard is left, the contents of all WALs are moved to the
+//   store first, and the WALs are dropped.
+// - The messages of deleted queues are erased, unless the catalog has removed this node: a forced recovery may undo
+//   that.
+// - After damage, all copies of replicated queues are marked as damaged in the store, because it is unknown whose
+//   records are missing.
+// - If definitions or Raft state may be missing, a node of a cluster gives up its Raft log, and so gets the definitions
+//   from the leader.
+//
 // Requires: no shard runs.
 // Errors: the disk cannot be read, or has an intact record that this version cannot decode. Damage is not an error.
 Result<RecoveredNode, persist::IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,

@@ -101,6 +101,7 @@ void WalTracker::on_stored(std::vector<broker::AddressedEvent>& events) {
 
 void WalTracker::release_confirms(std::vector<broker::AddressedEvent>& events) {
   const bool waits = !direct_writes_.empty() && !mutant("confirm_before_direct_write");
+  // A write whose messages the store lacks holds back all later ones too, so that durability stays a single number.
   pending_confirms_.on_wal_durable(waits ? std::min(synced_write_, direct_writes_.front().write - 1) : synced_write_);
   const std::size_t before = unsynced_bytes_;
   while (!pending_writes_.empty() && pending_writes_.front().write <= durable_write())
@@ -117,8 +118,8 @@ void WalTracker::free_spare_buffers() {
   buffers_.resize(kept);
 }
 
-// Everything recorded so far counts to the segment that ends. The last write is in the new one, and is flushed a little
-// earlier than necessary.
+// Everything recorded so far counts to the segment that ends. The last write may really be in the new one, and is then
+// copied to the store a little earlier than necessary. The opposite mistake would lose it.
 void WalTracker::on_segment_started(std::uint64_t segment, std::uint64_t position) {
   if (!std::exchange(has_segment_, true)) return;
   segments_.push_back({segment, position, std::exchange(current_ranges_, {}), current_files_});

@@ -1,5 +1,5 @@
-// Tracks what a shard has written to its WAL: which events wait until it is durable, and what the store still lacks of
-// a segment before the segment can be recycled.
+// Tracks what a shard has written to its WAL: which confirms wait until it is durable, and what the store still lacks
+// of a segment before the segment can be recycled (docs/internals/recovery.md).
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,9 @@ namespace warren::shard {
 // Writes are numbered from 1, in the order in which the driver gets them.
 using WriteNumber = std::uint64_t;
 
-// The positions of one queue in a segment. The segment has records of every queue with an entry.
+// The records of one queue in a segment. Before the segment is recycled, the messages at first..last that still exist
+// are copied to chunks. A queue with other records only, such as acks, has an entry too, because its metadata must be
+// stored.
 struct SegmentRange {
   Position first = 0;  // 0: no enqueue
   Position last = 0;
@@ -47,6 +49,16 @@ struct RecoveredWal {
   std::map<QueueId, std::vector<NodeId>> last_in_sync;
 };
 
+// The shard's side of its WAL, without any I/O. During a step, queues and the controller write to records(). At its end
+// the shard passes take_write() to the driver, which later reports the sync with on_durable(). A write passes three
+// stages:
+// - taken: the driver has it. It counts against the limit of unsynced bytes.
+// - synced: the WAL has it on disk. That is enough for definitions.
+// - durable: the store also has the messages that bypassed this write and all earlier ones (decision 59). Only now do
+//   its confirms leave. Without such messages, a write is durable as soon as it is synced.
+//
+// The tracker also notes which queues have records in each segment. When there are too many full segments, the store's
+// scheduler copies what is left of the oldest one to the store, and moves the checkpoint past it.
 class WalTracker {
  public:
   explicit WalTracker(const StorageSettings& settings) : settings_(settings) {}
@@ -69,11 +81,13 @@ class WalTracker {
   broker::WalRecordWriter& records() { return records_; }
   // The write that will have what is being recorded now.
   WriteNumber next_write() const { return last_write_ + 1; }
-  // Whether more than transient definitions has been recorded.
+  // Whether the current write needs a sync soon: it has more than transient definitions.
   bool needs_sync() const { return has_durable_definitions_ || !records_.touched().empty() || !confirms_.empty(); }
   // Returns what has been recorded, if there is anything. The confirms for it wait until it is durable.
   std::optional<ByteBuffer> take_write();
+  // Takes the buffer of a finished write back, for reuse.
   void return_buffer(ByteBuffer buffer) { buffers_.push_back(std::move(buffer)); }
+  // Must precede writing to records().
   void ensure_buffer();
 
   // ---- confirms that wait for the WAL ----
@@ -85,17 +99,18 @@ class WalTracker {
   WriteNumber synced_write() const { return synced_write_; }
   // Messages are durable up to this write: it is synced, and the store has those that bypassed it and earlier ones.
   WriteNumber durable_write() const { return pending_confirms_.durable_write(); }
-  // Whether too much is written and not durable.
+  // Whether too much is written and not durable, so that publishers must wait.
   bool is_full() const { return unsynced_bytes_ > settings_.unsynced_bytes_max; }
   std::size_t unsynced_bytes() const { return unsynced_bytes_; }
-  // See WalProgress. The second one counts the runs that were taken as stored.
+  // The values for the store's WalProgress. stored_lsn() is meant for the job that has the runs from
+  // take_direct_runs(), and so counts those as stored.
   std::uint64_t synced_lsn() const { return synced_lsn_; }
   std::uint64_t stored_lsn() const;
 
   // ---- messages that bypass the WAL (decision 59) ----
 
-  // Must be called at the start of a step. They do so only while publishers keep the disk busy: for a single message, a
-  // commit of the store takes longer than a sync.
+  // Must be called at the start of a step. Messages bypass the WAL only while publishers keep the disk busy: for a
+  // single message, a commit of the store takes longer than a sync.
   void allow_direct_writes(bool on) {
     const bool is_busy = on && (was_busy_ || unsynced_bytes_ >= settings_.direct_bytes);
     records_.set_direct_after(is_busy ? settings_.chunk_bytes / 2 : broker::WalRecordWriter::kNeverDirect);
@@ -125,7 +140,8 @@ class WalTracker {
     segments_.pop_front();
   }
 
-  // The store has everything before this segment, also if its last commit is corrupt. Zero: no change.
+  // The driver may recycle the segments before this one: the store has everything in them, even if its last commit
+  // turns out to be corrupt. Zero: no change.
   void release_before(std::uint64_t segment) { released_before_ = segment; }
   std::uint64_t take_released() { return std::exchange(released_before_, 0); }
 
@@ -140,8 +156,9 @@ class WalTracker {
   std::vector<broker::DefinitionWrite> take_definitions();
 
  private:
+  // A full segment, or all recovered ones together.
   struct Segment {
-    std::uint64_t next_segment = 0;   // of the next segment
+    std::uint64_t next_segment = 0;   // the number of the segment after it
     std::uint64_t next_position = 0;  // LSN of the next segment's start
     SegmentRanges ranges;
     std::size_t files = 1;
@@ -164,31 +181,36 @@ class WalTracker {
   std::vector<ByteBuffer> buffers_;
   WriteNumber last_write_ = 0;
   WriteNumber synced_write_ = 0;
-  // The WAL writer gives a batch the same LSNs, because they count its bytes.
+  // The tracker computes the LSNs itself. The WAL writer arrives at the same ones, because an LSN counts the bytes of
+  // all batches.
   std::uint64_t next_lsn_ = 0;
   std::uint64_t synced_lsn_ = 0;
-  Ring<std::uint64_t> unsynced_lsns_;  // the ends of the writes after synced_write_
-  Ring<PendingWrite> pending_writes_;
-  Ring<DirectWrite> direct_writes_;  // that the store does not have yet
-  std::size_t taken_direct_writes_ = 0;
-  std::size_t unsynced_bytes_ = 0;
-  bool was_busy_ = false;  // when the last write became durable; one commit often confirms all that was in flight
+  Ring<std::uint64_t> unsynced_lsns_;    // the ends of the writes after synced_write_
+  Ring<PendingWrite> pending_writes_;    // the writes that are not durable
+  Ring<DirectWrite> direct_writes_;      // that the store does not have yet
+  std::size_t taken_direct_writes_ = 0;  // the first ones of direct_writes_, which are in the store's current job
+  std::size_t unsynced_bytes_ = 0;       // of pending_writes_, with the messages that bypassed them
+  // Whether much was waiting when the last write became durable. One commit often confirms all that was in flight, so
+  // unsynced_bytes_ alone would make a busy disk look idle.
+  bool was_busy_ = false;
   std::vector<broker::AddressedEvent> confirms_;  // for what is being recorded now
   broker::PendingConfirms pending_confirms_;
   std::deque<Segment> segments_;  // full ones, the oldest first
   SegmentRanges current_ranges_;  // of the current segment
   std::size_t current_files_ = 1;
-  std::size_t full_files_ = 0;  // of segments_; counts all recovered files, or short runs would grow the WAL forever
+  // The files of segments_. Recovered files count one by one: as a single segment, many short runs of the process would
+  // never reach the limit, and the WAL would grow for ever.
+  std::size_t full_files_ = 0;
   std::uint64_t released_before_ = 0;
   QueueId damaged_through_;
   bool has_stopped_in_order_ = false;
   std::map<QueueId, std::vector<NodeId>> last_in_sync_;
   Epoch highest_epoch_;
-  std::uint64_t definitions_seq_ = 0;
+  std::uint64_t definitions_seq_ = 0;     // numbers the writes with definitions, for recovery
   bool has_definitions_seq_ = true;       // the current write has no definitions, or has its number already
   bool has_durable_definitions_ = false;  // in the current write
   bool has_segment_ = false;              // there is a current segment
-  std::map<std::string, broker::DefinitionWrite> definitions_;
+  std::map<std::string, broker::DefinitionWrite> definitions_;  // written to the WAL, and not taken for the store yet
 };
 
 }  // namespace warren::shard
