@@ -1,5 +1,5 @@
-// Checks the steps of the argument in decision 72 for queues with members. A broken step loses a message only together
-// with further faults at the right moment, which few seeds have. These checks need just the step itself.
+// Checks the steps of the argument in docs/internals/election.md for queues with members. A broken step loses a message
+// only together with further faults at the right moment, which few seeds have. These checks need just the step itself.
 #pragma once
 
 #include <cstdint>
