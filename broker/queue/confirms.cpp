@@ -31,7 +31,8 @@ bool BatchConfirms::admit(const Enqueue& publish, SenderTable& senders, QueueRef
   switch (senders.admit(publish, queue.epoch)) {
     case is_new: return true;
     case is_accepted:
-      // The first copy may not be durable yet.
+      // A repeat of a publish that the queue has. The first copy may be neither synced nor replicated yet, so the
+      // confirm waits like that of a new message. An empty record makes sure that there is a write to wait for.
       if (is_durable) effects.wal.touch(queue.id);
       accept(publish, (is_durable || effects.replication != nullptr) && !mutant("confirm_repeat_at_once"));
       break;
